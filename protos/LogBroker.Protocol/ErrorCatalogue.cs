@@ -255,6 +255,15 @@ public static class ErrorCatalogue
         new(ErrorCode.NotATable, "NOT_A_TABLE", CanonicalStatus.FailedPrecondition, false, ExitCode.Conflict,
             "The topic is not compacted, so it cannot be read by key.",
             "Use a topic with cleanup.policy=compact."),
+        new(ErrorCode.Unauthenticated, "UNAUTHENTICATED", CanonicalStatus.Unauthenticated, false, ExitCode.Auth,
+            "The caller has no credentials, or the broker does not accept them.",
+            "Use a valid client certificate, password or token. The broker's log says what was wrong."),
+        new(ErrorCode.NotAuthorized, "NOT_AUTHORIZED", CanonicalStatus.PermissionDenied, false, ExitCode.Auth,
+            "No access rule allows it, or one denies it; nothing was changed.",
+            "Ask an administrator for the right that the error names."),
+        new(ErrorCode.UnknownUser, "UNKNOWN_USER", CanonicalStatus.NotFound, false, ExitCode.NotFound,
+            "No user of this name has a password.",
+            "Check the name."),
     ];
 
     private static readonly FrozenDictionary<ErrorCode, ErrorCatalogueEntry> ByCode = Entries.ToFrozenDictionary(e => e.Code);

@@ -167,4 +167,13 @@ public enum ErrorCode
 
     /// <summary>The topic is not compacted, so it cannot be read by key.</summary>
     NotATable = 80,
+
+    /// <summary>The caller has no credentials, or the broker does not accept them.</summary>
+    Unauthenticated = 90,
+
+    /// <summary>No access rule allows it, or one denies it; nothing was changed.</summary>
+    NotAuthorized = 91,
+
+    /// <summary>No user of this name has a password.</summary>
+    UnknownUser = 92,
 }

@@ -6,6 +6,9 @@ namespace LogBroker.Protocol;
 /// </summary>
 public static class ServiceNames
 {
+    /// <summary>Users, access rules and quotas.</summary>
+    public const string Access = "logbroker.v1.Access";
+
     /// <summary>The cluster and its nodes.</summary>
     public const string Cluster = "logbroker.v1.Cluster";
 

@@ -1,0 +1,89 @@
+using System.Formats.Asn1;
+using System.Globalization;
+using System.Net.Security;
+using System.Security.Cryptography.X509Certificates;
+
+namespace LogBroker.Protocol;
+
+/// <summary>What brokers and clients ask of the other end's certificate, and the words for what .NET finds wrong with one.</summary>
+public static class CertificateChecks
+{
+    /// <summary>A node's certificate has this URI, followed by the node id, among its subject alternative names.</summary>
+    public const string NodeUriPrefix = "urn:logbroker:node:";
+
+    private static readonly Asn1Tag UriName = new(TagClass.ContextSpecific, 6);
+
+    /// <summary>Trusts these authorities alone, and fetches nothing from addresses that a certificate names.</summary>
+    public static X509ChainPolicy PolicyOf(X509Certificate2Collection authorities)
+    {
+        var policy = new X509ChainPolicy
+        {
+            TrustMode = X509ChainTrustMode.CustomRootTrust,
+            RevocationMode = X509RevocationMode.NoCheck,
+            DisableCertificateDownloads = true,
+        };
+        policy.CustomTrustStore.AddRange(authorities);
+        return policy;
+    }
+
+    /// <summary>Why a handshake does not trust a certificate, or null when it does.</summary>
+    public static string? ProblemOf(X509Certificate2 certificate, X509Chain? chain, SslPolicyErrors errors)
+    {
+        if (errors == SslPolicyErrors.None)
+        {
+            return null;
+        }
+
+        X509ChainStatusFlags flags = (chain?.ChainStatus ?? []).Aggregate(X509ChainStatusFlags.NoError, (all, one) => all | one.Status);
+        const X509ChainStatusFlags Foreign =
+            X509ChainStatusFlags.UntrustedRoot | X509ChainStatusFlags.PartialChain | X509ChainStatusFlags.NotSignatureValid;
+        string problem = flags switch
+        {
+            _ when (flags & Foreign) != 0 && certificate.Subject == certificate.Issuer => "is self-signed",
+            _ when (flags & Foreign) != 0 => $"was issued by {ShownValue.Of(certificate.Issuer)}, which is not a trusted authority",
+            _ when flags.HasFlag(X509ChainStatusFlags.NotTimeValid) =>
+                TimeProblemOf(certificate, DateTimeOffset.UtcNow) ?? "has an authority that has expired or is not valid yet",
+            _ when flags.HasFlag(X509ChainStatusFlags.NotValidForUsage) => "has no extended key usage for this end of a connection",
+            X509ChainStatusFlags.NoError => $"is for other hosts: {string.Join(", ", HostsOf(certificate).DefaultIfEmpty("none"))}",
+            _ => $"is not valid: {flags}",
+        };
+        return $"the certificate {ShownValue.Of(certificate.Subject)} {problem}";
+    }
+
+    /// <summary>"expired at …", "is not valid before …", or null.</summary>
+    public static string? TimeProblemOf(X509Certificate2 certificate, DateTimeOffset now) =>
+        now > certificate.NotAfter ? $"expired at {certificate.NotAfter.ToUniversalTime():u}"
+        : now < certificate.NotBefore ? $"is not valid before {certificate.NotBefore.ToUniversalTime():u}"
+        : null;
+
+    /// <summary>The host names and addresses that a certificate is for.</summary>
+    public static IEnumerable<string> HostsOf(X509Certificate2 certificate) => certificate.Extensions
+        .OfType<X509SubjectAlternativeNameExtension>()
+        .SelectMany(names => names.EnumerateDnsNames().Concat(names.EnumerateIPAddresses().Select(address => address.ToString())));
+
+    /// <summary>The node that a certificate names by <see cref="NodeUriPrefix"/>, or null.</summary>
+    public static NodeId? NodeOf(X509Certificate2 certificate)
+    {
+        foreach (X509Extension extension in certificate.Extensions.OfType<X509SubjectAlternativeNameExtension>())
+        {
+            AsnReader names = new AsnReader(extension.RawData, AsnEncodingRules.BER).ReadSequence();
+            while (names.HasData)
+            {
+                if (names.PeekTag() != UriName)
+                {
+                    names.ReadEncodedValue();
+                    continue;
+                }
+
+                string uri = names.ReadCharacterString(UniversalTagNumber.IA5String, UriName);
+                if (uri.StartsWith(NodeUriPrefix, StringComparison.Ordinal)
+                    && int.TryParse(uri.AsSpan(NodeUriPrefix.Length), NumberStyles.None, CultureInfo.InvariantCulture, out int node))
+                {
+                    return new NodeId(node);
+                }
+            }
+        }
+
+        return null;
+    }
+}

@@ -1,0 +1,90 @@
+using System.Net.Security;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using System.Text;
+
+namespace LogBroker.Protocol;
+
+/// <summary>
+/// Reads certificates and keys from PEM files, also as Windows saves text. Every fault is an <see cref="InvalidDataException"/> that
+/// names the file and the cause.
+/// </summary>
+public static class PemFiles
+{
+    /// <summary>In a directory of certificates: the authorities. The three names are those of Kubernetes' TLS secrets.</summary>
+    public const string AuthorityName = "ca.crt";
+
+    /// <summary>In a directory of certificates: the own certificate, followed by intermediate ones.</summary>
+    public const string CertificateName = "tls.crt";
+
+    /// <summary>In a directory of certificates: the private key.</summary>
+    public const string KeyName = "tls.key";
+
+    private const int FileBytesMax = 4 * 1024 * 1024;
+
+    /// <summary>All certificates of a file; at least one.</summary>
+    public static X509Certificate2Collection ReadCertificates(string file)
+    {
+        var certificates = new X509Certificate2Collection();
+        try
+        {
+            certificates.ImportFromPem(ReadText(file));
+        }
+        catch (CryptographicException e)
+        {
+            throw new InvalidDataException($"{file} has a damaged certificate", e);
+        }
+
+        return certificates.Count > 0 ? certificates : throw new InvalidDataException(
+            $"{file} has no whole certificate in PEM format (-----BEGIN CERTIFICATE-----); openssl converts DER and PKCS #12 files");
+    }
+
+    /// <summary>The first certificate of a file with its key, and the others of the file as its chain.</summary>
+    public static SslStreamCertificateContext ReadIdentity(string certificateFile, string keyFile)
+    {
+        X509Certificate2Collection chain = ReadCertificates(certificateFile);
+        string key = ReadText(keyFile);
+        try
+        {
+            var own = X509Certificate2.CreateFromPem(chain[0].ExportCertificatePem(), key);
+
+            // TLS on Windows cannot use a key that is only in memory.
+            own = OperatingSystem.IsWindows() ? X509CertificateLoader.LoadPkcs12(own.Export(X509ContentType.Pkcs12), null) : own;
+            return SslStreamCertificateContext.Create(own, [.. chain.Skip(1)], offline: true);
+        }
+        catch (Exception e) when (e is CryptographicException or ArgumentException or NotSupportedException)
+        {
+            string problem = key.Contains("ENCRYPTED", StringComparison.Ordinal) ? "has a passphrase; `openssl pkey` writes it without one"
+                : !key.Contains("PRIVATE KEY-----", StringComparison.Ordinal) ? "has no private key in PEM format"
+                : $"is not the RSA or ECDSA key of the first certificate in {certificateFile}";
+            throw new InvalidDataException($"{keyFile} {problem}", e);
+        }
+    }
+
+    /// <summary>The text of a file.</summary>
+    public static string ReadText(string file)
+    {
+        try
+        {
+            using FileStream stream = File.OpenRead(file);
+            if (!stream.CanSeek || stream.Length > FileBytesMax)
+            {
+                throw new InvalidDataException($"{file} is not a plain file of at most {FileBytesMax} bytes");
+            }
+
+            byte[] content = new byte[stream.Length];
+            stream.ReadExactly(content);
+
+            // Files that were joined may lack the line end between them.
+            return Encoding.UTF8.GetString(SavedText.ToUtf8(content)).Replace('\ufeff', '\n')
+                .Replace("----------BEGIN", "-----\n-----BEGIN", StringComparison.Ordinal);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or FormatException)
+        {
+            string problem = e is FileNotFoundException or DirectoryNotFoundException ? "does not exist"
+                : Directory.Exists(file) ? "is a directory"
+                : $"cannot be read: {e.Message}";
+            throw new InvalidDataException($"{file} {problem}", e);
+        }
+    }
+}
