@@ -23,7 +23,9 @@ public sealed class GrpcChannel : IAsyncDisposable, IDisposable
         {
             AllowAutoRedirect = false,
             AutomaticDecompression = DecompressionMethods.None,
-            ConnectCallback = ReadAheadStream.ConnectAsync,
+            ConnectCallback = address.Scheme == Uri.UriSchemeHttps && options.Tls is { } tls
+                ? (context, cancellationToken) => TlsConnection.ConnectAsync(context, tls, cancellationToken)
+                : ReadAheadStream.ConnectAsync,
             ConnectTimeout = options.ConnectTimeout,
             EnableMultipleHttp2Connections = options.EnableMultipleHttp2Connections,
             InitialHttp2StreamWindowSize = options.StreamWindowBytes,

@@ -1,3 +1,5 @@
+using System.Net.Security;
+
 namespace LogBroker.Rpc;
 
 /// <summary>The limits and timeouts of a <see cref="GrpcChannel"/>. Copied when the channel is made.</summary>
@@ -34,6 +36,13 @@ public sealed record GrpcChannelOptions
     /// <c>System.Net.SocketsHttpHandler.Http2FlowControl.DisableDynamicWindowSizing</c>.
     /// </summary>
     public int StreamWindowBytes { get; init; } = 1024 * 1024;
+
+    /// <summary>
+    /// Makes the options of each new connection to an https address, so that a running client takes up renewed certificates. The channel
+    /// sets their target host and application protocol. The message of an <c>AuthenticationException</c> from here or from the validation
+    /// callback is in the call's status, which is UNAVAILABLE. Default: the system's authorities, and no client certificate.
+    /// </summary>
+    public Func<SslClientAuthenticationOptions>? Tls { get; init; }
 
     /// <summary>The clock of deadlines; default the system's.</summary>
     public TimeProvider TimeProvider { get; init; } = TimeProvider.System;

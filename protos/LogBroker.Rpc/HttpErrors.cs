@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using System.Security.Authentication;
 
 namespace LogBroker.Rpc;
 
@@ -15,6 +16,8 @@ internal static class HttpErrors
                     return rpc.Status;
                 case HttpProtocolException protocol:
                     return new Status(CodeOf(protocol.ErrorCode), $"{address.Authority} reset the call: {protocol.Message}");
+                case AuthenticationException tls:
+                    return new Status(StatusCode.Unavailable, $"Cannot use TLS with {address.Authority}: {ReasonOf(tls)}");
                 case SocketException socket:
                     return new Status(StatusCode.Unavailable, $"Cannot reach {address.Authority}: {socket.Message}");
             }
@@ -30,6 +33,10 @@ internal static class HttpErrors
             _ => new Status(StatusCode.Internal, $"The call failed: {exception.Message}"),
         };
     }
+
+    // An alert of the other end is named only by the innermost exception.
+    private static string ReasonOf(AuthenticationException tls) =>
+        tls.Message.Contains("inner exception", StringComparison.Ordinal) ? tls.GetBaseException().Message : tls.Message;
 
     // Source: grpc/doc/PROTOCOL-HTTP2.md, "Errors"; NO_ERROR is what a server that stops sends with GOAWAY.
     private static StatusCode CodeOf(long error) => error switch
