@@ -22,6 +22,7 @@ internal abstract class ClientCall : IDisposable
     private TimeSpan _timeout = TimeSpan.MaxValue;
     private long _startedAt;
     private volatile int _receiveBytesMax;
+    private bool _awaitsCredentials;
 
     protected ClientCall(GrpcChannel channel, Method method, RequestContent content)
     {
@@ -29,6 +30,7 @@ internal abstract class ClientCall : IDisposable
         Method = method;
         Content = content;
         _receiveBytesMax = channel.Options.ReceiveBytesMax;
+        _awaitsCredentials = channel.Options.Authorization is not null;
     }
 
     private static Status DeadlineStatus => new(StatusCode.DeadlineExceeded, "The deadline of the call passed.");
@@ -142,13 +144,8 @@ internal abstract class ClientCall : IDisposable
         request.Headers.TryAddWithoutValidation(GrpcProtocol.TeHeader, "trailers");
         request.Headers.TryAddWithoutValidation(GrpcProtocol.UserAgentHeader, GrpcProtocol.UserAgent);
         request.Headers.TryAddWithoutValidation(GrpcProtocol.AcceptEncodingHeader, GrpcProtocol.IdentityEncoding);
-        if (options.Headers is { } headers)
-        {
-            foreach (var entry in headers)
-            {
-                request.Headers.TryAddWithoutValidation(entry.Key, MetadataCoding.Encode(entry));
-            }
-        }
+        AddHeaders(request, Channel.Options.Headers);
+        AddHeaders(request, options.Headers);
         if (options.Timeout is { } timeout)
         {
             request.Headers.TryAddWithoutValidation(GrpcProtocol.TimeoutHeader, TimeoutCoding.Encode(timeout));
@@ -175,6 +172,14 @@ internal abstract class ClientCall : IDisposable
         }
     }
 
+    private static void AddHeaders(HttpRequestMessage request, Metadata? headers)
+    {
+        for (var i = 0; headers is not null && i < headers.Count; i++)
+        {
+            request.Headers.TryAddWithoutValidation(headers[i].Key, MetadataCoding.Encode(headers[i]));
+        }
+    }
+
     private void StartDeadline(TimeSpan timeout)
     {
         _timeout = timeout;
@@ -194,7 +199,22 @@ internal abstract class ClientCall : IDisposable
         }
     }
 
-    private void EndByDeadline() => End(DeadlineStatus);
+    private void EndByDeadline()
+    {
+        if (Interlocked.Exchange(ref _awaitsCredentials, false))
+        {
+            EndWithoutCredentials();
+        }
+        else
+        {
+            End(DeadlineStatus);
+        }
+    }
+
+    /// <summary>Ends like a call that got no connection in time: it was not sent.</summary>
+    private void EndWithoutCredentials() => End(
+        new Status(StatusCode.Unavailable, $"Cannot call {Channel.Address.Authority}: the time was over before it had credentials."),
+        cause: new TimeoutException());
 
     private bool DeadlinePassed() =>
         _timeout != TimeSpan.MaxValue && Channel.Options.TimeProvider.GetElapsedTime(_startedAt) >= _timeout;
@@ -204,6 +224,15 @@ internal abstract class ClientCall : IDisposable
     {
         try
         {
+            if (Channel.Options.Authorization is { } authorization)
+            {
+                request.Headers.TryAddWithoutValidation("authorization", await authorization(_cancellation.Token).ConfigureAwait(false));
+                if (!Interlocked.Exchange(ref _awaitsCredentials, false))
+                {
+                    EndWithoutCredentials();
+                    return;
+                }
+            }
             var response = await Channel.Invoker.SendAsync(request, _cancellation.Token).ConfigureAwait(false);
             lock (_lock)
             {

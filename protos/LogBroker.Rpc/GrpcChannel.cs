@@ -73,6 +73,11 @@ public sealed class GrpcChannel : IAsyncDisposable, IDisposable
             throw new ArgumentException($"'{Escaped.Cut(address.ToString())}' is no address like http://host:port.", nameof(address));
         }
 
+        if (options?.Authorization is not null && address.Scheme != Uri.UriSchemeHttps)
+        {
+            throw new ArgumentException($"Credentials are not sent without TLS; use https://{address.Authority}.", nameof(address));
+        }
+
         return new GrpcChannel(address, options ?? new GrpcChannelOptions());
     }
 

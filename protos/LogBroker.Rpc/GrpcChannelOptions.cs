@@ -44,6 +44,15 @@ public sealed record GrpcChannelOptions
     /// </summary>
     public Func<SslClientAuthenticationOptions>? Tls { get; init; }
 
+    /// <summary>Sent with every call; not changed after it was given.</summary>
+    public Metadata? Headers { get; init; }
+
+    /// <summary>
+    /// Gives each call its <c>authorization</c> header; only for https addresses. An <see cref="RpcException"/> from here ends the call
+    /// with its status, before anything is sent.
+    /// </summary>
+    public Func<CancellationToken, ValueTask<string>>? Authorization { get; init; }
+
     /// <summary>The clock of deadlines; default the system's.</summary>
     public TimeProvider TimeProvider { get; init; } = TimeProvider.System;
 }

@@ -18,8 +18,8 @@ internal static class HttpErrors
                     return new Status(CodeOf(protocol.ErrorCode), $"{address.Authority} reset the call: {protocol.Message}");
                 case AuthenticationException tls:
                     return new Status(StatusCode.Unavailable, $"Cannot use TLS with {address.Authority}: {ReasonOf(tls)}");
-                case SocketException socket:
-                    return new Status(StatusCode.Unavailable, $"Cannot reach {address.Authority}: {socket.Message}");
+                case SocketException or TlsRequiredException:
+                    return new Status(StatusCode.Unavailable, $"Cannot reach {address.Authority}: {cause.Message}");
             }
         }
         return exception switch

@@ -15,6 +15,7 @@ internal sealed class ReadAheadStream(Stream inner) : Stream
     private byte[] _buffer = [];
     private int _start;
     private int _end;
+    private bool _expectsSettings;
 
     public override bool CanRead => true;
 
@@ -37,7 +38,10 @@ internal sealed class ReadAheadStream(Stream inner) : Stream
         try
         {
             await socket.ConnectAsync(context.DnsEndPoint, cancellationToken).ConfigureAwait(false);
-            return new ReadAheadStream(new NetworkStream(socket, ownsSocket: true));
+            return new ReadAheadStream(new NetworkStream(socket, ownsSocket: true))
+            {
+                _expectsSettings = context.InitialRequestMessage.RequestUri?.Scheme == Uri.UriSchemeHttp,
+            };
         }
         catch
         {
@@ -125,6 +129,13 @@ internal sealed class ReadAheadStream(Stream inner) : Stream
 
     private void Filled(int bytes)
     {
+        // HTTP/2 begins with a short frame of settings, so with a zero. These are the type and the version of a TLS alert.
+        if (_expectsSettings && _buffer.AsSpan(0, bytes) is [0x15, 0x03, ..])
+        {
+            throw new TlsRequiredException();
+        }
+
+        _expectsSettings = false;
         _start = 0;
         _end = bytes;
     }
