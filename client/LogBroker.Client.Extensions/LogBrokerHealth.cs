@@ -126,10 +126,10 @@ internal sealed class LogBrokerHealthCheck(LogBrokerClient client, LogBrokerHeal
     {
         try
         {
-            ClusterStatus status = await client.Cluster.GetStatusAsync(cancellationToken).ConfigureAwait(false);
-            var data = new Dictionary<string, object> { ["cluster"] = status.Summary };
-            HealthStatus worst = status.IsHealthy ? HealthStatus.Healthy : HealthStatus.Degraded;
-            var words = new List<string> { status.Summary };
+            (bool isHealthy, string summary) = await AskClusterAsync(cancellationToken).ConfigureAwait(false);
+            var data = new Dictionary<string, object> { ["cluster"] = summary };
+            HealthStatus worst = isHealthy ? HealthStatus.Healthy : HealthStatus.Degraded;
+            var words = new List<string> { summary };
             foreach (string group in options.Groups.Distinct(StringComparer.Ordinal))
             {
                 HealthStatus one = await LookAsync(group, data, words, cancellationToken).ConfigureAwait(false);
@@ -142,6 +142,19 @@ internal sealed class LogBrokerHealthCheck(LogBrokerClient client, LogBrokerHeal
         catch (LogBrokerException e)
         {
             return new HealthCheckResult(context.Registration.FailureStatus, e.Message, e);
+        }
+    }
+
+    private async Task<(bool IsHealthy, string Summary)> AskClusterAsync(CancellationToken cancellation)
+    {
+        try
+        {
+            ClusterStatus status = await client.Cluster.GetStatusAsync(cancellation).ConfigureAwait(false);
+            return (status.IsHealthy, status.Summary);
+        }
+        catch (LogBrokerException e) when (e.Reason == ErrorCode.NotAuthorized)
+        {
+            return (true, $"{e.Endpoint} answers and accepts this client, which may not describe the cluster");
         }
     }
 

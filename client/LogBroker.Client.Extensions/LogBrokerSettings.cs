@@ -13,6 +13,18 @@ public sealed class LogBrokerSettings
     /// <summary>See <see cref="LogBrokerClientOptions.Servers"/>.</summary>
     public string Servers { get; set; } = Defaults.Servers;
 
+    /// <summary>
+    /// See <see cref="LogBrokerClientOptions.Tls"/>. In configuration: true, or a section with <c>Directory</c> or the files of
+    /// <see cref="TlsOptions"/>.
+    /// </summary>
+    public TlsOptions? Tls { get; set; }
+
+    /// <summary>
+    /// See <see cref="LogBrokerClientOptions.Credentials"/>. In configuration: a section with <c>User</c> and <c>Password</c> or
+    /// <c>PasswordFile</c>, or with <c>Token</c> or <c>TokenFile</c>.
+    /// </summary>
+    public Credentials? Credentials { get; set; }
+
     /// <summary>See <see cref="LogBrokerClientOptions.ClientId"/>.</summary>
     public string ClientId { get; set; } = Defaults.ClientId;
 
@@ -55,6 +67,8 @@ public sealed class LogBrokerSettings
     {
         Servers = Servers,
         ClientId = ClientId,
+        Tls = Tls,
+        Credentials = Credentials,
         Rack = Rack,
         ConnectTimeout = ConnectTimeout,
         NodeConnectTimeout = NodeConnectTimeout,

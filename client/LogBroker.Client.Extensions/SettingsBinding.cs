@@ -73,6 +73,8 @@ internal static class SettingsBinding
     {
         [nameof(LogBrokerSettings.Servers)] = static (ref s, e) => s.Servers = string.Join(',', SettingValue.List(e)),
         [nameof(LogBrokerSettings.ClientId)] = static (ref s, e) => s.ClientId = SettingValue.Text(e),
+        [nameof(LogBrokerSettings.Tls)] = static (ref s, e) => s.Tls = SecurityBinding.TlsOf(e),
+        [nameof(LogBrokerSettings.Credentials)] = static (ref s, e) => s.Credentials = SecurityBinding.CredentialsOf(e),
         [nameof(LogBrokerSettings.Rack)] = static (ref s, e) => s.Rack = SettingValue.Text(e),
         [nameof(LogBrokerSettings.ConnectTimeout)] = static (ref s, e) => s.ConnectTimeout = SettingValue.Time(e),
         [nameof(LogBrokerSettings.NodeConnectTimeout)] = static (ref s, e) => s.NodeConnectTimeout = SettingValue.Time(e),
@@ -90,7 +92,8 @@ internal static class SettingsBinding
     /// <exception cref="OptionsValidationException">A key is unknown or a value is wrong; the message names it.</exception>
     public static void Bind(IConfiguration configuration, LogBrokerSettings settings) => Bind(configuration, settings, Settings);
 
-    private static T Bind<T>(IConfiguration section, T options, Dictionary<string, Setter<T>> setters)
+    /// <summary>Copies a section into options, by a setter for each key.</summary>
+    public static T Bind<T>(IConfiguration section, T options, Dictionary<string, Setter<T>> setters)
     {
         foreach (IConfigurationSection entry in SettingValue.Entries(section))
         {

@@ -24,7 +24,7 @@ public sealed partial class LogBrokerClient : IAsyncDisposable
     }
 
     /// <summary>A client with these options.</summary>
-    /// <exception cref="ArgumentException">An option is out of its range.</exception>
+    /// <exception cref="ArgumentException">An option is out of its range, or a file of certificates cannot be used.</exception>
     /// <exception cref="FormatException">The list of servers is empty or an entry is no <c>host:port</c>.</exception>
     public LogBrokerClient(LogBrokerClientOptions options)
     {
@@ -37,6 +37,7 @@ public sealed partial class LogBrokerClient : IAsyncDisposable
         Topics = new TopicsAdmin(new TopicsCalls(_calls, Metadata));
         Cluster = new ClusterAdmin(_clusterCalls);
         Groups = new GroupsAdmin(new GroupsCalls(_calls, Metadata, _clusterCalls));
+        Access = new AccessAdmin(_calls);
     }
 
     /// <summary>What it was made with.</summary>
@@ -50,6 +51,9 @@ public sealed partial class LogBrokerClient : IAsyncDisposable
 
     /// <summary>Lists, describes and changes consumer groups.</summary>
     public GroupsAdmin Groups { get; }
+
+    /// <summary>Lists and changes users, access rules and quotas.</summary>
+    public AccessAdmin Access { get; }
 
     internal BrokerCalls Calls => _calls;
 

@@ -16,7 +16,13 @@ public sealed record LogBrokerClientOptions
     /// </summary>
     public string Servers { get; init; } = "localhost:7070";
 
-    /// <summary>Names this program in the broker's logs; at most 255 bytes of UTF-8. Default: the name of the process.</summary>
+    /// <summary>Encrypts the connections to all nodes, and checks their certificates. Default null: no TLS.</summary>
+    public TlsOptions? Tls { get; init; }
+
+    /// <summary>A password or token; needs <see cref="Tls"/>. Default null: the client certificate says who calls, if any.</summary>
+    public Credentials? Credentials { get; init; }
+
+    /// <summary>Names this program in logs and quotas; at most 255 bytes of UTF-8. Default: the name of the process.</summary>
     public string ClientId { get; init; } = AppDomain.CurrentDomain.FriendlyName;
 
     /// <summary>
@@ -56,6 +62,19 @@ public sealed record LogBrokerClientOptions
     /// <summary>Where time comes from. Default: the system clock.</summary>
     public TimeProvider TimeProvider { get; init; } = TimeProvider.System;
 
+    /// <summary>
+    /// Servers, TLS and credentials as the command line finds them: from the variables that <see cref="ClientProfile"/> names, and from the
+    /// profile <c>LOGBROKER_PROFILE</c> or the current one. A client looks at neither unless its options come from here.
+    /// </summary>
+    /// <exception cref="ArgumentException">Something is missing, contradicts itself or cannot be read.</exception>
+    /// <exception cref="InvalidDataException">The profile file cannot be used.</exception>
+    public static LogBrokerClientOptions FromEnvironment() => new ClientProfile().Complete().ToOptions();
+
+    /// <summary>Servers, TLS and credentials of one profile of <see cref="ProfileFile"/>.</summary>
+    /// <exception cref="ArgumentException">There is no such profile, or what it names cannot be read.</exception>
+    /// <exception cref="InvalidDataException">The profile file cannot be used.</exception>
+    public static LogBrokerClientOptions FromProfile(string name) => ProfileFile.Load().Get(name).ToOptions();
+
     /// <summary>Throws <see cref="ArgumentException"/> for the first option that is out of its range.</summary>
     /// <exception cref="ArgumentException">It names the option, the value and the range.</exception>
     /// <exception cref="FormatException">The list of servers is empty or an entry is no <c>host:port</c>.</exception>
@@ -72,5 +91,13 @@ public sealed record LogBrokerClientOptions
         Check.Range(RetryBackoffMax, RetryBackoff, TimeSpan.FromHours(1), nameof(RetryBackoffMax));
         ArgumentNullException.ThrowIfNull(LoggerFactory);
         ArgumentNullException.ThrowIfNull(TimeProvider);
+        if (Tls is not null)
+        {
+            _ = new TlsFiles(Tls);
+        }
+        else if (Credentials is not null)
+        {
+            throw new ArgumentException($"Credentials ({Credentials}) are never sent without TLS; set Tls too");
+        }
     }
 }

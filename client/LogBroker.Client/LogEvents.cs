@@ -97,4 +97,7 @@ internal static partial class LogEvents
     [LoggerMessage(411, LogLevel.Warning,
         "group {Group}: {Offsets} were given up without being committed; what was handled since the last commit comes again")]
     public static partial void CommitGivenUp(ILogger log, string group, string offsets);
+
+    [LoggerMessage(500, LogLevel.Warning, "The last good certificates stay in use: {Reason}")]
+    public static partial void TlsFilesKept(ILogger log, string reason);
 }

@@ -12,6 +12,7 @@ public sealed class MethodNamesTests
     private static readonly Dictionary<string, MethodDescriptor> Described =
         new[]
         {
+            AccessReflection.Descriptor,
             ClusterReflection.Descriptor,
             ConsumerReflection.Descriptor,
             GroupsReflection.Descriptor,

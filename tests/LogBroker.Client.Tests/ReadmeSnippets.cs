@@ -150,6 +150,25 @@ internal static partial class ReadmeSnippets
         // end
     }
 
+    public static async Task SecurityAsync(string password)
+    {
+        // snippet
+        await using var admin = new LogBrokerClient(new LogBrokerClientOptions
+        {
+            Servers = "host1,host2,host3",
+            Tls = TlsOptions.FromDirectory("certs/admin"),
+        });
+        await admin.Access.SetUserAsync("shop", password);
+        await admin.Access.CreateRulesAsync([new AccessRule("User:shop", AccessOperation.Write, AccessResource.Topic, "orders")]);
+        await admin.Access.SetQuotaAsync(new QuotaEntity(User: "shop"), QuotaKeys.ProducerByteRate, 1024 * 1024);
+        await using var shop = new LogBrokerClient(admin.Options with
+        {
+            Tls = new TlsOptions { AuthorityFile = "certs/ca.crt" },
+            Credentials = Credentials.Password("shop", password),
+        });
+        // end
+    }
+
     public static async Task ErrorsAsync(Producer producer, ProducerRecord record, CancellationToken cancellationToken)
     {
         // snippet

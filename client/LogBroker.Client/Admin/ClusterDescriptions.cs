@@ -96,6 +96,9 @@ public sealed record ClusterStatus
 
     /// <summary>What needs attention.</summary>
     public required IReadOnlyList<ClusterProblem> Problems { get; init; }
+
+    /// <summary>The node's ports that other machines reach without encryption or authentication, each in a sentence.</summary>
+    public IReadOnlyList<string> OpenPorts { get; init; } = [];
 }
 
 /// <summary>Something that needs attention.</summary>

@@ -44,6 +44,18 @@ public sealed partial class TopicsAdmin
         {
             return await GetAsync(name, cancellationToken).ConfigureAwait(false);
         }
+        catch (LogBrokerException refusal) when (refusal.Reason == Protocol.ErrorCode.NotAuthorized)
+        {
+            // Only a topic that is missing needs the right to create it.
+            try
+            {
+                return await GetAsync(name, cancellationToken).ConfigureAwait(false);
+            }
+            catch (LogBrokerException e) when (e.Reason == Protocol.ErrorCode.UnknownTopicOrPartition)
+            {
+                throw refusal;
+            }
+        }
     }
 
     /// <summary>Describes one topic.</summary>

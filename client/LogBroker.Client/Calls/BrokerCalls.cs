@@ -24,7 +24,7 @@ internal sealed class BrokerCalls : IDisposable
         _retry = new RetryPolicy(options);
         _log = new GuardedLog(options.LoggerFactory.CreateLogger(Telemetry.Name));
         Servers = new ServerBook(ServerList.Parse(options.Servers), options.TimeProvider);
-        Channels = new ChannelPool(options);
+        Channels = new ChannelPool(options, _log);
     }
 
     /// <summary>Which servers there are.</summary>
@@ -130,6 +130,13 @@ internal sealed class BrokerCalls : IDisposable
     /// </summary>
     private bool Judge(RpcException e, LogBrokerException failure, CallRules rules)
     {
+        if (CallErrors.IsTlsRefusal(e))
+        {
+            // That is about one node: the others are still asked, once.
+            Servers.Failed(failure.Endpoint!);
+            return false;
+        }
+
         bool isUnreachable = failure is ServerUnreachableException;
         if (isUnreachable)
         {
@@ -172,7 +179,7 @@ internal sealed class BrokerCalls : IDisposable
             : _options.RequestTimeout;
         TimeSpan wait = _retry.Wait(attempt, failure.RetryAfter);
         TimeSpan elapsed = _options.TimeProvider.GetElapsedTime(begin);
-        if (elapsed + wait >= limit)
+        if (elapsed + wait >= limit || failure.Reason == ErrorCode.Unauthenticated)
         {
             throw failure is ServerUnreachableException && servers.Count > 1
                 ? new ServerUnreachableException($"none of {string.Join(", ", servers)} can be reached; {failure.Message}", failure)

@@ -34,6 +34,7 @@ internal static class CallErrors
             StatusCode.NotFound => ErrorCode.UnknownTopicOrPartition,
             StatusCode.AlreadyExists => ErrorCode.TopicAlreadyExists,
             StatusCode.PermissionDenied => ErrorCode.InternalTopic,
+            StatusCode.Unauthenticated => ErrorCode.Unauthenticated,
             StatusCode.ResourceExhausted => ErrorCode.Busy,
             StatusCode.OutOfRange => ErrorCode.OffsetOutOfRange,
             StatusCode.Unimplemented => ErrorCode.UnsupportedVersion,
@@ -50,6 +51,12 @@ internal static class CallErrors
         IReadOnlyDictionary<string, string> details = StatusDetails.TryGetDetail(status, out ErrorInfo? info)
             ? new Dictionary<string, string>(info.Metadata)
             : NoDetails;
+        if (reason == ErrorCode.NotAuthorized && "topic".Equals(details.GetValueOrDefault("resource"), StringComparison.OrdinalIgnoreCase))
+        {
+            // A call about several topics is refused for one of them, and only that one is to fail.
+            story = story with { Topic = details.GetValueOrDefault("name") ?? story.Topic };
+        }
+
         return reason switch
         {
             ErrorCode.None => new ServerUnreachableException(Lowered(status.Message), cause)
@@ -89,15 +96,20 @@ internal static class CallErrors
     public static LogBrokerException ToException(RpcException e, CallStory story) => ToException(StatusOf(e), story, e);
 
     /// <summary>The status of a failed call, with the details if there are any.</summary>
-    public static Google.Rpc.Status StatusOf(RpcException e) =>
-        e.RpcStatus ?? new Google.Rpc.Status { Code = (int)e.StatusCode, Message = e.Status.Detail };
+    public static Google.Rpc.Status StatusOf(RpcException e) => IsTlsRefusal(e)
+        ? new Google.Rpc.Status { Code = (int)StatusCode.Unauthenticated, Message = Lowered(e.Status.Detail) }
+        : e.RpcStatus ?? new Google.Rpc.Status { Code = (int)e.StatusCode, Message = e.Status.Detail };
+
+    /// <summary>True when the server's certificate is not trusted, or the server takes only TLS and the client has none.</summary>
+    public static bool IsTlsRefusal(Exception? e) =>
+        e is not null && (e is UntrustedServerException or TlsRequiredException || IsTlsRefusal(e.InnerException));
 
     /// <summary>True when the request cannot have reached a server: no connection was made.</summary>
     public static bool WasNeverSent(RpcException e)
     {
         for (Exception? cause = e.InnerException; cause is not null; cause = cause.InnerException)
         {
-            if (cause is HttpRequestException
+            if (cause is TimeoutException or HttpRequestException
                 {
                     HttpRequestError: HttpRequestError.ConnectionError or HttpRequestError.NameResolutionError
                 })

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using LogBroker.Protocol;
 using LogBroker.Rpc;
+using Microsoft.Extensions.Logging;
 
 namespace LogBroker.Client;
 
@@ -30,14 +31,18 @@ internal sealed class ChannelPool : IDisposable
     private readonly GrpcChannelOptions _options;
     private readonly GrpcChannelOptions _fetchOptions;
 
-    public ChannelPool(LogBrokerClientOptions options)
+    public ChannelPool(LogBrokerClientOptions options, ILogger log)
     {
+        TlsFiles? tls = options.Tls is null ? null : new TlsFiles(options.Tls);
         _options = new GrpcChannelOptions
         {
             ReceiveBytesMax = Limits.FetchBytesMax + Limits.RequestBytesMax,
             ConnectTimeout = options.ConnectTimeout < options.NodeConnectTimeout && options.ConnectTimeout > TimeSpan.Zero
                 ? options.ConnectTimeout
                 : options.NodeConnectTimeout,
+            Tls = tls is null ? null : () => tls.ForConnection(log),
+            Authorization = options.Credentials?.Header,
+            Headers = new Metadata { { AccessMessages.ClientIdHeader, Uri.EscapeDataString(options.ClientId) } },
         };
         _fetchOptions = _options with { StreamWindowBytes = FetchWindowBytes };
     }
@@ -45,7 +50,8 @@ internal sealed class ChannelPool : IDisposable
     public GrpcChannel For(string address, ChannelUse use) =>
         _channels.GetOrAdd(
             (address, use),
-            static (key, options) => new Lazy<GrpcChannel>(() => GrpcChannel.ForAddress("http://" + key.Address, options)),
+            static (key, options) => new Lazy<GrpcChannel>(
+                () => GrpcChannel.ForAddress((options.Tls is null ? "http://" : "https://") + key.Address, options)),
             use == ChannelUse.Fetch ? _fetchOptions : _options).Value;
 
     public void Dispose()

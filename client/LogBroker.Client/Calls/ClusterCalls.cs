@@ -60,6 +60,7 @@ internal sealed partial class ClusterCalls(BrokerCalls calls)
         ControllerNodeId = status.ControllerNodeId,
         NodeIdsUnheard = [.. status.NodeIdsUnheard],
         Nodes = [.. status.Nodes.Select(Describe)],
+        OpenPorts = [.. status.OpenPorts],
         Problems =
         [
             .. status.Problems.Select(p => new ClusterProblem(p.Sentence, p.Command)

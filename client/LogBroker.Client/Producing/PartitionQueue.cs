@@ -2,15 +2,6 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Client;
 
-/// <summary>What the sender of a partition is to do next.</summary>
-internal enum TakeOutcome
-{
-    Nothing,
-    Batch,
-    NeedsIdentity,
-    NeedsNextEpoch,
-}
-
 /// <summary>The batches of one partition, in order: open, sealed, in flight, answered.</summary>
 /// <remarks>
 /// Order and exactly-once delivery depend on these rules:
@@ -258,7 +249,10 @@ internal sealed class PartitionQueue
             _trouble.LastError = why;
             _trouble.DoubtsLeader = true;
             _trouble.Delay(why.RetryAfter);
+            EndIfForbidden(why);
         }
+
+        _order.Announce();
     }
 
     /// <summary>Uses this producer id and epoch from now on, because <see cref="TryTake"/> asked for one.</summary>
@@ -282,7 +276,10 @@ internal sealed class PartitionQueue
             _sequence.FailToAdopt();
             _trouble.LastError = why;
             _trouble.Delay(why.RetryAfter);
+            EndIfForbidden(why);
         }
+
+        _order.Announce();
     }
 
     /// <summary>The broker wrote it.</summary>
@@ -411,24 +408,34 @@ internal sealed class PartitionQueue
         return health;
     }
 
-    /// <summary>Ends batches whose time is over, and all of a partition that is quarantined and has no leader.</summary>
-    private void ExpireBatches(long now)
+    /// <summary>Ends batches whose time is over, and all after a refusal or when the partition is quarantined and has no leader.</summary>
+    private void ExpireBatches(long now, LogBrokerException? refusal = null)
     {
         bool isHopeless = !_sent.IsAnyInFlight
             && _trouble.LastError is { Reason: ErrorCode.PartitionQuarantined }
             && _core.Metadata.LeaderOf(Topic, Partition) is null;
         foreach (ProducerBatch batch in _order)
         {
-            if (!isHopeless && now - batch.HandedAt < _core.DeliveryTicks)
+            if (!isHopeless && refusal is null && now - batch.HandedAt < _core.DeliveryTicks)
             {
                 break;
             }
 
             if (!batch.IsEnded)
             {
+                batch.LastError = refusal ?? batch.LastError;
                 _unsent.Remove(batch);
                 _sent.Expire(batch, _owner);
             }
+        }
+    }
+
+    /// <summary>Ends the batches that wait when the producer is not let in. Later ones try again.</summary>
+    private void EndIfForbidden(LogBrokerException why)
+    {
+        if (why.Reason is ErrorCode.Unauthenticated or ErrorCode.NotAuthorized && !_sent.IsAnyInFlight)
+        {
+            ExpireBatches(_core.Now(), why);
         }
     }
 
@@ -484,10 +491,3 @@ internal sealed class PartitionQueue
                 && (_unsent.HasSealed || (_unsent.HasOpen && (!_sent.IsAnyInFlight || _unsent.IsOpenDue(now)))));
     }
 }
-
-/// <summary>The result of a sweep of one partition.</summary>
-/// <param name="HasWork">True while anything is unfinished.</param>
-/// <param name="DoubtsLeader">True when metadata should be asked for.</param>
-/// <param name="Silent">The sender whose server has not answered for a while, or null.</param>
-/// <param name="Stuck">The sender whose stream must be broken, or null.</param>
-internal readonly record struct PartitionHealth(bool HasWork, bool DoubtsLeader, NodeSender? Silent, NodeSender? Stuck);

@@ -1,0 +1,134 @@
+using LogBroker.Protocol;
+using LogBroker.Protocol.V1;
+using LogBroker.Rpc;
+
+namespace LogBroker.Client;
+
+/// <summary>
+/// Users, access rules and quotas. The controller makes a change whole or not at all; other nodes know it a moment later. Every call
+/// throws <see cref="LogBrokerException"/> when it is refused. Thread-safe.
+/// </summary>
+public sealed class AccessAdmin
+{
+    // Questions go to the controller too: what it has just changed, others may not have heard of yet.
+    private static readonly CallRules Question =
+        new(null, IsRepeatable: true, NeedsController: true, AttemptTimeout: CallRules.WorkTimeout);
+
+    private static readonly CallRules Change = Question with { IsChange = true };
+
+    // A second attempt would answer that there was nothing to delete.
+    private static readonly CallRules Deletion = Change with { IsRepeatable = false };
+
+    private readonly BrokerCalls _calls;
+
+    internal AccessAdmin(BrokerCalls calls) => _calls = calls;
+
+    /// <summary>Who this client is to the broker. Needs no right.</summary>
+    public async Task<CallerDescription> WhoAmIAsync(CancellationToken cancellationToken = default)
+    {
+        WhoAmIResponse said = await AskAsync(AccessMethods.WhoAmI, new(), Question, cancellationToken).ConfigureAwait(false);
+        return new CallerDescription(said.Principal, said.Method, said.Unrestricted);
+    }
+
+    /// <summary>Creates a user, or replaces the password (8 to 1,024 bytes). A client without TLS sends it unencrypted.</summary>
+    public Task SetUserAsync(string name, string password, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(name);
+        ArgumentNullException.ThrowIfNull(password);
+        return AskAsync(AccessMethods.SetUser, new() { Name = name, Password = password }, Change, cancellationToken);
+    }
+
+    /// <summary>Deletes a user's password, and ends the calls that it let in. The user's rules stay.</summary>
+    /// <exception cref="LogBrokerException">With <see cref="ErrorCode.UnknownUser"/> when there is none.</exception>
+    public Task DeleteUserAsync(string name, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(name);
+        return AskAsync(AccessMethods.DeleteUser, new() { Name = name }, Deletion, cancellationToken);
+    }
+
+    /// <summary>The users who have a password, by name.</summary>
+    public async Task<IReadOnlyList<UserDescription>> ListUsersAsync(CancellationToken cancellationToken = default)
+    {
+        ListUsersResponse said = await AskAsync(AccessMethods.ListUsers, new(), Question, cancellationToken).ConfigureAwait(false);
+        return [.. said.Users.Select(static u => new UserDescription(u.Name, [.. u.Mechanisms]))];
+    }
+
+    /// <summary>Adds rules. One that exists already is no error.</summary>
+    /// <exception cref="ArgumentException">The host of a rule is empty.</exception>
+    public Task CreateRulesAsync(IEnumerable<AccessRule> rules, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(rules);
+        return AskAsync(AccessMethods.CreateAcls, new() { Rules = { rules.Select(MessageOf) } }, Change, cancellationToken);
+    }
+
+    /// <summary>Deletes the rules that match, and returns them. A filter that says nothing matches all.</summary>
+    /// <exception cref="ArgumentException">A text of the filter is empty.</exception>
+    public Task<IReadOnlyList<AccessRule>> DeleteRulesAsync(AccessRuleFilter filter, CancellationToken cancellationToken = default) =>
+        DeleteRulesMatchingAnyAsync([filter], cancellationToken);
+
+    /// <summary>As <see cref="DeleteRulesAsync"/>, for up to 1,000 filters in one change.</summary>
+    public async Task<IReadOnlyList<AccessRule>> DeleteRulesMatchingAnyAsync(
+        IEnumerable<AccessRuleFilter> filters, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(filters);
+        var request = new DeleteAclsRequest { Filters = { filters.Select(MessageOf) } };
+        DeleteAclsResponse said = await AskAsync(AccessMethods.DeleteAcls, request, Deletion, cancellationToken).ConfigureAwait(false);
+        return [.. said.Deleted.Select(AccessMessages.RuleOf)];
+    }
+
+    /// <summary>The rules that match, or (null) all, by principal, resource and name.</summary>
+    /// <exception cref="ArgumentException">A text of the filter is empty.</exception>
+    public async Task<IReadOnlyList<AccessRule>> ListRulesAsync(
+        AccessRuleFilter? filter = null, CancellationToken cancellationToken = default)
+    {
+        var request = new ListAclsRequest { Filter = MessageOf(filter ?? new AccessRuleFilter()) };
+        ListAclsResponse said = await AskAsync(AccessMethods.ListAcls, request, Question, cancellationToken).ConfigureAwait(false);
+        return [.. said.Rules.Select(AccessMessages.RuleOf)];
+    }
+
+    /// <summary>Sets one of <see cref="QuotaKeys"/>.</summary>
+    public Task SetQuotaAsync(QuotaEntity entity, string key, double value, CancellationToken cancellationToken = default) =>
+        AlterQuotasAsync(entity, [new(key, value)], [], cancellationToken);
+
+    /// <summary>Removes one of <see cref="QuotaKeys"/>.</summary>
+    public Task DeleteQuotaAsync(QuotaEntity entity, string key, CancellationToken cancellationToken = default) =>
+        AlterQuotasAsync(entity, [], [key], cancellationToken);
+
+    /// <summary>Sets and removes several of <see cref="QuotaKeys"/> in one change.</summary>
+    public Task AlterQuotasAsync(
+        QuotaEntity entity,
+        IEnumerable<KeyValuePair<string, double>> set,
+        IEnumerable<string> unset,
+        CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(set);
+        ArgumentNullException.ThrowIfNull(unset);
+        var request = new AlterQuotaRequest { Subject = AccessMessages.ToMessage(entity), Set = { set.ToDictionary() }, Unset = { unset } };
+        return AskAsync(AccessMethods.AlterQuota, request, Change, cancellationToken);
+    }
+
+    /// <summary>All quotas.</summary>
+    public async Task<IReadOnlyList<QuotaDescription>> ListQuotasAsync(CancellationToken cancellationToken = default)
+    {
+        ListQuotasResponse said = await AskAsync(AccessMethods.ListQuotas, new(), Question, cancellationToken).ConfigureAwait(false);
+        return [.. said.Quotas.Select(static q => new QuotaDescription(AccessMessages.EntityOf(q.Subject), q.Values.ToDictionary()))];
+    }
+
+    // On the wire an empty text stands for everything, which nobody means whose variable was empty.
+    private static Acl MessageOf(AccessRule rule) => rule.Host is ""
+        ? throw new ArgumentException($"the Host of a rule for {ShownValue.Of(rule.Principal)} is empty; give an IP address, or *")
+        : AccessMessages.ToMessage(rule);
+
+    private static Acl MessageOf(AccessRuleFilter filter)
+    {
+        ArgumentNullException.ThrowIfNull(filter);
+        string? empty = filter.Principal is "" ? "Principal" : filter.Name is "" ? "Name" : filter.Host is "" ? "Host" : null;
+        return empty is null
+            ? AccessMessages.ToMessage(filter)
+            : throw new ArgumentException($"the {empty} of the filter is empty; give one, or null to match all", nameof(filter));
+    }
+
+    private async Task<TResponse> AskAsync<TRequest, TResponse>(
+        Method<TRequest, TResponse> method, TRequest request, CallRules rules, CancellationToken cancellation) =>
+        (await _calls.AskAsync(method, request, rules, cancellation).ConfigureAwait(false)).Response;
+}

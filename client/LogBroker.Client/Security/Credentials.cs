@@ -1,0 +1,106 @@
+using System.Text;
+using LogBroker.Protocol;
+using LogBroker.Rpc;
+
+namespace LogBroker.Client;
+
+/// <summary>
+/// A password or a token that goes with every call, and only inside TLS. The broker prefers it to a client certificate. Nothing here
+/// shows the secret. Thread-safe.
+/// </summary>
+public sealed class Credentials
+{
+    private readonly string _shown;
+
+    private Credentials(string shown, Func<CancellationToken, ValueTask<string>> header)
+    {
+        _shown = shown;
+        Header = header;
+    }
+
+    /// <summary>Gives the value of the header <c>authorization</c>, or throws <see cref="RpcException"/>.</summary>
+    internal Func<CancellationToken, ValueTask<string>> Header { get; }
+
+    /// <summary>A user of <see cref="AccessAdmin.SetUserAsync"/>.</summary>
+    /// <exception cref="ArgumentException">No user can have this name or this password.</exception>
+    public static Credentials Password(string user, string password)
+    {
+        ArgumentNullException.ThrowIfNull(user);
+        ArgumentNullException.ThrowIfNull(password);
+        if (user.Contains(':', StringComparison.Ordinal))
+        {
+            // Not shown: it may be NAME:PASSWORD.
+            throw new ArgumentException("the user has a colon; give the name alone, without \"User:\" and without a password");
+        }
+
+        Check.Text(user, 1, 255, nameof(user));
+        if (password.Length == 0 || password.Any(char.IsControl))
+        {
+            throw new ArgumentException($"the password of {ShownValue.Of(user)} is empty or has a control character, such as a line end");
+        }
+
+        string header = "Basic " + Convert.ToBase64String(Encoding.UTF8.GetBytes($"{user}:{password}"));
+        return new Credentials($"password of {ShownValue.Of(user)}", _ => new(header));
+    }
+
+    /// <summary>An access token of the brokers' identity provider.</summary>
+    /// <exception cref="ArgumentException">It is empty, or has characters that no token has.</exception>
+    public static Credentials Token(string token)
+    {
+        string header = Bearer(token, "the token");
+        return new Credentials("token", _ => new(header));
+    }
+
+    /// <summary>A token in a file, which is read for each call. While it is missing or empty, the last token is used.</summary>
+    /// <exception cref="ArgumentException">The file has no token now.</exception>
+    public static Credentials TokenFile(string file)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(file);
+        string full = Path.GetFullPath(file);
+        string what = $"the token in {file}";
+        string last = Read();
+        return new Credentials(what, _ =>
+        {
+            try
+            {
+                return new(last = Read());
+            }
+            catch (ArgumentException)
+            {
+                return new(last);
+            }
+        });
+
+        string Read() => Bearer(SecretText.ReadFile(full, "token"), what);
+    }
+
+    /// <summary>
+    /// Tokens from a function. It is asked for each call, by several threads at once, so it keeps its token until shortly before that
+    /// expires. When it throws, the call fails with <see cref="ErrorCode.Unauthenticated"/>.
+    /// </summary>
+    public static Credentials TokenProvider(Func<CancellationToken, ValueTask<string>> provider)
+    {
+        ArgumentNullException.ThrowIfNull(provider);
+        return new Credentials("token provider", async cancellation =>
+        {
+            try
+            {
+                return Bearer(await provider(cancellation).AsTask().WaitAsync(cancellation).ConfigureAwait(false), "its token");
+            }
+            catch (Exception e) when (!cancellation.IsCancellationRequested)
+            {
+                // Its message stays out of ours, which is logged: it may quote an answer that has a token.
+                string message = $"the token provider gave no token: {e.GetType().Name}, which is among the inner exceptions";
+                throw new RpcException(new Status(StatusCode.Unauthenticated, message), [], e);
+            }
+        });
+    }
+
+    /// <summary>Which kind it is, without the secret.</summary>
+    public override string ToString() => _shown;
+
+    private static string Bearer(string? token, string what) =>
+        token?.Trim() is { Length: > 0 } text && !text.AsSpan().ContainsAnyExceptInRange('!', '~')
+            ? "Bearer " + text
+            : throw new ArgumentException($"{what} is empty, or is not one word of ASCII; give the token alone, without \"Bearer\"");
+}
