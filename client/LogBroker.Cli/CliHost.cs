@@ -28,6 +28,9 @@ internal sealed class CliHost
     /// <summary>True when a person types into stdin.</summary>
     public bool StdinIsTerminal { get; init; }
 
+    /// <summary>Shows a question and reads the answer unseen; that is null when the person gives up. Null without a terminal.</summary>
+    public Func<string, string?>? AskHidden { get; init; }
+
     /// <summary>Characters of a line of the terminal.</summary>
     public int TerminalColumns { get; init; } = 120;
 
@@ -61,6 +64,7 @@ internal sealed class CliHost
             StdoutIsTerminal = stdoutIsTerminal,
             StderrIsTerminal = stderrIsTerminal,
             StdinIsTerminal = !Console.IsInputRedirected,
+            AskHidden = stderrIsTerminal && !Console.IsInputRedirected ? PasswordPrompt.FromTerminal : null,
             StdinFile = StandardStream.InputFile(),
             TerminalColumns = stdoutIsTerminal || stderrIsTerminal ? Columns() : 120,
             UsesColor = stdoutIsTerminal && ColorIsWelcome(System.Environment.GetEnvironmentVariable),

@@ -12,7 +12,7 @@ internal sealed class CommandContext
     private const string TimeoutVariable = "LOGBROKER_TIMEOUT";
 
     private OutputWriter? _output;
-    private string? _servers;
+    private LogBrokerClientOptions? _connection;
 
     public CommandContext(CliHost host, ParseResult arguments, GlobalOptions globals)
     {
@@ -76,26 +76,22 @@ internal sealed class CommandContext
     public OutputWriter Output => _output ??= OutputWriter.Create(Format, Host);
 
     /// <summary>The brokers to ask first.</summary>
-    public string Servers
-    {
-        get
-        {
-            string? servers = _servers ?? Arguments.GetValue(Globals.Servers) ?? FromEnvironment(Globals.Servers);
-            return string.IsNullOrWhiteSpace(servers) ? "localhost:7070" : servers;
-        }
-    }
+    public string Servers => Connection.Servers;
+
+    /// <summary>Servers, TLS and credentials. Found when first needed, so that commands without a broker read no profile.</summary>
+    public LogBrokerClientOptions Connection => _connection ??= ConnectionChoice.Make(this);
 
     /// <summary>What the environment says in place of an option that is not given, or null.</summary>
     public string? FromEnvironment(Option option)
     {
-        string? text = option == Globals.Servers ? Host.Environment("LOGBROKER_SERVERS")
+        string? text = option == Globals.Servers && Arguments.GetValue(Globals.Profile) is null ? Host.Environment("LOGBROKER_SERVERS")
             : option == Globals.Timeout ? Host.Environment(TimeoutVariable)
             : null;
         return string.IsNullOrWhiteSpace(text) ? null : text.Trim();
     }
 
-    /// <summary>Uses these brokers from now on, whatever the command line says.</summary>
-    public void UseServers(string servers) => _servers = servers;
+    /// <summary>Uses these brokers from now on, without TLS and credentials, whatever options, environment and profile say.</summary>
+    public void UseServers(string servers) => _connection = new LogBrokerClientOptions { Servers = servers };
 
     /// <summary>Makes a client; the caller disposes of it.</summary>
     /// <exception cref="CliException">The list of servers is none.</exception>
@@ -114,31 +110,17 @@ internal sealed class CommandContext
     public LogBrokerClient CreateImpatientClient() =>
         CreateClient(Timeout is { } timeout && timeout < Host.NodePatience ? timeout : Host.NodePatience);
 
-    private LogBrokerClient CreateClient(TimeSpan timeout, OutageNotice? notice)
-    {
-        try
+    private LogBrokerClient CreateClient(TimeSpan timeout, OutageNotice? notice) =>
+        ConnectionChoice.Checked(() => new LogBrokerClient(Connection with
         {
-            return new LogBrokerClient(new LogBrokerClientOptions
-            {
-                Servers = Servers,
-                ClientId = "logbroker-cli",
-                // Below the other, so that an unreachable broker is called that and not slow.
-                ConnectTimeout = Timeout is null ? TimeSpan.FromSeconds(2) : timeout * 0.8,
-                NodeConnectTimeout = Host.NodePatience,
-                RequestTimeout = timeout,
-                LoggerFactory = StderrLogger.Factory(Host, IsVerbose, notice),
-                TimeProvider = Host.Time,
-            });
-        }
-        catch (FormatException e)
-        {
-            throw CliException.Usage("--servers: " + e.Message);
-        }
-        catch (ArgumentException e)
-        {
-            throw CliException.Usage(e.Message);
-        }
-    }
+            ClientId = "logbroker-cli",
+            // Below the other, so that an unreachable broker is called that and not slow.
+            ConnectTimeout = Timeout is null ? TimeSpan.FromSeconds(2) : timeout * 0.8,
+            NodeConnectTimeout = Host.NodePatience,
+            RequestTimeout = timeout,
+            LoggerFactory = StderrLogger.Factory(Host, IsVerbose, notice),
+            TimeProvider = Host.Time,
+        }));
 
     /// <summary>The progress line that is shown, or null.</summary>
     public ProgressLine? Progress { get; set; }
@@ -161,6 +143,16 @@ internal sealed class CommandContext
         if (hint is not null)
         {
             Note("hint: " + hint);
+        }
+    }
+
+    /// <summary>Writes a list, and tells a person when it is empty.</summary>
+    public void List(string name, OutputRecord[] records, string whenEmpty)
+    {
+        Output.List(name, records);
+        if (records.Length == 0 && Format == OutputFormat.Table)
+        {
+            Note(whenEmpty);
         }
     }
 
@@ -190,8 +182,10 @@ internal sealed class CommandContext
 
         if (!Host.StdinIsTerminal || !Host.StderrIsTerminal)
         {
+            bool hasDryRun = Arguments.CommandResult.Command.Options.Any(o => o.Name == "--dry-run");
             throw CliException.Usage(
-                "refused: this changes what is there, and there is no terminal to ask on", "add --yes, or --dry-run to look first");
+                "refused: this changes what is there, and there is no terminal to ask on",
+                hasDryRun ? "add --yes, or --dry-run to look first" : "add --yes");
         }
 
         await Host.Stderr.WriteAsync(question + " [y/N] ");

@@ -34,6 +34,12 @@ internal sealed class CommandTree
         Root.Subcommands.Add(GroupCommands.Create());
         Root.Subcommands.Add(TableCommands.Create());
         Root.Subcommands.Add(ClusterCommands.Create());
+        Root.Subcommands.Add(CertsCommands.Create());
+        Root.Subcommands.Add(ProfileCommands.Create());
+        Root.Subcommands.Add(UserCommands.WhoAmI());
+        Root.Subcommands.Add(UserCommands.Create());
+        Root.Subcommands.Add(AclCommands.Create());
+        Root.Subcommands.Add(QuotaCommands.Create());
         Root.Subcommands.Add(DevCommands.Create());
         Root.Subcommands.Add(ConfigCommands.Create());
         Root.Subcommands.Add(StorageCommands.Create());

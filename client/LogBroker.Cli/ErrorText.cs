@@ -1,3 +1,4 @@
+using System.Security.Authentication;
 using LogBroker.Client;
 using LogBroker.Protocol;
 
@@ -39,7 +40,7 @@ internal static class ErrorText
 
         // A producer begins with what became of the record: "not sent to orders/0 within 30 s".
         if (failure is ServerUnreachableException && !message.StartsWith("not ", StringComparison.Ordinal)
-            && !message.StartsWith("cannot reach", StringComparison.OrdinalIgnoreCase)
+            && !message.StartsWith("cannot ", StringComparison.OrdinalIgnoreCase)
             && !message.Contains("can be reached", StringComparison.OrdinalIgnoreCase))
         {
             message = $"cannot reach {server}: {message}";
@@ -91,10 +92,38 @@ internal static class ErrorText
         return false;
     }
 
+    private static bool IsOfHandshake(Exception? failure) =>
+        failure is not null && (failure is AuthenticationException || IsOfHandshake(failure.InnerException));
+
+    /// <summary>The command that gives the missing right, or null when the broker has not named it.</summary>
+    private static string? AllowingCommand(IReadOnlyDictionary<string, string> details)
+    {
+        if (!details.TryGetValue("principal", out string? principal) || !details.TryGetValue("name", out string? name)
+            || !Enum.TryParse(details.GetValueOrDefault("operation"), ignoreCase: true, out AccessOperation operation)
+            || !Enum.TryParse(details.GetValueOrDefault("resource"), ignoreCase: true, out AccessResource resource))
+        {
+            return null;
+        }
+
+        string what = resource == AccessResource.Cluster ? "--cluster" : $"--{RuleOptions.Word(resource)} {RepeatedCommand.Quoted(name)}";
+        return operation == AccessOperation.IdempotentWrite
+            ? $"logbroker acl allow {RepeatedCommand.Quoted(principal)} --producer --topic TOPIC"
+            : $"logbroker acl allow {RepeatedCommand.Quoted(principal)} --operation {RuleOptions.Word(operation)} {what}";
+    }
+
     private static string? Hint(LogBrokerException failure, CommandContext context) => failure.Reason switch
     {
         _ when IsOtherPort(failure) =>
             "-s takes the gRPC port of a broker: by default 7070; the line 'LogBroker ready' names it",
+        ErrorCode.Unauthenticated when IsOfHandshake(failure) =>
+            "--tls-ca FILE names the cluster's authority; logbroker certs list shows hosts and expiry",
+        ErrorCode.Unauthenticated when context.Connection is { Credentials: null, Tls: null or { CertificateFile: null } } =>
+            "say who you are: --tls-dir DIR, or --tls-ca FILE --user NAME; a profile holds only for the servers that it names",
+        ErrorCode.NotAuthorized when AllowingCommand(failure.Details) is { } command =>
+            "unless a rule denies it, an administrator allows it with: " + command,
+        ErrorCode.UnknownUser => "see: logbroker user list",
+        ErrorCode.None when IsOfHandshake(failure) =>
+            "for a broker without TLS leave out --tls, --tls-dir, --tls-ca and --user, also in the environment and the profile",
         ErrorCode.OutcomeUnknown when failure is { Topic: { } topic, Partition: null } =>
             $"see whether it was done: logbroker topic describe {topic}",
         ErrorCode.None when failure.Partition is not null && failure.InnerException is not ServerUnreachableException => LeadersHint,

@@ -7,7 +7,25 @@ internal sealed class GlobalOptions
 {
     /// <summary>Brokers to ask first.</summary>
     public Option<string?> Servers { get; } = Options.Text(
-        "--servers", "-s", "HOST:PORT,…", "Brokers to ask first; default LOGBROKER_SERVERS, then localhost:7070.");
+        "--servers", "-s", "HOST:PORT,…", "Brokers to ask first; default LOGBROKER_SERVERS, then the profile's, then localhost:7070.");
+
+    /// <summary>The profile.</summary>
+    public Option<string?> Profile { get; } =
+        Options.Text("--profile", null, "NAME", "Its servers and credentials; default LOGBROKER_PROFILE, then the current one.");
+
+    /// <summary>TLS without files.</summary>
+    public Option<bool> Tls { get; } = Options.Switch("--tls", null, "Use TLS. The next three options imply it.");
+
+    /// <summary>Authority, certificate and key.</summary>
+    public Option<string?> TlsDirectory { get; } =
+        Options.Text("--tls-dir", null, "DIR", "A directory with ca.crt, and with your tls.crt and tls.key.");
+
+    /// <summary>The authority.</summary>
+    public Option<string?> TlsAuthority { get; } = Options.Text("--tls-ca", null, "FILE", "Authorities to trust; default the system's.");
+
+    /// <summary>Whose password is sent.</summary>
+    public Option<string?> User { get; } =
+        Options.Text("--user", null, "NAME", "Call as this user. The password is asked for, or is in LOGBROKER_PASSWORD_FILE.");
 
     /// <summary>The shape of the output.</summary>
     public Option<string?> Output { get; } = Options.Choice(
@@ -36,5 +54,5 @@ internal sealed class GlobalOptions
     public Option<bool> NoColor { get; } = Options.Switch("--no-color", null, "No colours; NO_COLOR in the environment says the same.");
 
     /// <summary>All of them, in the order of the help.</summary>
-    public IReadOnlyList<Option> All => [Servers, Output, Timeout, Quiet, Verbose, NoColor];
+    public IReadOnlyList<Option> All => [Servers, Profile, Tls, TlsDirectory, TlsAuthority, User, Output, Timeout, Quiet, Verbose, NoColor];
 }

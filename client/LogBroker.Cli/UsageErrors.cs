@@ -15,6 +15,9 @@ internal static class UsageErrors
         ["--max-messages"] = "--count",
         ["--to-earliest"] = "--to start",
         ["--to-latest"] = "--to end",
+        ["--command-config"] = "--profile",
+        ["--password"] = "--password-stdin",
+        ["--token"] = "--token-file",
         ["--execute"] = "--apply",
         ["--add-config"] = "--set",
         ["--delete-config"] = "--unset",
@@ -53,6 +56,11 @@ internal static class UsageErrors
     {
         bool isOption = token.StartsWith('-') && token.Length > 1;
         string word = isOption ? token.Split('=')[0] : token;
+        if (!isOption && command.Options.Any(o => o.Name == "--password-stdin"))
+        {
+            return "unexpected argument, which is not shown: a password is asked for, or read by --password-stdin or --password-file";
+        }
+
         IEnumerable<string> candidates = isOption
             ? command.Options.Concat(tree.Globals.All).SelectMany(o => o.Aliases.Append(o.Name))
                 .Where(n => n.StartsWith("--", StringComparison.Ordinal))

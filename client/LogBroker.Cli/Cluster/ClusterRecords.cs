@@ -27,17 +27,23 @@ internal static class ClusterRecords
             { "logBytes", logBytes, HumanSize.Bytes(logBytes) },
             { "nodes", view.Nodes.Select(NodeOfStatus).ToArray() },
             { "problems", health.Findings.Select(Finding).ToArray() },
+            { "openPorts", OpenPortRecords(view) },
         };
     }
 
     /// <summary>The health alone.</summary>
-    public static OutputRecord Health(ClusterHealth health) => new()
+    public static OutputRecord Health(ClusterView view, ClusterHealth health) => new()
     {
         { "healthy", health.IsHealthy, health.IsHealthy ? "yes" : "NO" },
         { "severity", Word(health.Worst) },
         { "summary", health.Summary },
         { "problems", health.Findings.Select(Finding).ToArray() },
+        { "openPorts", OpenPortRecords(view) },
     };
+
+    /// <summary>The ports that other machines reach without encryption or authentication. They do not count against the health.</summary>
+    public static IEnumerable<(int NodeId, string Sentence)> OpenPorts(ClusterView view) =>
+        view.Nodes.SelectMany(node => (node.Status?.OpenPorts ?? []).Select(sentence => (node.NodeId, sentence)));
 
     /// <summary>A line of <c>cluster nodes</c>.</summary>
     public static OutputRecord Node(NodeView node) => new()
@@ -84,6 +90,9 @@ internal static class ClusterRecords
             { "replicas", partition.Progress.Select(Replica).ToArray() },
         };
     }
+
+    private static OutputRecord[] OpenPortRecords(ClusterView view) =>
+        [.. OpenPorts(view).Select(port => new OutputRecord { { "nodeId", port.NodeId }, { "sentence", port.Sentence } })];
 
     private static OutputRecord NodeOfStatus(NodeView node)
     {

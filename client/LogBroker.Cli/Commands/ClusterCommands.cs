@@ -64,20 +64,20 @@ internal static class ClusterCommands
                 + "6 nobody answers; 7 --wait-healthy was in vain.",
             Run = (context, ct) => watch.RunAsync(
                 context,
-                (_, health, at) =>
+                (view, health, at) =>
                 {
-                    WriteHealth(context, health, at);
+                    WriteHealth(context, view, health, at);
                     return health.Exit;
                 },
                 ct),
         };
     }
 
-    private static void WriteHealth(CommandContext context, ClusterHealth health, string? at)
+    private static void WriteHealth(CommandContext context, ClusterView view, ClusterHealth health, string? at)
     {
         if (context.HasOutputFormat)
         {
-            context.Output.Single(ClusterRecords.Health(health));
+            context.Output.Single(ClusterRecords.Health(view, health));
             return;
         }
 
@@ -87,7 +87,8 @@ internal static class ClusterCommands
             Severity.Warning => "WARNING: ",
             _ => "",
         };
-        string line = $"{(at is null ? "" : at + " ")}{word}{OutputText.Visible(health.Summary)}\n";
+        string line = $"{(at is null ? "" : at + " ")}{word}{OutputText.Visible(health.Summary)}\n"
+            + string.Concat(ClusterRecords.OpenPorts(view).Select(p => $"open on node {p.NodeId}: {OutputText.Visible(p.Sentence)}\n"));
         context.Host.Stdout.Write(System.Text.Encoding.UTF8.GetBytes(line));
     }
 }

@@ -64,9 +64,10 @@ internal static class TopicCommands
                         isDry,
                         ct);
                 }
-                catch (LogBrokerException e) when (e.Reason == ErrorCode.TopicAlreadyExists && context.Arguments.GetValue(ifNotExists))
+                catch (LogBrokerException e) when (
+                    e.Reason is ErrorCode.TopicAlreadyExists or ErrorCode.NotAuthorized && context.Arguments.GetValue(ifNotExists))
                 {
-                    TopicDescription existing = await client.Topics.GetAsync(topic, ct);
+                    TopicDescription existing = await ExistingAsync(client, topic, e, ct);
                     context.Outcome(TopicRecords.Whole(existing), $"topic {topic} exists, with {Shape(existing)}");
                     return ExitCode.Ok;
                 }
@@ -77,6 +78,20 @@ internal static class TopicCommands
                 return ExitCode.Ok;
             },
         };
+    }
+
+    /// <summary>The topic that could not be created. When there is none, the refusal says more.</summary>
+    private static async Task<TopicDescription> ExistingAsync(
+        LogBrokerClient client, string topic, LogBrokerException refusal, CancellationToken ct)
+    {
+        try
+        {
+            return await client.Topics.GetAsync(topic, ct);
+        }
+        catch (LogBrokerException e) when (e.Reason == ErrorCode.UnknownTopicOrPartition && refusal.Reason == ErrorCode.NotAuthorized)
+        {
+            throw refusal;
+        }
     }
 
     private static CliCommand List()

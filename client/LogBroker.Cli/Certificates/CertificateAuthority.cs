@@ -1,0 +1,84 @@
+using System.Net;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using LogBroker.Protocol;
+
+namespace LogBroker.Cli;
+
+/// <summary>Issues certificates with ECDSA P-256 keys, and with the extensions that RFC 5280 and strict verifiers ask for.</summary>
+/// <param name="own">Its certificate, with the private key.</param>
+internal sealed class CertificateAuthority(X509Certificate2 own)
+{
+    /// <summary>How long a new authority is valid.</summary>
+    public const int LifeDays = 3650;
+
+    private const string ServerAuthentication = "1.3.6.1.5.5.7.3.1";
+    private const string ClientAuthentication = "1.3.6.1.5.5.7.3.2";
+
+    /// <summary>For machines whose clocks are behind.</summary>
+    private static readonly TimeSpan Backdating = TimeSpan.FromHours(1);
+
+    /// <summary>The certificate and key of a new authority. Its name is its own, so that errors tell two authorities apart.</summary>
+    public static X509Certificate2 CreateRoot(DateTimeOffset now)
+    {
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        string name = "LogBroker authority " + RandomNumberGenerator.GetHexString(8, lowercase: true);
+        CertificateRequest request = RequestOf(name, key, X509KeyUsageFlags.KeyCertSign | X509KeyUsageFlags.CrlSign);
+        request.CertificateExtensions.Add(X509BasicConstraintsExtension.CreateForCertificateAuthority(pathLengthConstraint: 0));
+        return request.CreateSelfSigned(now - Backdating, now.AddDays(LifeDays));
+    }
+
+    /// <summary>A certificate with a new key. It does not outlive the authority.</summary>
+    public X509Certificate2 Issue(CertificateHolder holder, DateTimeOffset now, int days)
+    {
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        CertificateRequest request = RequestOf(holder.Name, key, X509KeyUsageFlags.DigitalSignature);
+        var usages = new OidCollection { new Oid(ClientAuthentication) };
+        if (holder.Node is not null)
+        {
+            usages.Add(new Oid(ServerAuthentication));
+            request.CertificateExtensions.Add(NamesOf(holder));
+        }
+
+        bool hasKeyId = own.Extensions.OfType<X509SubjectKeyIdentifierExtension>().Any();
+        request.CertificateExtensions.Add(X509AuthorityKeyIdentifierExtension.CreateFromCertificate(own, hasKeyId, !hasKeyId));
+        request.CertificateExtensions.Add(X509BasicConstraintsExtension.CreateForEndEntity(critical: true));
+        request.CertificateExtensions.Add(new X509EnhancedKeyUsageExtension(usages, critical: false));
+        X509SignatureGenerator signer = own.GetRSAPrivateKey() is { } rsa
+            ? X509SignatureGenerator.CreateForRSA(rsa, RSASignaturePadding.Pkcs1)
+            : X509SignatureGenerator.CreateForECDsa(own.GetECDsaPrivateKey()!);
+        DateTimeOffset until = now.AddDays(days) < own.NotAfter ? now.AddDays(days) : own.NotAfter;
+        using X509Certificate2 issued =
+            request.Create(own.SubjectName, signer, now - Backdating, until, RandomNumberGenerator.GetBytes(16));
+        return issued.CopyWithPrivateKey(key);
+    }
+
+    private static CertificateRequest RequestOf(string name, ECDsa key, X509KeyUsageFlags usage)
+    {
+        var subject = new X500DistinguishedNameBuilder();
+        subject.AddCommonName(name);
+        var request = new CertificateRequest(subject.Build(), key, HashAlgorithmName.SHA256);
+        request.CertificateExtensions.Add(new X509KeyUsageExtension(usage, critical: true));
+        request.CertificateExtensions.Add(new X509SubjectKeyIdentifierExtension(request.PublicKey, critical: false));
+        return request;
+    }
+
+    private static X509Extension NamesOf(CertificateHolder node)
+    {
+        var names = new SubjectAlternativeNameBuilder();
+        foreach (string host in node.Hosts)
+        {
+            if (IPAddress.TryParse(host, out IPAddress? address))
+            {
+                names.AddIpAddress(address);
+            }
+            else
+            {
+                names.AddDnsName(host);
+            }
+        }
+
+        names.AddUri(new Uri(CertificateChecks.NodeUriPrefix + node.Node));
+        return names.Build();
+    }
+}

@@ -1,0 +1,94 @@
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using LogBroker.Client;
+using LogBroker.Protocol;
+
+namespace LogBroker.Cli;
+
+/// <summary>The directory of <c>certs</c>: the authority, and a directory for each node and client.</summary>
+internal sealed class CertificateDirectory(string root)
+{
+    public string Root => root;
+
+    public string AuthorityFile => Path.Combine(root, PemFiles.AuthorityName);
+
+    public string AuthorityKeyFile => Path.Combine(root, "ca.key");
+
+    /// <summary>True when it has nothing that a new authority would replace or disown.</summary>
+    public bool IsNew => !Path.Exists(AuthorityFile) && !Path.Exists(AuthorityKeyFile) && Names().Length == 0;
+
+    /// <summary>Those who have a certificate here.</summary>
+    public string[] Names() => Directory.Exists(root)
+        ? [.. Directory.GetDirectories(root).Select(d => Path.GetFileName(d)).Where(Has).Order(StringComparer.Ordinal)]
+        : [];
+
+    public string PathOf(string name, string file = "") => Path.Combine(root, name, file);
+
+    /// <exception cref="InvalidDataException">The certificate cannot be read.</exception>
+    public X509Certificate2 CertificateOf(string name) => PemFiles.ReadCertificates(PathOf(name, PemFiles.CertificateName))[0];
+
+    /// <summary>Whom the certificate in a directory is for.</summary>
+    /// <exception cref="InvalidDataException">It cannot be read, or is not one that this command made there.</exception>
+    public CertificateHolder HolderOf(string name)
+    {
+        using X509Certificate2 certificate = CertificateOf(name);
+        return certificate.GetNameInfo(X509NameType.SimpleName, forIssuer: false) == name
+            ? new CertificateHolder(name, CertificateChecks.NodeOf(certificate)?.Value, [.. CertificateChecks.HostsOf(certificate)])
+            : throw new InvalidDataException(
+                $"{PathOf(name)} has the certificate of {ShownValue.Of(certificate.Subject)}, not of {name}; move it out of {root}");
+    }
+
+    /// <summary>What to issue so that a holder has all files and all hosts, the earlier ones too; null when nothing is missing.</summary>
+    public CertificateHolder? MissingOf(CertificateHolder wanted)
+    {
+        if (!Has(wanted.Name))
+        {
+            return wanted;
+        }
+
+        IReadOnlyList<string> hosts = HolderOf(wanted.Name).Hosts;
+        bool hasFiles = File.Exists(PathOf(wanted.Name, PemFiles.KeyName)) && File.Exists(PathOf(wanted.Name, PemFiles.AuthorityName));
+        return hasFiles && !wanted.Hosts.Except(hosts).Any() ? null : wanted with { Hosts = [.. wanted.Hosts.Union(hosts)] };
+    }
+
+    /// <summary>Issues certificates, in a new directory by a new authority. No file is replaced before all are written.</summary>
+    /// <exception cref="InvalidDataException">The authority cannot be used.</exception>
+    public void Issue(IEnumerable<CertificateHolder> holders, DateTimeOffset now, int days)
+    {
+        using var files = new FileReplacement();
+        bool isNew = IsNew;
+        using X509Certificate2 own = isNew ? CertificateAuthority.CreateRoot(now) : ReadAuthority(now);
+        if (isNew)
+        {
+            AddPair(files, own, AuthorityFile, AuthorityKeyFile);
+        }
+
+        string trusted = (isNew ? own.ExportCertificatePem() : PemFiles.ReadCertificates(AuthorityFile).ExportCertificatePems()) + "\n";
+        foreach (CertificateHolder holder in holders)
+        {
+            using X509Certificate2 issued = new CertificateAuthority(own).Issue(holder, now, days);
+            files.Add(PathOf(holder.Name, PemFiles.AuthorityName), trusted, isSecret: false);
+            AddPair(files, issued, PathOf(holder.Name, PemFiles.CertificateName), PathOf(holder.Name, PemFiles.KeyName));
+        }
+
+        files.Commit();
+    }
+
+    private static void AddPair(FileReplacement files, X509Certificate2 certificate, string certificateFile, string keyFile)
+    {
+        using ECDsa key = certificate.GetECDsaPrivateKey()!;
+        files.Add(keyFile, key.ExportPkcs8PrivateKeyPem() + "\n", isSecret: true);
+        files.Add(certificateFile, certificate.ExportCertificatePem() + "\n", isSecret: false);
+    }
+
+    private bool Has(string name) => File.Exists(PathOf(name, PemFiles.CertificateName));
+
+    private X509Certificate2 ReadAuthority(DateTimeOffset now)
+    {
+        X509Certificate2 own = PemFiles.ReadIdentity(AuthorityFile, AuthorityKeyFile).TargetCertificate;
+        string? problem = own.Extensions.OfType<X509BasicConstraintsExtension>().Any(e => e.CertificateAuthority)
+            ? CertificateChecks.TimeProblemOf(own, now)
+            : "is not the certificate of an authority";
+        return problem is null ? own : throw new InvalidDataException($"{AuthorityFile} {problem}");
+    }
+}

@@ -1,0 +1,160 @@
+using System.CommandLine;
+using LogBroker.Client;
+using LogBroker.Protocol;
+
+namespace LogBroker.Cli;
+
+/// <summary><c>acl allow</c>, <c>deny</c>, <c>list</c> and <c>delete</c>.</summary>
+internal static class AclCommands
+{
+    /// <summary>The group.</summary>
+    public static CliCommand Create() => new("acl", "Say who may do what. What no rule allows is denied.")
+    {
+        Add(
+            AccessPermission.Allow,
+            "Give a user rights.",
+            ("acl allow shop --producer --topic orders", "write to a topic"),
+            ("acl allow billing --consumer -t orders -g billing", "read it with a group"),
+            ("acl allow shop --operation all --topic shop. --prefix", "everything on topics that begin with shop."),
+            ("acl allow monitor --operation describe --cluster", "cluster status and cluster health")),
+        Add(
+            AccessPermission.Deny,
+            "Forbid a user something, whatever other rules allow.",
+            ("acl deny shop --operation delete --topic '*'", "no topic and no record")),
+        List(),
+        Delete(),
+    };
+
+    private static CliCommand Add(AccessPermission permission, string description, params (string, string)[] examples)
+    {
+        var options = new RuleOptions();
+        var command = new CliCommand(RuleOptions.Word(permission), description)
+        {
+            Examples = examples,
+            Run = async (context, ct) =>
+            {
+                AccessRule[] rules = options.Rules(context.Arguments, permission);
+                Array.ForEach(rules, RequireNoWildcard);
+                await using LogBrokerClient client = await UserCommands.ConnectAsync(context, ct);
+                await client.Access.CreateRulesAsync(rules, ct);
+                Array.ForEach(rules, rule => TopicChange.DiffLine(context, '+', Sentence(rule)));
+                return Report(context, rules, $"added {HumanSize.Counted(rules.Length, "rule")}");
+            },
+        };
+        return options.AddTo(command, isFilter: false);
+    }
+
+    private static CliCommand List()
+    {
+        var options = new RuleOptions();
+        var command = new CliCommand("list", "List access rules.")
+        {
+            Examples =
+            [
+                ("acl list shop", "the rules that name this user"),
+                ("acl list --topic orders", "all that cover this topic, by a prefix or '*' too"),
+            ],
+            Run = async (context, ct) =>
+            {
+                AccessRuleFilter[] filters = options.Filters(context.Arguments, AccessPattern.Match);
+                await using LogBrokerClient client = await UserCommands.ConnectAsync(context, ct);
+                context.List("rules", [.. (await FindAsync(client, filters, ct)).Select(RecordOf)], "no rule matches");
+                return ExitCode.Ok;
+            },
+        };
+        return options.AddTo(command, isFilter: true);
+    }
+
+    private static CliCommand Delete()
+    {
+        var options = new RuleOptions();
+        var change = new TopicChange();
+        Option<bool> dryRun = Options.Switch("--dry-run", null, "Show the rules, and delete none.");
+        Option<bool> all = Options.Switch("--all", null, "Needed when nothing narrows the choice.");
+        var command = new CliCommand("delete", "Delete access rules.")
+        {
+            Options = { all, change.Yes, dryRun },
+            Examples =
+            [
+                ("acl delete shop", "all rules that name this user"),
+                ("acl delete shop --producer --topic orders", "what acl allow made with these words"),
+            ],
+            Run = async (context, ct) =>
+            {
+                AccessRuleFilter[] filters = options.Filters(context.Arguments, AccessPattern.Literal);
+                if (filters.Contains(new AccessRuleFilter()) && !context.Arguments.GetValue(all))
+                {
+                    throw CliException.Usage("this would delete every rule; name a user or a resource, or add --all");
+                }
+
+                await using LogBrokerClient client = await UserCommands.ConnectAsync(context, ct);
+                AccessRule[] found = await FindAsync(client, filters, ct);
+                if (found.Length == 0)
+                {
+                    throw new CliException(ExitCode.NotFound, "no rule matches", "a prefix needs --prefix; see: logbroker acl list");
+                }
+
+                Array.ForEach(found, rule => TopicChange.DiffLine(context, '-', Sentence(rule)));
+                if (context.Arguments.GetValue(dryRun))
+                {
+                    return Report(context, found, "nothing was deleted (dry run)");
+                }
+
+                string question = $"delete {HumanSize.Counted(found.Length, "rule")}?";
+                await context.ConfirmAsync(context.Arguments.GetValue(change.Yes), question, ct);
+                IReadOnlyList<AccessRule> deleted = await client.Access.DeleteRulesMatchingAnyAsync(filters, ct);
+                return Report(context, deleted, $"deleted {HumanSize.Counted(deleted.Count, "rule")}");
+            },
+        };
+        return options.AddTo(command, isFilter: true);
+    }
+
+    /// <summary>A rule for <c>shop*</c> would be kept, and cover nothing.</summary>
+    private static void RequireNoWildcard(AccessRule rule)
+    {
+        if (rule.Name.EndsWith('*') && (rule.Name != AccessRule.Any || rule.Pattern == AccessPattern.Prefixed))
+        {
+            throw CliException.Usage(
+                $"--{RuleOptions.Word(rule.Resource)} {ShownValue.Of(rule.Name)}: write '*' alone, or a beginning without * and --prefix");
+        }
+    }
+
+    private static async Task<AccessRule[]> FindAsync(LogBrokerClient client, AccessRuleFilter[] filters, CancellationToken ct)
+    {
+        AccessRuleFilter asked = filters is [var only] ? only : new AccessRuleFilter { Principal = filters[0].Principal };
+        IReadOnlyList<AccessRule> rules = await client.Access.ListRulesAsync(asked, ct);
+        return [.. rules.Where(rule => filters.Length == 1 || filters.Any(filter => filter.Matches(rule)))];
+    }
+
+    private static ExitCode Report(CommandContext context, IEnumerable<AccessRule> rules, string words)
+    {
+        if (context.HasOutputFormat)
+        {
+            context.Output.List("rules", rules.Select(RecordOf));
+        }
+
+        context.Note(words);
+        return ExitCode.Ok;
+    }
+
+    private static string Sentence(AccessRule rule)
+    {
+        string what = rule.Resource == AccessResource.Cluster ? "the cluster"
+            : rule.Pattern == AccessPattern.Prefixed ? $"{RuleOptions.Word(rule.Resource)}s that begin with {rule.Name}"
+            : $"{RuleOptions.Word(rule.Resource)} {rule.Name}";
+        string from = rule.Host == AccessRule.Any ? "" : $" from {rule.Host}";
+        return OutputText.Visible(
+            $"{RuleOptions.Word(rule.Permission)} {rule.Principal}{from}: {RuleOptions.Word(rule.Operation)} on {what}");
+    }
+
+    private static OutputRecord RecordOf(AccessRule rule) => new()
+    {
+        { "principal", rule.Principal },
+        { "permission", RuleOptions.Word(rule.Permission) },
+        { "operation", RuleOptions.Word(rule.Operation) },
+        { "resource", RuleOptions.Word(rule.Resource) },
+        { "name", rule.Name },
+        { "pattern", RuleOptions.Word(rule.Pattern) },
+        { "host", rule.Host },
+    };
+}

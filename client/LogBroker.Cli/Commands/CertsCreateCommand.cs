@@ -1,0 +1,109 @@
+using System.CommandLine;
+using LogBroker.Protocol;
+
+namespace LogBroker.Cli;
+
+/// <summary><c>certs create</c>: makes what is missing, and says what goes where.</summary>
+internal static class CertsCreateCommand
+{
+    /// <summary>The command.</summary>
+    public static CliCommand Create()
+    {
+        var options = new CertificateOptions();
+        Option<string?> nodes = Options.Text("--nodes", "-n", "ID@HOST,…", "As the broker's --cluster; plain hosts are numbered from 1.");
+        Option<string[]> aliases = Options.Many("--alias", null, "ID@HOST,…", "More names or addresses of these nodes.");
+        Option<string[]> clients = Options.Many("--clients", null, "NAME,…", "Users who get a client certificate, beside admin.");
+        return new CliCommand("create", "Make an authority, and certificates for nodes, the administrator and clients.")
+        {
+            Options = { nodes, aliases, clients, options.Out, options.Days },
+            Examples =
+            [
+                ("certs create --nodes host1,host2,host3", "a cluster of three"),
+                ("certs create --nodes 10.0.0.1 --alias 1@broker.test", "one node with two names"),
+                ("certs create --clients shop,billing", "later, by the same authority"),
+            ],
+            Details = "Run again, it keeps the authority and adds only what is missing.",
+            Run = options.InDirectory((context, directory) =>
+            {
+                ParseResult given = context.Arguments;
+                NodeEntry[] cluster = given.GetValue(nodes) is { } list ? NodeEntry.Parse(list, nodes.Name, requiresIds: false) : [];
+                NodeEntry[] more = [.. given.GetRequiredValue(aliases).SelectMany(a => NodeEntry.Parse(a, aliases.Name, true))];
+                string[] users = [.. given.GetRequiredValue(clients).SelectMany(c => c.Split(',', StringSplitOptions.TrimEntries))];
+                if (cluster.Length == 0 && (directory.IsNew || users.Length == 0))
+                {
+                    throw CliException.Usage("--nodes is missing; add --nodes HOST,…, or --clients and the --out of an existing authority");
+                }
+
+                CertificateHolder[] wanted = HoldersOf(cluster, more, users);
+                CertificateHolder[] missing = [.. wanted.Select(directory.MissingOf).OfType<CertificateHolder>()];
+                bool isNew = directory.IsNew;
+                options.Issue(context, directory, missing);
+                string verb = isNew ? "made" : "kept";
+                context.Note($"{verb} {directory.AuthorityKeyFile}: issues certificates; keep it safe, and copy it to no node");
+                context.Note($"{verb} {directory.AuthorityFile}: no secret; for clients with a password or token");
+                Array.ForEach(wanted, holder => SayWhere(context, directory, holder, missing.Any(m => m.Name == holder.Name)));
+                SayHowToStart(context, directory, cluster);
+                if (context.HasOutputFormat)
+                {
+                    CertsCommands.Show(context, directory);
+                }
+            }),
+        };
+    }
+
+    private static CertificateHolder[] HoldersOf(NodeEntry[] cluster, NodeEntry[] aliases, string[] users)
+    {
+        if (cluster.FirstOrDefault(n => cluster.Count(o => o.Id == n.Id || (o.Host, o.Port) == (n.Host, n.Port)) > 1) is { } twice)
+        {
+            throw CliException.Usage($"--nodes: another entry has the id or the address of {twice}; give each node its own");
+        }
+
+        if (aliases.FirstOrDefault(a => !cluster.Any(n => n.Id == a.Id)) is { } stray)
+        {
+            throw CliException.Usage($"--alias {stray}: node {stray.Id} is not in --nodes; add it there");
+        }
+
+        return
+        [
+            .. cluster.Concat(aliases).GroupBy(n => n.Id, n => n.Host, CertificateHolder.OfNode),
+            .. (cluster.Length > 0 ? users.Prepend(CertificateHolder.Admin) : users).Distinct().Select(CertificateHolder.OfClient),
+        ];
+    }
+
+    private static void SayWhere(CommandContext context, CertificateDirectory directory, CertificateHolder holder, bool isMade)
+    {
+        string? problem = CertificateChecks.TimeProblemOf(directory.CertificateOf(holder.Name), context.Host.Time.GetUtcNow());
+        string where = problem is not null ? $"it {problem}; run: logbroker certs renew {holder.Name}"
+            : holder.Node is null ? $"whoever has it is the user {holder.Name}"
+            : $"copy it to {holder.Hosts[0]}";
+        context.Note($"{(isMade ? "made" : "kept")} {directory.PathOf(holder.Name)}: {where}");
+    }
+
+    private static void SayHowToStart(CommandContext context, CertificateDirectory directory, NodeEntry[] cluster)
+    {
+        // Some nodes of a larger cluster do not say its list.
+        if (cluster.Length == 0 || directory.Names().Count(name => name.StartsWith("node-", StringComparison.Ordinal)) > cluster.Length)
+        {
+            return;
+        }
+
+        context.Note(cluster.Length == 1 ? "\nStart the node:" : "\nStart each node on its machine:");
+        string list = RepeatedCommand.Quoted(string.Join(',', cluster.AsEnumerable()));
+        foreach (NodeEntry node in cluster)
+        {
+            string place = cluster.Length > 1 ? $" --node-id {node.Id} --cluster {list}" : node.Id != 1 ? $" --node-id {node.Id}" : "";
+            string files = RepeatedCommand.Quoted(directory.PathOf(CertificateHolder.OfNode(node.Id, []).Name));
+            context.Note($"  logbrokerd{place} --host {node.Host} --tls-dir {files} --super-user {CertificateHolder.Admin}");
+        }
+
+        string[] hosts = [.. cluster.Select(node => node.UriHost).Distinct()];
+        if (hosts.Length < cluster.Length)
+        {
+            context.Note("Nodes on one host also need client ports and data directories of their own.");
+        }
+
+        string admin = RepeatedCommand.Quoted(directory.PathOf(CertificateHolder.Admin));
+        context.Note("Then, as the administrator:");
+        context.Note($"  logbroker profile set admin -s {RepeatedCommand.Quoted(string.Join(',', hosts))} --tls-dir {admin}");
+    }
+}

@@ -1,0 +1,182 @@
+using System.CommandLine;
+using LogBroker.Client;
+using LogBroker.Protocol;
+
+namespace LogBroker.Cli;
+
+/// <summary><c>profile set</c>, <c>use</c>, <c>list</c> and <c>delete</c>. They ask no broker.</summary>
+internal static class ProfileCommands
+{
+    private const int NameCharsMax = 64;
+
+    /// <summary>The group.</summary>
+    public static CliCommand Create() => new("profile", "Keep servers and credentials under a name.") { Set(), Use(), List(), Delete() };
+
+    private static Argument<string> Name() => new("name") { HelpName = "NAME", Description = "The profile." };
+
+    private static CliCommand Set()
+    {
+        Argument<string> name = Name();
+        var password = new PasswordSource();
+        Option<string?> token = Options.Text("--token-file", null, "FILE", "Send the token that this file has at the time.");
+        return new CliCommand("set", "Create or replace a profile, from -s, --tls, --tls-dir, --tls-ca and --user.")
+        {
+            Arguments = { name },
+            Options = { password.Stdin, password.File, token },
+            Examples =
+            [
+                ("profile set admin -s host1,host2 --tls-dir certs/admin", "with a client certificate"),
+                ("profile set shop -s host1 --tls-ca ca.crt --user shop", "asks for the password, and keeps it"),
+            ],
+            Details = "The first profile becomes the current one. Of files, a profile keeps the paths.",
+            Run = async (context, ct) =>
+            {
+                string chosen = context.Arguments.GetRequiredValue(name);
+                if (chosen.Length is 0 or > NameCharsMax || chosen.Any(c => char.IsControl(c) || char.IsWhiteSpace(c)))
+                {
+                    throw CliException.Usage($"NAME: {ShownValue.Of(chosen)} is not one word of at most {NameCharsMax} characters");
+                }
+
+                ClientProfile profile = await DescribedAsync(context, password, ConnectionChoice.PathOf(context, token), ct);
+                ProfileFile file = Load(context);
+                file.Current = file.Profiles.Count == 0 ? chosen : file.Current;
+                file.Profiles[chosen] = profile;
+                Save(file);
+                string use = file.Current == chosen
+                    ? "it is the current one"
+                    : $"use it with --profile {chosen}, or from now on: logbroker profile use {chosen}";
+                context.Outcome(RecordOf(file, chosen), $"saved profile {chosen} in {file.Location}; {use}");
+                NoteVariables(context);
+                return ExitCode.Ok;
+            },
+        };
+    }
+
+    private static async Task<ClientProfile> DescribedAsync(
+        CommandContext context, PasswordSource password, string? tokenFile, CancellationToken ct)
+    {
+        ClientProfile profile = ConnectionChoice.Given(context) with
+        {
+            PasswordFile = ConnectionChoice.PathOf(context, password.File),
+            TokenFile = tokenFile,
+        };
+        if (profile.Servers is null)
+        {
+            throw CliException.Usage("a profile needs its servers; add -s HOST:PORT,…");
+        }
+
+        if (profile is { User: not null, PasswordFile: null, TokenFile: null } || context.Arguments.GetValue(password.Stdin))
+        {
+            string user = profile.User ?? throw CliException.Usage("--password-stdin is given without a user; add --user NAME");
+            profile = profile with { Password = await password.ReadAsync(context, user, isNew: false, ct) };
+        }
+
+        return ConnectionChoice.Checked(() =>
+        {
+            if ((profile.PasswordFile ?? profile.TokenFile) is { } kept)
+            {
+                // Refuses a pipe, which the next command would not find.
+                PemFiles.ReadText(kept);
+            }
+
+            profile.ToOptions().Validate();
+            return profile;
+        });
+    }
+
+    private static CliCommand Use()
+    {
+        Argument<string> name = Name();
+        return new CliCommand("use", "Make a profile the current one.")
+        {
+            Arguments = { name },
+            Examples = [("profile use admin", "for commands without --profile")],
+            Run = (context, _) =>
+            {
+                ProfileFile file = Load(context);
+                file.Current = Existing(file, context.Arguments.GetRequiredValue(name));
+                Save(file);
+                context.Outcome(RecordOf(file, file.Current), $"the current profile is {file.Current}");
+                NoteVariables(context);
+                return Task.FromResult(ExitCode.Ok);
+            },
+        };
+    }
+
+    private static CliCommand List() => new("list", "List profiles, without their secrets.")
+    {
+        Examples = [("profile list", "")],
+        Run = (context, _) =>
+        {
+            ProfileFile file = Load(context);
+            context.List(
+                "profiles",
+                [.. file.Profiles.Keys.Order(StringComparer.Ordinal).Select(name => RecordOf(file, name))],
+                "no profiles yet; see: logbroker profile set --help");
+            return Task.FromResult(ExitCode.Ok);
+        },
+    };
+
+    private static CliCommand Delete()
+    {
+        Argument<string> name = Name();
+        return new CliCommand("delete", "Delete a profile.")
+        {
+            Arguments = { name },
+            Examples = [("profile delete shop", "the files that it names stay")],
+            Run = (context, _) =>
+            {
+                ProfileFile file = Load(context);
+                string chosen = Existing(file, context.Arguments.GetRequiredValue(name));
+                OutputRecord record = RecordOf(file, chosen);
+                file.Profiles.Remove(chosen);
+                file.Current = file.Current == chosen ? null : file.Current;
+                Save(file);
+                context.Outcome(record, $"deleted profile {chosen}" + (file.Current is null ? "; none is current" : ""));
+                return Task.FromResult(ExitCode.Ok);
+            },
+        };
+    }
+
+    private static ProfileFile Load(CommandContext context) => ConnectionChoice.Checked(() => ProfileFile.Load(context.Host.Environment));
+
+    private static void Save(ProfileFile file)
+    {
+        try
+        {
+            file.Save();
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            throw new CliException(ExitCode.Unexpected, $"cannot save the profiles: {e.Message}", "LOGBROKER_PROFILES names another file");
+        }
+    }
+
+    private static string Existing(ProfileFile file, string name) => file.Profiles.ContainsKey(name)
+        ? name
+        : throw new CliException(ExitCode.NotFound, $"there is no profile {ShownValue.Of(name)}", "see: logbroker profile list");
+
+    private static void NoteVariables(CommandContext context)
+    {
+        string[] variables = ["LOGBROKER_SERVERS", "LOGBROKER_PROFILE"];
+        foreach (string variable in variables.Where(v => !string.IsNullOrWhiteSpace(context.Host.Environment(v))))
+        {
+            context.Note($"note: {variable} is set, and goes before the current profile; unset it");
+        }
+    }
+
+    private static OutputRecord RecordOf(ProfileFile file, string name)
+    {
+        ClientProfile profile = file.Profiles[name];
+        bool hasToken = (profile.Token ?? profile.TokenFile) is not null;
+        bool hasTls = profile.Tls ?? (hasToken || profile.User is not null);
+        return new OutputRecord
+        {
+            { "name", name },
+            { "current", name == file.Current, name == file.Current ? "yes" : "" },
+            { "servers", profile.Servers },
+            { "tls", profile.TlsDirectory ?? profile.CertificateFile ?? profile.AuthorityFile ?? (hasTls ? "system" : "") },
+            { "user", profile.User ?? (hasToken ? "(token)" : "") },
+        };
+    }
+}

@@ -1,0 +1,101 @@
+using System.CommandLine;
+using LogBroker.Client;
+using LogBroker.Protocol;
+
+namespace LogBroker.Cli;
+
+/// <summary><c>quota set</c>, <c>list</c> and <c>delete</c>.</summary>
+internal static class QuotaCommands
+{
+    /// <summary>The group.</summary>
+    public static CliCommand Create() => new("quota", "Limit what users, client ids and addresses take.") { Set(), List(), Delete() };
+
+    private static Argument<string[]> Words(string limits) => new("words")
+    {
+        HelpName = "WORD",
+        Description = $"user=NAME, client-id=NAME, both, or ip=ADDRESS; * is the default for each one without a quota. Then {limits}: "
+            + string.Join(", ", QuotaKeys.All) + ".",
+        Arity = ArgumentArity.OneOrMore,
+    };
+
+    private static CliCommand Set()
+    {
+        Argument<string[]> words = Words("KEY=VALUE for some of");
+        return new CliCommand("set", "Set limits. Each node counts for itself.")
+        {
+            Arguments = { words },
+            Examples =
+            [
+                ("quota set user=shop producer_byte_rate=1MiB", "bytes a second"),
+                ("quota set 'client-id=*' consumer_byte_rate=10MiB", "for each client id without a quota of its own"),
+                ("quota set ip=10.0.0.7 connection_creation_rate=20", "new connections a second"),
+            ],
+            Run = async (context, ct) =>
+            {
+                var said = QuotaWords.Parse(context.Arguments.GetRequiredValue(words));
+                var quota = new QuotaDescription(said.Entity, said.Values());
+                await using LogBrokerClient client = context.CreateClient();
+                await client.Access.AlterQuotasAsync(quota.Entity, quota.Values, [], ct);
+                context.Outcome(new OutputRecord { { "quotas", RecordsOf(quota) } }, "set " + Sentence(quota));
+                return ExitCode.Ok;
+            },
+        };
+    }
+
+    private static CliCommand List() => new("list", "List quotas.")
+    {
+        Examples = [("quota list", "a line for each limit")],
+        Run = async (context, ct) =>
+        {
+            await using LogBrokerClient client = context.CreateClient();
+            context.List("quotas", [.. (await client.Access.ListQuotasAsync(ct)).SelectMany(RecordsOf)], "no quotas");
+            return ExitCode.Ok;
+        },
+    };
+
+    private static CliCommand Delete()
+    {
+        Argument<string[]> words = Words("the keys to remove; default all");
+        return new CliCommand("delete", "Remove limits.")
+        {
+            Arguments = { words },
+            Examples = [("quota delete user=shop", "all of them"), ("quota delete user=shop producer_byte_rate", "one")],
+            Run = async (context, ct) =>
+            {
+                var said = QuotaWords.Parse(context.Arguments.GetRequiredValue(words));
+                await using LogBrokerClient client = context.CreateClient();
+                Dictionary<string, double> values = (await client.Access.ListQuotasAsync(ct))
+                    .Where(q => q.Entity == said.Entity)
+                    .SelectMany(q => q.Values)
+                    .Where(limit => said.Limits.Count == 0 || said.Limits.ContainsKey(limit.Key))
+                    .ToDictionary();
+                if (values.Count == 0)
+                {
+                    throw new CliException(ExitCode.NotFound, $"{said.Entity} has no such quota", "see: logbroker quota list");
+                }
+
+                await client.Access.AlterQuotasAsync(said.Entity, [], values.Keys, ct);
+                var quota = new QuotaDescription(said.Entity, values);
+                context.Outcome(new OutputRecord { { "quotas", RecordsOf(quota) } }, "removed " + Sentence(quota));
+                return ExitCode.Ok;
+            },
+        };
+    }
+
+    private static string Sentence(QuotaDescription quota) =>
+        $"{string.Join(", ", quota.Values.Select(v => $"{v.Key} {QuotaWords.Shown(v.Key, v.Value)}"))} for {quota.Entity}";
+
+    private static OutputRecord[] RecordsOf(QuotaDescription quota) =>
+    [
+        .. quota.Values.OrderBy(limit => limit.Key, StringComparer.Ordinal).Select(limit => new OutputRecord
+        {
+            { "user", Shown(quota.Entity.User) },
+            { "clientId", Shown(quota.Entity.ClientId) },
+            { "ip", Shown(quota.Entity.Ip) },
+            { "key", limit.Key },
+            { "value", limit.Value, QuotaWords.Shown(limit.Key, limit.Value) },
+        }),
+    ];
+
+    private static string? Shown(string? name) => name == QuotaEntity.Default ? QuotaWords.Default : name;
+}

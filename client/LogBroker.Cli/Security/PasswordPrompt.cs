@@ -1,0 +1,48 @@
+using System.Text;
+using LogBroker.Protocol;
+
+namespace LogBroker.Cli;
+
+/// <summary>Asks a person for a password, without showing it.</summary>
+internal static class PasswordPrompt
+{
+    /// <exception cref="CliException">There is no terminal, or the person gave up.</exception>
+    public static string Ask(CliHost host, string question, string otherWays) => host.AskHidden is { } ask
+        ? ask(question + ": ") ?? throw new CliException(ExitCode.Interrupted, "no password was given")
+        : throw CliException.Usage($"the {question} is needed, and there is no terminal to ask on", otherWays);
+
+    /// <summary>Reads a line from the terminal of the process; null after Ctrl-C or Ctrl-D.</summary>
+    public static string? FromTerminal(string question)
+    {
+        var typed = new StringBuilder();
+        Console.TreatControlCAsInput = true;
+        try
+        {
+            Console.Error.Write(question);
+            while (true)
+            {
+                switch (Console.ReadKey(intercept: true).KeyChar)
+                {
+                    case '\r' or '\n':
+                        return typed.ToString();
+                    case '\u0003' or '\u0004':
+                        return null;
+                    case '\b' or '\u007f' when typed.Length > 0:
+                        typed.Length -= typed.Length > 1 && char.IsLowSurrogate(typed[^1]) ? 2 : 1;
+                        break;
+                    case '\u0015':
+                        typed.Clear();
+                        break;
+                    case var key when !char.IsControl(key):
+                        typed.Append(key);
+                        break;
+                }
+            }
+        }
+        finally
+        {
+            Console.TreatControlCAsInput = false;
+            Console.Error.WriteLine();
+        }
+    }
+}

@@ -1,0 +1,38 @@
+using System.CommandLine;
+using LogBroker.Client;
+
+namespace LogBroker.Cli;
+
+/// <summary>Where a command takes a password from: stdin, a file or the terminal. Never an argument, which other users can see.</summary>
+internal sealed class PasswordSource
+{
+    private const string Ways = "give it with --password-stdin or --password-file FILE";
+
+    public Option<bool> Stdin { get; } = Options.Switch("--password-stdin", null, "Read the password from stdin, in place of asking.");
+
+    public Option<string?> File { get; } = Options.Text("--password-file", null, "FILE", "Read the password from this file.");
+
+    /// <summary>Reads it. A person types a new one twice.</summary>
+    public async Task<string> ReadAsync(CommandContext context, string user, bool isNew, CancellationToken ct)
+    {
+        bool isStdin = context.Arguments.GetValue(Stdin);
+        string? file = ConnectionChoice.PathOf(context, File);
+        if (isStdin && file is not null)
+        {
+            throw CliException.Usage("--password-stdin and --password-file are both given; keep one");
+        }
+
+        if (file is not null || (isStdin && context.Host.AskHidden is null))
+        {
+            return await Task.Run(() => ConnectionChoice.Checked(Read), ct).WaitAsync(ct);
+        }
+
+        string password = PasswordPrompt.Ask(context.Host, $"{(isNew ? "new " : "")}password of {user}", Ways);
+        return !isNew || password == PasswordPrompt.Ask(context.Host, "the same again", Ways)
+            ? password
+            : throw CliException.Usage("the two passwords differ; nothing was changed", "run the command again");
+
+        string Read() =>
+            file is null ? SecretText.Read(context.Host.Stdin, "the password on stdin") : SecretText.ReadFile(file, "password");
+    }
+}

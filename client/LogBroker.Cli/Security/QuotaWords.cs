@@ -1,0 +1,64 @@
+using System.Globalization;
+using LogBroker.Protocol;
+
+namespace LogBroker.Cli;
+
+/// <summary>The arguments of <c>quota</c>, such as <c>user=shop producer_byte_rate=1MiB</c>.</summary>
+/// <param name="Entity">Whom they are about.</param>
+/// <param name="Limits">The keys that they name, each with the text of its value or null.</param>
+internal sealed record QuotaWords(QuotaEntity Entity, IReadOnlyDictionary<string, string?> Limits)
+{
+    /// <summary>Stands for each one that has no quota of its own.</summary>
+    public const string Default = "*";
+
+    /// <exception cref="CliException">A word is unknown or repeated, or they name nobody.</exception>
+    public static QuotaWords Parse(string[] words)
+    {
+        var pairs = new Dictionary<string, string?>();
+        foreach (string[] pair in words.Select(word => word.Split('=', 2)))
+        {
+            if (!pairs.TryAdd(pair[0].Replace('-', '_'), pair.ElementAtOrDefault(1)))
+            {
+                throw CliException.Usage($"{ShownValue.Of(pair[0])} is given twice; keep one");
+            }
+        }
+
+        string? user = Take("user");
+        var entity = new QuotaEntity(string.IsNullOrEmpty(user) ? user : UserNames.Bare(user, "user"), Take("client-id"), Take("ip"));
+        if (pairs.Keys.Except(QuotaKeys.All).FirstOrDefault() is { } unknown)
+        {
+            throw CliException.Usage($"{ShownValue.Of(unknown)} is none of user, client-id, ip, {string.Join(", ", QuotaKeys.All)}");
+        }
+
+        return entity != default
+            ? new QuotaWords(entity, pairs)
+            : throw CliException.Usage("nobody is named; add user=NAME, client-id=NAME or ip=ADDRESS");
+
+        string? Take(string kind) => !pairs.Remove(kind.Replace('-', '_'), out string? name) ? null
+            : name is Default or "<default>" ? QuotaEntity.Default
+            : !string.IsNullOrEmpty(name) ? name
+            : throw CliException.Usage($"{kind} has no name; write {kind}=NAME, or '{kind}={Default}' for the default");
+    }
+
+    /// <summary>A limit for a person's eye.</summary>
+    public static string Shown(string key, double value) =>
+        IsBytes(key) ? HumanSize.Bytes((long)value) + "/s" : value.ToString(CultureInfo.InvariantCulture);
+
+    /// <summary>The limits as numbers.</summary>
+    /// <exception cref="CliException">There is none, or one is no positive number.</exception>
+    public Dictionary<string, double> Values() => Limits.Count > 0
+        ? Limits.ToDictionary(limit => limit.Key, limit => ValueOf(limit.Key, limit.Value ?? ""))
+        : throw CliException.Usage($"no limit is named; add KEY=VALUE for some of {string.Join(", ", QuotaKeys.All)}");
+
+    private static bool IsBytes(string key) => key is QuotaKeys.ProducerByteRate or QuotaKeys.ConsumerByteRate;
+
+    private static double ValueOf(string key, string text)
+    {
+        string amount = text.EndsWith("/s", StringComparison.Ordinal) ? text[..^2] : text;
+        double value = IsBytes(key) && HumanUnits.TryParseBytes(amount, out long bytes) ? bytes
+            : double.TryParse(amount, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out double number) ? number
+            : 0;
+        return value > 0 && double.IsFinite(value) ? value : throw CliException.Usage(
+            $"{key}: {ShownValue.Of(text)} is no number above 0; write it like {key}={(IsBytes(key) ? "1MiB" : "50")}");
+    }
+}

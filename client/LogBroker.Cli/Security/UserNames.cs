@@ -1,0 +1,22 @@
+using LogBroker.Protocol;
+
+namespace LogBroker.Cli;
+
+/// <summary>Users as a person types them: <c>orders</c> or <c>User:orders</c>.</summary>
+internal static class UserNames
+{
+    /// <summary>The name of a user with a password. One with a colon is not shown, for it may be NAME:PASSWORD.</summary>
+    public static string Of(string text, string field) => Bare(text, field) is var name && name.Contains(':')
+        ? throw CliException.Usage($"{field} has a colon; give the name alone: a password is never taken from the command line")
+        : name;
+
+    /// <summary>The name without <c>User:</c>. Names from tokens and certificates may have colons.</summary>
+    public static string Bare(string text, string field)
+    {
+        bool hasPrefix = text.StartsWith(AccessRule.UserPrefix, StringComparison.OrdinalIgnoreCase);
+        string name = hasPrefix ? text[AccessRule.UserPrefix.Length..] : text;
+        return name.Length > 0 && !name.Any(char.IsControl)
+            ? name
+            : throw CliException.Usage($"{field}: {ShownValue.Of(text)} is empty or has a control character; give a user's name");
+    }
+}
