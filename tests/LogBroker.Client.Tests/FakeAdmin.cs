@@ -58,7 +58,19 @@ internal static class FakeAdmin
 
             return Task.FromResult(response);
         });
-        services.Unary(ServerMethods.GetStatus, (_, _) => Task.FromResult(new GetStatusResponse
+        services.Unary(ServerMethods.GetStatus, (_, _) => Task.FromResult(Status(broker)));
+        services.Unary(ServerMethods.ListConfig, (_, _) =>
+        {
+            var response = new ListConfigResponse();
+            response.Entries.Add(new Protocol.V1.NodeConfigEntry { Key = "Node:Id", Value = "1", Origin = "default" });
+            return Task.FromResult(response);
+        });
+    }
+
+    private static GetStatusResponse Status(FakeBroker broker)
+    {
+        broker.RequireAllowed("GetStatus");
+        return new GetStatusResponse
         {
             ClusterId = "fake",
             NodeId = 1,
@@ -66,13 +78,7 @@ internal static class FakeAdmin
             UptimeMs = 1500,
             Healthy = true,
             Summary = "all is well",
-        }));
-        services.Unary(ServerMethods.ListConfig, (_, _) =>
-        {
-            var response = new ListConfigResponse();
-            response.Entries.Add(new Protocol.V1.NodeConfigEntry { Key = "Node:Id", Value = "1", Origin = "default" });
-            return Task.FromResult(response);
-        });
+        };
     }
 
     private static Topic Create(FakeBroker broker, CreateTopicRequest request)

@@ -140,6 +140,7 @@ internal sealed partial class FakeBroker
 
     internal async ValueTask AwakeAsync(ServerCallContext context)
     {
+        RequireAllowed(Path.GetFileName(context.Method));
         while (_sleep is { } sleep)
         {
             await sleep.Task.WaitAsync(context.CancellationToken);

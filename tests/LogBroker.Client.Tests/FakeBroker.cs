@@ -65,6 +65,11 @@ internal sealed partial class FakeBroker : IAsyncDisposable
     /// <summary>Who leads a partition; null for this node, in epoch 1.</summary>
     public Func<int, (int NodeId, string Address, int Epoch)>? LeaderOf { get; set; }
 
+    public FakeAccess Access { get; } = new();
+
+    /// <summary>Methods that the caller is refused, by name.</summary>
+    public ConcurrentDictionary<string, ErrorCode> Forbidden { get; } = new();
+
     public int BatchesSeen => _batchesSeen;
 
     private int _batchesSeen;
@@ -143,6 +148,7 @@ internal sealed partial class FakeBroker : IAsyncDisposable
         services.Duplex(
             Method.Create(ProducerReflection.Descriptor.Services[0], "Produce", ProduceRequest.Parser, ProduceResponse.Parser),
             ProduceAsync);
+        Access.AddTo(services, this);
         FakeAdmin.Add(services, this);
         FakeGroups.Add(services, this);
         FakeTables.Add(services, this);
@@ -174,6 +180,15 @@ internal sealed partial class FakeBroker : IAsyncDisposable
 
     public static RpcException Error(ErrorCode code, string message) =>
         new(StatusDetails.ToStatus(new BrokerError(code, message)));
+
+    /// <summary>Throws for a method in <see cref="Forbidden"/>.</summary>
+    public void RequireAllowed(string method)
+    {
+        if (Forbidden.TryGetValue(method, out ErrorCode code))
+        {
+            throw Error(code, $"{method} is forbidden");
+        }
+    }
 
     public bool TryGetTopic(string topic, out FakePartition[] partitions) => _topics.TryGetValue(topic, out partitions!);
 
@@ -241,6 +256,7 @@ internal sealed partial class FakeBroker : IAsyncDisposable
         Grpc.Core.IServerStreamWriter<ProduceResponse> responses,
         ServerCallContext context)
     {
+        RequireAllowed("Produce");
         var failed = new HashSet<(string, int, long)>();
         var acks = System.Threading.Channels.Channel.CreateUnbounded<ProduceResponse>();
         using var cut = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken);

@@ -25,6 +25,26 @@ public sealed class RegistrationTests
     }
 
     [Fact]
+    public void TlsAndCredentialsAreBoundAndNoSecretIsShown()
+    {
+        using var home = new UserHome();
+        var authority = new TestAuthority();
+        string directory = authority.Write(home["tls"], authority.Issue("shop"));
+        LogBrokerSettings bound = Bind(("Tls:Directory", directory), ("Credentials:User", "shop"), ("Credentials:Password", "secret"));
+        Assert.Equal((TlsOptions.FromDirectory(directory), "password of \"shop\""), (bound.Tls, bound.Credentials?.ToString()));
+        Assert.Equal(new TlsOptions(), Bind(("Tls", "true")).Tls);
+        Assert.All(
+            ["Credentials", "Credentials:Token", "Credentials:Password"],
+            key => Assert.DoesNotContain("secret", Assert.Throws<OptionsValidationException>(() => Bind((key, "secret"))).Message));
+
+        static LogBrokerSettings Bind(params (string, string)[] settings)
+        {
+            using ServiceProvider provider = new ServiceCollection().AddLogBroker(Section(settings)).BuildServiceProvider();
+            return provider.GetRequiredService<IOptions<LogBrokerSettings>>().Value;
+        }
+    }
+
+    [Fact]
     public async Task SeveralClustersHaveKeys()
     {
         var services = new ServiceCollection();
