@@ -37,7 +37,9 @@ internal static unsafe partial class Posix
     /// <summary>For <see cref="PReadV2"/>: what is not in memory is not read (RWF_NOWAIT).</summary>
     public const int ReadNoWait = 8;
 
-    /// <summary>For <see cref="FControl"/>: another descriptor for the same file, which child processes do not get (F_DUPFD_CLOEXEC).</summary>
+    /// <summary>
+    /// For <see cref="FControl"/>: another descriptor for the same file, which child processes do not get (F_DUPFD_CLOEXEC).
+    /// </summary>
     public const int DuplicateClosedOnExec = 1030;
 
     public const int LockExclusiveNonBlocking = 6;

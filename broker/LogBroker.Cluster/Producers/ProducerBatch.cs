@@ -7,7 +7,9 @@ namespace LogBroker.Cluster;
 /// <param name="Epoch">Its epoch.</param>
 /// <param name="BaseSequence">Sequence of the first record.</param>
 /// <param name="LastSequence">Sequence of the last record.</param>
-/// <param name="Bytes">Size of the batch as the client made it; 0 when it does not count, or is not known because the batch was compacted.</param>
+/// <param name="Bytes">
+/// Size of the batch as the client made it; 0 when it does not count, or is not known because the batch was compacted.
+/// </param>
 /// <param name="Crc">
 /// Checksum as the client made it; null when it does not count, or is not known because the broker has stamped the batch (LogAppendTime)
 /// or compacted it.
@@ -31,8 +33,8 @@ public readonly record struct ProducerBatch(ProducerId Id, short Epoch, int Base
         batch.IsCompacted || batch.TimestampType == TimestampType.LogAppendTime ? null : batch.Crc);
 
     /// <summary>
-    /// The same, to be known again by its sequences alone. Kafka compares nothing else, and some of its clients rely on that: kafkajs makes a
-    /// batch anew for each attempt, with new times.
+    /// The same, to be known again by its sequences alone. Kafka compares nothing else, and some of its clients rely on that: kafkajs
+    /// makes a batch anew for each attempt, with new times.
     /// </summary>
     internal ProducerBatch ByNumbers() => this with { Bytes = 0, Crc = null };
 

@@ -34,7 +34,8 @@ public sealed class ReportPageTests
     public void The_page_in_docs_is_made_of_the_baselines()
     {
         string page = System.IO.File.ReadAllText(Path.Combine(RepositoryRoot.Path, "docs", "benchmarks.md"));
-        string[] files = ["systems", "systems-start", "cluster", "cluster-failover", "cluster-rejoin", "groups", "kafka-clients", "kafka-clients-read"];
+        string[] files =
+            ["systems", "systems-start", "cluster", "cluster-failover", "cluster-rejoin", "groups", "kafka-clients", "kafka-clients-read"];
         var runs = new RunSet(
             [.. files.Select(f => ResultFileJson.Read(Path.Combine(RepositoryRoot.Path, "bench", "baselines", $"{f}.json")))]);
         Assert.Equal(page, ReportPage.Fill(page, "docs/benchmarks.md", runs));
