@@ -62,6 +62,7 @@ public sealed class Broker : IBroker, IAsyncDisposable
         _features = new ClusterFeatures(env, _cluster, controller, watches);
         _topics = new TopicCommands(env, threads, directory, _changes, _cluster, controller, _features, watches);
         _producerIds = new ProducerIdAllocator(_cluster, controller);
+        Access = new AccessCommands(_cluster, controller, _features);
         _leaderships = new Leaderships(env, _cluster, controller, watches);
         // What clients ask.
         var offsetsTopic = new OffsetsTopicCreation(env, _cluster, controller, _topics, watches);
@@ -105,6 +106,9 @@ public sealed class Broker : IBroker, IAsyncDisposable
 
     /// <inheritdoc/>
     public IGroups Groups { get; }
+
+    /// <inheritdoc/>
+    public IAccess Access { get; }
 
     /// <inheritdoc/>
     public INodeCalls NodeCalls { get; }

@@ -17,12 +17,15 @@ public enum ClusterFeature
     /// partition with one of them would serve none of the partition's groups.
     /// </summary>
     ClassicGroups,
+
+    /// <summary>Users, access rules and quotas: records of kind 10 in the metadata log, at which a node of 0.1.0 would stop.</summary>
+    Access,
 }
 
 /// <summary>The names of features in the metadata and between nodes: they never change.</summary>
 public static class ClusterFeatureName
 {
-    private static readonly string[] Names = ["codecs", "classic-groups"];
+    private static readonly string[] Names = ["codecs", "classic-groups", "access"];
 
     /// <summary>The features that this version reads.</summary>
     public static IReadOnlyList<ClusterFeature> All { get; } = [.. Names.Select((_, at) => (ClusterFeature)at)];

@@ -142,6 +142,7 @@ internal sealed class ClusterFeatures(ReplicaEnvironment env, ClusterView cluste
     private static string Describe(ClusterFeature feature) => feature switch
     {
         ClusterFeature.Codecs => "batches compressed by snappy, lz4 or zstd",
+        ClusterFeature.Access => "users, access rules and quotas",
         _ => "members of Kafka's classic group protocol",
     };
 

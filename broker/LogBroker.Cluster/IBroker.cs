@@ -96,6 +96,9 @@ public interface IBroker
     /// <summary>Consumer groups.</summary>
     IGroups Groups { get; }
 
+    /// <summary>Users, access rules and quotas.</summary>
+    IAccess Access { get; }
+
     /// <summary>What the doors of nodes ask each other.</summary>
     INodeCalls NodeCalls { get; }
 
@@ -251,6 +254,9 @@ public sealed class FetchAnswer(FetchedItem[] items) : IDisposable
 {
     /// <summary>One per partition of the request.</summary>
     public ReadOnlySpan<FetchedItem> Items => items;
+
+    /// <summary>The bytes of all slices.</summary>
+    public long Bytes => items.Sum(static item => (long)item.Slice.Length);
 
     /// <inheritdoc/>
     public void Dispose()

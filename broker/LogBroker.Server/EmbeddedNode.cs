@@ -44,6 +44,7 @@ internal sealed class EmbeddedNode : IAsyncDisposable
     private readonly ServerMetrics _metrics = new(TimeProvider.System);
     private readonly HealthServiceImpl _grpcHealth = new();
     private readonly NodeHealth _health;
+    private readonly Gatekeeper _gate;
     private readonly KafkaDoor _kafka;
     private GrpcPeerTransport? _peers;
     private GrpcServer? _grpc;
@@ -55,7 +56,8 @@ internal sealed class EmbeddedNode : IAsyncDisposable
         _options = options;
         _loggers = loggers;
         _health = new NodeHealth(_grpcHealth);
-        _kafka = new KafkaDoor(options, _metrics, loggers);
+        _gate = new Gatekeeper(options.Security, TimeProvider.System, loggers);
+        _kafka = new KafkaDoor(options, _gate, _metrics, loggers);
     }
 
     /// <summary>The broker.</summary>
@@ -104,7 +106,7 @@ internal sealed class EmbeddedNode : IAsyncDisposable
         var facts = new NodeFacts(_options.Config, () => Volatile.Read(ref _advertised), () => _metrics.Uptime);
         var services = ServerNode.Services(Broker, facts, _options, _grpcHealth);
         var grpc = new GrpcServer(
-            ServerNode.GrpcOptions(_options, _metrics) with { EndPoints = EndPoint is null ? _options.GrpcEndPoints : [EndPoint] },
+            ServerNode.GrpcOptions(_options, _gate, _metrics) with { EndPoints = EndPoint is null ? _options.GrpcEndPoints : [EndPoint] },
             services,
             _loggers);
         try
@@ -200,7 +202,7 @@ internal sealed class EmbeddedNode : IAsyncDisposable
         _health.Starting();
         var cluster = PeerWiring.ClusterOf(_options, () => Volatile.Read(ref _advertised));
         cluster = cluster is null ? null : cluster with { TickMs = settings.TickMs };
-        var (peers, fault) = await PeerWiring.ListenAsync(_options, cluster, _loggers, log);
+        var (peers, fault) = await PeerWiring.ListenAsync(_options, cluster, _gate, _loggers, log);
         _peers = peers;
         if (fault is not null)
         {
@@ -220,6 +222,11 @@ internal sealed class EmbeddedNode : IAsyncDisposable
         }
 
         Broker = opened.Value;
+        if (_gate.Open(Broker.Access) is { } unusable)
+        {
+            return new BrokerError(ErrorCode.InvalidConfig, unusable);
+        }
+
         _metrics.Observe(Broker);
         await OpenDoorAsync();
         _health.Serving(Broker);
@@ -233,6 +240,7 @@ internal sealed class EmbeddedNode : IAsyncDisposable
             await peers.DisposeAsync();
         }
 
+        _gate.Dispose();
         _metrics.Dispose();
     }
 }

@@ -48,7 +48,8 @@ internal static class ServerNode
         var health = new NodeHealth(grpcHealth);
         health.Starting();
         using var progress = new StartProgress(health);
-        await using var http = new HttpServer(options, loggers);
+        using var gate = new Gatekeeper(options.Security, TimeProvider.System, loggers);
+        await using var http = new HttpServer(options, gate, loggers);
         AddPages(http, health, new MetricsPages(collector));
         if (await BindAsync(() => http.StartAsync(), options, ConfigTable.ListenHttp) is { } httpFault)
         {
@@ -57,7 +58,7 @@ internal static class ServerNode
 
         string advertised = "";
         var cluster = PeerWiring.ClusterOf(options, () => Volatile.Read(ref advertised));
-        var (peers, peersFault) = await PeerWiring.ListenAsync(options, cluster, loggers, log);
+        var (peers, peersFault) = await PeerWiring.ListenAsync(options, cluster, gate, loggers, log);
         await using var peersEnd = peers;
         if (peersFault is not null)
         {
@@ -65,7 +66,7 @@ internal static class ServerNode
         }
 
         var fatal = new ServerFatalFailure(options.Config.Duration(ConfigTable.FailureBackoff), signals.Asked, log);
-        await using var kafka = new KafkaDoor(options, metrics, loggers);
+        await using var kafka = new KafkaDoor(options, gate, metrics, loggers);
         var settings = SettingsOf(options, cluster, () => Volatile.Read(ref advertised).Length > 0);
         settings = settings with { KafkaAddress = () => kafka.Advertised };
         var opened = await OpenAsync(options, settings, peers, loggers, fatal, progress, signals.Asked);
@@ -78,14 +79,15 @@ internal static class ServerNode
         metrics.Observe(broker);
         fatal.Started();
 
-        var facts = new NodeFacts(options.Config, () => Volatile.Read(ref advertised), () => metrics.Uptime);
-        await using var grpc = new GrpcServer(GrpcOptions(options, metrics), Services(broker, facts, options, grpcHealth), loggers);
-        if ((await BindAsync(() => grpc.StartAsync(), options, ConfigTable.ListenGrpc) ?? await kafka.OpenAsync(broker)) is { } doorFault)
+        var facts = new NodeFacts(options.Config, () => Volatile.Read(ref advertised), () => metrics.Uptime) { OpenPorts = options.OpenPorts };
+        await using var grpc = new GrpcServer(GrpcOptions(options, gate, metrics), Services(broker, facts, options, grpcHealth), loggers);
+        if ((gate.Open(broker.Access) ?? await BindAsync(() => grpc.StartAsync(), options, ConfigTable.ListenGrpc)
+            ?? await kafka.OpenAsync(broker)) is { } doorFault)
         {
             return Refuse(ServerExit.Failed, doorFault);
         }
 
-        Volatile.Write(ref advertised, (options.Advertised ?? HostPortOf(grpc.BoundEndPoints[0])).ToString());
+        Volatile.Write(ref advertised, options.AddressOf(options.Advertised, grpc.BoundEndPoints[0]));
         health.Serving(broker);
         SayReady(options, log, broker, grpc, kafka, http, peers, advertised);
         progress.Ready($"serving gRPC on {grpc.BoundEndPoints[0]}");
@@ -251,7 +253,7 @@ internal static class ServerNode
     private const int OffsetsSegmentBytesMax = 100 * 1024 * 1024;
 
     /// <summary>The port of clients, and every limit of it.</summary>
-    internal static GrpcServerOptions GrpcOptions(BrokerOptions options, ServerMetrics metrics) => new()
+    internal static GrpcServerOptions GrpcOptions(BrokerOptions options, Gatekeeper gate, ServerMetrics metrics) => new()
     {
         EndPoints = options.GrpcEndPoints,
         ReceiveBytesMax = (int)options.Config.Number(ConfigTable.MaxRequestBytes),
@@ -262,6 +264,8 @@ internal static class ServerNode
         MessageReadTimeout = options.Config.Duration(ConfigTable.MessageReadTimeout),
         StreamIdleTimeout = options.Config.Duration(ConfigTable.StreamIdleTimeout),
         Observer = metrics,
+        Guard = listen => gate.Guard(listen, Door.Grpc),
+        Admit = CallPass.AdmitAsync,
     };
 
     /// <summary>The public API.</summary>
@@ -282,6 +286,7 @@ internal static class ServerNode
         new TablesService(broker).AddTo(services);
         new ClusterService(broker, facts).AddTo(services);
         new GroupsService(broker, facts).AddTo(services);
+        new AccessService(broker).AddTo(services);
         return services;
     }
 
@@ -306,7 +311,7 @@ internal static class ServerNode
         string advertised)
     {
         var endPoints = grpc.BoundEndPoints.Concat(http.BoundEndPoints).Concat(kafka.BoundEndPoints);
-        foreach (var endPoint in endPoints.Where(e => !IPAddress.IsLoopback(e.Address)))
+        foreach (var endPoint in endPoints.Where(e => !options.Security.Authenticates && !IPAddress.IsLoopback(e.Address)))
         {
             Log.Insecure(log, endPoint.ToString());
         }
@@ -318,8 +323,6 @@ internal static class ServerNode
             + $"data={options.DataDirectory} node={broker.NodeId} version={ServerVersion.Text}");
         Console.Out.Flush();
     }
-
-    private static HostPort HostPortOf(IPEndPoint endPoint) => new(endPoint.Address.ToString(), endPoint.Port);
 
     private static async Task WaitAsync(CancellationToken asked)
     {

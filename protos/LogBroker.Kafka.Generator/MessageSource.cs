@@ -267,6 +267,7 @@ internal sealed class MessageSource
             "uint16" => "ushort",
             "int32" => "int",
             "int64" => "long",
+            "float64" => "double",
             "uuid" => "global::System.Guid",
             "bytes" => "byte[]",
             "records" => "KafkaRecords",

@@ -51,6 +51,9 @@ public ref struct KafkaReader
     /// <summary>Eight bytes.</summary>
     public long Int64() => _bytes.TryReadBigEndian(out long value) ? value : throw Short();
 
+    /// <summary>A double.</summary>
+    public double Float64() => BitConverter.Int64BitsToDouble(Int64());
+
     /// <summary>Sixteen bytes.</summary>
     public Guid Uuid()
     {

@@ -52,6 +52,9 @@ public readonly ref struct KafkaWriter(IBufferWriter<byte> output)
         output.Advance(8);
     }
 
+    /// <summary>A double.</summary>
+    public void Float64(double value) => Int64(BitConverter.DoubleToInt64Bits(value));
+
     /// <summary>Sixteen bytes.</summary>
     public void Uuid(Guid value)
     {

@@ -1,4 +1,5 @@
 using System.Collections.Frozen;
+using Google.Protobuf;
 using Grpc.AspNetCore.Server;
 using Grpc.Core;
 using Microsoft.AspNetCore.Http;
@@ -19,6 +20,8 @@ internal sealed class CallGuard(
     CancellationToken stopping,
     ILogger logger)
 {
+    private const int WithoutPassBytesMax = 4096;
+
     private readonly FrozenSet<string> _services = methods.Select(static method => method.ServiceName).ToFrozenSet();
 
     public Task InvokeAsync(HttpContext context)
@@ -54,7 +57,19 @@ internal sealed class CallGuard(
 
     private async Task RunAsync(HttpContext context, IMethod method)
     {
-        using var call = new ServerCall(context, method, options, stopping);
+        if (options.Admit is { } admit && await admit(context, method) is { } denied)
+        {
+            context.Response.Headers[GrpcProtocol.StatusDetailsHeader] = denied.ToByteString().ToBase64();
+            Refuse(context, method, new((Grpc.Core.StatusCode)denied.Code, denied.Message));
+            return;
+        }
+
+        using var call = new ServerCall(context, method, options, stopping) { Pass = context.Features.Get<ICallPass>() };
+        if (options.Admit is not null && call.Pass is null)
+        {
+            call.Request.MessageBytesMax = WithoutPassBytesMax;
+        }
+
         if (registry.TryEnter(call) is { } refusal)
         {
             Refuse(context, method, refusal);

@@ -112,8 +112,27 @@ internal sealed class CallRegistry : IDisposable
         }
     }
 
+    private void ReviewPasses()
+    {
+        foreach (var call in Snapshot())
+        {
+            try
+            {
+                if (call.Forced is null && call.Pass?.Review() is { } why)
+                {
+                    call.Force(new(Grpc.Core.StatusCode.Unavailable, why));
+                }
+            }
+            catch (Exception exception)
+            {
+                Log.SweepFailed(_logger, call.Method.FullName, exception);
+            }
+        }
+    }
+
     private void Sweep()
     {
+        ReviewPasses();
         List<(ServerCall Call, Overdue What)>? overdue = null;
         var now = _options.TimeProvider.GetTimestamp();
         lock (_lock)

@@ -16,7 +16,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace LogBroker.Rpc.Server;
 
 /// <summary>
-/// Serves gRPC on Kestrel, HTTP/2 without TLS. Started once and stopped once; the methods are thread-safe.
+/// Serves gRPC on Kestrel. Started once and stopped once; the methods are thread-safe.
 /// </summary>
 public sealed class GrpcServer : IAsyncDisposable
 {
@@ -106,6 +106,7 @@ public sealed class GrpcServer : IAsyncDisposable
                 kestrel.Listen(endPoint, listen =>
                 {
                     listen.Protocols = HttpProtocols.Http2;
+                    _options.Guard?.Invoke(listen);
                     listen.Use(guard.Wrap);
                     _listens.Add(listen);
                 });

@@ -1,4 +1,5 @@
 using System.Net;
+using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 
 namespace LogBroker.Rpc.Server;
@@ -9,7 +10,7 @@ namespace LogBroker.Rpc.Server;
 /// </summary>
 public sealed record GrpcServerOptions
 {
-    /// <summary>Where to listen, HTTP/2 without TLS; port 0 takes a free one. Default: loopback, port 0.</summary>
+    /// <summary>Where to listen; port 0 takes a free one. Default: loopback, port 0.</summary>
     public IReadOnlyList<IPEndPoint> EndPoints { get; init; } = [new IPEndPoint(IPAddress.Loopback, 0)];
 
     /// <summary>
@@ -90,6 +91,15 @@ public sealed record GrpcServerOptions
 
     /// <summary>Time for a handler to return after its call was cancelled, before its stream is reset; default 1 s.</summary>
     public TimeSpan CancelledCallGrace { get; init; } = TimeSpan.FromSeconds(1);
+
+    /// <summary>Puts connection middleware, such as TLS, in front of each address; null for none.</summary>
+    public Action<ListenOptions>? Guard { get; init; }
+
+    /// <summary>
+    /// Decides on a call before any of its messages is read: null, or the refusal. A call that it admits without an
+    /// <see cref="ICallPass"/> may send small messages only.
+    /// </summary>
+    public Func<HttpContext, Grpc.Core.IMethod, ValueTask<Google.Rpc.Status?>>? Admit { get; init; }
 
     /// <summary>Hears how calls end; null for nobody.</summary>
     public IServerCallObserver? Observer { get; init; }

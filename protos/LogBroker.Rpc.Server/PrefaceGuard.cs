@@ -78,7 +78,11 @@ internal sealed class PrefaceGuard(GrpcServerOptions options, ILogger logger)
     private async Task RefuseAsync(ConnectionContext connection, ReadOnlySequence<byte> buffer)
     {
         var first = Encoding.Latin1.GetString(buffer.Slice(0, Math.Min(buffer.Length, 256)).ToArray());
-        LogRefusal(connection, $"begins with '{Escaped.Cut(first)}'");
+
+        // Only the first line: a password may follow it.
+        LogRefusal(connection, first is ['\x16', '\x03', ..]
+            ? "it speaks TLS, and this port does not"
+            : $"begins with '{Escaped.Cut(first.Split('\n')[0])}'");
         if (first.Contains(" HTTP/1.", StringComparison.Ordinal))
         {
             connection.Transport.Output.Write(Http1Answer);

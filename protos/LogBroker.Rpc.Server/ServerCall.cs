@@ -43,6 +43,9 @@ internal sealed class ServerCall : IHttpRequestLifetimeFeature, IDisposable
 
     public GrpcServerOptions Options { get; }
 
+    /// <summary>What it was admitted with, or null.</summary>
+    public ICallPass? Pass { get; init; }
+
     /// <summary>Fires when the server begins to stop.</summary>
     public CancellationToken Stopping { get; }
 

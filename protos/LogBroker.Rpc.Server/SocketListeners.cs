@@ -25,6 +25,9 @@ public sealed class SocketListeners(
     /// <summary>Makes the connections; null for Kestrel's, which have pipes.</summary>
     public Func<Socket, ConnectionContext>? Connect { get; init; }
 
+    /// <summary>Memory for connections that carry much: see <see cref="TransportBlocks"/>.</summary>
+    public static IMemoryPoolFactory<byte> LargeBlocks() => new TransportBlocks.Factory();
+
     /// <inheritdoc/>
     /// <exception cref="AddressInUseException">Somebody else listens there.</exception>
     public ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken = default)

@@ -51,6 +51,7 @@ internal static class MessageFiller
             TypeCode.Byte => (byte)random.Next(),
             TypeCode.SByte => (sbyte)random.Next(),
             TypeCode.Int16 => (short)random.Next(),
+            TypeCode.Double => random.NextDouble(),
             TypeCode.UInt16 => (ushort)random.Next(),
             TypeCode.Int32 => random.Next(int.MinValue, int.MaxValue),
             TypeCode.Int64 => random.NextInt64(long.MinValue, long.MaxValue),

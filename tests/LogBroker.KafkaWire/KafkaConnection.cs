@@ -20,11 +20,12 @@ public sealed class KafkaConnection : IAsyncDisposable
 
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
-    private readonly Socket _socket;
+    private readonly Stream _stream;
     private readonly Queue<KafkaHeader> _unanswered = new();
     private int _correlationId;
 
-    private KafkaConnection(Socket socket) => _socket = socket;
+    /// <summary>Over a stream that is connected, with TLS or without; owns it.</summary>
+    public KafkaConnection(Stream stream) => _stream = stream;
 
     /// <summary>The client's name for itself.</summary>
     public string? ClientId { get; set; } = "test";
@@ -41,7 +42,7 @@ public sealed class KafkaConnection : IAsyncDisposable
         {
             int port = int.Parse(server.AsSpan(colon + 1), System.Globalization.CultureInfo.InvariantCulture);
             await socket.ConnectAsync(new DnsEndPoint(server[..colon], port), cancellation);
-            return new KafkaConnection(socket);
+            return new KafkaConnection(new NetworkStream(socket, ownsSocket: true));
         }
         catch
         {
@@ -76,9 +77,13 @@ public sealed class KafkaConnection : IAsyncDisposable
     /// <summary>Sends these bytes: a frame of the caller's own, or nonsense.</summary>
     public async Task SendBytesAsync(ReadOnlyMemory<byte> bytes, CancellationToken cancellation = default)
     {
-        while (!bytes.IsEmpty)
+        try
         {
-            bytes = bytes[await _socket.SendAsync(bytes, cancellation)..];
+            await _stream.WriteAsync(bytes, cancellation);
+        }
+        catch (IOException e) when (e.InnerException is SocketException closed)
+        {
+            throw closed;
         }
     }
 
@@ -131,7 +136,7 @@ public sealed class KafkaConnection : IAsyncDisposable
     /// <inheritdoc/>
     public ValueTask DisposeAsync()
     {
-        _socket.Dispose();
+        _stream.Dispose();
         return ValueTask.CompletedTask;
     }
 
@@ -167,9 +172,9 @@ public sealed class KafkaConnection : IAsyncDisposable
             int count;
             try
             {
-                count = await _socket.ReceiveAsync(bytes, cancellation);
+                count = await _stream.ReadAsync(bytes, cancellation);
             }
-            catch (SocketException e) when (e.SocketErrorCode is SocketError.ConnectionReset)
+            catch (IOException e) when (e.InnerException is SocketException { SocketErrorCode: SocketError.ConnectionReset })
             {
                 return false; // closed before it had read all that was sent
             }

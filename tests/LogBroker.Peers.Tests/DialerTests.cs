@@ -101,7 +101,7 @@ public sealed class DialerTests
         var settings = TestNode.Settings(nodes, 2);
         await using var impostor = await ImpostorAsync(nodes[1], async (stream, cancellationToken) =>
         {
-            await new PeerHandshake(settings, Two, () => null).AcceptAsync(stream, stream, cancellationToken);
+            await new PeerHandshake(settings, Two, () => null).AcceptAsync(stream, stream, null, cancellationToken);
             await stream.WriteAsync(PeerSwitchboard.Accepted, WriteHint.Flush, cancellationToken);
             if (++links == 3)
             {

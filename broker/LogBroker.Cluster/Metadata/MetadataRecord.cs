@@ -19,6 +19,7 @@ namespace LogBroker.Cluster;
 ///                          preferred leader first: i32 node | 16 bytes directory id
 ///   8 node draining        i32 node | i16 1 or 0
 ///   9 feature used         name; no node of version 0.1.0 reads it, and no later one that lacks the feature
+///  10 access changed       changes of users, access rules and quotas (see AccessChangeCodec); behind the feature "access"
 /// </code>
 /// A reader that meets another version or kind stops: the log was written by a newer version. Immutable.
 /// </summary>
@@ -37,6 +38,7 @@ public abstract record MetadataRecord
         PartitionsPlaced = 7,
         NodeDraining = 8,
         FeatureUsed = 9,
+        AccessChanged = 10,
     }
 
     /// <summary>A topic exists from here on.</summary>
@@ -71,6 +73,9 @@ public abstract record MetadataRecord
 
     /// <summary>Something of a feature may be written from here on.</summary>
     public sealed record FeatureUsed(ClusterFeature Feature) : MetadataRecord;
+
+    /// <summary>Users, access rules or quotas change, all at once.</summary>
+    public sealed record AccessChanged(IReadOnlyList<AccessChange> Changes) : MetadataRecord;
 
     /// <summary>The value of the record.</summary>
     public byte[] Write()
@@ -125,6 +130,10 @@ public abstract record MetadataRecord
                 bytes.WriteByte((byte)Kind.FeatureUsed);
                 WriteString(bytes, ClusterFeatureName.Of(used.Feature));
                 break;
+            case AccessChanged access:
+                bytes.WriteByte((byte)Kind.AccessChanged);
+                bytes.Write(AccessChangeCodec.Write(access.Changes));
+                break;
         }
 
         return bytes.ToArray();
@@ -140,6 +149,11 @@ public abstract record MetadataRecord
         {
             int version = value.IsEmpty ? -1 : value[0];
             return new BrokerError(ErrorCode.UnsupportedVersion, $"metadata record of version {version}; this broker reads {Version}");
+        }
+
+        if ((Kind)value[1] == Kind.AccessChanged)
+        {
+            return AccessChangeCodec.Read(value[2..]);
         }
 
         var reader = new Reader(value[2..]);

@@ -18,6 +18,10 @@ public sealed class MetadataState(TopicConfig topicDefaults)
     private readonly HashSet<ClusterFeature> _featuresInUse = [];
 
     private TopicCatalog? _catalog;
+    private volatile AccessState _access = AccessState.Empty;
+
+    /// <summary>Users, access rules and quotas. Any thread may ask.</summary>
+    public AccessState Access => _access;
 
     /// <summary>Rises with each record that changes what nodes and clients are told.</summary>
     public long Version { get; private set; }
@@ -79,6 +83,9 @@ public sealed class MetadataState(TopicConfig topicDefaults)
                 return;
             case MetadataRecord.NodeDraining draining:
                 _ = draining.IsDraining ? _draining.Add(draining.Node) : _draining.Remove(draining.Node);
+                return;
+            case MetadataRecord.AccessChanged access:
+                _access = _access.With(access.Changes);
                 return;
             case MetadataRecord.FeatureUsed used:
                 _featuresInUse.Add(used.Feature);

@@ -40,8 +40,31 @@ internal sealed record BrokerOptions
     /// <summary>The cluster, or null for a node alone.</summary>
     public ClusterOptions? Cluster { get; init; }
 
+    /// <summary>TLS and identities.</summary>
+    public required SecurityOptions Security { get; init; }
+
+    /// <summary>The ports that other machines reach without encryption or authentication, each in a sentence.</summary>
+    public IReadOnlyList<string> OpenPorts =>
+    [
+        .. from port in (IEnumerable<(Door Door, IReadOnlyList<IPEndPoint> At)>)
+               [(Door.Grpc, GrpcEndPoints), (Door.Kafka, KafkaEndPoints), (Door.Http, HttpEndPoints)]
+           from at in port.At
+           where !Security.Authenticates && !IPAddress.IsLoopback(at.Address)
+           select $"the {port.Door.Name} port {at} has no {(Security.EncryptsClients ? "" : "TLS and no ")}authentication",
+        .. from at in Cluster is { Tls: not PeerTlsMode.Require } ? Cluster.EndPoints : []
+           where !IPAddress.IsLoopback(at.Address)
+           select $"the peer port {at} takes links without TLS",
+    ];
+
     /// <summary>Where traces and metrics go.</summary>
     public required OtlpSettings Otlp { get; init; }
+
+    /// <summary>HOST:PORT that clients are told of a port: what was chosen, else Node:Host, else the address that it is bound to.</summary>
+    public string AddressOf(HostPort? chosen, IPEndPoint bound)
+    {
+        string host = Config.Text(ConfigTable.NodeHost);
+        return (chosen ?? new HostPort(host.Length > 0 ? host : bound.Address.ToString(), bound.Port)).ToString();
+    }
 
     /// <summary>Checks what concerns several keys or the machine's names; null when there is at least one fault.</summary>
     /// <param name="config">The keys.</param>
@@ -56,13 +79,13 @@ internal sealed record BrokerOptions
         var http = Listen(config, ConfigTable.ListenHttp, found);
         if (grpc.Any(g => g.Port != 0 && http.Contains(g)))
         {
-            found.Add(Fault(config, ConfigTable.ListenHttp, "is the address of Listen:Grpc as well", "give each a port of its own"));
+            found.Add(config.Fault(ConfigTable.ListenHttp, "is the address of Listen:Grpc as well", "give each a port of its own"));
         }
 
         var cluster = ClusterOptions.From(config, found);
         if (cluster is not null && cluster.EndPoints.Any(p => p.Port != 0 && (grpc.Contains(p) || http.Contains(p))))
         {
-            found.Add(Fault(config, cluster.EndPointsKey, "gives peers the address of Listen:Grpc or Listen:Http as well",
+            found.Add(config.Fault(cluster.EndPointsKey, "gives peers the address of Listen:Grpc or Listen:Http as well",
                 "give each a port of its own"));
         }
 
@@ -70,7 +93,7 @@ internal sealed record BrokerOptions
         var others = grpc.Concat(http).Concat(cluster?.EndPoints ?? []);
         if (IsChosen(config, ConfigTable.ListenKafka) && kafka.Any(k => k.Port != 0 && others.Contains(k)))
         {
-            found.Add(Fault(config, ConfigTable.ListenKafka, "is the address of another port of this node as well",
+            found.Add(config.Fault(ConfigTable.ListenKafka, "is the address of another port of this node as well",
                 "give each a port of its own"));
         }
 
@@ -80,15 +103,16 @@ internal sealed record BrokerOptions
             new TopicConfig(), ConfigTable.All.Where(key => key.TopicKey is not null).ToDictionary(key => key.TopicKey!, config.Text));
         if (!topics.IsOk)
         {
-            found.Add(Fault(config, ConfigTable.TopicMaxBatchBytes, topics.Error.Message, "change one of them"));
+            found.Add(config.Fault(ConfigTable.TopicMaxBatchBytes, topics.Error.Message, "change one of them"));
         }
         else if (config.Number(ConfigTable.MaxRequestBytes) < topics.Value.BatchBytesMax + (64L << 10))
         {
-            found.Add(Fault(config, ConfigTable.MaxRequestBytes, "leaves no room for a batch of TopicDefaults:MaxBatchBytes",
+            found.Add(config.Fault(ConfigTable.MaxRequestBytes, "leaves no room for a batch of TopicDefaults:MaxBatchBytes",
                 "give at least 64KiB more than that"));
         }
 
         found.AddRange(TimeoutsOfGroups(config));
+        var security = SecurityOptions.From(config, cluster, found);
         return found.Count > 0 ? null : new BrokerOptions
         {
             Config = config,
@@ -100,6 +124,7 @@ internal sealed record BrokerOptions
             DataDirectory = Path.GetFullPath(config.Text(ConfigTable.DataDirectory)),
             TopicDefaults = topics.Value,
             Cluster = cluster,
+            Security = security,
             Otlp = OtlpSettings.From(config, environment ?? (_ => null)),
         };
     }
@@ -112,15 +137,16 @@ internal sealed record BrokerOptions
         var endPoints = at.Resolve();
         if (endPoints.Count == 0)
         {
-            faults.Add(Fault(config, key, "names a host that this machine cannot resolve", "give an address of this machine"));
+            faults.Add(config.Fault(key, "names a host that this machine cannot resolve", "give an address of this machine"));
             return [];
         }
 
         bool isLoopback = endPoints.All(endPoint => IPAddress.IsLoopback(endPoint.Address));
-        if (!isLoopback && config.Number(ConfigTable.ListenInsecure) == 0)
+        if (!isLoopback && !SecurityOptions.AsksForIdentities(config) && config.Number(ConfigTable.ListenInsecure) == 0)
         {
-            faults.Add(Fault(config, key, "is reachable from other machines, and there is no authentication yet",
-                "listen on 127.0.0.1, or say --insecure to serve everybody who can connect"));
+            faults.Add(config.Fault(key, "is reachable from other machines, and there is no authentication",
+                "secure it with --tls-dir (see `logbroker certs create`), listen on 127.0.0.1, "
+                + "or say --insecure to serve everybody who can connect"));
         }
 
         return endPoints;
@@ -135,20 +161,21 @@ internal sealed record BrokerOptions
             HostPort.TryParse(text, out var advertised);
             if (advertised.IsWildcard)
             {
-                faults.Add(Fault(config, key, "is a wildcard: clients cannot connect to it", "give HOST:PORT"));
+                faults.Add(config.Fault(key, "is a wildcard: clients cannot connect to it", "give HOST:PORT"));
             }
 
             if (advertised.Port == 0)
             {
-                faults.Add(Fault(config, key, "has port 0: clients cannot connect to it", "give HOST:PORT"));
+                faults.Add(config.Fault(key, "has port 0: clients cannot connect to it", "give HOST:PORT"));
             }
 
             return advertised;
         }
 
-        if (bound.Any(e => e.Address.Equals(IPAddress.Any) || e.Address.Equals(IPAddress.IPv6Any)))
+        if (config.Text(ConfigTable.NodeHost).Length == 0
+            && bound.Any(e => e.Address.Equals(IPAddress.Any) || e.Address.Equals(IPAddress.IPv6Any)))
         {
-            faults.Add(Fault(config, listen, "is a wildcard, which cannot be told to clients",
+            faults.Add(config.Fault(listen, "is a wildcard, which cannot be told to clients",
                 $"say with {key.ShortFlag} HOST:PORT what they shall connect to"));
         }
 
@@ -160,9 +187,6 @@ internal sealed record BrokerOptions
         (long min, long max) = (config.Number(ConfigTable.GroupsMinTimeout), config.Number(ConfigTable.GroupsMaxTimeout));
         return ((ConfigKey[])[ConfigTable.GroupsMaxTimeout, ConfigTable.GroupsSessionTimeout, ConfigTable.GroupsRebalanceTimeout])
             .Where(key => config.Number(key) < min || config.Number(key) > max)
-            .Select(key => Fault(config, key, "is not between Groups:MinTimeout and Groups:MaxTimeout", "change one of them"));
+            .Select(key => config.Fault(key, "is not between Groups:MinTimeout and Groups:MaxTimeout", "change one of them"));
     }
-
-    private static ConfigFault Fault(EffectiveConfig config, ConfigKey key, string problem, string remedy) =>
-        new(config[key].Place, key.Name, config.Text(key), problem, remedy);
 }

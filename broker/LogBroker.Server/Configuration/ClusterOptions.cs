@@ -26,6 +26,9 @@ internal sealed record ClusterOptions
     /// <summary>What peers prove to each other, or null.</summary>
     public PeerSecret? Secret { get; init; }
 
+    /// <summary>How links use mutual TLS; null on a node without a certificate.</summary>
+    public PeerTlsMode? Tls { get; init; }
+
     /// <summary>Lines to say at the start: what is allowed and hardly meant.</summary>
     public required IReadOnlyList<string> Warnings { get; init; }
 
@@ -38,7 +41,7 @@ internal sealed record ClusterOptions
             {
                 if (config.Text(key).Length > 0)
                 {
-                    faults.Add(Fault(config, key, "means nothing to a node alone", "name all nodes with --cluster, or leave it away"));
+                    faults.Add(config.Fault(key, "means nothing to a node alone", "name all nodes with --cluster, or leave it away"));
                 }
             }
 
@@ -56,7 +59,7 @@ internal sealed record ClusterOptions
         var self = nodes.SingleOrDefault(n => n.Node.Value == config.Number(ConfigTable.NodeId));
         if (self.PeerAddress is null)
         {
-            faults.Add(Fault(config, ConfigTable.ClusterPeers, $"does not name this node, {config.Text(ConfigTable.NodeId)}",
+            faults.Add(config.Fault(ConfigTable.ClusterPeers, $"does not name this node, {config.Text(ConfigTable.NodeId)}",
                 "add it, or say with --node-id which of them this is"));
             return null;
         }
@@ -64,7 +67,10 @@ internal sealed record ClusterOptions
         var endPointsKey = config.Text(ConfigTable.ListenPeer).Length > 0 ? ConfigTable.ListenPeer : ConfigTable.ClusterPeers;
         string listen = endPointsKey == ConfigTable.ListenPeer ? config.Text(ConfigTable.ListenPeer) : self.PeerAddress;
         var endPoints = EndPointsOf(config, endPointsKey, listen, faults);
-        if (secret is null)
+        PeerTlsMode? tls = SecurityOptions.HasCertificate(config)
+            ? Enum.Parse<PeerTlsMode>(config.Text(SecurityKeys.PeerTls), ignoreCase: true)
+            : null;
+        if (secret is null && tls != PeerTlsMode.Require)
         {
             DemandLoopback(config, nodes, endPointsKey, endPoints, faults);
         }
@@ -75,7 +81,8 @@ internal sealed record ClusterOptions
             EndPoints = endPoints,
             EndPointsKey = endPointsKey,
             Secret = secret,
-            Warnings = [.. WarningsOf(config, nodes, endPoints, secret)],
+            Tls = tls,
+            Warnings = [.. WarningsOf(config, nodes, tls == PeerTlsMode.Require ? [] : endPoints, secret)],
         };
     }
 
@@ -90,23 +97,23 @@ internal sealed record ClusterOptions
                 continue;
             }
 
-            faults.Add(Fault(
-                config, ConfigTable.ClusterPeers, $"has an entry {ShownValue.Of(entry)} that {problem}", "give ID@HOST:PEERPORT"));
+            faults.Add(config.Fault(
+                ConfigTable.ClusterPeers, $"has an entry {ShownValue.Of(entry)} that {problem}", "give ID@HOST:PEERPORT"));
         }
 
         foreach (var twice in nodes.GroupBy(n => n.Node).Where(g => g.Count() > 1))
         {
-            faults.Add(Fault(config, ConfigTable.ClusterPeers, $"names node {twice.Key} twice", "give each node an id of its own"));
+            faults.Add(config.Fault(ConfigTable.ClusterPeers, $"names node {twice.Key} twice", "give each node an id of its own"));
         }
 
         foreach (var twice in nodes.GroupBy(n => n.PeerAddress, StringComparer.OrdinalIgnoreCase).Where(g => g.Count() > 1))
         {
-            faults.Add(Fault(config, ConfigTable.ClusterPeers, $"names {twice.Key} twice", "give each node an address of its own"));
+            faults.Add(config.Fault(ConfigTable.ClusterPeers, $"names {twice.Key} twice", "give each node an address of its own"));
         }
 
         if (nodes.Count > NodesMax)
         {
-            faults.Add(Fault(config, ConfigTable.ClusterPeers, $"names {nodes.Count} nodes, at most {NodesMax} are allowed", "name fewer"));
+            faults.Add(config.Fault(ConfigTable.ClusterPeers, $"names {nodes.Count} nodes, at most {NodesMax} are allowed", "name fewer"));
         }
 
         nodes.Sort((a, b) => a.Node.Value.CompareTo(b.Node.Value));
@@ -149,7 +156,7 @@ internal sealed record ClusterOptions
         var (secret, problem) = PeerSecret.Read(path);
         if (problem is not null)
         {
-            faults.Add(Fault(config, ConfigTable.ClusterPeerSecretFile, problem,
+            faults.Add(config.Fault(ConfigTable.ClusterPeerSecretFile, problem,
                 $"name a file with a secret of at least {PeerSecret.BytesMin} bytes, the same on every node"));
         }
 
@@ -162,7 +169,7 @@ internal sealed record ClusterOptions
         var endPoints = at.Resolve();
         if (endPoints.Count == 0)
         {
-            faults.Add(Fault(config, key, $"names a host that this machine cannot resolve: {ShownValue.Of(at.Host)}",
+            faults.Add(config.Fault(key, $"names a host that this machine cannot resolve: {ShownValue.Of(at.Host)}",
                 "give an address of this machine, or say with --peer where to listen"));
         }
 
@@ -176,14 +183,14 @@ internal sealed record ClusterOptions
         IReadOnlyList<IPEndPoint> endPoints,
         List<ConfigFault> faults)
     {
-        const string Remedy = "give every node the same secret with --peer-secret-file";
+        const string Remedy = "give every node the same secret with --peer-secret-file, or a certificate with --tls-dir";
         foreach (var node in nodes)
         {
             HostPort.TryParse(node.PeerAddress, out var at);
             var resolved = at.Resolve();
             if (resolved.Count == 0 || !resolved.All(e => IPAddress.IsLoopback(e.Address)))
             {
-                faults.Add(Fault(config, ConfigTable.ClusterPeers,
+                faults.Add(config.Fault(ConfigTable.ClusterPeers,
                     $"has node {node.Node} on another machine, {node.PeerAddress}, and peers prove nothing without a secret", Remedy));
                 return;
             }
@@ -191,7 +198,7 @@ internal sealed record ClusterOptions
 
         if (!endPoints.All(e => IPAddress.IsLoopback(e.Address)))
         {
-            faults.Add(Fault(config, endPointsKey, "is reachable from other machines, and peers prove nothing without a secret", Remedy));
+            faults.Add(config.Fault(endPointsKey, "is reachable from other machines, and peers prove nothing without a secret", Remedy));
         }
     }
 
@@ -219,7 +226,4 @@ internal sealed record ClusterOptions
             yield return $"Peers on {endPoint} prove the secret, but what they send is not encrypted";
         }
     }
-
-    private static ConfigFault Fault(EffectiveConfig config, ConfigKey key, string problem, string remedy) =>
-        new(config[key].Place, key.Name, config.Text(key), problem, remedy);
 }

@@ -31,6 +31,9 @@ internal sealed class EffectiveConfig
 
     /// <summary>As a length of time.</summary>
     public TimeSpan Duration(ConfigKey key) => TimeSpan.FromMilliseconds(Math.Min(_values[key].Number, 1L << 50));
+
+    /// <summary>What is wrong with the value of a key.</summary>
+    public ConfigFault Fault(ConfigKey key, string problem, string remedy) => new(this[key].Place, key.Name, Text(key), problem, remedy);
 }
 
 /// <summary>Puts the places together: default &lt; file &lt; environment &lt; flag. Reports every fault it finds.</summary>
@@ -78,7 +81,31 @@ internal static class ConfigLoader
             }
         }
 
+        ListenAtHost(values, found);
         return found.Count == 0 ? new EffectiveConfig(values, beaten) : null;
+    }
+
+    /// <summary>Node:Host takes the place of 127.0.0.1 in the addresses that nobody has chosen.</summary>
+    private static void ListenAtHost(Dictionary<ConfigKey, ConfigValue> values, List<ConfigFault> faults)
+    {
+        if (values[ConfigTable.NodeHost] is not { Text.Length: > 0 } host)
+        {
+            return;
+        }
+
+        if (!HostPort.TryParse(new HostPort(host.Text, 0).ToString(), out var parsed) || parsed.IsWildcard)
+        {
+            faults.Add(new(host.Place, host.Key.Name, host.Text, "is no host that clients can connect to", "give one without a port"));
+            return;
+        }
+
+        foreach (var key in (ConfigKey[])[ConfigTable.ListenGrpc, ConfigTable.ListenKafka, ConfigTable.ListenHttp])
+        {
+            if (values[key].Origin == ConfigOrigin.Default && HostPort.TryParse(key.Default, out var at))
+            {
+                values[key] = values[key] with { Text = (at with { Host = host.Text }).ToString(), Place = host.Place };
+            }
+        }
     }
 
     private static ConfigFault Unknown(WrittenValue one)

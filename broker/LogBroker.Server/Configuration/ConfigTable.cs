@@ -19,6 +19,11 @@ internal static class ConfigTable
         "A name for the place of this node, told to clients.")
     { AllowsEmpty = true, Max = 255 };
 
+    public static readonly ConfigKey NodeHost = new("Node:Host", ConfigType.Text, "",
+        "The name or address by which other machines reach this one. The gRPC, Kafka and HTTP ports listen there instead of on 127.0.0.1, "
+        + "and clients are told it, unless their own keys say otherwise.")
+    { AllowsEmpty = true, Max = 255, ShortFlag = "--host", HelpName = "HOST" };
+
     public static readonly ConfigKey NodeAdvertisedGrpc = new("Node:AdvertisedGrpc", ConfigType.Endpoint, "",
         "The address that clients are told to connect to. Empty: that of Listen:Grpc, which must then not be a wildcard.")
     { AllowsEmpty = true, ShortFlag = "--advertise" };
@@ -33,11 +38,11 @@ internal static class ConfigTable
     { Min = 0, Max = 300_000 };
 
     public static readonly ConfigKey ListenGrpc = new("Listen:Grpc", ConfigType.Endpoint, "127.0.0.1:7070",
-        "Where gRPC is served (HTTP/2 without TLS). Port 0 takes a free one; the ready line says which.")
+        "Where gRPC is served (HTTP/2). Port 0 takes a free one; the ready line says which.")
     { ShortFlag = "--grpc" };
 
     public static readonly ConfigKey ListenKafka = new("Listen:Kafka", ConfigType.Endpoint, "127.0.0.1:9092",
-        "Where Kafka clients are served, without TLS. Empty: nowhere. When nobody chose the port and it is taken, a single node starts "
+        "Where Kafka clients are served. Empty: nowhere. When nobody chose the port and it is taken, a single node starts "
         + "without it, and a node of a cluster takes a free one.")
     { AllowsEmpty = true, ShortFlag = "--kafka" };
 
@@ -46,12 +51,12 @@ internal static class ConfigTable
     { ShortFlag = "--http" };
 
     public static readonly ConfigKey ListenPeer = new("Listen:Peer", ConfigType.Endpoint, "",
-        "Where the other nodes of the cluster are accepted (HTTP/2 without TLS). Empty: the address of this node in Cluster:Peers. Without "
-        + "Cluster:PeerSecretFile it must be loopback.")
+        "Where the other nodes of the cluster are accepted (HTTP/2). Empty: the address of this node in Cluster:Peers. Without "
+        + "a certificate or Cluster:PeerSecretFile it must be loopback.")
     { AllowsEmpty = true, ShortFlag = "--peer" };
 
     public static readonly ConfigKey ListenInsecure = new("Listen:Insecure", ConfigType.Flag, "false",
-        "Allows other addresses than loopback. There is no authentication and no encryption yet: whoever can connect can read, "
+        "Allows other addresses than loopback without TLS or without authentication: whoever can connect can read, "
         + "write and delete everything.")
     { ShortFlag = "--insecure" };
 
@@ -62,7 +67,7 @@ internal static class ConfigTable
 
     public static readonly ConfigKey ClusterPeerSecretFile = new("Cluster:PeerSecretFile", ConfigType.Path, "",
         "A file with the secret that the nodes prove to each other, the same on every node: at least 16 bytes without surrounding "
-        + "white space, readable by nobody else. Without it all peer addresses must be loopback.")
+        + "white space, readable by nobody else. It is read for each new link. Links with mutual TLS do not use it.")
     { AllowsEmpty = true, ShortFlag = "--peer-secret-file", HelpName = "FILE" };
 
     public static readonly ConfigKey DataDirectory = new("Storage:DataDirectory", ConfigType.Path, "./data",
@@ -265,9 +270,10 @@ internal static class ConfigTable
     /// <summary>All of them.</summary>
     public static IReadOnlyList<ConfigKey> All { get; } =
     [
-        NodeId, NodeRack, NodeAdvertisedGrpc, NodeAdvertisedKafka, NodeStopTimeout,
+        NodeId, NodeRack, NodeHost, NodeAdvertisedGrpc, NodeAdvertisedKafka, NodeStopTimeout,
         ListenGrpc, ListenKafka, ListenHttp, ListenPeer, ListenInsecure,
-        ClusterPeers, ClusterPeerSecretFile,
+        ClusterPeers, ClusterPeerSecretFile, SecurityKeys.PeerTls,
+        .. SecurityKeys.Sections,
         DataDirectory, SegmentBytes, SegmentAge, IndexIntervalBytes, DiskHeadroom, DiskLowWatermark, FailureBackoff,
         RetentionCheckInterval, ClockJumpHold, CleanerInterval, CleanerMemory, CleanerRate, PartitionLoops,
         TopicPartitions, TopicRetentionTime, TopicRetentionBytes, TopicCleanupPolicy, TopicDeleteRetention, TopicMinDirtyRatio,

@@ -43,6 +43,9 @@ internal readonly record struct HostPort(string Host, int Port)
         return true;
     }
 
+    /// <summary>The host of a valid HOST:PORT.</summary>
+    public static string HostOf(string text) => TryParse(text, out HostPort at) ? at.Host : "";
+
     /// <summary>The addresses to listen on; names are asked of the system's resolver. Empty when the name is unknown.</summary>
     public IReadOnlyList<IPEndPoint> Resolve()
     {

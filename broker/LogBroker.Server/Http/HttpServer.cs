@@ -1,5 +1,6 @@
 using System.Net;
 using System.Text;
+using LogBroker.Protocol;
 using LogBroker.Rpc.Server;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Http;
@@ -24,12 +25,12 @@ internal sealed class HttpServer : IHttpApplication<IFeatureCollection>, IAsyncD
     private static readonly TimeSpan StopTime = TimeSpan.FromSeconds(1);
 
     private readonly KestrelServer _kestrel;
-    private readonly Dictionary<string, Func<HttpPage>> _pages = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, Func<IFeatureCollection, ValueTask<HttpPage>>> _pages = new(StringComparer.Ordinal);
     private readonly List<ListenOptions> _listens = [];
     private readonly ILogger _logger;
 
     /// <summary>Prepares a server; nothing listens yet.</summary>
-    public HttpServer(BrokerOptions options, ILoggerFactory loggers)
+    public HttpServer(BrokerOptions options, Gatekeeper gate, ILoggerFactory loggers)
     {
         _logger = loggers.CreateLogger<HttpServer>();
         var kestrel = new KestrelServerOptions { AddServerHeader = false, AllowSynchronousIO = false };
@@ -46,6 +47,12 @@ internal sealed class HttpServer : IHttpApplication<IFeatureCollection>, IAsyncD
             kestrel.Listen(endPoint, listen =>
             {
                 listen.Protocols = HttpProtocols.Http1;
+                gate.Guard(listen, Door.Http);
+                if (!options.Security.EncryptsClients)
+                {
+                    TlsPort.RefuseTls(listen, Door.Http, options.Security.HandshakeTime, _logger);
+                }
+
                 _listens.Add(listen);
             });
         }
@@ -57,21 +64,25 @@ internal sealed class HttpServer : IHttpApplication<IFeatureCollection>, IAsyncD
     /// <summary>The addresses that it really listens on; empty before the start.</summary>
     public IReadOnlyList<IPEndPoint> BoundEndPoints { get; private set; } = [];
 
-    /// <summary>Adds a page; before the start.</summary>
-    public void Add(string path, Func<HttpPage> page) => _pages.Add(path, page);
+    /// <summary>Adds a page for those who may describe the cluster; before the start.</summary>
+    public void Add(string path, Func<Caller, HttpPage> page) => _pages.Add(path, async request =>
+    {
+        Result<Caller> caller = await HeaderSignIn.CallerOfAsync(request);
+        return (caller.Error ?? caller.Value.CheckCluster(AccessOperation.Describe)) is { } error ? Refusal(error) : page(caller.Value);
+    });
 
-    /// <summary>Adds a probe: 200 when it is well, 503 when not.</summary>
-    public void AddProbe(string path, Func<ProbeAnswer> probe) => Add(path, () =>
+    /// <summary>Adds a probe, which needs no identity: 200 when it is well, 503 when not.</summary>
+    public void AddProbe(string path, Func<ProbeAnswer> probe) => _pages.Add(path, _ =>
     {
         var answer = probe();
-        return new HttpPage(answer.IsOk ? 200 : 503, PlainText, answer.Text + "\n");
+        return new(new HttpPage(answer.IsOk ? 200 : 503, PlainText, answer.Text + "\n"));
     });
 
     /// <summary>Binds and serves.</summary>
     /// <exception cref="IOException">An address cannot be bound.</exception>
     public async Task StartAsync()
     {
-        Add("/", Index);
+        Add("/", _ => Index());
         await _kestrel.StartAsync(this, CancellationToken.None);
         BoundEndPoints = [.. _listens.Select(listen => listen.IPEndPoint!)];
     }
@@ -94,7 +105,7 @@ internal sealed class HttpServer : IHttpApplication<IFeatureCollection>, IAsyncD
     {
         var request = context.GetRequiredFeature<IHttpRequestFeature>();
         var response = context.GetRequiredFeature<IHttpResponseFeature>();
-        var page = Find(request);
+        var page = await FindAsync(request, context);
         byte[] body = Encoding.UTF8.GetBytes(page.Body);
         response.StatusCode = page.Status;
         response.Headers.ContentType = page.ContentType;
@@ -105,6 +116,10 @@ internal sealed class HttpServer : IHttpApplication<IFeatureCollection>, IAsyncD
         {
             response.Headers.Allow = "GET, HEAD";
         }
+        else if (page.Status == StatusCodes.Status401Unauthorized)
+        {
+            response.Headers.WWWAuthenticate = "Basic realm=\"LogBroker\", charset=\"UTF-8\"";
+        }
 
         if (request.Method != HttpMethods.Head)
         {
@@ -112,7 +127,17 @@ internal sealed class HttpServer : IHttpApplication<IFeatureCollection>, IAsyncD
         }
     }
 
-    private HttpPage Find(IHttpRequestFeature request)
+    private static HttpPage Refusal(BrokerError error) => new(
+        error.Code switch
+        {
+            ErrorCode.Unauthenticated => StatusCodes.Status401Unauthorized,
+            ErrorCode.NotAuthorized => StatusCodes.Status403Forbidden,
+            _ => StatusCodes.Status503ServiceUnavailable,
+        },
+        PlainText,
+        error.Message + "\n");
+
+    private async ValueTask<HttpPage> FindAsync(IHttpRequestFeature request, IFeatureCollection context)
     {
         if (request.Method is not ("GET" or "HEAD"))
         {
@@ -126,9 +151,9 @@ internal sealed class HttpServer : IHttpApplication<IFeatureCollection>, IAsyncD
 
         try
         {
-            return page();
+            return await page(context);
         }
-        catch (Exception e)
+        catch (Exception e) when (e is not OperationCanceledException)
         {
             Log.HttpFailed(_logger, request.Path, e);
             return new HttpPage(StatusCodes.Status500InternalServerError, PlainText, "failed; the log of the broker says more\n");

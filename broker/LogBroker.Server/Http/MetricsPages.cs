@@ -6,15 +6,16 @@ namespace LogBroker.Server;
 internal sealed class MetricsPages(MetricsCollector collector)
 {
     /// <summary>What dashboards and alerts scrape.</summary>
-    public HttpPage Overview() => Page(withPartitions: false);
+    public HttpPage Overview(Caller caller) => Page(caller, withPartitions: false);
 
     /// <summary>The same and every partition.</summary>
-    public HttpPage Detail() => Page(withPartitions: true);
+    public HttpPage Detail(Caller caller) => Page(caller, withPartitions: true);
 
-    private HttpPage Page(bool withPartitions)
+    private HttpPage Page(Caller caller, bool withPartitions)
     {
         var text = new StringBuilder();
-        collector.WriteTo(text, withPartitions);
+        collector.WriteTo(text, withPartitions, series =>
+            (series.Topic is null || caller.SeesTopic(series.Topic)) && (series.Group is null || caller.SeesGroup(series.Group)));
         return new HttpPage(200, PrometheusText.ContentType, text.ToString());
     }
 }

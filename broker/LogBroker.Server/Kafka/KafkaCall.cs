@@ -23,6 +23,12 @@ internal sealed class KafkaCall(KafkaHeader header, KafkaClient client, Cancella
     /// <summary>Who asks.</summary>
     public KafkaClient Client => client;
 
+    /// <summary>Their identity and rights. Only ApiVersions and SASL are served without.</summary>
+    public Caller Caller => client.SignIn.Caller ?? throw new InvalidOperationException("the request was not admitted");
+
+    /// <summary>Their quotas.</summary>
+    public Throttle Throttle => Caller.ThrottleOf(header.ClientId ?? "");
+
     /// <summary>Fires when the client has gone or the node's time to stop is over: nobody reads the answer any more.</summary>
     public CancellationToken Ends => ends;
 

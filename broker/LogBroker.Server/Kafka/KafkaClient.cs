@@ -3,12 +3,16 @@ using LogBroker.Protocol;
 namespace LogBroker.Server;
 
 /// <summary>A client behind a connection, as far as it is known.</summary>
-/// <param name="host">Its address as Kafka shows it, with a slash in front.</param>
+/// <param name="visit">The connection.</param>
+/// <param name="tls">What TLS knows of it, or null.</param>
 /// <param name="names">Strings that come again and again in requests.</param>
-internal sealed class KafkaClient(string host, NameCache names)
+internal sealed class KafkaClient(Visit visit, TlsPeer? tls, NameCache names)
 {
     /// <summary>Its address as Kafka shows it, with a slash in front.</summary>
-    public string Host => host;
+    public string Host { get; } = "/" + visit.Host;
+
+    /// <summary>Who it has proven to be.</summary>
+    public KafkaSignIn SignIn { get; } = new(visit, tls);
 
     /// <summary>Strings that come again and again in requests.</summary>
     public NameCache Names => names;

@@ -11,6 +11,9 @@ internal sealed record KafkaDoorSettings
     /// <summary>The configuration of the node.</summary>
     public required EffectiveConfig Config { get; init; }
 
+    /// <summary>Knows the callers.</summary>
+    public required Gatekeeper Gate { get; init; }
+
     /// <summary>The clock.</summary>
     public TimeProvider Time { get; init; } = TimeProvider.System;
 

@@ -11,8 +11,17 @@ internal static class KafkaErrors
     public static short CodeOf(BrokerError? error) => (short)Of(error);
 
     /// <summary>The error for an error, or for none.</summary>
-    public static KafkaError Of(BrokerError? error) =>
-        error is null ? KafkaError.None : RefusedBatch.IsMeantBy(error) ? OfBatch(error) : Of(error.Code);
+    public static KafkaError Of(BrokerError? error) => error switch
+    {
+        null => KafkaError.None,
+        { Code: ErrorCode.NotAuthorized } => error.Metadata["resource"] switch
+        {
+            "topic" => KafkaError.TopicAuthorizationFailed,
+            "group" => KafkaError.GroupAuthorizationFailed,
+            _ => KafkaError.ClusterAuthorizationFailed,
+        },
+        _ => RefusedBatch.IsMeantBy(error) ? OfBatch(error) : Of(error.Code),
+    };
 
     /// <summary>
     /// The error for a code; those of groups have a table of their own, <see cref="CoordinatorErrors"/>. Clients take some of Kafka's

@@ -11,6 +11,8 @@ internal static class KafkaHandlers
             .. KafkaAdminHandlers.Of(settings),
             .. KafkaDataHandlers.Of(settings),
             .. KafkaGroupHandlers.Of(settings),
+            new SaslHandshakeHandler(),
+            new SaslAuthenticateHandler(),
         ];
         return [.. handlers, new ApiVersionsHandler(handlers)];
     }

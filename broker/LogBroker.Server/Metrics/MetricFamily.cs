@@ -77,7 +77,7 @@ internal sealed class MetricFamily(Instrument instrument, MetricType type, bool 
     }
 
     /// <summary>Writes HELP, TYPE and every series in the text format of Prometheus.</summary>
-    public void WriteTo(StringBuilder text)
+    public void WriteTo(StringBuilder text, Func<MetricSeries, bool> isShown)
     {
         if (_series.IsEmpty)
         {
@@ -86,7 +86,7 @@ internal sealed class MetricFamily(Instrument instrument, MetricType type, bool 
 
         text.Append("# HELP ").Append(Name).Append(' ').Append(EscapeHelp(instrument.Description ?? "")).Append('\n')
             .Append("# TYPE ").Append(Name).Append(' ').Append(type.ToString().ToLowerInvariant()).Append('\n');
-        foreach (var series in _series.Values.OrderBy(s => s.Labels, StringComparer.Ordinal))
+        foreach (var series in _series.Values.Where(isShown).OrderBy(s => s.Labels, StringComparer.Ordinal))
         {
             if (type is MetricType.Histogram)
             {
@@ -106,8 +106,12 @@ internal sealed class MetricFamily(Instrument instrument, MetricType type, bool 
             return _series.GetOrAdd(TagValues.Overflow, new MetricSeries("overflow=\"true\"", Bounds()));
         }
 
-        return _series.GetOrAdd(key, new MetricSeries(PrometheusText.Labels(tags), Bounds()));
+        var series = new MetricSeries(PrometheusText.Labels(tags), Bounds()) { Topic = Find(tags, "topic"), Group = Find(tags, "group") };
+        return _series.GetOrAdd(key, series);
     }
+
+    private static string? Find(ReadOnlySpan<KeyValuePair<string, object?>> tags, string name) =>
+        tags.IsEmpty ? null : tags[0].Key == name ? tags[0].Value as string : Find(tags[1..], name);
 
     private double[] Bounds() => type is not MetricType.Histogram ? []
         : [.. (instrument as Histogram<double>)?.Advice?.HistogramBucketBoundaries ?? SecondsBuckets.Latency.HistogramBucketBoundaries!];
@@ -129,6 +133,12 @@ internal sealed class MetricSeries(string labels, double[] bounds)
 
     /// <summary>Rendered labels without braces, or "".</summary>
     public string Labels => labels;
+
+    /// <summary>The topic that it is about, or null.</summary>
+    public string? Topic { get; init; }
+
+    /// <summary>The group that it is about, or null.</summary>
+    public string? Group { get; init; }
 
     /// <summary>The number, or the sum of a histogram.</summary>
     public double Value => Volatile.Read(ref _value);

@@ -61,7 +61,7 @@ internal sealed class MetricsCollector : IDisposable
     /// Everything as text, families in order of name; those of single partitions only when asked for. An instrument that fails, as one of a
     /// part that is being closed may, is named in a comment and takes nothing else with it.
     /// </summary>
-    public void WriteTo(StringBuilder text, bool withPartitions)
+    public void WriteTo(StringBuilder text, bool withPartitions, Func<MetricSeries, bool>? isShown = null)
     {
         lock (_scraping)
         {
@@ -86,7 +86,7 @@ internal sealed class MetricsCollector : IDisposable
             {
                 if (withPartitions || !family.Name.StartsWith(PartitionPrefix, StringComparison.Ordinal))
                 {
-                    family.WriteTo(text);
+                    family.WriteTo(text, isShown ?? (_ => true));
                 }
             }
         }

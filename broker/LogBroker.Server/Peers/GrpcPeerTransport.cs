@@ -96,9 +96,14 @@ internal sealed class GrpcPeerTransport : IPeerTransport
         await _server.StopAsync(StopTime);
     }
 
-    private static GrpcServerOptions ServerOptions(PeerTransportSettings settings) => new()
+    private GrpcServerOptions ServerOptions(PeerTransportSettings settings) => new()
     {
         EndPoints = settings.EndPoints,
+        Guard = settings.Tls is not { } tls ? null : new TlsPort(Door.Peer, tls.Certificates, settings.HandshakeTime, _log)
+        {
+            AsksForCertificate = true,
+            AllowsPlaintext = tls.Mode != PeerTlsMode.Require,
+        }.AddTo,
         ReceiveBytesMax = settings.RequestBytesMax,
         SendBytesMax = settings.AnswerBytesMax,
         CallsMax = 256,

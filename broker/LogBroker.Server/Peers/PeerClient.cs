@@ -55,9 +55,10 @@ internal sealed class PeerClient(
     private async Task LinkAsync(CancellationToken stop)
     {
         // A channel of its own: a lost link leaves no connection behind that the next one would be put on.
-        await using var channel = GrpcChannel.ForAddress("http://" + node.Address, new GrpcChannelOptions
+        await using var channel = GrpcChannel.ForAddress((settings.DialsWithTls ? "https://" : "http://") + node.Address, new()
         {
-            ConnectTimeout = settings.ConnectTime,
+            Tls = settings.DialsWithTls ? () => settings.Tls!.OptionsFor(node.Node, node.Address) : null,
+            ConnectTimeout = settings.DialsWithTls ? settings.HandshakeTime : settings.ConnectTime,
             KeepAlivePingDelay = settings.PingDelay,
             KeepAlivePingTimeout = settings.PingTimeout,
             ReceiveBytesMax = settings.AnswerBytesMax,

@@ -15,11 +15,19 @@ namespace LogBroker.Server;
 internal sealed class PeerHandshake(PeerTransportSettings settings, PeerIdentity self, Func<ClusterId?> cluster)
 {
     /// <summary>The end that was dialed: takes Hello, gives Challenge, takes Proof. The caller says Accepted.</summary>
-    /// <returns>The proven dialer.</returns>
+    /// <returns>The dialer, proven by its certificate where the connection has TLS.</returns>
     public async ValueTask<PeerFacts> AcceptAsync(
-        IAsyncStreamReader<PeerFrame> requests, IAsyncStreamWriter<PeerFrame> responses, CancellationToken cancellationToken)
+        IAsyncStreamReader<PeerFrame> requests, IAsyncStreamWriter<PeerFrame> responses, TlsPeer? tls, CancellationToken cancellationToken)
     {
         var hello = await NextAsync<Wire.Hello>(requests, cancellationToken);
+        var claimed = new NodeId(hello.NodeId);
+        string address = settings.Nodes.FirstOrDefault(n => n.Node == claimed).PeerAddress ?? "";
+        if (tls is not null && PeerTls.ProblemOf(tls, claimed, address) is { } problem)
+        {
+            throw PeerRefusals.Unproven(problem);
+        }
+
+        var secret = tls is null ? settings.Secret?.Newest() : null;
         var here = PeerFacts.Of(self, cluster());
         var there = Check(hello, here);
         var expected = new NodeId(hello.DialedNodeId);
@@ -31,12 +39,12 @@ internal sealed class PeerHandshake(PeerTransportSettings settings, PeerIdentity
             DirectoryId = PeerTranslation.ToWire(self.Directory.Value),
             BootId = PeerTranslation.ToWire(self.Boot.Value),
             Nonce = UnsafeByteOperations.UnsafeWrap(here.Nonce),
-            Mac = MacOf(PeerFacts.DialedRole, there, here, expected),
+            Mac = MacOf(secret, PeerFacts.DialedRole, there, here, expected),
             Reads = { settings.Reads.Select(ClusterFeatureName.Of) },
         };
         await responses.WriteAsync(new PeerFrame(PeerFrameKind.Challenge, null, challenge), WriteHint.Flush, cancellationToken);
         var proof = await NextAsync<Wire.Proof>(requests, cancellationToken);
-        Demand(proof.Mac, MacOf(PeerFacts.DialerRole, there, here, expected), there.Identity.Node);
+        Demand(proof.Mac, MacOf(secret, PeerFacts.DialerRole, there, here, expected), there.Identity.Node);
         return there;
     }
 
@@ -49,6 +57,7 @@ internal sealed class PeerHandshake(PeerTransportSettings settings, PeerIdentity
         CancellationToken cancellationToken)
     {
         var here = PeerFacts.Of(self, cluster());
+        var secret = settings.DialsWithTls ? null : settings.Secret?.Newest();
         var hello = new Wire.Hello
         {
             FormatVersion = here.FormatVersion,
@@ -74,8 +83,8 @@ internal sealed class PeerHandshake(PeerTransportSettings settings, PeerIdentity
         }
 
         CheckCluster(there, here);
-        Demand(challenge.Mac, MacOf(PeerFacts.DialedRole, here, there, expected), expected);
-        var proof = new Wire.Proof { Mac = MacOf(PeerFacts.DialerRole, here, there, expected) };
+        Demand(challenge.Mac, MacOf(secret, PeerFacts.DialedRole, here, there, expected), expected);
+        var proof = new Wire.Proof { Mac = MacOf(secret, PeerFacts.DialerRole, here, there, expected) };
         await requests.WriteAsync(new PeerFrame(PeerFrameKind.Proof, null, proof), WriteHint.Flush, cancellationToken);
         await NextAsync<Wire.Accepted>(responses, cancellationToken);
         return there;
@@ -136,18 +145,18 @@ internal sealed class PeerHandshake(PeerTransportSettings settings, PeerIdentity
         }
     }
 
-    private ByteString MacOf(ReadOnlySpan<byte> role, PeerFacts dialer, PeerFacts dialed, NodeId expected) => settings.Secret is { } secret
+    private static ByteString MacOf(PeerSecret? secret, ReadOnlySpan<byte> role, PeerFacts dialer, PeerFacts dialed, NodeId expected) => secret is not null
         ? UnsafeByteOperations.UnsafeWrap(PeerFacts.Prove(secret, role, dialer, dialed, expected))
         : ByteString.Empty;
 
     private void Demand(ByteString given, ByteString due, NodeId node)
     {
-        if (settings.Secret is null && !given.IsEmpty)
+        if (due.IsEmpty && !given.IsEmpty)
         {
             throw PeerRefusals.Unproven($"node {node} proves a peer secret, and node {self.Node} has none: give it --peer-secret-file");
         }
 
-        if (settings.Secret is not null && given.IsEmpty)
+        if (!due.IsEmpty && given.IsEmpty)
         {
             throw PeerRefusals.Unproven($"node {node} proves no peer secret, and node {self.Node} has one: give it --peer-secret-file");
         }

@@ -17,6 +17,8 @@ internal sealed class PeerSecret
     private const UnixFileMode Others = UnixFileMode.GroupRead | UnixFileMode.GroupWrite | UnixFileMode.OtherRead | UnixFileMode.OtherWrite;
 
     private readonly byte[] _bytes;
+    private string? _path;
+    private volatile PeerSecret? _newest;
 
     private PeerSecret(byte[] bytes, bool isReadableByOthers)
     {
@@ -49,13 +51,16 @@ internal sealed class PeerSecret
             bool isOpen = !OperatingSystem.IsWindows() && (File.GetUnixFileMode(path) & Others) != 0;
             return secret.Length < BytesMin
                 ? (null, $"has {secret.Length} bytes, at least {BytesMin} are needed")
-                : (new PeerSecret(secret.ToArray(), isOpen), null);
+                : (new PeerSecret(secret.ToArray(), isOpen) { _path = file.Length > 0 ? path : null }, null);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             return (null, $"cannot be read: {e.Message}");
         }
     }
+
+    /// <summary>The secret that the file has now, or had when it was last good. A pipe, which has no length, is read only once.</summary>
+    public PeerSecret Newest() => _newest = (_path is null ? null : Read(_path).Secret) ?? _newest ?? this;
 
     /// <summary>A secret of these bytes.</summary>
     public static PeerSecret Of(ReadOnlySpan<byte> bytes) => new(bytes.ToArray(), isReadableByOthers: false);

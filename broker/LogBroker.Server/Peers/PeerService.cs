@@ -55,7 +55,8 @@ internal sealed class PeerService(PeerTransportSettings settings, PeerFrameMarsh
         try
         {
             context.ReceiveBytesMax = settings.HandshakeFrameBytesMax;
-            var facts = await board.Handshake.AcceptAsync(stream, stream, any.Token);
+            var tls = Grpc.Core.ServerCallContextExtensions.GetHttpContext(context).Features.Get<TlsPeer>();
+            var facts = await board.Handshake.AcceptAsync(stream, stream, tls, any.Token);
             context.ReceiveBytesMax = settings.RequestBytesMax;
             link = board.Up(board.NodeOf(facts.Identity.Node)!, LinkSide.Accepted, facts);
             await stream.WriteAsync(PeerSwitchboard.Accepted, WriteHint.Flush, any.Token);

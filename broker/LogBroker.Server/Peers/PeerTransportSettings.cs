@@ -16,8 +16,14 @@ internal sealed record PeerTransportSettings
     /// <summary>Where peers are accepted; port 0 takes a free one.</summary>
     public required IReadOnlyList<IPEndPoint> EndPoints { get; init; }
 
-    /// <summary>What peers prove to each other, or null: then the addresses must be loopback.</summary>
+    /// <summary>What peers prove to each other without TLS, or null: then the addresses must be loopback.</summary>
     public PeerSecret? Secret { get; init; }
+
+    /// <summary>Mutual TLS, or null. A link that has it does without the secret.</summary>
+    public PeerTls? Tls { get; init; }
+
+    /// <summary>True when the links that this node dials have TLS.</summary>
+    public bool DialsWithTls => Tls is { Mode: not PeerTlsMode.Accept };
 
     /// <summary>What this node reads.</summary>
     public IReadOnlyList<ClusterFeature> Reads { get; init; } = ClusterFeatureName.All;

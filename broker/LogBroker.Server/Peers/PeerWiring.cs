@@ -22,7 +22,7 @@ internal static class PeerWiring
 
     /// <summary>The transport, its port bound, or null for a node alone; or why the port cannot be bound.</summary>
     public static async Task<(GrpcPeerTransport? Transport, ConfigFault? Fault)> ListenAsync(
-        BrokerOptions options, ClusterSettings? settings, ILoggerFactory loggers, ILogger log)
+        BrokerOptions options, ClusterSettings? settings, Gatekeeper gate, ILoggerFactory loggers, ILogger log)
     {
         if (options.Cluster is not { } cluster || settings is null)
         {
@@ -41,6 +41,7 @@ internal static class PeerWiring
                 Nodes = cluster.Nodes,
                 EndPoints = cluster.EndPoints,
                 Secret = cluster.Secret,
+                Tls = cluster.Tls is { } mode ? new PeerTls(gate.Certificates!, mode) : null,
                 ItemsBytesMax = settings.PeerBytesMax,
                 Reads = settings.Reads,
             },

@@ -10,7 +10,7 @@ internal static class ClusterProblems
     private const string NodesCommand = "logbroker cluster nodes";
 
     /// <summary>The problems, those that matter most first.</summary>
-    public static List<Problem> Of(BrokerStatus status, ClusterDescription cluster, long diskLowPercent)
+    public static List<Problem> Of(BrokerStatus status, ClusterDescription cluster, long diskLowPercent, string? ofCertificate = null)
     {
         var problems = new List<Problem>();
         AddCluster(problems, status, cluster);
@@ -29,6 +29,11 @@ internal static class ClusterProblems
         else if (freePercent < diskLowPercent)
         {
             Add(problems, Problem.Types.Scope.Node, false, NodesCommand, $"the disk is nearly full: {freePercent} % free");
+        }
+
+        if (ofCertificate is not null)
+        {
+            Add(problems, Problem.Types.Scope.Node, false, "logbroker certs list", $"{ofCertificate}");
         }
 
         return [.. problems.OrderByDescending(problem => problem.Critical)];

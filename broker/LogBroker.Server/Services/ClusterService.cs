@@ -99,7 +99,7 @@ internal sealed class ClusterService(IBroker broker, NodeFacts facts)
     {
         var status = broker.Status;
         var cluster = broker.DescribeCluster();
-        var problems = ClusterProblems.Of(status, cluster, facts.DiskLowPercent);
+        var problems = ClusterProblems.Of(status, cluster, facts.DiskLowPercent, context.Caller.Visit.Gate.Certificates?.Problem);
         var response = new GetStatusResponse
         {
             ClusterId = cluster.Cluster?.ToString() ?? "",
@@ -122,6 +122,7 @@ internal sealed class ClusterService(IBroker broker, NodeFacts facts)
         response.NodeIdsUnheard.Add(cluster.Nodes.Where(node => !node.IsHeard).Select(node => node.Node.Value));
         response.Nodes.Add(KnownNodes(cluster));
         response.Problems.Add(problems);
+        response.OpenPorts.Add(facts.OpenPorts);
         return Task.FromResult(response);
     }
 
@@ -155,7 +156,8 @@ internal sealed class ClusterService(IBroker broker, NodeFacts facts)
 
         int size = request.PageSize == 0 ? PageSizeDefault : Math.Min(request.PageSize, PageSizeMax);
         var response = new ListClusterPartitionsResponse { NodeId = broker.NodeId.Value };
-        foreach (var partition in broker.DescribeCluster().Partitions.Where(partition => IsAsked(request, partition)))
+        Caller caller = context.Caller;
+        foreach (var partition in broker.DescribeCluster().Partitions.Where(p => IsAsked(request, p) && caller.SeesTopic(p.Name.Topic)))
         {
             if (last is { } before && !ClusterMessages.IsBehind(partition.Name, before))
             {
@@ -184,7 +186,7 @@ internal sealed class ClusterService(IBroker broker, NodeFacts facts)
     private async Task<TransferLeaderResponse> TransferLeader(TransferLeaderRequest request, ServerCallContext context)
     {
         var partition = new TopicPartition(request.Topic, request.Partition);
-        var result = await broker.TransferLeader(partition, new NodeId(request.ToNodeId), context.CancellationToken);
+        var result = await context.ChangesOf(broker).TransferLeader(partition, new NodeId(request.ToNodeId));
         return result.IsOk
             ? new TransferLeaderResponse { LeaderNodeId = result.Value.Value }
             : ErrorMap.Refuse<TransferLeaderResponse>(context, result.Error);
@@ -193,7 +195,7 @@ internal sealed class ClusterService(IBroker broker, NodeFacts facts)
     private async Task<SetNodeDrainingResponse> SetNodeDraining(SetNodeDrainingRequest request, ServerCallContext context)
     {
         var error = ErrorMap.OutOfRange("node_id", request.NodeId, 1, int.MaxValue)
-            ?? await broker.SetDraining(new NodeId(request.NodeId), request.Draining, context.CancellationToken);
+            ?? await context.ChangesOf(broker).SetDraining(new NodeId(request.NodeId), request.Draining);
         return error is null ? new SetNodeDrainingResponse() : ErrorMap.Refuse<SetNodeDrainingResponse>(context, error);
     }
 
@@ -235,6 +237,9 @@ internal sealed class ClusterService(IBroker broker, NodeFacts facts)
 /// <param name="Uptime">Since the process began.</param>
 internal sealed record NodeFacts(EffectiveConfig Config, Func<string> Advertised, Func<TimeSpan> Uptime)
 {
+    /// <summary>See <see cref="BrokerOptions.OpenPorts"/>.</summary>
+    public IReadOnlyList<string> OpenPorts { get; init; } = [];
+
     /// <summary>Storage:DiskLowWatermark.</summary>
     public long DiskLowPercent => Config.Number(ConfigTable.DiskLowWatermark);
 

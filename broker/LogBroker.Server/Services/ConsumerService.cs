@@ -57,7 +57,7 @@ internal sealed class ConsumerService(IBroker broker, StreamLimits limits)
 
     private static string FieldOf(int index, string field) => string.Create(CultureInfo.InvariantCulture, $"partitions[{index}].{field}");
 
-    private static FetchCommand CommandOf(FetchRequest request)
+    private static FetchCommand CommandOf(FetchRequest request, Throttle throttle)
     {
         var items = new FetchItem[request.Partitions.Count];
         for (int i = 0; i < items.Length; i++)
@@ -73,7 +73,7 @@ internal sealed class ConsumerService(IBroker broker, StreamLimits limits)
         return new FetchCommand(
             items,
             Math.Max(1, Math.Min(request.MinBytes, Limits.FetchBytesMax)),
-            request.MaxBytes == 0 ? Limits.FetchBytesDefault : Math.Min(request.MaxBytes, Limits.FetchBytesMax),
+            throttle.FetchBytesOf(request.MaxBytes == 0 ? Limits.FetchBytesDefault : Math.Min(request.MaxBytes, Limits.FetchBytesMax)),
             request.MaxWaitMs)
         {
             AllowsFollower = request.AllowFollower,
@@ -90,13 +90,16 @@ internal sealed class ConsumerService(IBroker broker, StreamLimits limits)
         using var ends = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, context.Stopping);
         try
         {
-            var result = await broker.Fetch(CommandOf(request), ends.Token);
+            Throttle throttle = CallPass.Of(context).Throttle;
+            await throttle.WaitAsync(QuotaKeys.ConsumerByteRate, ends.Token);
+            var result = await broker.Fetch(CommandOf(request, throttle), ends.Token);
             if (!result.IsOk)
             {
                 return ErrorMap.Refuse<FetchOut>(context, result.Error);
             }
 
             context.DisposeAtEnd(result.Value);
+            throttle.Charge(QuotaKeys.ConsumerByteRate, result.Value.Bytes);
             return Answer(request, result.Value);
         }
         catch (OperationCanceledException) when (context.Stopping.IsCancellationRequested)

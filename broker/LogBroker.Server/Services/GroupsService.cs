@@ -57,13 +57,13 @@ internal sealed class GroupsService(IBroker broker, NodeFacts facts)
         }
 
         var opening = GroupMessages.OpeningOf(open, HostAndPort(context.Peer));
-        if (!opening.IsOk)
+        if ((CallPass.Of(context).Check(open) ?? opening.Error) is { } refusal)
         {
-            ErrorMap.Refuse(context, opening.Error);
+            ErrorMap.Refuse(context, refusal);
             return;
         }
 
-        var stream = new JoinStream(requests, responses, context, context.Stopping);
+        var stream = new JoinStream(requests, responses, context, context.Stopping) { Visible = context.Caller.Visible };
         await stream.RunAsync(sink => broker.Groups.Join(opening.Value, sink));
     }
 
@@ -116,20 +116,21 @@ internal sealed class GroupsService(IBroker broker, NodeFacts facts)
         }
 
         var response = new Wire.FetchCommittedResponse();
-        response.Offsets.Add(stored.Value.Select(GroupMessages.ToMessage));
+        response.Offsets.Add(stored.Value.Where(o => context.Caller.SeesTopic(o.Partition.Topic)).Select(GroupMessages.ToMessage));
         return response;
     }
 
     private async Task<Wire.ListGroupsResponse> ListGroups(Wire.ListGroupsRequest request, ServerCallContext context)
     {
         var response = new Wire.ListGroupsResponse();
-        response.Groups.Add((await broker.Groups.List(context.CancellationToken)).Select(GroupMessages.ToMessage));
+        var groups = await broker.Groups.List(context.CancellationToken);
+        response.Groups.Add(groups.Where(group => context.Caller.SeesGroup(group.Group)).Select(GroupMessages.ToMessage));
         return response;
     }
 
     private async Task<Wire.DescribeGroupResponse> DescribeGroup(Wire.DescribeGroupRequest request, ServerCallContext context)
     {
-        var described = await broker.Groups.Describe(request.Group, context.CancellationToken);
+        var described = await broker.Groups.DescribeFor(context.Caller, request.Group, context.CancellationToken);
         return described.IsOk
             ? GroupMessages.ToMessage(described.Value)
             : ErrorMap.Refuse<Wire.DescribeGroupResponse>(context, described.Error);
@@ -139,7 +140,7 @@ internal sealed class GroupsService(IBroker broker, NodeFacts facts)
     {
         OffsetTarget[] targets =
             [.. request.Targets.Select(t => new OffsetTarget(new TopicPartition(t.Topic, t.Partition), t.Offset))];
-        var changes = await broker.Groups.Alter(request.Group, targets, request.ValidateOnly, context.CancellationToken);
+        var changes = await context.ChangesOf(broker).AlterOffsets(request.Group, targets, request.ValidateOnly);
         if (!changes.IsOk)
         {
             return ErrorMap.Refuse<Wire.AlterOffsetsResponse>(context, changes.Error);
@@ -158,7 +159,7 @@ internal sealed class GroupsService(IBroker broker, NodeFacts facts)
 
     private async Task<Wire.DeleteGroupResponse> DeleteGroup(Wire.DeleteGroupRequest request, ServerCallContext context)
     {
-        var error = await broker.Groups.Delete(request.Group, request.ValidateOnly, context.CancellationToken);
+        var error = await context.ChangesOf(broker).DeleteGroup(request.Group, request.ValidateOnly);
         return error is null ? new Wire.DeleteGroupResponse() : ErrorMap.Refuse<Wire.DeleteGroupResponse>(context, error);
     }
 

@@ -24,6 +24,9 @@ internal sealed class JoinStream(
     private BrokerError? _error;
     private bool _hasEnded;
 
+    /// <summary>What the member may know of an assignment.</summary>
+    public Func<IReadOnlyList<GroupTopicPartitions>, IReadOnlyList<GroupTopicPartitions>> Visible { get; init; } = topics => topics;
+
     /// <summary>Runs until the client or the coordinator ends it, or the node stops.</summary>
     public async Task RunAsync(Func<IMemberSink, IMembership> join)
     {
@@ -143,7 +146,7 @@ internal sealed class JoinStream(
 
             if (assignment is not null)
             {
-                await responses.WriteAsync(GroupMessages.ToMessage(assignment));
+                await responses.WriteAsync(GroupMessages.ToMessage(assignment with { Topics = Visible(assignment.Topics) }));
             }
 
             if (alive is { } epoch)

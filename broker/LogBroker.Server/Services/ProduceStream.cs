@@ -18,15 +18,17 @@ internal sealed class ProduceStream : IProduceSink, IDisposable
     private static readonly ProduceResponse Heartbeat = new() { Heartbeat = new Protocol.V1.Heartbeat() };
 
     private readonly IBroker _broker;
+    private readonly CallPass _pass;
     private readonly InFlightBatches _inFlight;
     private readonly Channel<QueuedAnswer> _answers =
         Channel.CreateUnbounded<QueuedAnswer>(new UnboundedChannelOptions { SingleReader = true });
     private readonly ITimer _heartbeats;
     private volatile bool _isQuiet;
 
-    public ProduceStream(IBroker broker, StreamLimits limits)
+    public ProduceStream(IBroker broker, StreamLimits limits, CallPass pass)
     {
         _broker = broker;
+        _pass = pass;
         _inFlight = new InFlightBatches(limits.BatchesInFlightMax, limits.BytesInFlightMax);
         _heartbeats = limits.Time.CreateTimer(
             static state => ((ProduceStream)state!).Beat(), this, limits.HeartbeatInterval, limits.HeartbeatInterval);
@@ -42,6 +44,8 @@ internal sealed class ProduceStream : IProduceSink, IDisposable
         int slot;
         try
         {
+            await _pass.Throttle.WaitAsync(QuotaKeys.ProducerByteRate, cancellationToken);
+            await _pass.Throttle.WaitAsync(QuotaKeys.RequestPercentage, cancellationToken);
             slot = await _inFlight.AddAsync(new InFlightBatch(head.CorrelationId, message.Records.Length), cancellationToken);
         }
         catch (OperationCanceledException)
@@ -50,7 +54,8 @@ internal sealed class ProduceStream : IProduceSink, IDisposable
             throw;
         }
 
-        if (Check(head) is { } error)
+        _pass.Throttle.Charge(QuotaKeys.ProducerByteRate, message.Records.Length);
+        if ((_pass.Caller.CheckTopic(AccessOperation.Write, head.Topic) ?? Check(head)) is { } error)
         {
             message.Records.Return();
             Completed((ulong)slot, new ProduceOutcome { Error = error });
@@ -67,7 +72,7 @@ internal sealed class ProduceStream : IProduceSink, IDisposable
             ExpectedOffset = head.ExpectedOffset,
             ExpectedKeyVersion = head.ExpectedKeyVersion,
         };
-        await _broker.Produce(command, message.Records, this);
+        await Produce(command, message.Records);
     }
 
     /// <inheritdoc/>
@@ -112,6 +117,12 @@ internal sealed class ProduceStream : IProduceSink, IDisposable
     {
         _heartbeats.Dispose();
         Complete();
+    }
+
+    private ValueTask Produce(in ProduceCommand command, BatchBuffer batch)
+    {
+        using var timed = _pass.Throttle.TimeRequest();
+        return _broker.Produce(command, batch, this);
     }
 
     private void Beat()

@@ -20,7 +20,7 @@ internal sealed class ProducerService(IBroker broker, StreamLimits limits)
     private async Task Produce(
         IAsyncStreamReader<ProduceIn> requests, IServerStreamWriter<ProduceOut> responses, ServerCallContext context)
     {
-        using var stream = new ProduceStream(broker, limits);
+        using var stream = new ProduceStream(broker, limits, CallPass.Of(context));
         using var drain = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken);
         using var stopping = context.Stopping.Register(() =>
         {

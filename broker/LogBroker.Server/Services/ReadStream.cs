@@ -20,6 +20,7 @@ internal sealed class ReadStream(
     private readonly int _frameBytes = request.FrameBytesMax == 0
         ? FrameBytesDefault : Math.Min(request.FrameBytesMax, Limits.FetchBytesMax);
 
+    private readonly Throttle _throttle = CallPass.Of(context).Throttle;
     private Offset _next;
     private Offset? _until;
     private bool _isCaughtUp;
@@ -146,6 +147,8 @@ internal sealed class ReadStream(
 
     private async ValueTask<BrokerError?> StepAsync(CancellationToken cancellationToken)
     {
+        await _throttle.WaitAsync(QuotaKeys.ConsumerByteRate, cancellationToken);
+
         // The first look answers at once, so that a reader learns that it has caught up; later ones wait.
         int waitMs = _isCaughtUp ? (int)Math.Min(limits.HeartbeatInterval.TotalMilliseconds, Limits.FetchWaitMsMax) : 0;
         var result = await broker.Fetch(CommandAt(_next, waitMs), cancellationToken);
@@ -168,6 +171,7 @@ internal sealed class ReadStream(
 
     private async ValueTask SendFrame(FetchAnswer answer, FetchedItem item)
     {
+        _throttle.Charge(QuotaKeys.ConsumerByteRate, item.Slice.Length);
         _next = item.Slice.NextOffset;
         _isCaughtUp = false;
         var head = new ReadFrameHead(item.HighWatermark.Value, item.LeaderEpoch.Value);

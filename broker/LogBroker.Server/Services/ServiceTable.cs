@@ -7,12 +7,16 @@ using MethodType = LogBroker.Rpc.MethodType;
 
 namespace LogBroker.Server;
 
-/// <summary>Offers the methods of one service by their names in its proto file. Used while wiring.</summary>
+/// <summary>
+/// Offers the methods of one service by their names in its proto file, each behind <see cref="CallRights"/>. Methods with many requests
+/// check each themselves. Used while wiring.
+/// </summary>
 internal sealed class ServiceTable(GrpcServices services, string service)
 {
     /// <summary>What clients may be told of all services.</summary>
     public static IEnumerable<ServiceDescriptor> Descriptors() =>
     [
+        AccessReflection.Descriptor.Services[0],
         ClusterReflection.Descriptor.Services[0],
         ConsumerReflection.Descriptor.Services[0],
         GroupsReflection.Descriptor.Services[0],
@@ -25,27 +29,39 @@ internal sealed class ServiceTable(GrpcServices services, string service)
     public void Unary<TRequest, TResponse>(string name, UnaryServerMethod<TRequest, TResponse> handler)
         where TRequest : class, IMessage<TRequest>, new()
         where TResponse : class, IMessage<TResponse>, new() =>
-        services.Unary(New(MethodType.Unary, name, Codec<TRequest>(), Codec<TResponse>()), handler);
+        Unary(name, Codec<TResponse>(), handler);
 
     /// <summary>The same with a codec of ours for the response.</summary>
     public void Unary<TRequest, TResponse>(
         string name, Rpc.Marshaller<TResponse> responses, UnaryServerMethod<TRequest, TResponse> handler)
         where TRequest : class, IMessage<TRequest>, new()
-        where TResponse : class =>
-        services.Unary(New(MethodType.Unary, name, Codec<TRequest>(), responses), handler);
+        where TResponse : class, new() =>
+        services.Unary(New(MethodType.Unary, name, Codec<TRequest>(), responses), (request, context) =>
+        {
+            CallPass pass = CallPass.Of(context);
+            using var timed = pass.Throttle.TimeRequest();
+            return pass.Check(request) is { } denied
+                ? Task.FromResult(ErrorMap.Refuse<TResponse>(context, denied))
+                : handler(request, context);
+        });
 
     /// <summary>A method of one request and many responses.</summary>
     public void ServerStreaming<TRequest, TResponse>(string name, ServerStreamingServerMethod<TRequest, TResponse> handler)
         where TRequest : class, IMessage<TRequest>, new()
         where TResponse : class, IMessage<TResponse>, new() =>
-        services.ServerStreaming(New(MethodType.ServerStreaming, name, Codec<TRequest>(), Codec<TResponse>()), handler);
+        ServerStreaming(name, Codec<TResponse>(), handler);
 
     /// <summary>The same with a codec of ours for the responses.</summary>
     public void ServerStreaming<TRequest, TResponse>(
         string name, Rpc.Marshaller<TResponse> responses, ServerStreamingServerMethod<TRequest, TResponse> handler)
         where TRequest : class, IMessage<TRequest>, new()
         where TResponse : class =>
-        services.ServerStreaming(New(MethodType.ServerStreaming, name, Codec<TRequest>(), responses), handler);
+        services.ServerStreaming(New(MethodType.ServerStreaming, name, Codec<TRequest>(), responses), (request, stream, context) =>
+        {
+            CallPass pass = CallPass.Of(context);
+            using var timed = pass.Throttle.TimeRequest();
+            return pass.Check(request) is { } denied ? throw ErrorMap.Exception(denied) : handler(request, stream, context);
+        });
 
     /// <summary>A method of many requests and many responses.</summary>
     public void Duplex<TRequest, TResponse>(string name, DuplexStreamingServerMethod<TRequest, TResponse> handler)

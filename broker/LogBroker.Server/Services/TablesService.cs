@@ -37,6 +37,8 @@ internal sealed class TablesService(IBroker broker)
             Linearizable = request.Linearizable,
             AllowsFollower = request.AllowFollower,
         };
+        Throttle throttle = CallPass.Of(context).Throttle;
+        await throttle.WaitAsync(QuotaKeys.ConsumerByteRate, context.CancellationToken);
         var answer = await broker.GetTable(ask, context.CancellationToken);
         if (!answer.IsOk)
         {
@@ -49,6 +51,7 @@ internal sealed class TablesService(IBroker broker)
             response.Entries.Add(EntryOf(record));
         }
 
+        throttle.Charge(QuotaKeys.ConsumerByteRate, response.CalculateSize());
         return response;
     }
 
@@ -69,8 +72,10 @@ internal sealed class TablesService(IBroker broker)
             Linearizable = request.Linearizable,
             AllowsFollower = request.AllowFollower,
         };
+        Throttle throttle = CallPass.Of(context).Throttle;
         for (bool isFirst = true; ; isFirst = false)
         {
+            await throttle.WaitAsync(QuotaKeys.ConsumerByteRate, context.CancellationToken);
             var page = await broker.ScanTable(ask, context.CancellationToken);
             if (!page.IsOk)
             {
@@ -88,6 +93,7 @@ internal sealed class TablesService(IBroker broker)
                     response.Entries.Add(EntryOf(record));
                 }
 
+                throttle.Charge(QuotaKeys.ConsumerByteRate, response.CalculateSize());
                 await responses.WriteAsync(response);
             }
 

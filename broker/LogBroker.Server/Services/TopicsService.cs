@@ -43,7 +43,7 @@ internal sealed class TopicsService(IBroker broker)
 
         var command = new CreateTopicCommand(
             request.Name, request.Partitions, request.ReplicationFactor, request.Config, request.RequestId, request.ValidateOnly);
-        return Answer(await broker.CreateTopic(command, context.CancellationToken), context);
+        return Answer(await context.ChangesOf(broker).CreateTopic(command), context);
     }
 
     private Task<Topic> GetTopic(GetTopicRequest request, ServerCallContext context) =>
@@ -59,7 +59,7 @@ internal sealed class TopicsService(IBroker broker)
         int size = request.PageSize == 0 ? PageSizeDefault : Math.Min(request.PageSize, PageSizeMax);
         var response = new ListTopicsResponse();
         var rest = broker.Topics.Topics
-            .Where(topic => request.IncludeInternal || !topic.IsInternal)
+            .Where(topic => (request.IncludeInternal || !topic.IsInternal) && context.Caller.SeesTopic(topic.Name))
             .SkipWhile(topic => string.CompareOrdinal(topic.Name, request.PageToken) <= 0 && request.PageToken.Length > 0);
         foreach (var topic in rest)
         {
@@ -72,7 +72,7 @@ internal sealed class TopicsService(IBroker broker)
             // A topic may be deleted between the list and its description.
             if (broker.DescribeTopic(topic.Name) is { IsOk: true } described)
             {
-                response.Topics.Add(ToMessage(described.Value));
+                response.Topics.Add(ToMessage(described.Value, context.Caller));
             }
         }
 
@@ -92,7 +92,7 @@ internal sealed class TopicsService(IBroker broker)
         }
 
         var command = new AlterTopicCommand(request.Name, request.Set, request.Unset, request.ValidateOnly);
-        return Answer(await broker.AlterTopic(command, context.CancellationToken), context);
+        return Answer(await context.ChangesOf(broker).AlterTopic(command), context);
     }
 
     private async Task<DeleteTopicResponse> DeleteTopic(DeleteTopicRequest request, ServerCallContext context)
@@ -109,7 +109,7 @@ internal sealed class TopicsService(IBroker broker)
             id = new TopicId(guid);
         }
 
-        var result = await broker.DeleteTopic(request.Name, id, request.ValidateOnly, context.CancellationToken);
+        var result = await context.ChangesOf(broker).DeleteTopic(request.Name, id, request.ValidateOnly);
         return result.IsOk
             ? new DeleteTopicResponse { TopicId = result.Value.ToString() }
             : ErrorMap.Refuse<DeleteTopicResponse>(context, result.Error);
@@ -117,8 +117,7 @@ internal sealed class TopicsService(IBroker broker)
 
     private async Task<Topic> AddPartitions(AddPartitionsRequest request, ServerCallContext context) =>
         Answer(
-            await broker.AddPartitions(
-                new AddPartitionsCommand(request.Name, request.Partitions, request.ValidateOnly), context.CancellationToken),
+            await context.ChangesOf(broker).AddPartitions(new AddPartitionsCommand(request.Name, request.Partitions, request.ValidateOnly)),
             context);
 
     private async Task<DeleteRecordsResponse> DeleteRecords(DeleteRecordsRequest request, ServerCallContext context)
@@ -135,9 +134,9 @@ internal sealed class TopicsService(IBroker broker)
             var response = new DeleteRecordsResponse();
             foreach (var one in request.Partitions)
             {
-                var result = await broker.DeleteRecords(
+                var result = await context.ChangesOf(broker).DeleteRecords(
                     new TopicPartition(request.Topic, one.Partition), new Offset(one.BeforeOffset),
-                    request.ValidateOnly || pass == 0, context.CancellationToken);
+                    request.ValidateOnly || pass == 0);
                 error ??= result.Error;
                 if (error is not null)
                 {
@@ -157,9 +156,9 @@ internal sealed class TopicsService(IBroker broker)
     }
 
     private Topic Answer(Result<TopicDescription> result, ServerCallContext context) =>
-        result.IsOk ? ToMessage(result.Value) : ErrorMap.Refuse<Topic>(context, result.Error);
+        result.IsOk ? ToMessage(result.Value, context.Caller) : ErrorMap.Refuse<Topic>(context, result.Error);
 
-    private Topic ToMessage(TopicDescription topic)
+    private Topic ToMessage(TopicDescription topic, Caller caller)
     {
         var message = new Topic
         {
@@ -171,6 +170,11 @@ internal sealed class TopicsService(IBroker broker)
         foreach (var partition in topic.Partitions)
         {
             message.Partitions.Add(ToMessage(partition, _cluster.Replicas(new TopicPartition(topic.Name, partition.Partition))));
+        }
+
+        if (!caller.May(AccessOperation.DescribeConfigs, AccessResource.Topic, topic.Name))
+        {
+            return message;
         }
 
         foreach (var key in TopicConfigKeys.All.Where(key => !key.IsKept || topic.Overrides.ContainsKey(key.Key)))

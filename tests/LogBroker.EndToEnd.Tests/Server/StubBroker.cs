@@ -34,6 +34,8 @@ internal sealed class StubBroker(int nodeId) : IBroker
 
     public IGroups Groups => throw new NotSupportedException();
 
+    public IAccess Access => throw new NotSupportedException();
+
     public INodeCalls NodeCalls => throw new NotSupportedException();
 
     /// <summary>So many questions for the status come too early.</summary>
@@ -110,7 +112,7 @@ internal sealed class StubNode : IAsyncDisposable
         var services = new GrpcServices();
         new ClusterService(Broker, new NodeFacts(config, () => Address, () => TimeSpan.FromSeconds(7))).AddTo(services);
         new TopicsService(Broker).AddTo(services);
-        _server = new GrpcServer(new GrpcServerOptions(), services);
+        _server = new GrpcServer(new() { Guard = listen => OpenGate.Gate.Guard(listen, Door.Grpc), Admit = CallPass.AdmitAsync }, services);
     }
 
     public StubBroker Broker { get; }

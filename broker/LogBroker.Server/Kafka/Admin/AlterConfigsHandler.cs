@@ -15,7 +15,7 @@ internal sealed class AlterConfigsHandler(IBroker broker)
 
     /// <inheritdoc/>
     protected override async ValueTask<AlterConfigsResponse> CarryOutAsync(
-        AlterConfigsRequest request, BrokerError? refusal, short version, CancellationToken cancellation)
+        AlterConfigsRequest request, Caller caller, BrokerError? refusal, short version, CancellationToken cancellation)
     {
         var responses = new List<AlterConfigsResponse.AlterConfigsResourceResponse>();
         foreach (IGrouping<(sbyte Type, string Name), AlterConfigsRequest.AlterConfigsResource> same in
@@ -24,6 +24,7 @@ internal sealed class AlterConfigsHandler(IBroker broker)
             AdminError error = refusal is not null ? AdminErrors.Of(refusal)
                 : same.Skip(1).Any() ? AdminErrors.Because(KafkaError.InvalidRequest, "a resource is in the request twice")
                 : await _changes.ApplyAsync(
+                    caller,
                     same.Key.Type,
                     same.Key.Name,
                     same.First().Configs.Length == 0,

@@ -1,5 +1,6 @@
 using LogBroker.Cluster;
 using LogBroker.Kafka;
+using LogBroker.Protocol;
 
 namespace LogBroker.Server;
 
@@ -16,14 +17,16 @@ internal sealed class AlterPartitionReassignmentsHandler(KafkaCluster cluster)
             Responses = Array.ConvertAll(request.Topics, t => new AlterPartitionReassignmentsResponse.ReassignableTopicResponse
             {
                 Name = t.Name,
-                Partitions = Array.ConvertAll(t.Partitions, p => Answer(t.Name, p)),
+                Partitions = Array.ConvertAll(t.Partitions, p => Answer(call.Caller, t.Name, p)),
             }),
         });
 
     private AlterPartitionReassignmentsResponse.ReassignablePartitionResponse Answer(
-        string topic, AlterPartitionReassignmentsRequest.ReassignablePartition partition)
+        Caller caller, string topic, AlterPartitionReassignmentsRequest.ReassignablePartition partition)
     {
-        AdminError error = Judge(topic, partition);
+        AdminError error = (caller.CheckCluster(AccessOperation.Alter) ?? caller.CheckTopic(AccessOperation.Describe, topic)) is { } denied
+            ? AdminErrors.Of(denied)
+            : Judge(topic, partition);
         return new AlterPartitionReassignmentsResponse.ReassignablePartitionResponse
         {
             PartitionIndex = partition.PartitionIndex,

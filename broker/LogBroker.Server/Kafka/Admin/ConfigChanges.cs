@@ -8,18 +8,25 @@ namespace LogBroker.Server;
 internal sealed class ConfigChanges(IBroker broker)
 {
     /// <summary>Changes one resource.</summary>
+    /// <param name="caller">Who asks.</param>
     /// <param name="resource">What it is.</param>
     /// <param name="name">Its name.</param>
     /// <param name="isClearing">True when values are only taken back.</param>
     /// <param name="plan">What is to be changed of the topic as it is now.</param>
     /// <param name="cancellation">Nobody waits any more.</param>
     public async ValueTask<AdminError> ApplyAsync(
+        Caller caller,
         sbyte resource,
         string name,
         bool isClearing,
         Func<TopicInfo, Result<AlterTopicCommand>> plan,
         CancellationToken cancellation)
     {
+        if (caller.CheckConfig(AccessOperation.AlterConfigs, resource, name) is { } denied)
+        {
+            return AdminErrors.Of(denied);
+        }
+
         switch ((KafkaResource)resource)
         {
             case KafkaResource.Topic:
@@ -40,6 +47,7 @@ internal sealed class ConfigChanges(IBroker broker)
         }
 
         Result<AlterTopicCommand> command = plan(topic);
-        return AdminErrors.Of(command.IsOk ? (await broker.AlterTopic(command.Value, cancellation)).Error : command.Error);
+        var changes = new AuditedChanges(broker, caller, cancellation);
+        return AdminErrors.Of(command.IsOk ? (await changes.AlterTopic(command.Value)).Error : command.Error);
     }
 }

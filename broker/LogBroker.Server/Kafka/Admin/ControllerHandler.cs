@@ -22,7 +22,7 @@ internal abstract class ControllerHandler<TRequest, TResponse>(KafkaApi api, sho
     protected IBroker Broker => broker;
 
     /// <summary>Has the controller carry a request out, wherever it is.</summary>
-    public async ValueTask<TResponse> RunAsync(TRequest request, short version, CancellationToken cancellation)
+    public async ValueTask<TResponse> RunAsync(TRequest request, Caller caller, short version, CancellationToken cancellation)
     {
         for (int looks = 0; looks < ElectionLooks && broker.Controller == NodeId.None; looks++)
         {
@@ -32,33 +32,34 @@ internal abstract class ControllerHandler<TRequest, TResponse>(KafkaApi api, sho
         NodeId controller = broker.Controller;
         if (controller == broker.NodeId || controller == NodeId.None)
         {
-            return await CarryOutAsync(request, null, version, cancellation);
+            return await CarryOutAsync(request, caller, null, version, cancellation);
         }
 
         Result<TResponse> answer = await PassedRequests.PassAsync<TRequest, TResponse>(
-            broker, controller, Api, version, request, cancellation);
-        return answer.IsOk ? answer.Value : await CarryOutAsync(request, answer.Error, version, cancellation);
+            broker, controller, Api, version, request, caller, cancellation);
+        return answer.IsOk ? answer.Value : await CarryOutAsync(request, caller, answer.Error, version, cancellation);
     }
 
     /// <inheritdoc/>
-    public Task<IKafkaMessage> CarryOutAsync(in ReadOnlySequence<byte> body, short version, CancellationToken cancellation)
+    public Task<IKafkaMessage> CarryOutAsync(in ReadOnlySequence<byte> body, Caller caller, short version, CancellationToken cancellation)
     {
         var reader = new KafkaReader(body);
-        return CarryOut(TRequest.Read(ref reader, version), version, cancellation);
+        return CarryOut(TRequest.Read(ref reader, version), caller, version, cancellation);
     }
 
     /// <inheritdoc/>
     protected sealed override async ValueTask<TResponse?> AnswerAsync(TRequest request, KafkaCall call) =>
-        await RunAsync(request, call.Version, call.Ends);
+        await RunAsync(request, call.Caller, call.Version, call.Ends);
 
     /// <summary>Carries a request out on this node.</summary>
     /// <param name="request">The request.</param>
+    /// <param name="caller">Who asks, at this node or another.</param>
     /// <param name="refusal">Why nothing of it can be carried out, or null: then everything that it asks for is answered with this.</param>
     /// <param name="version">The version of both messages.</param>
     /// <param name="cancellation">Nobody waits any more.</param>
     protected abstract ValueTask<TResponse> CarryOutAsync(
-        TRequest request, BrokerError? refusal, short version, CancellationToken cancellation);
+        TRequest request, Caller caller, BrokerError? refusal, short version, CancellationToken cancellation);
 
-    private async Task<IKafkaMessage> CarryOut(TRequest request, short version, CancellationToken cancellation) =>
-        await CarryOutAsync(request, null, version, cancellation);
+    private async Task<IKafkaMessage> CarryOut(TRequest request, Caller caller, short version, CancellationToken cancellation) =>
+        await CarryOutAsync(request, caller, null, version, cancellation);
 }

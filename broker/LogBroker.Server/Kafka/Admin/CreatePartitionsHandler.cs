@@ -10,7 +10,7 @@ internal sealed class CreatePartitionsHandler(IBroker broker)
 {
     /// <inheritdoc/>
     protected override async ValueTask<CreatePartitionsResponse> CarryOutAsync(
-        CreatePartitionsRequest request, BrokerError? refusal, short version, CancellationToken cancellation)
+        CreatePartitionsRequest request, Caller caller, BrokerError? refusal, short version, CancellationToken cancellation)
     {
         var results = new List<CreatePartitionsResponse.CreatePartitionsTopicResult>();
         foreach (IGrouping<string, CreatePartitionsRequest.CreatePartitionsTopic> same in
@@ -19,7 +19,7 @@ internal sealed class CreatePartitionsHandler(IBroker broker)
             AdminError error = refusal is not null ? AdminErrors.Of(refusal)
                 : same.Skip(1).Any()
                     ? AdminErrors.Because(KafkaError.InvalidRequest, $"topic {ShownValue.Of(same.Key)} is in the request twice")
-                : await GrowAsync(same.First(), request.ValidateOnly, cancellation);
+                : await GrowAsync(same.First(), caller, request.ValidateOnly, cancellation);
             results.Add(new CreatePartitionsResponse.CreatePartitionsTopicResult
             {
                 Name = same.Key,
@@ -32,8 +32,13 @@ internal sealed class CreatePartitionsHandler(IBroker broker)
     }
 
     private async ValueTask<AdminError> GrowAsync(
-        CreatePartitionsRequest.CreatePartitionsTopic topic, bool validateOnly, CancellationToken cancellation)
+        CreatePartitionsRequest.CreatePartitionsTopic topic, Caller caller, bool validateOnly, CancellationToken cancellation)
     {
+        if (caller.CheckTopic(AccessOperation.Alter, topic.Name) is { } denied)
+        {
+            return AdminErrors.Of(denied);
+        }
+
         // The broker takes the number that a topic has for a repeated request; Kafka's clients expect an error.
         if (Broker.Topics.Find(topic.Name) is { IsInternal: false } now && topic.Count <= now.PartitionCount)
         {
@@ -46,7 +51,7 @@ internal sealed class CreatePartitionsHandler(IBroker broker)
         {
             Replicas = topic.Assignments is { } given ? [.. given.Select(a => ReplicaLists.Read(a.BrokerIds))] : null,
         };
-        Result<TopicDescription> grown = await Broker.AddPartitions(command, cancellation);
+        Result<TopicDescription> grown = await new AuditedChanges(Broker, caller, cancellation).AddPartitions(command);
         return grown.IsOk ? AdminError.None : ReplicaLists.ErrorOf(grown.Error, topic.Assignments is not null);
     }
 }

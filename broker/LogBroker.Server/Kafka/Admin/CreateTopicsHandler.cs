@@ -13,16 +13,17 @@ internal sealed class CreateTopicsHandler(IBroker broker, KafkaTopicConfigs conf
 
     /// <inheritdoc/>
     protected override async ValueTask<CreateTopicsResponse> CarryOutAsync(
-        CreateTopicsRequest request, BrokerError? refusal, short version, CancellationToken cancellation) => new()
+        CreateTopicsRequest request, Caller caller, BrokerError? refusal, short version, CancellationToken cancellation) => new()
         {
             Topics = await Task.WhenAll(request.Topics.GroupBy(t => t.Name, StringComparer.Ordinal).Select(
-                same => CreateAsync([.. same], refusal, request.ValidateOnly, cancellation))),
+                same => CreateAsync([.. same], caller, refusal, request.ValidateOnly, cancellation))),
         };
 
     private async Task<CreateTopicsResponse.CreatableTopicResult> CreateAsync(
-        CreateTopicsRequest.CreatableTopic[] same, BrokerError? refusal, bool validateOnly, CancellationToken cancellation)
+        CreateTopicsRequest.CreatableTopic[] same, Caller caller, BrokerError? refusal, bool validateOnly, CancellationToken cancellation)
     {
         CreateTopicsRequest.CreatableTopic topic = same[0];
+        refusal = caller.CheckCreation(topic.Name) ?? refusal;
         AdminError error = refusal is not null ? AdminErrors.Of(refusal)
             : same.Length > 1 ? AdminErrors.Because(KafkaError.InvalidRequest, $"topic {ShownValue.Of(topic.Name)} is in the request twice")
             : Check(topic);
@@ -44,10 +45,10 @@ internal sealed class CreateTopicsHandler(IBroker broker, KafkaTopicConfigs conf
                 ? [.. topic.Assignments.OrderBy(a => a.PartitionIndex).Select(a => ReplicaLists.Read(a.BrokerIds))]
                 : null,
         };
-        Result<TopicDescription> created = await Broker.CreateTopic(command, cancellation);
-        return created.IsOk
-            ? Created(created.Value, validateOnly)
-            : Refused(topic.Name, ReplicaLists.ErrorOf(created.Error, isAssigned));
+        Result<TopicDescription> created = await new AuditedChanges(Broker, caller, cancellation).CreateTopic(command);
+        return !created.IsOk ? Refused(topic.Name, ReplicaLists.ErrorOf(created.Error, isAssigned))
+            : caller.May(AccessOperation.DescribeConfigs, AccessResource.Topic, topic.Name) ? Created(created.Value, validateOnly)
+            : new() { Name = topic.Name, TopicConfigErrorCode = (short)KafkaError.TopicAuthorizationFailed, Configs = [] };
     }
 
     /// <summary>What the broker cannot see any more once the request is a command.</summary>

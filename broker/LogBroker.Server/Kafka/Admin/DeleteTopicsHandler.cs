@@ -12,7 +12,7 @@ internal sealed class DeleteTopicsHandler(IBroker broker)
 
     /// <inheritdoc/>
     protected override async ValueTask<DeleteTopicsResponse> CarryOutAsync(
-        DeleteTopicsRequest request, BrokerError? refusal, short version, CancellationToken cancellation)
+        DeleteTopicsRequest request, Caller caller, BrokerError? refusal, short version, CancellationToken cancellation)
     {
         IEnumerable<(string? Name, Guid Id)> topics = version >= IdsVersion
             ? request.Topics.Select(t => (t.Name, t.TopicId))
@@ -20,16 +20,23 @@ internal sealed class DeleteTopicsHandler(IBroker broker)
         var results = new List<DeleteTopicsResponse.DeletableTopicResult>();
         foreach (IGrouping<(string? Name, Guid Id), (string?, Guid)> same in topics.GroupBy(t => t))
         {
-            results.Add(await DeleteAsync(same.Key.Name, same.Key.Id, same.Skip(1).Any(), refusal, cancellation));
+            results.Add(await DeleteAsync(same.Key.Name, same.Key.Id, same.Skip(1).Any(), caller, refusal, cancellation));
         }
 
         return new DeleteTopicsResponse { Responses = [.. results] };
     }
 
     private async ValueTask<DeleteTopicsResponse.DeletableTopicResult> DeleteAsync(
-        string? name, Guid id, bool isTwice, BrokerError? refusal, CancellationToken cancellation)
+        string? name, Guid id, bool isTwice, Caller caller, BrokerError? refusal, CancellationToken cancellation)
     {
         TopicInfo? byId = name is null ? Broker.Topics.Find(new TopicId(id)) : null;
+        if ((name ?? byId?.Name) is { } known && caller.CheckTopic(AccessOperation.Delete, known) is { } denied)
+        {
+            // Who names a topic by its id is not told its name.
+            string? message = name is null ? null : denied.Message;
+            return new() { Name = name, TopicId = id, ErrorCode = AdminErrors.CodeOf(denied), ErrorMessage = message };
+        }
+
         AdminError error = refusal is not null ? AdminErrors.Of(refusal)
             : name is null && id == Guid.Empty
                 ? AdminErrors.Because(KafkaError.InvalidRequest, "a topic is named by its name or by its id, and here is neither")
@@ -43,7 +50,8 @@ internal sealed class DeleteTopicsHandler(IBroker broker)
             : AdminError.None;
         if (!error.IsError)
         {
-            Result<TopicId> deleted = await Broker.DeleteTopic(name ?? byId!.Name, byId?.Id, validateOnly: false, cancellation);
+            Result<TopicId> deleted = await new AuditedChanges(Broker, caller, cancellation)
+                .DeleteTopic(name ?? byId!.Name, byId?.Id, validateOnly: false);
             error = AdminErrors.Of(deleted.Error);
             id = deleted.IsOk ? deleted.Value.Value : id;
         }

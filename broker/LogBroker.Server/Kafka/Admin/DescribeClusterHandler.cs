@@ -1,4 +1,5 @@
 using LogBroker.Kafka;
+using LogBroker.Protocol;
 
 namespace LogBroker.Server;
 
@@ -12,7 +13,7 @@ internal sealed class DescribeClusterHandler(KafkaCluster cluster)
     /// <inheritdoc/>
     protected override ValueTask<DescribeClusterResponse?> AnswerAsync(DescribeClusterRequest request, KafkaCall call) =>
         ValueTask.FromResult<DescribeClusterResponse?>(request.EndpointType == BrokerEndpoint
-            ? Describe(request)
+            ? Describe(request, call)
             : new DescribeClusterResponse
             {
                 ErrorCode = (short)(request.EndpointType == ControllerEndpoint
@@ -23,7 +24,7 @@ internal sealed class DescribeClusterHandler(KafkaCluster cluster)
                 Brokers = [],
             });
 
-    private DescribeClusterResponse Describe(DescribeClusterRequest request)
+    private DescribeClusterResponse Describe(DescribeClusterRequest request, KafkaCall call)
     {
         KafkaNode[] nodes = cluster.Nodes;
         return new DescribeClusterResponse
@@ -37,8 +38,7 @@ internal sealed class DescribeClusterHandler(KafkaCluster cluster)
                 Port = n.Port,
                 Rack = n.Rack,
             }),
-            ClusterAuthorizedOperations = request.IncludeClusterAuthorizedOperations
-                ? KafkaCluster.ClusterOperations : KafkaCluster.OperationsNotAsked,
+            ClusterAuthorizedOperations = call.Operations(request.IncludeClusterAuthorizedOperations, AccessResource.Cluster),
         };
     }
 }

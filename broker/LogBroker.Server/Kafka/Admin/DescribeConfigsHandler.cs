@@ -12,13 +12,16 @@ internal sealed class DescribeConfigsHandler(KafkaCluster cluster, KafkaTopicCon
     protected override ValueTask<DescribeConfigsResponse?> AnswerAsync(DescribeConfigsRequest request, KafkaCall call) =>
         ValueTask.FromResult<DescribeConfigsResponse?>(new DescribeConfigsResponse
         {
-            Results = Array.ConvertAll(request.Resources, r => Describe(r, request)),
+            Results = Array.ConvertAll(request.Resources, r => Describe(r, request, call.Caller)),
         });
 
     private DescribeConfigsResponse.DescribeConfigsResult Describe(
-        DescribeConfigsRequest.DescribeConfigsResource resource, DescribeConfigsRequest request)
+        DescribeConfigsRequest.DescribeConfigsResource resource, DescribeConfigsRequest request, Caller caller)
     {
-        AdminError error = Find(resource, out IEnumerable<KafkaConfigEntry> entries);
+        IEnumerable<KafkaConfigEntry> entries = [];
+        AdminError error = caller.CheckConfig(AccessOperation.DescribeConfigs, resource.ResourceType, resource.ResourceName) is { } denied
+            ? AdminErrors.Of(denied)
+            : Find(resource, out entries);
         HashSet<string>? keys = resource.ConfigurationKeys is { Length: > 0 } asked ? [.. asked] : null;
         return new DescribeConfigsResponse.DescribeConfigsResult
         {

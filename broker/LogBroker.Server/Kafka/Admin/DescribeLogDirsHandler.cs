@@ -13,10 +13,16 @@ internal sealed class DescribeLogDirsHandler(KafkaCluster cluster, string direct
     /// <inheritdoc/>
     protected override ValueTask<DescribeLogDirsResponse?> AnswerAsync(DescribeLogDirsRequest request, KafkaCall call)
     {
+        if (call.Caller.CheckCluster(AccessOperation.Describe) is not null)
+        {
+            return new(new DescribeLogDirsResponse { ErrorCode = (short)KafkaError.ClusterAuthorizationFailed });
+        }
+
         BrokerStatus status = cluster.Broker.Status;
         IEnumerable<(string Name, int[]? Partitions)> asked = request.Topics is { } topics
             ? topics.GroupBy(t => t.Topic, StringComparer.Ordinal).Select(g => (g.Key, (int[]?)[.. g.SelectMany(t => t.Partitions)]))
-            : cluster.Topics.Select(t => (t.Name, (int[]?)null));
+            : cluster.TopicsOf(call.Caller).Select(t => (t.Name, (int[]?)null));
+        asked = asked.Where(topic => call.Caller.SeesTopic(topic.Name));
         return ValueTask.FromResult<DescribeLogDirsResponse?>(new DescribeLogDirsResponse
         {
             Results =

@@ -12,8 +12,8 @@ internal sealed class DescribeQuorumHandler(KafkaCluster cluster, TimeProvider t
 
     /// <inheritdoc/>
     protected override ValueTask<DescribeQuorumResponse> CarryOutAsync(
-        DescribeQuorumRequest request, BrokerError? refusal, short version, CancellationToken cancellation) =>
-        ValueTask.FromResult(refusal is null
+        DescribeQuorumRequest request, Caller caller, BrokerError? refusal, short version, CancellationToken cancellation) =>
+        ValueTask.FromResult((caller.CheckCluster(AccessOperation.Describe) ?? refusal) is not { } error
             ? new DescribeQuorumResponse
             {
                 Topics = Array.ConvertAll(request.Topics, t => new DescribeQuorumResponse.TopicData
@@ -29,8 +29,8 @@ internal sealed class DescribeQuorumHandler(KafkaCluster cluster, TimeProvider t
             }
             : new DescribeQuorumResponse
             {
-                ErrorCode = AdminErrors.CodeOf(refusal),
-                ErrorMessage = refusal.Message,
+                ErrorCode = AdminErrors.CodeOf(error),
+                ErrorMessage = error.Message,
                 Topics = [],
                 Nodes = [],
             });

@@ -17,7 +17,7 @@ internal sealed class DescribeTopicPartitionsHandler(KafkaCluster cluster)
         int room = Math.Clamp(request.ResponsePartitionLimit, 1, PartitionsMax);
         var topics = new List<DescribeTopicPartitionsResponse.DescribeTopicPartitionsResponseTopic>();
         DescribeTopicPartitionsResponse.Cursor? next = null;
-        foreach (string name in NamesOf(request))
+        foreach (string name in NamesOf(request, call.Caller))
         {
             if (room == 0)
             {
@@ -25,8 +25,15 @@ internal sealed class DescribeTopicPartitionsHandler(KafkaCluster cluster)
                 break;
             }
 
+            if (call.Caller.CheckTopic(AccessOperation.Describe, name) is not null)
+            {
+                topics.Add(new() { Name = name, ErrorCode = (short)KafkaError.TopicAuthorizationFailed });
+                continue;
+            }
+
             int first = name == request.Cursor?.TopicName ? Math.Max(0, request.Cursor.PartitionIndex) : 0;
             DescribeTopicPartitionsResponse.DescribeTopicPartitionsResponseTopic topic = Describe(name, first, room, nodes, out int end);
+            topic.TopicAuthorizedOperations = call.Operations(isAsked: true, AccessResource.Topic, name);
             topics.Add(topic);
             room -= topic.Partitions.Length;
             if (end >= 0)
@@ -41,10 +48,10 @@ internal sealed class DescribeTopicPartitionsHandler(KafkaCluster cluster)
     }
 
     /// <summary>The topics from the cursor on, in order; all when none is named.</summary>
-    private IEnumerable<string> NamesOf(DescribeTopicPartitionsRequest request)
+    private IEnumerable<string> NamesOf(DescribeTopicPartitionsRequest request, Caller caller)
     {
         IEnumerable<string> names = request.Topics.Length == 0
-            ? cluster.Topics.Select(t => t.Name)
+            ? cluster.TopicsOf(caller).Select(t => t.Name)
             : request.Topics.Select(t => t.Name).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal);
         return request.Cursor is { } cursor ? names.SkipWhile(n => string.CompareOrdinal(n, cursor.TopicName) < 0) : names;
     }
@@ -67,8 +74,7 @@ internal sealed class DescribeTopicPartitionsHandler(KafkaCluster cluster)
                 Name = name,
                 IsInternal = TopicName.IsInternal(name),
                 Partitions = [],
-                TopicAuthorizedOperations = KafkaCluster.TopicOperations,
-            };
+                };
         }
 
         int count = Math.Clamp(places.Partitions.Count - first, 0, room);
@@ -79,8 +85,7 @@ internal sealed class DescribeTopicPartitionsHandler(KafkaCluster cluster)
             TopicId = places.Topic.Id.Value,
             IsInternal = places.Topic.IsInternal,
             Partitions = [.. Enumerable.Range(first, count).Select(i => Tell(i, places.Partitions[i], nodes))],
-            TopicAuthorizedOperations = KafkaCluster.TopicOperations,
-        };
+            };
     }
 
     private static DescribeTopicPartitionsResponse.DescribeTopicPartitionsResponsePartition Tell(

@@ -15,24 +15,36 @@ internal sealed class ElectLeadersHandler(KafkaCluster cluster)
     private const sbyte Unclean = 1;
 
     /// <inheritdoc/>
-    public Task<IKafkaMessage> CarryOutAsync(in ReadOnlySequence<byte> body, short version, CancellationToken cancellation)
+    public Task<IKafkaMessage> CarryOutAsync(in ReadOnlySequence<byte> body, Caller caller, short version, CancellationToken cancellation)
     {
         var reader = new KafkaReader(body);
-        return CarryOut(ElectLeadersRequest.Read(ref reader, version), cancellation);
+        return CarryOut(ElectLeadersRequest.Read(ref reader, version), caller, cancellation);
     }
 
     /// <inheritdoc/>
     protected override async ValueTask<ElectLeadersResponse?> AnswerAsync(ElectLeadersRequest request, KafkaCall call)
     {
+        if (call.Caller.CheckCluster(AccessOperation.Alter) is { } denied)
+        {
+            ElectLeadersResponse refused = Tell(NamedIn(request).Select(partition => (partition, AdminErrors.Of(denied))));
+            refused.ErrorCode = AdminErrors.CodeOf(denied);
+            return refused;
+        }
+
         bool isAll = request.TopicPartitions is null;
         TopicPartition[] partitions = isAll
-            ? [.. cluster.Topics.SelectMany(t => Enumerable.Range(0, t.PartitionCount).Select(i => new TopicPartition(t.Name, i)))]
-            : [.. request.TopicPartitions!.SelectMany(t => t.Partitions.Select(i => new TopicPartition(t.Topic, i))).Distinct()];
+            ? [.. cluster.TopicsOf(call.Caller).SelectMany(
+                t => Enumerable.Range(0, t.PartitionCount).Select(i => new TopicPartition(t.Name, i)))]
+            : [.. NamedIn(request).Distinct()];
         var results = new List<(TopicPartition Partition, AdminError Error)>();
         var elsewhere = new Dictionary<NodeId, List<TopicPartition>>();
         foreach (TopicPartition partition in partitions)
         {
-            if (Judge(partition, request.ElectionType, out NodeId leader) is { } judged)
+            if (call.Caller.CheckTopic(AccessOperation.Describe, partition.Topic) is { } hidden)
+            {
+                results.Add((partition, AdminErrors.Of(hidden)));
+            }
+            else if (Judge(partition, request.ElectionType, out NodeId leader) is { } judged)
             {
                 results.Add((partition, judged));
             }
@@ -49,7 +61,7 @@ internal sealed class ElectLeadersHandler(KafkaCluster cluster)
         foreach ((NodeId leader, List<TopicPartition> ofLeader) in elsewhere)
         {
             results.AddRange(leader == cluster.Broker.NodeId
-                ? await HandOverAsync(ofLeader, call.Ends)
+                ? await HandOverAsync(ofLeader, call.Caller, call.Ends)
                 : await PassAsync(leader, ofLeader, call));
         }
 
@@ -89,15 +101,17 @@ internal sealed class ElectLeadersHandler(KafkaCluster cluster)
             : null;
     }
 
-    private async Task<IKafkaMessage> CarryOut(ElectLeadersRequest request, CancellationToken cancellation) =>
-        Tell(await HandOverAsync(
-            [.. (request.TopicPartitions ?? []).SelectMany(t => t.Partitions.Select(i => new TopicPartition(t.Topic, i)))], cancellation));
+    private static IEnumerable<TopicPartition> NamedIn(ElectLeadersRequest request) =>
+        (request.TopicPartitions ?? []).SelectMany(t => t.Partitions.Select(i => new TopicPartition(t.Topic, i)));
+
+    private async Task<IKafkaMessage> CarryOut(ElectLeadersRequest request, Caller caller, CancellationToken cancellation) =>
+        Tell(await HandOverAsync([.. NamedIn(request)], caller, cancellation));
 
     private Task<(TopicPartition Partition, AdminError Error)[]> HandOverAsync(
-        List<TopicPartition> partitions, CancellationToken cancellation) =>
+        List<TopicPartition> partitions, Caller caller, CancellationToken cancellation) =>
         Task.WhenAll(partitions.Select(async partition =>
         {
-            Result<NodeId> moved = await cluster.Broker.TransferLeader(partition, NodeId.None, cancellation);
+            Result<NodeId> moved = await new AuditedChanges(cluster.Broker, caller, cancellation).TransferLeader(partition, NodeId.None);
             return (partition, moved.Error is { Code: ErrorCode.Timeout } late
                 ? AdminErrors.Because(KafkaError.PreferredLeaderNotAvailable, late.Message)
                 : AdminErrors.Of(moved.Error));
@@ -118,7 +132,7 @@ internal sealed class ElectLeadersHandler(KafkaCluster cluster)
             ],
         };
         Result<ElectLeadersResponse> answer = await PassedRequests.PassAsync<ElectLeadersRequest, ElectLeadersResponse>(
-            cluster.Broker, leader, Api, call.Version, request, call.Ends);
+            cluster.Broker, leader, Api, call.Version, request, call.Caller, call.Ends);
         return answer.IsOk
             ? answer.Value.ReplicaElectionResults.SelectMany(t => t.PartitionResult.Select(
                 p => (new TopicPartition(t.Topic, p.PartitionId), new AdminError(p.ErrorCode, p.ErrorMessage))))

@@ -21,7 +21,7 @@ internal sealed class IncrementalAlterConfigsHandler(IBroker broker)
 
     /// <inheritdoc/>
     protected override async ValueTask<IncrementalAlterConfigsResponse> CarryOutAsync(
-        IncrementalAlterConfigsRequest request, BrokerError? refusal, short version, CancellationToken cancellation)
+        IncrementalAlterConfigsRequest request, Caller caller, BrokerError? refusal, short version, CancellationToken cancellation)
     {
         var responses = new List<IncrementalAlterConfigsResponse.AlterConfigsResourceResponse>();
         foreach (IGrouping<(sbyte Type, string Name), IncrementalAlterConfigsRequest.AlterConfigsResource> same in
@@ -29,7 +29,7 @@ internal sealed class IncrementalAlterConfigsHandler(IBroker broker)
         {
             AdminError error = refusal is not null ? AdminErrors.Of(refusal)
                 : same.Skip(1).Any() ? AdminErrors.Because(KafkaError.InvalidRequest, "a resource is in the request twice")
-                : await AlterAsync(same.First(), request.ValidateOnly, cancellation);
+                : await AlterAsync(same.First(), caller, request.ValidateOnly, cancellation);
             responses.Add(new IncrementalAlterConfigsResponse.AlterConfigsResourceResponse
             {
                 ErrorCode = error.Code,
@@ -43,8 +43,9 @@ internal sealed class IncrementalAlterConfigsHandler(IBroker broker)
     }
 
     private ValueTask<AdminError> AlterAsync(
-        IncrementalAlterConfigsRequest.AlterConfigsResource resource, bool validateOnly, CancellationToken cancellation) =>
+        IncrementalAlterConfigsRequest.AlterConfigsResource resource, Caller caller, bool validateOnly, CancellationToken cancellation) =>
         _changes.ApplyAsync(
+            caller,
             resource.ResourceType,
             resource.ResourceName,
             resource.Configs.All(c => (Operation)c.ConfigOperation == Operation.Delete),

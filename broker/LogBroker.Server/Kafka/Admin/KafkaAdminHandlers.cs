@@ -8,7 +8,7 @@ internal static class KafkaAdminHandlers
     {
         var cluster = new KafkaCluster(settings.Broker);
         var topics = new KafkaTopicConfigs(settings.Config);
-        var node = new KafkaNodeConfigs(settings.Broker, settings.Config, topics);
+        var node = new KafkaNodeConfigs(settings.Broker, settings.Config, topics, settings.Gate.Options);
         var creation = new CreateTopicsHandler(settings.Broker, topics);
         IKafkaHandler[] handlers =
         [
@@ -27,9 +27,15 @@ internal static class KafkaAdminHandlers
             new ElectLeadersHandler(cluster),
             new AlterPartitionReassignmentsHandler(cluster),
             new ListPartitionReassignmentsHandler(),
-            new DescribeAclsHandler(),
+            new DescribeAclsHandler(settings.Broker),
+            new CreateAclsHandler(settings.Broker),
+            new DeleteAclsHandler(settings.Broker),
+            new DescribeUserScramCredentialsHandler(settings.Broker),
+            new AlterUserScramCredentialsHandler(settings.Broker),
+            new DescribeClientQuotasHandler(settings.Broker),
+            new AlterClientQuotasHandler(settings.Broker),
         ];
-        PassedRequests.Serve(settings.Broker, handlers);
+        PassedRequests.Serve(settings.Broker, settings.Gate, handlers);
         return handlers;
     }
 }

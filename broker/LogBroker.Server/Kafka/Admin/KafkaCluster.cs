@@ -17,22 +17,14 @@ internal sealed record KafkaNode(int Id, string Host, int Port, string? Rack);
 /// </summary>
 internal sealed class KafkaCluster(IBroker broker)
 {
-    /// <summary>Said where operations were not asked for.</summary>
-    public const int OperationsNotAsked = int.MinValue;
-
-    /// <summary>Everything that can be done to a topic: there are no rights yet. Bits are numbers of Kafka's AclOperation.</summary>
-    public const int TopicOperations = 3_576;
-
-    /// <summary>Everything that can be done to the cluster.</summary>
-    public const int ClusterOperations = 8_096;
-
     private Reachable _reachable = new([], []);
 
     /// <summary>The broker.</summary>
     public IBroker Broker => broker;
 
-    /// <summary>The topics that clients can see: all but that of the cluster's metadata.</summary>
-    public IEnumerable<TopicInfo> Topics => broker.Topics.Topics.Where(t => t.Name != TopicName.ClusterMetadata);
+    /// <summary>The topics that a caller can see; never that of the cluster's metadata.</summary>
+    public IEnumerable<TopicInfo> TopicsOf(Caller caller) =>
+        broker.Topics.Topics.Where(t => t.Name != TopicName.ClusterMetadata && caller.SeesTopic(t.Name));
 
     /// <summary>The nodes that clients can connect to, in order of id.</summary>
     public KafkaNode[] Nodes

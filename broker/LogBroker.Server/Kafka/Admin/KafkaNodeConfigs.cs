@@ -7,7 +7,7 @@ namespace LogBroker.Server;
 /// The configuration of this node as Kafka's clients are told of it: first by the names that they look for, then by its own. They can
 /// change nothing of it.
 /// </summary>
-internal sealed class KafkaNodeConfigs(IBroker broker, EffectiveConfig config, KafkaTopicConfigs topics)
+internal sealed class KafkaNodeConfigs(IBroker broker, EffectiveConfig config, KafkaTopicConfigs topics, SecurityOptions security)
 {
     /// <summary>The release of Kafka whose protocol is spoken here; consoles show it as the version of the cluster.</summary>
     private const string ProtocolVersion = "4.3";
@@ -19,7 +19,8 @@ internal sealed class KafkaNodeConfigs(IBroker broker, EffectiveConfig config, K
     private IEnumerable<KafkaConfigEntry> Named()
     {
         string address = broker.Nodes.FirstOrDefault(n => n.Node == broker.NodeId)?.KafkaAddress ?? "";
-        yield return Entry("advertised.listeners", TopicConfigType.List, "Where clients connect.", $"PLAINTEXT://{address}");
+        string protocol = security.Authenticates ? "SASL_SSL" : security.EncryptsClients ? "SSL" : "PLAINTEXT";
+        yield return Entry("advertised.listeners", TopicConfigType.List, "Where clients connect.", $"{protocol}://{address}");
         yield return Entry("auto.create.topics.enable", TopicConfigType.Flag, ConfigTable.KafkaAutoCreateTopics);
         yield return Entry("broker.id", TopicConfigType.Int32, ConfigTable.NodeId);
         yield return Entry("broker.rack", TopicConfigType.Text, ConfigTable.NodeRack);

@@ -1,3 +1,5 @@
+using LogBroker.Protocol;
+
 namespace LogBroker.Server;
 
 /// <summary>What configuration belongs to; numbers as in Kafka's protocol.</summary>
@@ -17,4 +19,17 @@ internal enum KafkaResource : sbyte
 
     /// <summary>A consumer group.</summary>
     Group = 32,
+}
+
+/// <summary>The rights on configuration.</summary>
+internal static class KafkaResourceRights
+{
+    /// <summary>Null when the caller may do this to the configuration of a resource. That of nodes counts as the cluster's.</summary>
+    public static BrokerError? CheckConfig(this Caller caller, AccessOperation operation, sbyte resource, string name) =>
+        (KafkaResource)resource switch
+        {
+            KafkaResource.Topic => caller.CheckTopic(operation, name),
+            KafkaResource.Group => caller.CheckGroup(operation, name),
+            _ => caller.CheckCluster(operation),
+        };
 }

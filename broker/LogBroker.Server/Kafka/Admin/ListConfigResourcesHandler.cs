@@ -1,5 +1,6 @@
 using System.Globalization;
 using LogBroker.Kafka;
+using LogBroker.Protocol;
 
 namespace LogBroker.Server;
 
@@ -12,6 +13,11 @@ internal sealed class ListConfigResourcesHandler(KafkaCluster cluster)
     /// <inheritdoc/>
     protected override ValueTask<ListConfigResourcesResponse?> AnswerAsync(ListConfigResourcesRequest request, KafkaCall call)
     {
+        if (call.Caller.CheckCluster(AccessOperation.DescribeConfigs) is not null)
+        {
+            return new(new ListConfigResourcesResponse { ErrorCode = (short)KafkaError.ClusterAuthorizationFailed });
+        }
+
         sbyte[] types = call.Version == 0 ? [(sbyte)KafkaResource.ClientMetrics]
             : request.ResourceTypes is { Length: > 0 } asked ? [.. asked.Distinct()] : AllTypes;
         return ValueTask.FromResult<ListConfigResourcesResponse?>(types.Except(AllTypes).Any()
@@ -20,7 +26,7 @@ internal sealed class ListConfigResourcesHandler(KafkaCluster cluster)
             {
                 ConfigResources =
                 [
-                    .. types.SelectMany(type => NamesOf((KafkaResource)type).Select(name => new ListConfigResourcesResponse.ConfigResource
+                    .. types.SelectMany(type => NamesOf(type, call.Caller).Select(name => new ListConfigResourcesResponse.ConfigResource
                     {
                         ResourceName = name,
                         ResourceType = type,
@@ -29,9 +35,9 @@ internal sealed class ListConfigResourcesHandler(KafkaCluster cluster)
             });
     }
 
-    private IEnumerable<string> NamesOf(KafkaResource type) => type switch
+    private IEnumerable<string> NamesOf(sbyte type, Caller caller) => (KafkaResource)type switch
     {
-        KafkaResource.Topic => cluster.Topics.Select(t => t.Name),
+        KafkaResource.Topic => cluster.TopicsOf(caller).Select(t => t.Name),
         KafkaResource.Broker or KafkaResource.BrokerLogger => cluster.Nodes.Select(n => n.Id.ToString(CultureInfo.InvariantCulture)),
         _ => [],
     };

@@ -1,4 +1,5 @@
 using LogBroker.Kafka;
+using LogBroker.Protocol;
 
 namespace LogBroker.Server;
 
@@ -9,5 +10,5 @@ internal sealed class ListPartitionReassignmentsHandler()
     /// <inheritdoc/>
     protected override ValueTask<ListPartitionReassignmentsResponse?> AnswerAsync(
         ListPartitionReassignmentsRequest request, KafkaCall call) =>
-        ValueTask.FromResult<ListPartitionReassignmentsResponse?>(new ListPartitionReassignmentsResponse { Topics = [] });
+        new(new ListPartitionReassignmentsResponse { ErrorCode = KafkaErrors.CodeOf(call.Caller.CheckCluster(AccessOperation.Describe)) });
 }

@@ -28,18 +28,18 @@ internal sealed class MetadataHandler(KafkaCluster cluster, TopicAutoCreation? c
             }),
             ClusterId = isReady ? cluster.Broker.ClusterId.ToString() : null,
             ControllerId = cluster.ControllerOf(nodes),
-            Topics = TopicsOf(request, call.Version, nodes, isReady),
-            ClusterAuthorizedOperations = request.IncludeClusterAuthorizedOperations
-                ? KafkaCluster.ClusterOperations : KafkaCluster.OperationsNotAsked,
+            Topics = TopicsOf(request, call, nodes, isReady),
+            ClusterAuthorizedOperations = call.Operations(request.IncludeClusterAuthorizedOperations, AccessResource.Cluster),
         });
     }
 
-    private MetadataResponse.MetadataResponseTopic[] TopicsOf(MetadataRequest request, short version, KafkaNode[] nodes, bool isReady)
+    private MetadataResponse.MetadataResponseTopic[] TopicsOf(MetadataRequest request, KafkaCall call, KafkaNode[] nodes, bool isReady)
     {
-        int operations = request.IncludeTopicAuthorizedOperations ? KafkaCluster.TopicOperations : KafkaCluster.OperationsNotAsked;
+        short version = call.Version;
+        bool withOperations = request.IncludeTopicAuthorizedOperations;
         if (request.Topics is null || (version == 0 && request.Topics.Length == 0))
         {
-            return isReady ? AllTopics(nodes, operations) : [];
+            return isReady ? AllTopics(nodes, call, withOperations) : [];
         }
 
         // A name that comes twice is answered once: the answer would grow faster than the request.
@@ -53,26 +53,26 @@ internal sealed class MetadataHandler(KafkaCluster cluster, TopicAutoCreation? c
             }
 
             MetadataResponse.MetadataResponseTopic topic = asked.TopicId != Guid.Empty || asked.Name is null
-                ? ById(asked.TopicId, nodes, isReady)
-                : ByName(asked.Name, nodes, isReady, request.AllowAutoTopicCreation);
+                ? ById(asked.TopicId, call.Caller, nodes, isReady)
+                : ByName(asked.Name, call.Caller, nodes, isReady, request.AllowAutoTopicCreation);
             topic.Name ??= version < NullableNameVersion ? "" : null;
-            topic.TopicAuthorizedOperations = operations;
+            topic.TopicAuthorizedOperations = call.Operations(withOperations, AccessResource.Topic, topic.Name ?? "");
             topics.Add(topic);
         }
 
         return [.. topics];
     }
 
-    private MetadataResponse.MetadataResponseTopic[] AllTopics(KafkaNode[] nodes, int operations)
+    private MetadataResponse.MetadataResponseTopic[] AllTopics(KafkaNode[] nodes, KafkaCall call, bool withOperations)
     {
         var topics = new List<MetadataResponse.MetadataResponseTopic>(cluster.Broker.Topics.Topics.Count);
-        foreach (TopicInfo topic in cluster.Topics)
+        foreach (TopicInfo topic in cluster.TopicsOf(call.Caller))
         {
             // It may be deleted meanwhile.
             if (cluster.Locate(topic.Name) is { } places)
             {
                 MetadataResponse.MetadataResponseTopic told = Tell(places, nodes);
-                told.TopicAuthorizedOperations = operations;
+                told.TopicAuthorizedOperations = call.Operations(withOperations, AccessResource.Topic, topic.Name);
                 topics.Add(told);
             }
         }
@@ -80,8 +80,13 @@ internal sealed class MetadataHandler(KafkaCluster cluster, TopicAutoCreation? c
         return [.. topics];
     }
 
-    private MetadataResponse.MetadataResponseTopic ByName(string name, KafkaNode[] nodes, bool isReady, bool mayCreate)
+    private MetadataResponse.MetadataResponseTopic ByName(string name, Caller caller, KafkaNode[] nodes, bool isReady, bool mayCreate)
     {
+        if (caller.CheckTopic(AccessOperation.Describe, name) is not null)
+        {
+            return Denied(name, Guid.Empty);
+        }
+
         if (cluster.Locate(name) is { } places)
         {
             return Tell(places, nodes);
@@ -89,9 +94,14 @@ internal sealed class MetadataHandler(KafkaCluster cluster, TopicAutoCreation? c
 
         KafkaError error = TopicName.Check(name) is not null ? KafkaError.InvalidTopicException
             : isReady ? KafkaError.UnknownTopicOrPartition : KafkaError.LeaderNotAvailable;
-        if (error == KafkaError.UnknownTopicOrPartition && mayCreate)
+        if (error == KafkaError.UnknownTopicOrPartition && mayCreate && creation is not null)
         {
-            creation?.Begin(name); // the client asks again
+            if (caller.CheckCreation(name) is not null)
+            {
+                return Denied(name, Guid.Empty);
+            }
+
+            creation.Begin(name, caller); // the client asks again
         }
 
         return new MetadataResponse.MetadataResponseTopic
@@ -103,15 +113,18 @@ internal sealed class MetadataHandler(KafkaCluster cluster, TopicAutoCreation? c
         };
     }
 
-    private MetadataResponse.MetadataResponseTopic ById(Guid id, KafkaNode[] nodes, bool isReady) =>
+    private MetadataResponse.MetadataResponseTopic ById(Guid id, Caller caller, KafkaNode[] nodes, bool isReady) =>
         cluster.Broker.Topics.Find(new TopicId(id)) is { } topic && cluster.Locate(topic.Name) is { } places
-            ? Tell(places, nodes)
+            ? caller.CheckTopic(AccessOperation.Describe, topic.Name) is null ? Tell(places, nodes) : Denied(null, id)
             : new MetadataResponse.MetadataResponseTopic
             {
                 ErrorCode = (short)(isReady ? KafkaError.UnknownTopicId : KafkaError.LeaderNotAvailable),
                 TopicId = id,
                 Partitions = [],
             };
+
+    private static MetadataResponse.MetadataResponseTopic Denied(string? name, Guid id) =>
+        new() { ErrorCode = (short)KafkaError.TopicAuthorizationFailed, Name = name, TopicId = id };
 
     private static MetadataResponse.MetadataResponseTopic Tell(TopicPlaces places, KafkaNode[] nodes)
     {

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Net;
 using LogBroker.Cluster;
 using LogBroker.Kafka;
 using LogBroker.Protocol;
@@ -10,24 +11,23 @@ internal interface IPassedRequestHandler : IKafkaHandler
 {
     /// <summary>Carries a request out on this node, and passes it on to nobody.</summary>
     /// <exception cref="KafkaFormatException">The message cannot be read.</exception>
-    Task<IKafkaMessage> CarryOutAsync(in ReadOnlySequence<byte> body, short version, CancellationToken cancellation);
+    Task<IKafkaMessage> CarryOutAsync(in ReadOnlySequence<byte> body, Caller caller, short version, CancellationToken cancellation);
 }
 
 /// <summary>
-/// Requests on their way from the node that a client asked to the one that can carry them out: int16 key, int16 version, and the message.
+/// Requests on their way from the node that a client asked to the one that can carry them out: int16 key, int16 version, the
+/// caller as three strings (user, method, address), and the message.
 /// The answer is the message alone; an empty one says that the other node does not know the request.
 /// </summary>
 internal static class PassedRequests
 {
-    private const int HeadBytes = 4;
-
     /// <summary>Has another node carry a request out.</summary>
     public static async ValueTask<Result<TResponse>> PassAsync<TRequest, TResponse>(
-        IBroker broker, NodeId to, KafkaApi api, short version, TRequest request, CancellationToken cancellation)
+        IBroker broker, NodeId to, KafkaApi api, short version, TRequest request, Caller caller, CancellationToken cancellation)
         where TRequest : IKafkaMessage<TRequest>
         where TResponse : class, IKafkaMessage<TResponse>
     {
-        Result<ReadOnlyMemory<byte>> answer = await broker.NodeCalls.Ask(to, Write(api, version, request), cancellation);
+        Result<ReadOnlyMemory<byte>> answer = await broker.NodeCalls.Ask(to, Write(api, version, caller, request), cancellation);
         if (!answer.IsOk)
         {
             return answer.Error;
@@ -43,15 +43,15 @@ internal static class PassedRequests
     }
 
     /// <summary>Carries out what other nodes pass on, from here on.</summary>
-    public static void Serve(IBroker broker, IEnumerable<IKafkaHandler> handlers)
+    public static void Serve(IBroker broker, Gatekeeper gate, IEnumerable<IKafkaHandler> handlers)
     {
         var byApi = handlers.OfType<IPassedRequestHandler>().ToDictionary(h => (short)h.Api);
         broker.NodeCalls.AnswerWith(async (question, cancellation) =>
         {
             try
             {
-                return FindHandler(byApi, question, out short version) is { } handler
-                    ? Write(await handler.CarryOutAsync(new ReadOnlySequence<byte>(question[HeadBytes..]), version, cancellation), version)
+                return CarryOut(byApi, gate, new(question), cancellation, out short version) is { } answer
+                    ? Write(await answer, version)
                     : ReadOnlyMemory<byte>.Empty;
             }
             catch (KafkaFormatException)
@@ -61,23 +61,40 @@ internal static class PassedRequests
         });
     }
 
-    private static IPassedRequestHandler? FindHandler(
-        Dictionary<short, IPassedRequestHandler> byApi, ReadOnlyMemory<byte> question, out short version)
+    private static Task<IKafkaMessage>? CarryOut(
+        Dictionary<short, IPassedRequestHandler> byApi,
+        Gatekeeper gate,
+        ReadOnlySequence<byte> question,
+        CancellationToken cancellation,
+        out short version)
     {
-        var reader = new KafkaReader(new ReadOnlySequence<byte>(question));
+        var reader = new KafkaReader(question);
         short key = reader.Int16();
         version = reader.Int16();
+        var identity = new Identity(reader.String(isFlexible: false), reader.String(isFlexible: false));
+
+        // A node without authentication vouches for nobody.
+        if (!IPAddress.TryParse(reader.String(isFlexible: false), out IPAddress? host)
+            || (gate.Options.Authenticates && identity.Method == Identity.ByNothing))
+        {
+            return null;
+        }
+
+        var caller = new Caller(new Visit(gate, Door.Kafka, host), identity);
         return byApi.TryGetValue(key, out IPassedRequestHandler? handler) && version >= handler.VersionMin && version <= handler.VersionMax
-            ? handler
+            ? handler.CarryOutAsync(question.Slice(reader.Consumed), caller, version, cancellation)
             : null;
     }
 
-    private static ReadOnlyMemory<byte> Write(KafkaApi api, short version, IKafkaMessage message)
+    private static ReadOnlyMemory<byte> Write(KafkaApi api, short version, Caller caller, IKafkaMessage message)
     {
         var bytes = new ArrayBufferWriter<byte>();
         var writer = new KafkaWriter(bytes);
         writer.Int16((short)api);
         writer.Int16(version);
+        writer.String(caller.Identity.User, isFlexible: false);
+        writer.String(caller.Identity.Method, isFlexible: false);
+        writer.String(caller.Visit.Host.ToString(), isFlexible: false);
         message.Write(ref writer, version);
         return bytes.WrittenMemory;
     }

@@ -14,15 +14,15 @@ internal sealed class TopicAutoCreation(CreateTopicsHandler creation)
     private readonly ConcurrentDictionary<string, bool> _underWay = new(StringComparer.Ordinal);
 
     /// <summary>Begins to create a topic, unless that is under way.</summary>
-    public void Begin(string topic)
+    public void Begin(string topic, Caller caller)
     {
         if (_underWay.Count < UnderWayMax && _underWay.TryAdd(topic, true))
         {
-            _ = Task.Run(() => CreateAsync(topic));
+            _ = Task.Run(() => CreateAsync(topic, caller));
         }
     }
 
-    private async Task CreateAsync(string topic)
+    private async Task CreateAsync(string topic, Caller caller)
     {
         try
         {
@@ -40,7 +40,7 @@ internal sealed class TopicAutoCreation(CreateTopicsHandler creation)
                     },
                 ],
             };
-            _ = await creation.RunAsync(request, creation.VersionMax, CancellationToken.None);
+            _ = await creation.RunAsync(request, caller, creation.VersionMax, CancellationToken.None);
         }
         finally
         {

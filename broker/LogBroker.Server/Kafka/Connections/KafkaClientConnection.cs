@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Net.Sockets;
 using LogBroker.Cluster;
 using LogBroker.Kafka;
+using LogBroker.Protocol;
 using Microsoft.Extensions.Logging;
 
 namespace LogBroker.Server;
@@ -23,19 +24,20 @@ internal sealed class KafkaClientConnection : IDisposable
     private readonly Action<string> _refused;
     private readonly CancellationToken _stopping;
     private readonly CancellationTokenSource _ends = new();
+    private readonly long _connectedAt;
     private Task _last = Task.CompletedTask;
     private int _calls;
     private long _activeAt;
     private string _software = KafkaMetrics.NoSoftware;
     private volatile bool _isBroken;
 
-    /// <param name="socket">Connected.</param>
+    /// <param name="transport">Connected.</param>
     /// <param name="client">Who is behind it.</param>
     /// <param name="server">What all connections share.</param>
     /// <param name="stopping">Fires when no further request is to be served.</param>
-    public KafkaClientConnection(Socket socket, KafkaClient client, KafkaServerParts server, CancellationToken stopping)
+    public KafkaClientConnection(KafkaTransport transport, KafkaClient client, KafkaServerParts server, CancellationToken stopping)
     {
-        _frames = new KafkaFrames(socket, server, Abort);
+        _frames = new KafkaFrames(transport, client.SignIn, server, Abort);
         _handlers = server.Handlers;
         _options = server.Options;
         _metrics = server.Metrics;
@@ -43,7 +45,7 @@ internal sealed class KafkaClientConnection : IDisposable
         _log = server.Log;
         _refused = reason => server.SayRefused(client.Host, reason);
         _stopping = stopping;
-        _activeAt = _options.Time.GetTimestamp();
+        _activeAt = _connectedAt = _options.Time.GetTimestamp();
     }
 
     /// <summary>Serves until the end.</summary>
@@ -83,6 +85,15 @@ internal sealed class KafkaClientConnection : IDisposable
             _refused($"it read nothing of its answer for {_options.WriteTimeout.TotalSeconds} s");
             _frames.Abort();
         }
+        else if (_client.SignIn.IsStranger && _options.Time.GetElapsedTime(_connectedAt) > _options.ReadTimeout)
+        {
+            _refused($"it has not signed in within {_options.ReadTimeout.TotalSeconds} s");
+            _frames.Abort();
+        }
+        else if (_client.SignIn.Review() is not null)
+        {
+            _frames.Abort();
+        }
         else if (Volatile.Read(ref _calls) == 0 && _options.Time.GetElapsedTime(Volatile.Read(ref _activeAt)) > _options.IdleTimeout)
         {
             _frames.EndReading();
@@ -104,9 +115,33 @@ internal sealed class KafkaClientConnection : IDisposable
             }
 
             KafkaCall call = Begin(frame);
+            await PauseAsync(call);
             next = _frames.ReadAsync();
             await call.NextAllowed;
         }
+    }
+
+    /// <summary>A client that is over a quota gets its answer at once, and is not read until it is within again (KIP-219).</summary>
+    private async ValueTask PauseAsync(KafkaCall call)
+    {
+        string bytes = call.Header.Key == (short)KafkaApi.Fetch ? QuotaKeys.ConsumerByteRate : QuotaKeys.ProducerByteRate;
+        bool hasRecords = (KafkaApi)call.Header.Key is KafkaApi.Fetch or KafkaApi.Produce;
+        if (_client.SignIn.Caller is null || !(call.Throttle.Owes(QuotaKeys.RequestPercentage) || (hasRecords && call.Throttle.Owes(bytes))))
+        {
+            return;
+        }
+
+        using var ends = CancellationTokenSource.CreateLinkedTokenSource(_ends.Token, _stopping);
+        await Task.WhenAll(
+                call.Throttle.WaitAsync(QuotaKeys.RequestPercentage, ends.Token).AsTask(),
+                hasRecords ? call.Throttle.WaitAsync(bytes, ends.Token).AsTask() : Task.CompletedTask)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    private ValueTask<IKafkaMessage?> HandleAsync(IKafkaHandler handler, in ReadOnlySequence<byte> body, KafkaCall call)
+    {
+        using var timed = _client.SignIn.Caller is null ? default : call.Throttle.TimeRequest();
+        return handler.HandleAsync(body, call);
     }
 
     private KafkaCall Begin(SharedBuffer frame)
@@ -118,8 +153,9 @@ internal sealed class KafkaClientConnection : IDisposable
         {
             body = new ReadOnlySequence<byte>(frame.Memory);
             var reader = new KafkaReader(body, _client.Names);
-            header = KafkaHeader.Read(ref reader);
-            handler = _handlers.Find(header);
+            bool isBare = _client.SignIn.ExpectsBareToken;
+            header = isBare ? new KafkaHeader((short)KafkaApi.SaslAuthenticate, 0, 0, null) : KafkaHeader.Read(ref reader);
+            handler = isBare ? new BareTokenHandler() : _handlers.Find(header);
             body = body.Slice(reader.Consumed);
         }
         catch (KafkaFormatException)
@@ -144,7 +180,8 @@ internal sealed class KafkaClientConnection : IDisposable
             IKafkaMessage? answer;
             try
             {
-                answer = await handler.HandleAsync(body, call);
+                await _client.SignIn.AdmitAsync(call.Header);
+                answer = await HandleAsync(handler, body, call);
             }
             finally
             {
@@ -155,6 +192,11 @@ internal sealed class KafkaClientConnection : IDisposable
             if (answer is not null && !_isBroken)
             {
                 await _frames.SendAsync(call.Header, answer);
+            }
+
+            if (_client.SignIn.HasFailed)
+            {
+                _frames.EndReading();
             }
         }
         catch (Exception e)

@@ -8,7 +8,7 @@ namespace LogBroker.Server;
 /// The port of Kafka's clients as part of a node: where it is, and what happens when it is taken. Opened again, it has the same address.
 /// Members are called one at a time.
 /// </summary>
-internal sealed class KafkaDoor(BrokerOptions options, ServerMetrics metrics, ILoggerFactory loggers) : IAsyncDisposable
+internal sealed class KafkaDoor(BrokerOptions options, Gatekeeper gate, ServerMetrics metrics, ILoggerFactory loggers) : IAsyncDisposable
 {
     private readonly ILogger _log = loggers.CreateLogger<KafkaDoor>();
     private IReadOnlyList<IPEndPoint> _endPoints = options.KafkaEndPoints;
@@ -25,7 +25,7 @@ internal sealed class KafkaDoor(BrokerOptions options, ServerMetrics metrics, IL
     /// <summary>Opens it, unless it is switched off or open.</summary>
     /// <returns>Null, or why the address that somebody chose cannot be had.</returns>
     public Task<string?> OpenAsync(IBroker broker) =>
-        OpenAsync(_handlers ??= KafkaHandlers.Of(new KafkaDoorSettings { Broker = broker, Config = options.Config }));
+        OpenAsync(_handlers ??= KafkaHandlers.Of(new KafkaDoorSettings { Broker = broker, Config = options.Config, Gate = gate }));
 
     /// <summary>The same with other handlers.</summary>
     internal async Task<string?> OpenAsync(IReadOnlyList<IKafkaHandler> handlers)
@@ -56,7 +56,7 @@ internal sealed class KafkaDoor(BrokerOptions options, ServerMetrics metrics, IL
         }
 
         _endPoints = BoundEndPoints;
-        _advertised = options.AdvertisedKafka?.ToString() ?? _endPoints[0].ToString();
+        _advertised = options.AddressOf(options.AdvertisedKafka, _endPoints[0]);
         KafkaLog.Serving(_log, string.Join(", ", _endPoints), _advertised);
         return null;
     }
@@ -80,6 +80,7 @@ internal sealed class KafkaDoor(BrokerOptions options, ServerMetrics metrics, IL
         var limits = new KafkaServerOptions
         {
             EndPoints = endPoints,
+            Gate = gate,
             ConnectionsMax = (int)options.Config.Number(ConfigTable.MaxConnections),
             RequestsBytesMax = options.Config.Number(ConfigTable.MaxBytesInFlightTotal),
             ReadTimeout = options.Config.Duration(ConfigTable.MessageReadTimeout),

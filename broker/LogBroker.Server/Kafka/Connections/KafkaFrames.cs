@@ -20,7 +20,8 @@ internal sealed class KafkaFrames : IDisposable
     /// </summary>
     private const int PieceBytes = 1024 * 1024;
 
-    private readonly Socket _socket;
+    private readonly KafkaTransport _transport;
+    private readonly KafkaSignIn _signIn;
     private readonly KafkaServerOptions _options;
     private readonly KafkaMetrics _metrics;
     private readonly FrameBudget _budget;
@@ -36,12 +37,14 @@ internal sealed class KafkaFrames : IDisposable
     private long _readingSince;
     private long _writingSince;
 
-    /// <param name="socket">Connected.</param>
+    /// <param name="transport">Connected.</param>
+    /// <param name="signIn">Says whether the client is trusted with large requests.</param>
     /// <param name="server">What all connections share.</param>
     /// <param name="gone">Called when the client has closed the connection or cannot be reached.</param>
-    public KafkaFrames(Socket socket, KafkaServerParts server, Action gone)
+    public KafkaFrames(KafkaTransport transport, KafkaSignIn signIn, KafkaServerParts server, Action gone)
     {
-        _socket = socket;
+        _transport = transport;
+        _signIn = signIn;
         _options = server.Options;
         _metrics = server.Metrics;
         _budget = server.Budget;
@@ -73,7 +76,8 @@ internal sealed class KafkaFrames : IDisposable
             _headEnd += received;
         }
 
-        int size = KafkaPreface.SizeOf(_head.AsSpan(_headStart, sizeof(int)), _options.RequestBytesMax);
+        int bytesMax = _signIn.IsStranger ? KafkaSignIn.StrangerBytesMax : _options.RequestBytesMax;
+        int size = KafkaPreface.SizeOf(_head.AsSpan(_headStart, sizeof(int)), bytesMax);
         _headStart += sizeof(int);
         await _budget.TakeAsync(size);
         return await ReadAsync(SharedBuffer.Rent(size, _returned));
@@ -101,14 +105,14 @@ internal sealed class KafkaFrames : IDisposable
     public void EndReading()
     {
         _isEnding = true;
-        Shutdown(SocketShutdown.Receive);
+        _transport.Shutdown(SocketShutdown.Receive);
     }
 
     /// <summary>Ends reading and writing at once.</summary>
     public void Abort()
     {
         _isEnding = true;
-        Shutdown(SocketShutdown.Both);
+        _transport.Shutdown(SocketShutdown.Both);
     }
 
     /// <inheritdoc/>
@@ -154,9 +158,9 @@ internal sealed class KafkaFrames : IDisposable
         int received = 0;
         try
         {
-            received = await _socket.ReceiveAsync(destination);
+            received = await _transport.ReceiveAsync(destination);
         }
-        catch (Exception e) when (e is SocketException or ObjectDisposedException)
+        catch (Exception e) when (e is SocketException or ObjectDisposedException or IOException or OperationCanceledException)
         {
             // It has gone without a goodbye.
         }
@@ -172,8 +176,12 @@ internal sealed class KafkaFrames : IDisposable
     private void Write(KafkaHeader header, IKafkaMessage answer)
     {
         var writer = new KafkaWriter(_output);
-        writer.Int32(0);
-        header.WriteAnswer(ref writer);
+        if (answer is not BareToken)
+        {
+            writer.Int32(0);
+            header.WriteAnswer(ref writer);
+        }
+
         answer.Write(ref writer, header.Version);
         BinaryPrimitives.WriteInt32BigEndian(_output.Bytes.Span, checked((int)(_output.Length - sizeof(int))));
         _metrics.Answered(header.Key, _output.Length, _output.Errors);
@@ -187,7 +195,10 @@ internal sealed class KafkaFrames : IDisposable
             while (_output.Read(piece) is > 0 and var count)
             {
                 await SendAsync(piece.AsMemory(0, count));
-                _output.SendLog(_socket.SafeHandle);
+                if (_transport.PlainSocket is { } socket)
+                {
+                    _output.SendLog(socket);
+                }
             }
         }
         finally
@@ -201,19 +212,7 @@ internal sealed class KafkaFrames : IDisposable
         Volatile.Write(ref _writingSince, _options.Time.GetTimestamp());
         while (!bytes.IsEmpty)
         {
-            bytes = bytes[await _socket.SendAsync(bytes)..];
-        }
-    }
-
-    private void Shutdown(SocketShutdown what)
-    {
-        try
-        {
-            _socket.Shutdown(what);
-        }
-        catch (Exception e) when (e is SocketException or ObjectDisposedException)
-        {
-            // There is nothing left to end.
+            bytes = bytes[await _transport.SendAsync(bytes)..];
         }
     }
 

@@ -12,7 +12,7 @@ using Microsoft.Extensions.Options;
 namespace LogBroker.Server;
 
 /// <summary>
-/// Serves Kafka's clients, without TLS. Kestrel accepts, watches and ends the connections; <see cref="KafkaClientConnection"/> has the
+/// Serves Kafka's clients. Kestrel accepts, watches and ends the connections; <see cref="KafkaClientConnection"/> has the
 /// rest. Started once and stopped once.
 /// </summary>
 internal sealed class KafkaServer : IAsyncDisposable
@@ -35,14 +35,17 @@ internal sealed class KafkaServer : IAsyncDisposable
         {
             kestrel.Listen(endPoint, listen =>
             {
+                options.Gate.Guard(listen, Door.Kafka);
                 listen.Run(ServeAsync);
                 _listens.Add(listen);
             });
         }
 
-        var transport = new SocketListeners(DescriptorBudget.Ordinary, null, options.Time, loggers)
+        // Kestrel's TLS works on its pipes.
+        bool hasTls = options.Gate.Options.EncryptsClients;
+        var transport = new SocketListeners(DescriptorBudget.Ordinary, hasTls ? SocketListeners.LargeBlocks() : null, options.Time, loggers)
         {
-            Connect = static socket => new SocketConnection(socket),
+            Connect = hasTls ? null : static socket => new SocketConnection(socket),
         };
         _kestrel = new KestrelServer(Options.Create(kestrel), transport, loggers);
     }
@@ -74,7 +77,7 @@ internal sealed class KafkaServer : IAsyncDisposable
 
     private async Task ServeAsync(ConnectionContext context)
     {
-        var client = new KafkaClient(HostOf(context.RemoteEndPoint), _names);
+        var client = new KafkaClient(context.Features.GetRequiredFeature<Visit>(), context.Features.Get<TlsPeer>(), _names);
         try
         {
             if (Interlocked.Increment(ref _connections) > _parts.Options.ConnectionsMax)
@@ -84,7 +87,7 @@ internal sealed class KafkaServer : IAsyncDisposable
             }
 
             var stopping = context.Features.GetRequiredFeature<IConnectionLifetimeNotificationFeature>().ConnectionClosedRequested;
-            using var connection = new KafkaClientConnection(SocketOf(context), client, _parts, stopping);
+            using var connection = new KafkaClientConnection(KafkaTransport.Of(context), client, _parts, stopping);
             context.Features.GetRequiredFeature<IConnectionHeartbeatFeature>().OnHeartbeat(
                 static state => ((KafkaClientConnection)state).Check(), connection);
             await using (context.ConnectionClosed.Register(connection.Abort))
@@ -97,14 +100,6 @@ internal sealed class KafkaServer : IAsyncDisposable
             Interlocked.Decrement(ref _connections);
         }
     }
-
-    /// <summary>Kestrel wraps no connection when nothing else is in its pipeline.</summary>
-    private static System.Net.Sockets.Socket SocketOf(ConnectionContext context) => ((SocketConnection)context).Socket;
-
-    /// <summary>As Kafka shows it, and its tools expect it.</summary>
-    private static string HostOf(EndPoint? endPoint) => endPoint is not IPEndPoint { Address: var address }
-        ? "/"
-        : "/" + (address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address);
 
     /// <summary>Kestrel wants an application, which no connection ever reaches.</summary>
     private sealed class NoHttp : IHttpApplication<IFeatureCollection>

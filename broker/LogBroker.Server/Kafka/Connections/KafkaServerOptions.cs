@@ -8,6 +8,9 @@ internal sealed record KafkaServerOptions
     /// <summary>Where to listen; port 0 takes a free one.</summary>
     public required IReadOnlyList<IPEndPoint> EndPoints { get; init; }
 
+    /// <summary>Knows the callers.</summary>
+    public required Gatekeeper Gate { get; init; }
+
     /// <summary>Open connections. One more is closed at once.</summary>
     public int ConnectionsMax { get; init; } = 4096;
 

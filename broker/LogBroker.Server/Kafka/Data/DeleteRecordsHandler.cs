@@ -16,7 +16,7 @@ internal sealed class DeleteRecordsHandler(IBroker broker)
 
         // All at once: each waits for a sync of its log.
         Task<DeleteRecordsResponse.DeleteRecordsPartitionResult[]>[] topics = Array.ConvertAll(request.Topics, t => Task.WhenAll(
-            Array.ConvertAll(t.Partitions, p => DeleteAsync(new TopicPartition(t.Name, p.PartitionIndex), p.Offset, timeout.Token))));
+            Array.ConvertAll(t.Partitions, p => DeleteAsync(new TopicPartition(t.Name, p.PartitionIndex), p.Offset, call, timeout.Token))));
         var results = new DeleteRecordsResponse.DeleteRecordsTopicResult[topics.Length];
         for (int i = 0; i < results.Length; i++)
         {
@@ -27,12 +27,14 @@ internal sealed class DeleteRecordsHandler(IBroker broker)
     }
 
     private async Task<DeleteRecordsResponse.DeleteRecordsPartitionResult> DeleteAsync(
-        TopicPartition partition, long before, CancellationToken cancellation)
+        TopicPartition partition, long before, KafkaCall call, CancellationToken cancellation)
     {
         KafkaError error;
         try
         {
-            Result<Offset> start = await broker.DeleteRecords(partition, new Offset(before), validateOnly: false, cancellation);
+            Result<Offset> start = call.Caller.CheckTopic(AccessOperation.Delete, partition.Topic) is { } denied
+                ? denied
+                : await new AuditedChanges(broker, call.Caller, cancellation).DeleteRecords(partition, new(before), validateOnly: false);
             if (start.IsOk)
             {
                 return new DeleteRecordsResponse.DeleteRecordsPartitionResult

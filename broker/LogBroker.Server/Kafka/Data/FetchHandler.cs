@@ -18,7 +18,7 @@ internal sealed class FetchHandler(KafkaCluster cluster, FetchSessions sessions)
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     protected override async ValueTask<FetchResponse?> AnswerAsync(FetchRequest request, KafkaCall call)
     {
-        if (sessions.Begin(request, call.Version, out KafkaError error) is not { } session)
+        if (sessions.Begin(request, call.Version, out KafkaError error, call.Caller.Identity.User) is not { } session)
         {
             return new FetchResponse { ErrorCode = (short)error };
         }
@@ -28,13 +28,19 @@ internal sealed class FetchHandler(KafkaCluster cluster, FetchSessions sessions)
             return new FetchResponse { SessionId = sessions.End(request, session) };
         }
 
+        if (call.Throttle.Charge(QuotaKeys.ConsumerByteRate, 0) is { TotalMilliseconds: >= 1 and var owedMs })
+        {
+            int kept = request.SessionEpoch > 0 ? sessions.End(request, session) : 0;
+            return new FetchResponse { SessionId = kept, ThrottleTimeMs = (int)owedMs };
+        }
+
         FetchResponse? response = null;
         try
         {
             session.Resolve(_broker.Topics);
             int throttleMs = 0;
-            int[]? near = _near.Find(session.Items, request.RackId);
-            FetchCommand command = CommandOf(request, session, call.Version);
+            FetchCommand command = CommandOf(request, session, call);
+            int[]? near = _near.Find(command.Items, request.RackId);
             command = near is null ? command : command with { WaitMsMax = 0 };
             Result<FetchAnswer> found = await FetchAsync(command, call);
             if (found.Error is { Code: ErrorCode.Busy })
@@ -50,8 +56,9 @@ internal sealed class FetchHandler(KafkaCluster cluster, FetchSessions sessions)
             }
 
             call.DisposeAtEnd(found.Value);
-            response = new FetchResponses(cluster, session, request, call.Version) { NearReplicas = near }.Of(found.Value);
-            response.ThrottleTimeMs = throttleMs;
+            response = new FetchResponses(cluster, session, request, call.Version, call.Caller) { NearReplicas = near }.Of(found.Value);
+            TimeSpan owed = call.Throttle.Charge(QuotaKeys.ConsumerByteRate, found.Value.Bytes);
+            response.ThrottleTimeMs = Math.Max(throttleMs, (int)owed.TotalMilliseconds);
             return response;
         }
         finally
@@ -61,13 +68,28 @@ internal sealed class FetchHandler(KafkaCluster cluster, FetchSessions sessions)
         }
     }
 
-    private static FetchCommand CommandOf(FetchRequest request, FetchSession session, short version) => new(
-        session.Items,
+    /// <summary>What the caller may not read is asked for without its name: nothing is read, and the answer comes at once.</summary>
+    private static IReadOnlyList<FetchItem> Readable(IReadOnlyList<FetchItem> items, Caller caller)
+    {
+        FetchItem[]? readable = null;
+        for (int i = 0; i < items.Count; i++)
+        {
+            if (items[i].Partition.Topic is { Length: > 0 } topic && caller.CheckTopic(AccessOperation.Read, topic) is not null)
+            {
+                (readable ??= [.. items])[i] = items[i] with { Partition = new TopicPartition("", 0) };
+            }
+        }
+
+        return readable ?? items;
+    }
+
+    private static FetchCommand CommandOf(FetchRequest request, FetchSession session, KafkaCall call) => new(
+        Readable(session.Items, call.Caller),
         Math.Clamp(request.MinBytes, 1, Limits.FetchBytesMax),
-        Math.Clamp(request.MaxBytes, 1, Limits.FetchBytesMax),
+        call.Throttle.FetchBytesOf(Math.Clamp(request.MaxBytes, 1, Limits.FetchBytesMax)),
         request.MinBytes <= 0 ? 0 : Math.Clamp(request.MaxWaitMs, 0, Limits.FetchWaitMsMax))
     {
-        AllowsFollower = version >= FirstVersionFromFollowers,
+        AllowsFollower = call.Version >= FirstVersionFromFollowers,
         SkipsEmptied = true,
         FirstItem = session.FirstItem,
     };

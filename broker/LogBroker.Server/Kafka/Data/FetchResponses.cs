@@ -5,7 +5,7 @@ using LogBroker.Protocol;
 namespace LogBroker.Server;
 
 /// <summary>Says in Kafka's words what the broker found for a fetch. For one answer.</summary>
-internal sealed class FetchResponses(KafkaCluster cluster, FetchSession session, FetchRequest request, short version)
+internal sealed class FetchResponses(KafkaCluster cluster, FetchSession session, FetchRequest request, short version, Caller caller)
 {
     private const short FirstVersionWithOffsetNotAvailable = 11;
     private const short FirstVersionWithLeader = 16;
@@ -95,6 +95,12 @@ internal sealed class FetchResponses(KafkaCluster cluster, FetchSession session,
 
     private KafkaError ErrorOf(in FetchItem asked, in FetchedItem found)
     {
+        // Asked after the wait as well: the right may have been withdrawn meanwhile.
+        if (asked.Partition.Topic is { Length: > 0 } topic && !caller.May(AccessOperation.Read, AccessResource.Topic, topic))
+        {
+            return KafkaError.TopicAuthorizationFailed;
+        }
+
         if (found.Error is null)
         {
             // A replica that is behind, or has just begun to lead, does not know the end yet. The client asks again, or asks another.

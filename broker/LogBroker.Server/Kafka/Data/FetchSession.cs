@@ -43,6 +43,9 @@ internal sealed class FetchSession
         }
     }
 
+    /// <summary>The user whose session it is.</summary>
+    public string Owner { get; init; } = "";
+
     /// <summary>What the broker is asked for. Valid until the next change.</summary>
     public IReadOnlyList<FetchItem> Items => _items;
 

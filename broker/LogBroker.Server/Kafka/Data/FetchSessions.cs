@@ -37,15 +37,21 @@ internal sealed class FetchSessions(TimeProvider time, int sessionsMax = 1_000, 
     /// The partitions that a request is for. One request at a time has them, until <see cref="End"/>.
     /// </summary>
     /// <returns>Null with the error when the client must begin anew.</returns>
-    public FetchSession? Begin(FetchRequest request, short version, out KafkaError error)
+    public FetchSession? Begin(FetchRequest request, short version, out KafkaError error, string owner = "")
     {
         error = KafkaError.None;
         lock (_lock)
         {
+            // The session of another user does not exist for this one: it would tell which topics that one reads.
+            if (_kept.TryGetValue(request.SessionId, out Kept? named) && named.Session.Owner != owner)
+            {
+                request.SessionId = 0;
+            }
+
             if (request.SessionEpoch is FirstEpoch or LastEpoch)
             {
                 Remove(request.SessionId);
-                return new FetchSession(request, version);
+                return new FetchSession(request, version) { Owner = owner };
             }
 
             if (!_kept.TryGetValue(request.SessionId, out Kept? kept))

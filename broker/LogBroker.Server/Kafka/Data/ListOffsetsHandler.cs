@@ -43,6 +43,12 @@ internal sealed class ListOffsetsHandler(IBroker broker)
         string topic, ListOffsetsRequest.ListOffsetsPartition asked, KafkaCall call)
     {
         var answer = new ListOffsetsResponse.ListOffsetsPartitionResponse { PartitionIndex = asked.PartitionIndex };
+        if (call.Caller.CheckTopic(AccessOperation.Describe, topic) is not null)
+        {
+            answer.ErrorCode = (short)KafkaError.TopicAuthorizationFailed;
+            return answer;
+        }
+
         if (QueryOf(asked.Timestamp, call.Version) is not { } query)
         {
             answer.ErrorCode = (short)KafkaError.UnsupportedVersion;

@@ -16,14 +16,20 @@ internal sealed class OffsetForLeaderEpochHandler(IBroker broker)
             Topics = Array.ConvertAll(request.Topics, t => new OffsetForLeaderEpochResponse.OffsetForLeaderTopicResult
             {
                 Topic = t.Topic,
-                Partitions = Array.ConvertAll(t.Partitions, p => EndOf(new TopicPartition(t.Topic, p.Partition), p)),
+                Partitions = Array.ConvertAll(t.Partitions, p => EndOf(new TopicPartition(t.Topic, p.Partition), p, call.Caller)),
             }),
         });
 
     private OffsetForLeaderEpochResponse.EpochEndOffset EndOf(
-        TopicPartition partition, OffsetForLeaderEpochRequest.OffsetForLeaderPartition asked)
+        TopicPartition partition, OffsetForLeaderEpochRequest.OffsetForLeaderPartition asked, Caller caller)
     {
         var answer = new OffsetForLeaderEpochResponse.EpochEndOffset { Partition = partition.Partition };
+        if (caller.CheckTopic(AccessOperation.Describe, partition.Topic) is not null)
+        {
+            answer.ErrorCode = (short)KafkaError.TopicAuthorizationFailed;
+            return answer;
+        }
+
         Result<EpochEnd> end = broker.FindEpochEnd(partition, new Epoch(asked.LeaderEpoch), KafkaEpochs.Expected(asked.CurrentLeaderEpoch));
         if (!end.IsOk)
         {

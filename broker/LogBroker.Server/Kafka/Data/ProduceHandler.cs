@@ -33,6 +33,7 @@ internal sealed class ProduceHandler(KafkaCluster cluster)
                 $"it produces in version {call.Version}, whose record format is not supported; {ProduceRequest.VersionMin} is the lowest");
         }
 
+        TimeSpan owed = call.Throttle.Charge(QuotaKeys.ProducerByteRate, call.Frame?.Length ?? 0);
         BrokerError? refusal = ProduceChecks.Refusal(request);
         var outcomes = new ProduceOutcomes(BatchesOf(request));
         if (refusal is null)
@@ -44,7 +45,7 @@ internal sealed class ProduceHandler(KafkaCluster cluster)
             call.Client.Produces.Remove(number);
         }
 
-        return request.Acks == 0 ? Nothing(outcomes, refusal) : Answer(request, outcomes, refusal, call.Version);
+        return request.Acks == 0 ? Nothing(outcomes, refusal) : Answer(request, outcomes, refusal, call, owed);
     }
 
     private static int BatchesOf(ProduceRequest request)
@@ -69,7 +70,7 @@ internal sealed class ProduceHandler(KafkaCluster cluster)
                 int batch = at++;
                 BrokerError? error = name is null
                     ? new BrokerError(ErrorCode.UnknownTopicOrPartition, $"there is no topic with id {topic.TopicId}")
-                    : ProduceChecks.Refusal(partition.Records, call.Version);
+                    : call.Caller.CheckTopic(AccessOperation.Write, name) ?? ProduceChecks.Refusal(partition.Records, call.Version);
                 if (error is not null)
                 {
                     outcomes.Refuse(batch, error);
@@ -121,8 +122,9 @@ internal sealed class ProduceHandler(KafkaCluster cluster)
             $"it produces with acks 0, and a batch was refused: {refusal.Message}");
     }
 
-    private ProduceResponse Answer(ProduceRequest request, ProduceOutcomes outcomes, BrokerError? refusal, short version)
+    private ProduceResponse Answer(ProduceRequest request, ProduceOutcomes outcomes, BrokerError? refusal, KafkaCall call, TimeSpan owed)
     {
+        short version = call.Version;
         var leaders = new LeaderHints(cluster);
         int at = 0;
         return new ProduceResponse
@@ -134,11 +136,17 @@ internal sealed class ProduceHandler(KafkaCluster cluster)
                 PartitionResponses = Array.ConvertAll(t.PartitionData, p =>
                 {
                     var partition = new TopicPartition(NameOf(t.Name, t.TopicId, version) ?? "", p.Index);
-                    return refusal is null
+                    ProduceResponse.PartitionProduceResponse answer = refusal is null
                         ? AnswerOf(partition, outcomes[at++], version, leaders)
                         : Refused(partition, ProduceChecks.CodeOfRequest(refusal), refusal);
+
+                    // The log start would show that the topic exists, and the message its name.
+                    return answer.ErrorCode == 0 || call.Caller.SeesTopic(partition.Topic)
+                        ? answer
+                        : new() { Index = p.Index, ErrorCode = answer.ErrorCode, BaseOffset = -1, LogStartOffset = -1 };
                 }),
             }),
+            ThrottleTimeMs = (int)owed.TotalMilliseconds,
             NodeEndpoints = leaders.Nodes.Count == 0 ? [] : EndPointsOf(leaders),
         };
     }

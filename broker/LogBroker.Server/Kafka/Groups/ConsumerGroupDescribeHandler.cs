@@ -18,16 +18,17 @@ internal sealed class ConsumerGroupDescribeHandler(IBroker broker)
         var groups = new ConsumerGroupDescribeResponse.DescribedGroup[request.GroupIds.Length];
         for (int i = 0; i < groups.Length; i++)
         {
-            groups[i] = await DescribeAsync(request.GroupIds[i], call.Ends);
-            groups[i].AuthorizedOperations = GroupCodes.OperationsOf(groups[i].ErrorCode, request.IncludeAuthorizedOperations);
+            groups[i] = await DescribeAsync(request.GroupIds[i], call);
+            groups[i].AuthorizedOperations = call.Operations(
+                request.IncludeAuthorizedOperations && groups[i].ErrorCode == 0, AccessResource.Group, groups[i].GroupId);
         }
 
         return new ConsumerGroupDescribeResponse { Groups = groups };
     }
 
-    private async ValueTask<ConsumerGroupDescribeResponse.DescribedGroup> DescribeAsync(string id, CancellationToken ends)
+    private async ValueTask<ConsumerGroupDescribeResponse.DescribedGroup> DescribeAsync(string id, KafkaCall call)
     {
-        Result<DescribedGroup> described = await broker.Groups.Describe(id, ends);
+        Result<DescribedGroup> described = await broker.Groups.DescribeFor(call.Caller, id, call.Ends);
         if (!described.IsOk)
         {
             return new() { GroupId = id, ErrorCode = GroupCodes.CodeOf(described.Error), ErrorMessage = described.Error.Message };

@@ -17,6 +17,12 @@ internal sealed class ConsumerGroupHeartbeatHandler(IBroker broker)
     protected override async ValueTask<ConsumerGroupHeartbeatResponse?> AnswerAsync(
         ConsumerGroupHeartbeatRequest request, KafkaCall call)
     {
+        if ((call.Caller.CheckGroup(AccessOperation.Read, request.GroupId)
+            ?? call.Caller.CheckTopics(AccessOperation.Describe, request.SubscribedTopicNames ?? [])) is { } denied)
+        {
+            return Refused(KafkaErrors.Of(denied), denied.Message);
+        }
+
         if (Problem(request, call.Version) is { } problem)
         {
             return Refused(KafkaError.InvalidRequest, problem);
@@ -79,7 +85,7 @@ internal sealed class ConsumerGroupHeartbeatHandler(IBroker broker)
             HeartbeatIntervalMs = answer.Value.HeartbeatIntervalMs,
             Assignment = answer.Value.Assignment is not { } topics ? null : new()
             {
-                TopicPartitions = [.. topics.Select(t => new ConsumerGroupHeartbeatResponse.AssignedTopic
+                TopicPartitions = [.. call.Caller.Visible(topics).Select(t => new ConsumerGroupHeartbeatResponse.AssignedTopic
                 {
                     TopicId = t.Id.Value,
                     Partitions = [.. t.Partitions],

@@ -1,5 +1,6 @@
 using LogBroker.Cluster;
 using LogBroker.Kafka;
+using LogBroker.Protocol;
 
 namespace LogBroker.Server;
 
@@ -17,7 +18,8 @@ internal sealed class DeleteGroupsHandler(IBroker broker) : KafkaHandler<DeleteG
             results[i] = new DeleteGroupsResponse.DeletableGroupResult
             {
                 GroupId = group,
-                ErrorCode = GroupCodes.CodeOf(await broker.Groups.Delete(group, validateOnly: false, call.Ends)),
+                ErrorCode = GroupCodes.CodeOf(call.Caller.CheckGroup(AccessOperation.Delete, group)
+                    ?? await new AuditedChanges(broker, call.Caller, call.Ends).DeleteGroup(group, validateOnly: false)),
             };
         }
 

@@ -17,7 +17,8 @@ internal sealed class DescribeGroupsHandler(IBroker broker) : KafkaHandler<Descr
         for (int i = 0; i < groups.Length; i++)
         {
             groups[i] = await DescribeAsync(request.Groups[i], call);
-            groups[i].AuthorizedOperations = GroupCodes.OperationsOf(groups[i].ErrorCode, request.IncludeAuthorizedOperations);
+            groups[i].AuthorizedOperations = call.Operations(
+                request.IncludeAuthorizedOperations && groups[i].ErrorCode == 0, AccessResource.Group, groups[i].GroupId);
         }
 
         return new DescribeGroupsResponse { Groups = groups };
@@ -25,7 +26,7 @@ internal sealed class DescribeGroupsHandler(IBroker broker) : KafkaHandler<Descr
 
     private async ValueTask<DescribeGroupsResponse.DescribedGroup> DescribeAsync(string id, KafkaCall call)
     {
-        Result<DescribedGroup> described = await broker.Groups.Describe(id, call.Ends);
+        Result<DescribedGroup> described = await broker.Groups.DescribeFor(call.Caller, id, call.Ends);
         if (!described.IsOk && described.Error.Code != ErrorCode.UnknownGroup)
         {
             return new() { GroupId = id, ErrorCode = GroupCodes.CodeOf(described.Error), ErrorMessage = described.Error.Message };

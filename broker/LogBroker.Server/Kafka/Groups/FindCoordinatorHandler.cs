@@ -22,13 +22,13 @@ internal sealed class FindCoordinatorHandler(IBroker broker) : KafkaHandler<Find
             var found = new FindCoordinatorResponse.Coordinator[request.CoordinatorKeys.Length];
             for (int i = 0; i < found.Length; i++)
             {
-                found[i] = await FindAsync(request.CoordinatorKeys[i], request.KeyType, call.Ends);
+                found[i] = await FindAsync(request.CoordinatorKeys[i], request.KeyType, call);
             }
 
             return new FindCoordinatorResponse { Coordinators = found };
         }
 
-        FindCoordinatorResponse.Coordinator one = await FindAsync(request.Key, request.KeyType, call.Ends);
+        FindCoordinatorResponse.Coordinator one = await FindAsync(request.Key, request.KeyType, call);
         return new FindCoordinatorResponse
         {
             ErrorCode = one.ErrorCode,
@@ -39,7 +39,7 @@ internal sealed class FindCoordinatorHandler(IBroker broker) : KafkaHandler<Find
         };
     }
 
-    private async ValueTask<FindCoordinatorResponse.Coordinator> FindAsync(string key, sbyte keyType, CancellationToken ends)
+    private async ValueTask<FindCoordinatorResponse.Coordinator> FindAsync(string key, sbyte keyType, KafkaCall call)
     {
         switch (keyType)
         {
@@ -55,7 +55,12 @@ internal sealed class FindCoordinatorHandler(IBroker broker) : KafkaHandler<Find
                 return Refused(key, KafkaError.InvalidRequest, $"key type {keyType} is not known; 0 is a group");
         }
 
-        Result<CoordinatorPlace> place = await broker.Groups.FindCoordinator(key, ends);
+        if (call.Caller.CheckGroup(AccessOperation.Describe, key) is { } denied)
+        {
+            return Refused(key, KafkaError.GroupAuthorizationFailed, denied.Message);
+        }
+
+        Result<CoordinatorPlace> place = await broker.Groups.FindCoordinator(key, call.Ends);
         if (!place.IsOk)
         {
             bool isForever = place.Error.Code == ErrorCode.InvalidGroupId;

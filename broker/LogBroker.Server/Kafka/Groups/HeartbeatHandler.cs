@@ -1,5 +1,6 @@
 using LogBroker.Cluster;
 using LogBroker.Kafka;
+using LogBroker.Protocol;
 
 namespace LogBroker.Server;
 
@@ -10,6 +11,11 @@ internal sealed class HeartbeatHandler(IBroker broker) : KafkaHandler<HeartbeatR
     /// <inheritdoc/>
     protected override async ValueTask<HeartbeatResponse?> AnswerAsync(HeartbeatRequest request, KafkaCall call)
     {
+        if (call.Caller.CheckGroup(AccessOperation.Read, request.GroupId) is not null)
+        {
+            return new() { ErrorCode = (short)KafkaError.GroupAuthorizationFailed };
+        }
+
         var member = new ClassicIdentity(request.MemberId, request.GroupInstanceId);
         KafkaError error = await broker.Groups.Classic.Heartbeat(request.GroupId, member, request.GenerationId, call.Ends);
         return new HeartbeatResponse { ErrorCode = (short)error };

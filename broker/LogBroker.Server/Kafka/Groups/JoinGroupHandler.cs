@@ -1,5 +1,6 @@
 using LogBroker.Cluster;
 using LogBroker.Kafka;
+using LogBroker.Protocol;
 
 namespace LogBroker.Server;
 
@@ -14,6 +15,11 @@ internal sealed class JoinGroupHandler(IBroker broker) : KafkaHandler<JoinGroupR
     /// <inheritdoc/>
     protected override async ValueTask<JoinGroupResponse?> AnswerAsync(JoinGroupRequest request, KafkaCall call)
     {
+        if (call.Caller.CheckGroup(AccessOperation.Read, request.GroupId) is not null)
+        {
+            return new() { ErrorCode = (short)KafkaError.GroupAuthorizationFailed, MemberId = request.MemberId };
+        }
+
         bool hasRebalanceTimeout = call.Version >= VersionWithRebalanceTimeout;
         var join = new ClassicJoin(
             request.GroupId,

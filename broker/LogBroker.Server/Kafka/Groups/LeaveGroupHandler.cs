@@ -1,5 +1,6 @@
 using LogBroker.Cluster;
 using LogBroker.Kafka;
+using LogBroker.Protocol;
 
 namespace LogBroker.Server;
 
@@ -12,6 +13,11 @@ internal sealed class LeaveGroupHandler(IBroker broker) : KafkaHandler<LeaveGrou
     /// <inheritdoc/>
     protected override async ValueTask<LeaveGroupResponse?> AnswerAsync(LeaveGroupRequest request, KafkaCall call)
     {
+        if (call.Caller.CheckGroup(AccessOperation.Read, request.GroupId) is not null)
+        {
+            return new() { ErrorCode = (short)KafkaError.GroupAuthorizationFailed };
+        }
+
         bool isOne = call.Version < VersionWithMembers;
         ClassicIdentity[] members = isOne
             ? [new ClassicIdentity(request.MemberId, null)]

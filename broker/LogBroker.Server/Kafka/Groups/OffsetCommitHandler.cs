@@ -15,10 +15,18 @@ internal sealed class OffsetCommitHandler(IBroker broker) : KafkaHandler<OffsetC
     protected override async ValueTask<OffsetCommitResponse?> AnswerAsync(OffsetCommitRequest request, KafkaCall call)
     {
         string?[] names = NamesOf(request, call.Version);
+        var refusals = new KafkaError[names.Length];
+        if (call.Caller.CheckGroup(AccessOperation.Read, request.GroupId) is not null)
+        {
+            return Answer(request, refusals, KafkaError.GroupAuthorizationFailed, []);
+        }
+
         var offsets = new List<OffsetToStore>();
         for (int i = 0; i < names.Length; i++)
         {
-            if (names[i] is { } name)
+            string? name = names[i];
+            refusals[i] = name is null ? KafkaError.UnknownTopicId : KafkaErrors.Of(call.Caller.CheckTopic(AccessOperation.Read, name));
+            if (name is not null && refusals[i] == KafkaError.None)
             {
                 offsets.AddRange(request.Topics[i].Partitions.Select(p => new OffsetToStore(
                     new TopicPartition(name, p.PartitionIndex), p.CommittedOffset, p.CommittedLeaderEpoch, p.CommittedMetadata ?? "")));
@@ -36,7 +44,7 @@ internal sealed class OffsetCommitHandler(IBroker broker) : KafkaHandler<OffsetC
             error = KafkaError.IllegalGeneration;
         }
 
-        return Answer(request, names, error, codes);
+        return Answer(request, refusals, error, codes);
     }
 
     /// <summary>The names of the topics; null for an id that no topic has.</summary>
@@ -46,13 +54,13 @@ internal sealed class OffsetCommitHandler(IBroker broker) : KafkaHandler<OffsetC
         return [.. request.Topics.Select(t => version < VersionWithIds ? t.Name : topics.Find(new TopicId(t.TopicId))?.Name)];
     }
 
-    private static OffsetCommitResponse Answer(OffsetCommitRequest request, string?[] names, KafkaError error, KafkaError[] codes)
+    private static OffsetCommitResponse Answer(OffsetCommitRequest request, KafkaError[] refusals, KafkaError error, KafkaError[] codes)
     {
         int next = 0;
-        var topics = new OffsetCommitResponse.OffsetCommitResponseTopic[names.Length];
+        var topics = new OffsetCommitResponse.OffsetCommitResponseTopic[refusals.Length];
         for (int i = 0; i < topics.Length; i++)
         {
-            bool isKnown = names[i] is not null;
+            KafkaError refusal = refusals[i];
             topics[i] = new()
             {
                 Name = request.Topics[i].Name,
@@ -60,7 +68,7 @@ internal sealed class OffsetCommitHandler(IBroker broker) : KafkaHandler<OffsetC
                 Partitions = [.. request.Topics[i].Partitions.Select(p => new OffsetCommitResponse.OffsetCommitResponsePartition
                 {
                     PartitionIndex = p.PartitionIndex,
-                    ErrorCode = (short)(error != KafkaError.None ? error : isKnown ? codes[next++] : KafkaError.UnknownTopicId),
+                    ErrorCode = (short)(error != KafkaError.None ? error : refusal != KafkaError.None ? refusal : codes[next++]),
                 })],
             };
         }

@@ -11,18 +11,32 @@ internal sealed class OffsetDeleteHandler(IBroker broker) : KafkaHandler<OffsetD
     /// <inheritdoc/>
     protected override async ValueTask<OffsetDeleteResponse?> AnswerAsync(OffsetDeleteRequest request, KafkaCall call)
     {
+        if (call.Caller.CheckGroup(AccessOperation.Delete, request.GroupId) is not null)
+        {
+            return new() { ErrorCode = (short)KafkaError.GroupAuthorizationFailed };
+        }
+
         TopicCatalog topics = broker.Topics;
-        bool Exists(string topic, int partition) => topics.Find(topic) is { } found && (uint)partition < (uint)found.PartitionCount;
+        HashSet<string> denied =
+            [.. request.Topics.Select(t => t.Name).Where(topic => call.Caller.CheckTopic(AccessOperation.Read, topic) is not null)];
+        KafkaError? RefusalOf(string topic, int partition) => denied.Contains(topic) ? KafkaError.TopicAuthorizationFailed
+            : topics.Find(topic) is { } found && (uint)partition < (uint)found.PartitionCount ? null
+            : KafkaError.UnknownTopicOrPartition;
 
         TopicPartition[] known =
         [
             .. request.Topics.SelectMany(t => t.Partitions.Select(p => new TopicPartition(t.Name, p.PartitionIndex)))
-                .Where(p => Exists(p.Topic, p.Partition)),
+                .Where(p => RefusalOf(p.Topic, p.Partition) is null),
         ];
         (KafkaError error, KafkaError[] codes) = await broker.Groups.Classic.ForgetOffsets(request.GroupId, known, call.Ends);
         if (error != KafkaError.None)
         {
             return new OffsetDeleteResponse { ErrorCode = (short)error };
+        }
+
+        if (known.Where((_, i) => codes[i] == KafkaError.None).ToArray() is { Length: > 0 } forgotten)
+        {
+            call.Caller.Changed($"deleted offsets of group {request.GroupId}: {string.Join(", ", forgotten)}");
         }
 
         int next = 0;
@@ -34,7 +48,7 @@ internal sealed class OffsetDeleteHandler(IBroker broker) : KafkaHandler<OffsetD
                 Partitions = [.. t.Partitions.Select(p => new OffsetDeleteResponse.OffsetDeleteResponsePartition
                 {
                     PartitionIndex = p.PartitionIndex,
-                    ErrorCode = (short)(Exists(t.Name, p.PartitionIndex) ? codes[next++] : KafkaError.UnknownTopicOrPartition),
+                    ErrorCode = (short)(RefusalOf(t.Name, p.PartitionIndex) ?? codes[next++]),
                 })],
             })],
         };

@@ -15,7 +15,14 @@ internal sealed class OffsetFetchHandler(IBroker broker) : KafkaHandler<OffsetFe
     private const short VersionWithIds = 10;
 
     /// <summary>Partitions of one topic that were asked for; the name is null for an id that no topic has.</summary>
-    private readonly record struct Asked(string? Name, Guid Id, int[] Partitions);
+    private readonly record struct Asked(string? Name, Guid Id, int[] Partitions, KafkaError Error = KafkaError.None)
+    {
+        public static Asked By(Caller caller, string? name, Guid id, int[] partitions) => new(
+            name,
+            id,
+            partitions,
+            name is null ? KafkaError.UnknownTopicId : KafkaErrors.Of(caller.CheckTopic(AccessOperation.Describe, name)));
+    }
 
     /// <inheritdoc/>
     protected override async ValueTask<OffsetFetchResponse?> AnswerAsync(OffsetFetchRequest request, KafkaCall call)
@@ -41,10 +48,10 @@ internal sealed class OffsetFetchHandler(IBroker broker) : KafkaHandler<OffsetFe
         bool hasIds = call.Version >= VersionWithIds;
         Asked[]? partitions = asked.Topics is null ? null :
         [
-            .. asked.Topics.Select(t => new Asked(
-                hasIds ? topics.Find(new TopicId(t.TopicId))?.Name : t.Name, t.TopicId, t.PartitionIndexes)),
+            .. asked.Topics.Select(t => Asked.By(
+                    call.Caller, hasIds ? topics.Find(new TopicId(t.TopicId))?.Name : t.Name, t.TopicId, t.PartitionIndexes)),
         ];
-        Result<StoredOffset[]> stored = await FetchAsync(asked.GroupId, asked.MemberId ?? "", asked.MemberEpoch, partitions, call.Ends);
+        Result<StoredOffset[]> stored = await FetchAsync(asked.GroupId, asked.MemberId ?? "", asked.MemberEpoch, partitions, call);
         if (!stored.IsOk)
         {
             return new() { GroupId = asked.GroupId, ErrorCode = GroupCodes.CodeOf(stored.Error) };
@@ -63,7 +70,7 @@ internal sealed class OffsetFetchHandler(IBroker broker) : KafkaHandler<OffsetFe
                     CommittedOffset = o.Offset,
                     CommittedLeaderEpoch = o.LeaderEpoch,
                     Metadata = o.Metadata,
-                    ErrorCode = (short)(t.Topic.Name is null ? KafkaError.UnknownTopicId : KafkaError.None),
+                    ErrorCode = (short)t.Topic.Error,
                 })],
             })],
         };
@@ -72,8 +79,8 @@ internal sealed class OffsetFetchHandler(IBroker broker) : KafkaHandler<OffsetFe
     private async ValueTask<OffsetFetchResponse> OfOneGroupAsync(OffsetFetchRequest request, KafkaCall call)
     {
         Asked[]? partitions =
-            request.Topics is null ? null : [.. request.Topics.Select(t => new Asked(t.Name, default, t.PartitionIndexes))];
-        Result<StoredOffset[]> stored = await FetchAsync(request.GroupId, "", -1, partitions, call.Ends);
+            request.Topics is null ? null : [.. request.Topics.Select(t => Asked.By(call.Caller, t.Name, default, t.PartitionIndexes))];
+        Result<StoredOffset[]> stored = await FetchAsync(request.GroupId, "", -1, partitions, call);
         short error = GroupCodes.CodeOf(stored.Error);
         if (error != 0 && call.Version >= VersionWithError)
         {
@@ -93,18 +100,23 @@ internal sealed class OffsetFetchHandler(IBroker broker) : KafkaHandler<OffsetFe
                     CommittedOffset = o.Offset,
                     CommittedLeaderEpoch = o.LeaderEpoch,
                     Metadata = o.Metadata,
-                    ErrorCode = error,
+                    ErrorCode = error != 0 ? error : (short)t.Topic.Error,
                 })],
             })],
         };
     }
 
-    private ValueTask<Result<StoredOffset[]>> FetchAsync(
-        string group, string member, int memberEpoch, Asked[]? partitions, CancellationToken ends) =>
-        broker.Groups.FetchCommitted(group, member, memberEpoch, partitions is null ? null : [.. Named(partitions)], ends);
+    private async ValueTask<Result<StoredOffset[]>> FetchAsync(
+        string group, string member, int memberEpoch, Asked[]? partitions, KafkaCall call)
+    {
+        Result<StoredOffset[]> stored = call.Caller.CheckGroup(AccessOperation.Describe, group) is { } denied
+            ? denied
+            : await broker.Groups.FetchCommitted(group, member, memberEpoch, partitions is null ? null : [.. Named(partitions)], call.Ends);
+        return stored.IsOk && partitions is null ? Array.FindAll(stored.Value, o => call.Caller.SeesTopic(o.Partition.Topic)) : stored;
+    }
 
     private static IEnumerable<TopicPartition> Named(Asked[] topics) =>
-        topics.Where(t => t.Name is not null).SelectMany(t => t.Partitions.Select(p => new TopicPartition(t.Name!, p)));
+        topics.Where(t => t.Error == KafkaError.None).SelectMany(t => t.Partitions.Select(p => new TopicPartition(t.Name!, p)));
 
     /// <summary>What was stored, in the order in which it was asked for; with nothing asked for, by topic.</summary>
     private static IEnumerable<(Asked Topic, IEnumerable<StoredOffset> Offsets)> ByTopic(
@@ -123,7 +135,7 @@ internal sealed class OffsetFetchHandler(IBroker broker) : KafkaHandler<OffsetFe
         int next = 0;
         foreach (Asked topic in asked)
         {
-            if (topic.Name is null)
+            if (topic.Error != KafkaError.None)
             {
                 yield return (topic, topic.Partitions.Select(p => StoredOffset.None(new TopicPartition("", p))));
                 continue;

@@ -1,5 +1,6 @@
 using LogBroker.Cluster;
 using LogBroker.Kafka;
+using LogBroker.Protocol;
 
 namespace LogBroker.Server;
 
@@ -12,6 +13,11 @@ internal sealed class SyncGroupHandler(IBroker broker) : KafkaHandler<SyncGroupR
     /// <inheritdoc/>
     protected override async ValueTask<SyncGroupResponse?> AnswerAsync(SyncGroupRequest request, KafkaCall call)
     {
+        if (call.Caller.CheckGroup(AccessOperation.Read, request.GroupId) is not null)
+        {
+            return new() { ErrorCode = (short)KafkaError.GroupAuthorizationFailed };
+        }
+
         if (call.Version >= VersionWithProtocol && (request.ProtocolType is null || request.ProtocolName is null))
         {
             return new SyncGroupResponse { ErrorCode = (short)KafkaError.InconsistentGroupProtocol };

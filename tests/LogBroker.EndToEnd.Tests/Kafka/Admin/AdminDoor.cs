@@ -17,12 +17,13 @@ internal sealed class AdminDoor : IAsyncDisposable
     public const string Address = "broker.example:9092";
 
     private readonly Dictionary<KafkaApi, IKafkaHandler> _handlers;
-    private readonly KafkaClient _client = new("/127.0.0.1", new NameCache(100));
+    private readonly KafkaClient _client = new(OpenGate.Visit(), null, new NameCache(100));
 
     private AdminDoor(Broker broker, EffectiveConfig config)
     {
         Broker = broker;
-        _handlers = KafkaHandlers.Of(new KafkaDoorSettings { Broker = broker, Config = config }).ToDictionary(h => h.Api);
+        _handlers = KafkaHandlers.Of(new KafkaDoorSettings { Broker = broker, Config = config, Gate = OpenGate.Gate })
+            .ToDictionary(h => h.Api);
     }
 
     public Broker Broker { get; }
@@ -61,6 +62,7 @@ internal sealed class AdminDoor : IAsyncDisposable
         IKafkaHandler handler = _handlers[api];
         Assert.InRange(version, handler.VersionMin, handler.VersionMax);
         var call = new KafkaCall(new KafkaHeader((short)api, version, 1, "test"), _client, CancellationToken.None);
+        await _client.SignIn.AdmitAsync(call.Header);
         IKafkaMessage? answer = await handler.HandleAsync(new ReadOnlySequence<byte>(Write(request, version)), call);
         ReadOnlyMemory<byte> bytes = Write(answer!, version);
         call.End();

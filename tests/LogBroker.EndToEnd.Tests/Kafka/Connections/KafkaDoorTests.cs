@@ -21,7 +21,7 @@ public sealed class KafkaDoorTests
     {
         using Socket? taken = Take(UsualPort);
         using var metrics = new ServerMetrics(TimeProvider.System);
-        await using var door = new KafkaDoor(OptionsOf(("Cluster:Peers", peers)), metrics, NullLoggerFactory.Instance);
+        await using var door = new KafkaDoor(OptionsOf(("Cluster:Peers", peers)), OpenGate.Gate, metrics, NullLoggerFactory.Instance);
         Assert.Null(await door.OpenAsync(Handlers));
         Assert.Equal(isServed, door.Advertised.Length > 0);
         if (isServed)
@@ -37,7 +37,7 @@ public sealed class KafkaDoorTests
         using Socket taken = Take(0)!;
         using var metrics = new ServerMetrics(TimeProvider.System);
         BrokerOptions options = OptionsOf(("Listen:Kafka", taken.LocalEndPoint!.ToString()!));
-        await using var door = new KafkaDoor(options, metrics, NullLoggerFactory.Instance);
+        await using var door = new KafkaDoor(options, OpenGate.Gate, metrics, NullLoggerFactory.Instance);
         Assert.Contains("in use by another process", (await door.OpenAsync(Handlers))!);
         Assert.Equal("", door.Advertised);
     }
@@ -46,7 +46,7 @@ public sealed class KafkaDoorTests
     public async Task It_opens_again_at_the_same_address()
     {
         using var metrics = new ServerMetrics(TimeProvider.System);
-        await using var door = new KafkaDoor(OptionsOf(("Listen:Kafka", "127.0.0.1:0")), metrics, NullLoggerFactory.Instance);
+        await using var door = new KafkaDoor(OptionsOf(("Listen:Kafka", "127.0.0.1:0")), OpenGate.Gate, metrics, NullLoggerFactory.Instance);
         await door.OpenAsync(Handlers);
         string address = door.Advertised;
         await door.CloseAsync(TimeSpan.Zero);
@@ -61,7 +61,7 @@ public sealed class KafkaDoorTests
     {
         using var metrics = new ServerMetrics(TimeProvider.System);
         BrokerOptions options = OptionsOf(("Listen:Kafka", "127.0.0.1:0"), ("Node:AdvertisedKafka", "broker.example:9092"));
-        await using var door = new KafkaDoor(options, metrics, NullLoggerFactory.Instance);
+        await using var door = new KafkaDoor(options, OpenGate.Gate, metrics, NullLoggerFactory.Instance);
         await door.OpenAsync(Handlers);
         Assert.Equal("broker.example:9092", door.Advertised);
     }
@@ -70,7 +70,7 @@ public sealed class KafkaDoorTests
     public async Task Switched_off_it_stays_closed()
     {
         using var metrics = new ServerMetrics(TimeProvider.System);
-        await using var door = new KafkaDoor(OptionsOf(("Listen:Kafka", "")), metrics, NullLoggerFactory.Instance);
+        await using var door = new KafkaDoor(OptionsOf(("Listen:Kafka", "")), OpenGate.Gate, metrics, NullLoggerFactory.Instance);
         Assert.Null(await door.OpenAsync(Handlers));
         Assert.Empty(door.BoundEndPoints);
     }

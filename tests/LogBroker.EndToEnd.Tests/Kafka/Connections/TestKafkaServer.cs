@@ -38,7 +38,7 @@ internal sealed class TestKafkaServer : IAsyncDisposable, ILoggerFactory, ILogge
     public static async Task<TestKafkaServer> StartAsync(
         Func<KafkaServerOptions, KafkaServerOptions> change, params IKafkaHandler[] handlers)
     {
-        var options = new KafkaServerOptions { EndPoints = [new IPEndPoint(IPAddress.Loopback, 0)] };
+        var options = new KafkaServerOptions { EndPoints = [new IPEndPoint(IPAddress.Loopback, 0)], Gate = OpenGate.Gate };
         var server = new TestKafkaServer(change(options), handlers);
         await server._server.StartAsync();
         return server;

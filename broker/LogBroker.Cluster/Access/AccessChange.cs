@@ -1,0 +1,30 @@
+using System.Globalization;
+using LogBroker.Protocol;
+
+namespace LogBroker.Cluster;
+
+/// <summary>One change of users, access rules or quotas. Its text is for the audit log, and has no secret. Immutable.</summary>
+public abstract record AccessChange
+{
+    /// <summary>A rule holds from here on, or no longer.</summary>
+    public sealed record OfRule(AccessRule Rule, bool Holds) : AccessChange;
+
+    /// <summary>A user's credential for one mechanism is this from here on; null deletes it.</summary>
+    public sealed record OfUser(string User, ScramMechanism Mechanism, ScramCredential? Credential) : AccessChange;
+
+    /// <summary>A quota is this from here on; null deletes it.</summary>
+    public sealed record OfQuota(QuotaEntity Entity, string Key, double? Value) : AccessChange;
+
+    /// <summary>Sets <see cref="AccessState.DecoyKey"/>; part of the first change of a cluster.</summary>
+    public sealed record OfDecoyKey(byte[] Key) : AccessChange;
+
+    /// <inheritdoc/>
+    public sealed override string ToString() => this switch
+    {
+        OfRule change => $"{(change.Holds ? "added" : "deleted")} rule: {change.Rule}",
+        OfUser change => $"{(change.Credential is null ? "deleted" : "set")} {change.Mechanism.Name} credential of user {change.User}",
+        OfQuota { Value: { } value } change => $"set quota {change.Key}={value.ToString(CultureInfo.InvariantCulture)} of {change.Entity}",
+        OfQuota change => $"deleted quota {change.Key} of {change.Entity}",
+        _ => "set the decoy key",
+    };
+}

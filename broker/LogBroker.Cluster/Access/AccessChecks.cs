@@ -1,0 +1,101 @@
+using System.Net;
+using System.Text;
+using LogBroker.Protocol;
+
+namespace LogBroker.Cluster;
+
+/// <summary>What users, access rules and quotas must be like. Pure.</summary>
+public static class AccessChecks
+{
+    /// <summary>The longest name of a user, resource or client id.</summary>
+    public const int NameBytesMax = 255;
+
+    /// <summary>The most rules, the most credentials, and the most quotas of a cluster.</summary>
+    public const int EntriesMax = 100_000;
+
+    private const int PasswordBytesMin = 8;
+    private const int PasswordBytesMax = 1_024;
+
+    /// <summary>Why a change cannot be made, or null.</summary>
+    public static BrokerError? Check(AccessChange change) => Invalid(change switch
+    {
+        AccessChange.OfRule(var rule, true) => ProblemOf(rule),
+        AccessChange.OfUser(var user, _, { } credential) => ProblemOf(user, credential),
+        AccessChange.OfQuota quota => ProblemOf(quota.Entity) ?? ProblemOf(quota),
+        _ => null,
+    });
+
+    /// <summary>Why a password is not taken, or null. The error does not show it.</summary>
+    public static BrokerError? CheckPassword(string password) => Invalid(
+        Encoding.UTF8.GetByteCount(password) is < PasswordBytesMin or > PasswordBytesMax
+            ? $"password must have {PasswordBytesMin} to {PasswordBytesMax} bytes"
+            : password.Any(char.IsControl) ? "password has a control character, such as a line end" : null);
+
+    /// <summary>What is wrong with the name of a user, whichever credential brings it; or null.</summary>
+    public static string? ProblemOfUser(string user) =>
+        user == AccessRule.Any ? "user \"*\" stands for everybody, and cannot be a name" : ProblemOfName("user", user);
+
+    /// <summary>An address as callers are known by it: IPv4 also when it came over IPv6, and without a zone.</summary>
+    public static IPAddress Plain(IPAddress address) =>
+        address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : new IPAddress(address.GetAddressBytes());
+
+    /// <summary>The address in a rule or quota, or null. Short and octal forms such as 10.1 mean what nobody expects: none.</summary>
+    public static IPAddress? AddressOf(string text) =>
+        IPAddress.TryParse(text, out IPAddress? address) && (text.Contains(':') || address.ToString() == text) ? Plain(address) : null;
+
+    private static BrokerError? Invalid(string? problem) => problem is null ? null : new BrokerError(ErrorCode.InvalidArgument, problem);
+
+    private static string? ProblemOfName(string field, string name) =>
+        Encoding.UTF8.GetByteCount(name) is 0 or > NameBytesMax ? $"{field} {ShownValue.Of(name)} must have 1 to {NameBytesMax} bytes"
+        : name.Any(char.IsControl) ? $"{field} {ShownValue.Of(name)} has a control character"
+        : name.Trim() != name ? $"{field} {ShownValue.Of(name)} begins or ends with white space"
+        : null;
+
+    private static string? ProblemOfNumber<T>(string field, T value)
+        where T : struct, Enum => Enum.IsDefined(value) ? null : $"{field} {value} is none of {string.Join(", ", Enum.GetNames<T>())}";
+
+    private static string? ProblemOf(AccessRule rule) => rule switch
+    {
+        _ when !rule.Principal.StartsWith(AccessRule.UserPrefix, StringComparison.Ordinal) =>
+            $"principal {ShownValue.Of(rule.Principal)} must be User:NAME or User:*",
+        { Pattern: not (AccessPattern.Literal or AccessPattern.Prefixed) } => $"pattern {rule.Pattern} is neither Literal nor Prefixed",
+        { Resource: AccessResource.Cluster } when !rule.Covers(AccessRule.ClusterName) =>
+            $"name {ShownValue.Of(rule.Name)} is not that of the cluster, {AccessRule.ClusterName}",
+        { Resource: AccessResource.Topic } and not { Name: AccessRule.Any, Pattern: AccessPattern.Literal } when rule.Name.Contains('*') =>
+            $"name {ShownValue.Of(rule.Name)} would match no topic: * stands alone for all topics, and a prefix is written without it",
+        { Host: not AccessRule.Any } when AddressOf(rule.Host) is null => $"host {ShownValue.Of(rule.Host)} is neither an IP address nor *",
+        _ => ProblemOfName("user", rule.Principal[AccessRule.UserPrefix.Length..])
+            ?? ProblemOfName("name", rule.Name)
+            ?? ProblemOfNumber("operation", rule.Operation)
+            ?? ProblemOfNumber("resource", rule.Resource)
+            ?? ProblemOfNumber("permission", rule.Permission),
+    };
+
+    private static string? ProblemOf(string user, ScramCredential credential) => credential switch
+    {
+        _ when user.Contains(':') => $"user {ShownValue.Of(user)} has a colon, which ends the name in Basic authentication",
+        { Iterations: < ScramMechanism.IterationsMin or > ScramMechanism.IterationsMax } =>
+            $"iterations {credential.Iterations} is out of range: {ScramMechanism.IterationsMin} to {ScramMechanism.IterationsMax}",
+        { Salt.Length: 0 or > NameBytesMax } => $"the salt has {credential.Salt.Length} bytes, and must have 1 to {NameBytesMax}",
+        _ => ProblemOfUser(user),
+    };
+
+    private static string? ProblemOf(QuotaEntity entity) => entity switch
+    {
+        (null, null, null) => "a quota needs a user, a client id or an IP address",
+        (var user, var clientId, null) => (user is { Length: > 0 } ? ProblemOfUser(user) : null)
+            ?? (clientId is { Length: > 0 } ? ProblemOfName("client id", clientId) : null),
+        (null, null, QuotaEntity.Default) => null,
+        (null, null, var ip) => AddressOf(ip)?.ToString() == ip ? null : $"ip {ShownValue.Of(ip)} is no IP address in its shortest form",
+        _ => "a quota for an IP address cannot name a user or client id as well",
+    };
+
+    private static string? ProblemOf(AccessChange.OfQuota quota) => quota switch
+    {
+        _ when !QuotaKeys.All.Contains(quota.Key) => $"quota {ShownValue.Of(quota.Key)} is none of {string.Join(", ", QuotaKeys.All)}",
+        { Entity.Ip: not null, Key: not (QuotaKeys.ConnectionCreationRate or QuotaKeys.MaxConnections) } =>
+            $"{quota.Key} is for users and client ids; an IP address has {QuotaKeys.ConnectionCreationRate} and {QuotaKeys.MaxConnections}",
+        { Value: { } value } when !(double.IsFinite(value) && value > 0) => $"{quota.Key} {value} must be a number above 0",
+        _ => null,
+    };
+}

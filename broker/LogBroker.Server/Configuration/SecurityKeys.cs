@@ -1,0 +1,66 @@
+namespace LogBroker.Server;
+
+/// <summary>The part of <see cref="ConfigTable"/> for TLS and identities. No key holds a secret: those are in files.</summary>
+internal static class SecurityKeys
+{
+    public static readonly ConfigKey TlsDirectory = new("Tls:Directory", ConfigType.Path, "",
+        "A directory with tls.crt, tls.key and ca.crt, as `logbroker certs create` and Kubernetes make it. With a certificate every port "
+        + "needs TLS, every client an identity, and what no access rule allows is denied. Changed files are used within a second.")
+    { AllowsEmpty = true, ShortFlag = "--tls-dir" };
+
+    public static readonly ConfigKey TlsCertificate = new("Tls:CertificateFile", ConfigType.Path, "",
+        "The node's certificate as PEM, followed by intermediate ones. Empty: tls.crt in Tls:Directory.")
+    { AllowsEmpty = true, ShortFlag = "--tls-cert", HelpName = "FILE" };
+
+    public static readonly ConfigKey TlsKey = new("Tls:KeyFile", ConfigType.Path, "",
+        "Its RSA or ECDSA key as PEM, without a passphrase. Empty: tls.key in Tls:Directory.")
+    { AllowsEmpty = true, ShortFlag = "--tls-key", HelpName = "FILE" };
+
+    public static readonly ConfigKey TlsAuthority = new("Tls:AuthorityFile", ConfigType.Path, "",
+        "The root authorities of client and node certificates, as PEM. Empty: ca.crt in Tls:Directory, if it is there.")
+    { AllowsEmpty = true, ShortFlag = "--tls-ca", HelpName = "FILE" };
+
+    public static readonly ConfigKey TlsClients = new("Tls:Clients", ConfigType.Flag, "true",
+        "False keeps the gRPC, Kafka and HTTP ports in plaintext and without authentication: the certificate is for peers alone.");
+
+    public static readonly ConfigKey PeerTls = new("Cluster:PeerTls", ConfigType.Choice, "require",
+        "How a node with a certificate links to its peers. require: mutual TLS only. prefer: it dials with TLS and accepts plaintext too. "
+        + "accept: it dials in plaintext and accepts TLS too. A running cluster changes over by accept, prefer, require.")
+    { Choices = ["require", "prefer", "accept"], ShortFlag = "--peer-tls" };
+
+    public static readonly ConfigKey Methods = new("Auth:Methods", ConfigType.Text, "",
+        "How clients may prove who they are, separated by commas: certificate, password, token. Or none, for TLS alone. Empty: all that "
+        + "are configured.")
+    { AllowsEmpty = true, Max = 255 };
+
+    public static readonly ConfigKey SuperUsers = new("Auth:SuperUsers", ConfigType.Text, "",
+        "The users whom no access rule limits, separated by commas. Use the same list on every node.")
+    { AllowsEmpty = true, Max = 4096, ShortFlag = "--super-user", HelpName = "NAME,…" };
+
+    public static readonly ConfigKey TokenIssuer = new("Auth:TokenIssuer", ConfigType.Url, "",
+        "The OpenID Connect provider whose tokens are taken, exactly as their claim iss has it. Its keys are found by discovery.")
+    { AllowsEmpty = true };
+
+    public static readonly ConfigKey TokenAudience = new("Auth:TokenAudience", ConfigType.Text, "logbroker",
+        "What the claim aud of a token must contain.")
+    { Max = 1024 };
+
+    public static readonly ConfigKey TokenUserClaim = new("Auth:TokenUserClaim", ConfigType.Text, "sub",
+        "The claim of a token that has the user's name. Choose one that users cannot set themselves.")
+    { Max = 255 };
+
+    public static readonly ConfigKey TokenClockSkew = new("Auth:TokenClockSkew", ConfigType.Duration, "30s",
+        "How far the provider's clock may differ from this node's.")
+    { Min = 0, Max = 3_600_000 };
+
+    public static readonly ConfigKey AuditFile = new("Auth:AuditFile", ConfigType.Path, "",
+        "Where sign-ins, refusals and changes are written. Empty: audit.jsonl in the data directory, and nowhere without authentication.")
+    { AllowsEmpty = true, HelpName = "FILE" };
+
+    /// <summary>Those of the sections Tls and Auth, in the order of the documentation.</summary>
+    public static IReadOnlyList<ConfigKey> Sections { get; } =
+    [
+        TlsDirectory, TlsCertificate, TlsKey, TlsAuthority, TlsClients,
+        Methods, SuperUsers, TokenIssuer, TokenAudience, TokenUserClaim, TokenClockSkew, AuditFile,
+    ];
+}

@@ -1,0 +1,45 @@
+using LogBroker.Cluster;
+using LogBroker.Kafka;
+using LogBroker.Protocol;
+
+namespace LogBroker.Server;
+
+/// <summary>AlterClientQuotas: sets and deletes quotas, those of one entity all or none.</summary>
+internal sealed class AlterClientQuotasHandler(IBroker broker)
+    : ControllerHandler<AlterClientQuotasRequest, AlterClientQuotasResponse>(KafkaApi.AlterClientQuotas, 0, 1, broker)
+{
+    /// <inheritdoc/>
+    protected override async ValueTask<AlterClientQuotasResponse> CarryOutAsync(
+        AlterClientQuotasRequest request, Caller caller, BrokerError? refusal, short version, CancellationToken cancellation)
+    {
+        refusal = caller.CheckCluster(AccessOperation.AlterConfigs) ?? refusal;
+        var entries = new List<AlterClientQuotasResponse.EntryData>();
+        foreach (AlterClientQuotasRequest.EntryData entry in request.Entries)
+        {
+            AdminError error = AdminErrors.Of(refusal ?? await AlterAsync(entry, request.ValidateOnly, new(Broker, caller, cancellation)));
+            entries.Add(new()
+            {
+                ErrorCode = error.Code,
+                ErrorMessage = error.Message,
+                Entity = Array.ConvertAll(
+                    entry.Entity, e => new AlterClientQuotasResponse.EntityData { EntityType = e.EntityType, EntityName = e.EntityName }),
+            });
+        }
+
+        return new AlterClientQuotasResponse { Entries = [.. entries] };
+    }
+
+    private static async Task<BrokerError?> AlterAsync(AlterClientQuotasRequest.EntryData entry, bool validateOnly, AuditedChanges broker)
+    {
+        Result<QuotaEntity> entity = KafkaQuotaEntities.EntityOf(entry.Entity.Select(part => (part.EntityType, part.EntityName)));
+        if (!entity.IsOk)
+        {
+            return entity.Error;
+        }
+
+        AccessChange[] changes = [.. entry.Ops.Select(op => new AccessChange.OfQuota(entity.Value, op.Key, op.Remove ? null : op.Value))];
+        return validateOnly
+            ? changes.Select(AccessChecks.Check).FirstOrDefault(error => error is not null)
+            : (await broker.ChangeAccess(_ => changes)).Error;
+    }
+}

@@ -1,0 +1,66 @@
+using LogBroker.Cluster;
+using LogBroker.Kafka;
+using LogBroker.Protocol;
+
+namespace LogBroker.Server;
+
+/// <summary>AlterUserScramCredentials: sets and deletes credentials, those of one user all or none.</summary>
+internal sealed class AlterUserScramCredentialsHandler(IBroker broker)
+    : ControllerHandler<AlterUserScramCredentialsRequest, AlterUserScramCredentialsResponse>(
+        KafkaApi.AlterUserScramCredentials, 0, 0, broker)
+{
+    /// <inheritdoc/>
+    protected override async ValueTask<AlterUserScramCredentialsResponse> CarryOutAsync(
+        AlterUserScramCredentialsRequest request, Caller caller, BrokerError? refusal, short version, CancellationToken cancellation)
+    {
+        refusal = caller.CheckCluster(AccessOperation.Alter) ?? refusal;
+        IEnumerable<Wish> wishes = request.Deletions.Select(d => new Wish(d.Name, d.Mechanism, null))
+            .Concat(request.Upsertions.Select(u => new Wish(u.Name, u.Mechanism, u)));
+        var results = new List<AlterUserScramCredentialsResponse.AlterUserScramCredentialsResult>();
+        foreach (IGrouping<string, Wish> ofUser in wishes.GroupBy(wish => wish.User))
+        {
+            var changes = new List<AccessChange.OfUser>();
+            AdminError error = refusal is not null
+                ? AdminErrors.Of(refusal)
+                : ofUser.Select(wish => Plan(wish, changes)).FirstOrDefault(planned => planned.IsError);
+            if (!error.IsError)
+            {
+                error = AdminErrors.Of((await new AuditedChanges(Broker, caller, cancellation).ChangeAccess(_ => changes)).Error);
+            }
+
+            results.Add(new() { User = ofUser.Key, ErrorCode = error.Code, ErrorMessage = error.Message });
+        }
+
+        return new AlterUserScramCredentialsResponse { Results = [.. results] };
+    }
+
+    /// <summary>Adds the change that a wish stands for, or says why not.</summary>
+    private AdminError Plan(Wish wish, List<AccessChange.OfUser> changes)
+    {
+        if (ScramMechanism.Find(wish.Mechanism) is not { } scram)
+        {
+            return AdminErrors.Because(KafkaError.UnsupportedSaslMechanism, $"mechanism {wish.Mechanism} is neither 1 nor 2");
+        }
+
+        if (changes.Exists(change => change.Mechanism == scram))
+        {
+            return AdminErrors.Because(KafkaError.DuplicateResource, $"the user's {scram.Name} credential is in the request twice");
+        }
+
+        if (wish.Set is not { } set)
+        {
+            changes.Add(new(wish.User, scram, null));
+            return Broker.Access.State.MechanismsOf(wish.User).Contains(scram)
+                ? AdminError.None
+                : AdminErrors.Because(KafkaError.ResourceNotFound, $"the user has no {scram.Name} credential");
+        }
+
+        changes.Add(new(wish.User, scram, scram.CredentialOf(set.SaltedPassword, set.Salt, set.Iterations)));
+        string? problem = set.SaltedPassword.Length != scram.KeyBytes
+            ? $"the salted password has {set.SaltedPassword.Length} bytes, and {scram.Name} makes {scram.KeyBytes}"
+            : AccessChecks.Check(changes[^1])?.Message;
+        return problem is null ? AdminError.None : AdminErrors.Because(KafkaError.UnacceptableCredential, problem);
+    }
+
+    private sealed record Wish(string User, sbyte Mechanism, AlterUserScramCredentialsRequest.ScramCredentialUpsertion? Set);
+}

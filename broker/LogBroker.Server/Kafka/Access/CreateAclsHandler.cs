@@ -1,0 +1,36 @@
+using LogBroker.Cluster;
+using LogBroker.Kafka;
+using LogBroker.Protocol;
+
+namespace LogBroker.Server;
+
+/// <summary>CreateAcls: adds the access rules that are valid, in one change.</summary>
+internal sealed class CreateAclsHandler(IBroker broker)
+    : ControllerHandler<CreateAclsRequest, CreateAclsResponse>(KafkaApi.CreateAcls, 1, 3, broker)
+{
+    /// <inheritdoc/>
+    protected override async ValueTask<CreateAclsResponse> CarryOutAsync(
+        CreateAclsRequest request, Caller caller, BrokerError? refusal, short version, CancellationToken cancellation)
+    {
+        AdminError denied = KafkaAcls.Refusal(caller, AccessOperation.Alter, refusal);
+        AccessChange[] changes = [.. request.Creations.Select(creation => new AccessChange.OfRule(RuleOf(creation), true))];
+        BrokerError? failure = denied.IsError ? null : (await new AuditedChanges(Broker, caller, cancellation).ChangeAccess(
+            _ => changes.Where(change => AccessChecks.Check(change) is null))).Error;
+        return new CreateAclsResponse
+        {
+            Results = Array.ConvertAll(changes, change =>
+            {
+                AdminError error = denied.IsError ? denied : AdminErrors.Of(AccessChecks.Check(change) ?? failure);
+                return new CreateAclsResponse.AclCreationResult { ErrorCode = error.Code, ErrorMessage = error.Message };
+            }),
+        };
+    }
+
+    private static AccessRule RuleOf(CreateAclsRequest.AclCreation acl) =>
+        new(acl.Principal, (AccessOperation)acl.Operation, (AccessResource)acl.ResourceType, acl.ResourceName)
+        {
+            Pattern = (AccessPattern)acl.ResourcePatternType,
+            Host = acl.Host,
+            Permission = (AccessPermission)acl.PermissionType,
+        };
+}

@@ -1,0 +1,46 @@
+using LogBroker.Cluster;
+using LogBroker.Kafka;
+using LogBroker.Protocol;
+
+namespace LogBroker.Server;
+
+/// <summary>DeleteAcls: deletes the access rules that match filters, in one change.</summary>
+internal sealed class DeleteAclsHandler(IBroker broker)
+    : ControllerHandler<DeleteAclsRequest, DeleteAclsResponse>(KafkaApi.DeleteAcls, 1, 3, broker)
+{
+    /// <inheritdoc/>
+    protected override async ValueTask<DeleteAclsResponse> CarryOutAsync(
+        DeleteAclsRequest request, Caller caller, BrokerError? refusal, short version, CancellationToken cancellation)
+    {
+        AccessRuleFilter[] filters = Array.ConvertAll(request.Filters, f => KafkaAcls.FilterOf(
+            f.ResourceTypeFilter, f.ResourceNameFilter, f.PatternTypeFilter, f.PrincipalFilter, f.HostFilter, f.Operation, f.PermissionType));
+        AdminError error = KafkaAcls.Refusal(caller, AccessOperation.Alter, refusal);
+        AccessRule[] deleted = [];
+        if (!error.IsError)
+        {
+            Result<AccessRule[]> result = await new AuditedChanges(Broker, caller, cancellation).DeleteRules(filters);
+            (error, deleted) = (AdminErrors.Of(result.Error), result.IsOk ? result.Value : []);
+        }
+
+        return new DeleteAclsResponse
+        {
+            FilterResults = Array.ConvertAll(filters, filter => new DeleteAclsResponse.DeleteAclsFilterResult
+            {
+                ErrorCode = error.Code,
+                ErrorMessage = error.Message,
+                MatchingAcls = [.. deleted.Where(filter.Matches).Select(Tell)],
+            }),
+        };
+    }
+
+    private static DeleteAclsResponse.DeleteAclsMatchingAcl Tell(AccessRule rule) => new()
+    {
+        ResourceType = (sbyte)rule.Resource,
+        ResourceName = rule.Name,
+        PatternType = (sbyte)rule.Pattern,
+        Principal = rule.Principal,
+        Host = rule.Host,
+        Operation = (sbyte)rule.Operation,
+        PermissionType = (sbyte)rule.Permission,
+    };
+}

@@ -1,0 +1,39 @@
+using LogBroker.Cluster;
+using LogBroker.Kafka;
+using LogBroker.Protocol;
+
+namespace LogBroker.Server;
+
+/// <summary>DescribeAcls: the access rules that match a filter, by resource.</summary>
+internal sealed class DescribeAclsHandler(IBroker broker)
+    : KafkaHandler<DescribeAclsRequest, DescribeAclsResponse>(KafkaApi.DescribeAcls, 1, 3)
+{
+    /// <inheritdoc/>
+    protected override ValueTask<DescribeAclsResponse?> AnswerAsync(DescribeAclsRequest asked, KafkaCall call)
+    {
+        AdminError error = KafkaAcls.Refusal(call.Caller, AccessOperation.Describe, null);
+        IEnumerable<AccessRule> rules = error.IsError ? [] : broker.Access.State.Rules.Find(KafkaAcls.FilterOf(
+            asked.ResourceTypeFilter, asked.ResourceNameFilter, asked.PatternTypeFilter,
+            asked.PrincipalFilter, asked.HostFilter, asked.Operation, asked.PermissionType));
+        return new(new DescribeAclsResponse
+        {
+            ErrorCode = error.Code,
+            ErrorMessage = error.Message,
+            Resources = [.. rules.GroupBy(rule => (rule.Resource, rule.Name, rule.Pattern)).Select(same => Tell([.. same]))],
+        });
+    }
+
+    private static DescribeAclsResponse.DescribeAclsResource Tell(AccessRule[] ofResource) => new()
+    {
+        ResourceType = (sbyte)ofResource[0].Resource,
+        ResourceName = ofResource[0].Name,
+        PatternType = (sbyte)ofResource[0].Pattern,
+        Acls = Array.ConvertAll(ofResource, rule => new DescribeAclsResponse.AclDescription
+        {
+            Principal = rule.Principal,
+            Host = rule.Host,
+            Operation = (sbyte)rule.Operation,
+            PermissionType = (sbyte)rule.Permission,
+        }),
+    };
+}

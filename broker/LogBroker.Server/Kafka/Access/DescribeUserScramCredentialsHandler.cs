@@ -1,0 +1,44 @@
+using LogBroker.Cluster;
+using LogBroker.Kafka;
+using LogBroker.Protocol;
+
+namespace LogBroker.Server;
+
+/// <summary>DescribeUserScramCredentials: which users have a password, and for which mechanisms.</summary>
+internal sealed class DescribeUserScramCredentialsHandler(IBroker broker)
+    : KafkaHandler<DescribeUserScramCredentialsRequest, DescribeUserScramCredentialsResponse>(KafkaApi.DescribeUserScramCredentials, 0, 0)
+{
+    /// <inheritdoc/>
+    protected override ValueTask<DescribeUserScramCredentialsResponse?> AnswerAsync(
+        DescribeUserScramCredentialsRequest request, KafkaCall call)
+    {
+        AdminError error = AdminErrors.Of(call.Caller.CheckCluster(AccessOperation.Describe));
+        AccessState state = broker.Access.State;
+        IEnumerable<string> users = error.IsError ? [] : request.Users is { Length: > 0 } asked ? asked.Select(u => u.Name) : state.Users();
+        return new(new DescribeUserScramCredentialsResponse
+        {
+            ErrorCode = error.Code,
+            ErrorMessage = error.Message,
+            Results = [.. users.CountBy(user => user).Select(same => Tell(state, same.Key, isTwice: same.Value > 1))],
+        });
+    }
+
+    private static DescribeUserScramCredentialsResponse.DescribeUserScramCredentialsResult Tell(AccessState state, string user, bool isTwice)
+    {
+        ScramMechanism[] mechanisms = isTwice ? [] : [.. state.MechanismsOf(user)];
+        AdminError error = isTwice ? AdminErrors.Because(KafkaError.DuplicateResource, "the user is in the request twice")
+            : mechanisms.Length == 0 ? AdminErrors.Because(KafkaError.ResourceNotFound, "the user has no credential")
+            : AdminError.None;
+        return new()
+        {
+            User = user,
+            ErrorCode = error.Code,
+            ErrorMessage = error.Message,
+            CredentialInfos = Array.ConvertAll(mechanisms, mechanism => new DescribeUserScramCredentialsResponse.CredentialInfo
+            {
+                Mechanism = mechanism.Number,
+                Iterations = state.Credentials[(user, mechanism)].Iterations,
+            }),
+        };
+    }
+}

@@ -1,0 +1,37 @@
+using LogBroker.Protocol;
+
+namespace LogBroker.Server;
+
+/// <summary>Whom a quota is for, as Kafka's messages say it: parts with a type and a name, which is null for the default. Pure.</summary>
+internal static class KafkaQuotaEntities
+{
+    private const string User = "user";
+    private const string ClientId = "client-id";
+    private const string Ip = "ip";
+
+    /// <summary>The parts of an entity.</summary>
+    public static (string Type, string? Name)[] PartsOf(QuotaEntity entity)
+    {
+        (string Type, string? Name)[] all = [(User, entity.User), (ClientId, entity.ClientId), (Ip, entity.Ip)];
+        return [.. all.Where(part => part.Name is not null).Select(part => part.Name == QuotaEntity.Default ? (part.Type, null) : part)];
+    }
+
+    /// <summary>The entity of parts.</summary>
+    public static Result<QuotaEntity> EntityOf(IEnumerable<(string Type, string? Name)> parts)
+    {
+        var names = new Dictionary<string, string>();
+        foreach ((string type, string? name) in parts)
+        {
+            string? problem = type is not (User or ClientId or Ip) ? $"is none of {User}, {ClientId} and {Ip}"
+                : name is "" ? "has an empty name"
+                : names.TryAdd(type, name ?? QuotaEntity.Default) ? null
+                : "is named twice";
+            if (problem is not null)
+            {
+                return ErrorMap.Invalid("entity type", ShownValue.Of(type), problem);
+            }
+        }
+
+        return new QuotaEntity(names.GetValueOrDefault(User), names.GetValueOrDefault(ClientId), names.GetValueOrDefault(Ip));
+    }
+}

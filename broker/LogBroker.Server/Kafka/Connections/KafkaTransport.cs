@@ -1,0 +1,82 @@
+using System.Net.Security;
+using System.Net.Sockets;
+using System.Runtime.InteropServices;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Http.Features;
+using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
+
+namespace LogBroker.Server;
+
+/// <summary>The bytes of a connection: those of its socket, or those inside TLS. One reads and one writes at a time.</summary>
+internal abstract class KafkaTransport
+{
+    /// <summary>The socket, where pages of the log may be sent to it as they are; else null.</summary>
+    public abstract SafeHandle? PlainSocket { get; }
+
+    /// <summary>The transport of a connection that Kestrel has accepted.</summary>
+    public static KafkaTransport Of(ConnectionContext connection) => connection is SocketConnection plain
+        ? new Plain(plain.Socket)
+        : new Encrypted(connection, connection.Features.GetRequiredFeature<ISslStreamFeature>().SslStream);
+
+    /// <summary>How many bytes came; 0 or an exception when none will.</summary>
+    public abstract ValueTask<int> ReceiveAsync(Memory<byte> destination);
+
+    /// <summary>How many of the bytes were sent.</summary>
+    /// <exception cref="SocketException">The client has gone.</exception>
+    public abstract ValueTask<int> SendAsync(ReadOnlyMemory<byte> bytes);
+
+    /// <summary>Ends receiving, or both directions. Any thread.</summary>
+    public abstract void Shutdown(SocketShutdown what);
+
+    private sealed class Plain(Socket socket) : KafkaTransport
+    {
+        public override SafeHandle PlainSocket => socket.SafeHandle;
+
+        public override ValueTask<int> ReceiveAsync(Memory<byte> destination) => socket.ReceiveAsync(destination);
+
+        public override ValueTask<int> SendAsync(ReadOnlyMemory<byte> bytes) => socket.SendAsync(bytes);
+
+        public override void Shutdown(SocketShutdown what)
+        {
+            try
+            {
+                socket.Shutdown(what);
+            }
+            catch (Exception e) when (e is SocketException or ObjectDisposedException)
+            {
+                // There is nothing left to end.
+            }
+        }
+    }
+
+    private sealed class Encrypted(ConnectionContext connection, SslStream stream) : KafkaTransport
+    {
+        private readonly CancellationTokenSource _receiving = new();
+
+        public override SafeHandle? PlainSocket => null;
+
+        public override ValueTask<int> ReceiveAsync(Memory<byte> destination) => stream.ReadAsync(destination, _receiving.Token);
+
+        public override async ValueTask<int> SendAsync(ReadOnlyMemory<byte> bytes)
+        {
+            try
+            {
+                await stream.WriteAsync(bytes);
+                return bytes.Length;
+            }
+            catch (Exception e) when (e is IOException or OperationCanceledException)
+            {
+                throw new SocketException((int)SocketError.ConnectionReset);
+            }
+        }
+
+        public override void Shutdown(SocketShutdown what)
+        {
+            _ = _receiving.CancelAsync();
+            if (what == SocketShutdown.Both)
+            {
+                connection.Abort();
+            }
+        }
+    }
+}

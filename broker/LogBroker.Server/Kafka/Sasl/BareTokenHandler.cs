@@ -1,0 +1,30 @@
+using System.Buffers;
+using LogBroker.Kafka;
+
+namespace LogBroker.Server;
+
+/// <summary>A frame that is a SASL token and nothing else.</summary>
+internal sealed class BareToken(byte[] bytes) : IKafkaMessage
+{
+    /// <summary>Writes the whole frame, with its size.</summary>
+    public void Write(ref KafkaWriter writer, short version) => writer.Bytes(bytes, isFlexible: false);
+}
+
+/// <summary>Takes the tokens behind version 0 of SaslHandshake. They have no room for an error, which closes the connection.</summary>
+internal sealed class BareTokenHandler : IKafkaHandler
+{
+    /// <inheritdoc/>
+    public KafkaApi Api => KafkaApi.SaslAuthenticate;
+
+    /// <inheritdoc/>
+    public short VersionMin => 0;
+
+    /// <inheritdoc/>
+    public short VersionMax => 0;
+
+    /// <inheritdoc/>
+    public ValueTask<IKafkaMessage?> HandleAsync(in ReadOnlySequence<byte> body, KafkaCall call) => AnswerAsync(body.ToArray(), call);
+
+    private static async ValueTask<IKafkaMessage?> AnswerAsync(byte[] token, KafkaCall call) =>
+        await call.Client.SignIn.StepAsync(token, call.Ends) is { ErrorCode: 0 } answer ? new BareToken(answer.AuthBytes) : null;
+}

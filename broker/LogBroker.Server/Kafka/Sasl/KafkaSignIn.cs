@@ -1,0 +1,119 @@
+using System.Text;
+using LogBroker.Kafka;
+using LogBroker.Protocol;
+
+namespace LogBroker.Server;
+
+/// <summary>
+/// Who is behind a Kafka connection: whom SASL has proven, or, for a client that does not begin with SASL, its certificate. With a token
+/// the client proves it again before that expires (KIP-368). Requests use it one at a time; the properties are for any thread.
+/// </summary>
+internal sealed class KafkaSignIn(Visit visit, TlsPeer? peer)
+{
+    /// <summary>The largest request of somebody who has proven nothing yet.</summary>
+    public const int StrangerBytesMax = 32 * 1024;
+
+    private volatile Caller? _caller;
+    private volatile SaslExchange? _exchange;
+    private bool _isBare;
+
+    /// <summary>Null until somebody was let in.</summary>
+    public Caller? Caller => _caller;
+
+    /// <summary>True while the client has yet to prove who it is.</summary>
+    public bool IsStranger => _caller is null && visit.Gate.Options.Authenticates && peer?.Certificate is null;
+
+    /// <summary>True when the next frame is a SASL token without a header, as after version 0 of the handshake.</summary>
+    public bool ExpectsBareToken => _isBare && _exchange is not null;
+
+    /// <summary>True when the connection ends behind the answer that is due.</summary>
+    public bool HasFailed { get; private set; }
+
+    /// <summary>Lets a request pass.</summary>
+    /// <exception cref="KafkaFormatException">It may not; the connection is closed.</exception>
+    public async ValueTask AdmitAsync(KafkaHeader header)
+    {
+        var api = (KafkaApi)header.Key;
+        if (HasFailed || (_exchange is not null && api != KafkaApi.SaslAuthenticate))
+        {
+            throw new KafkaFormatException($"it asks for {api} without having completed SASL");
+        }
+
+        if (api is KafkaApi.ApiVersions or KafkaApi.SaslHandshake or KafkaApi.SaslAuthenticate)
+        {
+            return;
+        }
+
+        if (_caller is null)
+        {
+            Result<Caller> admitted = visit.Admit(visit.ProofBy(peer));
+            _caller = admitted.IsOk ? admitted.Value : throw new KafkaFormatException(admitted.Error.Message);
+        }
+
+        if ((Review() ?? await visit.CountClientAsync(_caller, header.ClientId ?? "")) is { } why)
+        {
+            throw new KafkaFormatException(why);
+        }
+    }
+
+    /// <summary>Why the caller no longer counts, or null. Any thread.</summary>
+    public string? Review() => _caller?.Review();
+
+    /// <summary>Begins an exchange.</summary>
+    public SaslHandshakeResponse Begin(string mechanism, bool isBare)
+    {
+        if (!visit.Gate.Options.Authenticates || _caller is { Identity.ExpiresAt: null })
+        {
+            return new SaslHandshakeResponse { ErrorCode = (short)KafkaError.IllegalSaslState };
+        }
+
+        // Clients give up for good when SASL fails, and come again when the connection is closed.
+        if (!visit.Gate.IsStateKnown)
+        {
+            throw new KafkaFormatException(Visit.TooEarly.Problem);
+        }
+
+        SaslExchange[] offered = [.. SaslExchange.OfferedTo(visit)];
+        string[] names = Array.ConvertAll(offered, exchange => exchange.Mechanism);
+        (_exchange, _isBare) = (Array.Find(offered, exchange => exchange.Mechanism == mechanism), isBare);
+        if (_exchange is null)
+        {
+            HasFailed = true;
+            visit.Gate.Audit.Refused(visit, $"the SASL mechanism {ShownValue.Of(mechanism)} is none of [{string.Join(", ", names)}]");
+        }
+
+        return new SaslHandshakeResponse { ErrorCode = (short)(HasFailed ? KafkaError.UnsupportedSaslMechanism : 0), Mechanisms = names };
+    }
+
+    /// <summary>Answers a token of the exchange.</summary>
+    public async Task<SaslAuthenticateResponse> StepAsync(byte[] token, CancellationToken cancellation)
+    {
+        if (_exchange is not { } exchange)
+        {
+            return new() { ErrorCode = (short)KafkaError.IllegalSaslState, ErrorMessage = "no SaslHandshake has begun an exchange" };
+        }
+
+        (string answer, Proof? proof) = await exchange.StepAsync(Encoding.UTF8.GetString(token), cancellation);
+        var response = new SaslAuthenticateResponse { AuthBytes = Encoding.UTF8.GetBytes(answer) };
+        if (proof is null)
+        {
+            return response;
+        }
+
+        _exchange = null;
+        bool isAnother = _caller is { } before && proof.Identity is { } now && now.User != before.Identity.User;
+        Result<Caller> admitted = visit.Admit(isAnother ? Proof.Failed("the principal of a connection cannot change") : proof);
+        if (!admitted.IsOk)
+        {
+            HasFailed = true;
+            return admitted.Error.Code == ErrorCode.Busy
+                ? throw new KafkaFormatException(admitted.Error.Message)
+                : new() { ErrorCode = (short)KafkaError.SaslAuthenticationFailed, ErrorMessage = admitted.Error.Message };
+        }
+
+        _caller = admitted.Value;
+        TimeSpan? left = _caller.Identity.ExpiresAt - visit.Gate.Time.GetUtcNow();
+        response.SessionLifetimeMs = left is { } time ? (long)Math.Clamp(time.TotalMilliseconds, 1, int.MaxValue) : 0;
+        return response;
+    }
+}

@@ -1,0 +1,85 @@
+using LogBroker.Cluster;
+
+namespace LogBroker.Server;
+
+/// <summary>The server's side of one SASL mechanism, for one attempt.</summary>
+internal abstract class SaslExchange(string mechanism)
+{
+    /// <summary>Its name.</summary>
+    public string Mechanism => mechanism;
+
+    /// <summary>One exchange for each mechanism that the node takes.</summary>
+    public static IEnumerable<SaslExchange> OfferedTo(Visit visit)
+    {
+        if (visit.Gate.Passwords is { } passwords)
+        {
+            foreach (ScramMechanism scram in ScramMechanism.All)
+            {
+                yield return new ScramExchange(scram, passwords, visit.Host);
+            }
+
+            yield return new Plain(passwords, visit);
+        }
+
+        if (visit.Gate.Tokens is { } tokens)
+        {
+            yield return new Bearer(tokens, visit);
+        }
+    }
+
+    /// <summary>The answer to a message of the client, and the outcome when it was the last.</summary>
+    public abstract Task<(string Answer, Proof? Proof)> StepAsync(string message, CancellationToken cancellation);
+
+    /// <summary>The end of an exchange whose message cannot be read. The message may hold a secret, so it is not shown.</summary>
+    protected (string, Proof?) Malformed(string expected) => ("", Proof.Failed($"the {mechanism} message must be {expected}"));
+
+    /// <summary>True unless the client asks to act as somebody else (<c>a=</c> of RFC 5801).</summary>
+    protected static bool ActsAs(string authorization, string user) => authorization.Length == 0 || Unescape(authorization) == "a=" + user;
+
+    /// <summary>A name as RFC 5801 escapes it.</summary>
+    protected static string Unescape(string name) =>
+        name.Replace("=2C", ",", StringComparison.Ordinal).Replace("=3D", "=", StringComparison.Ordinal);
+
+    /// <summary>RFC 4616.</summary>
+    private sealed class Plain(Passwords passwords, Visit visit) : SaslExchange("PLAIN")
+    {
+        public override async Task<(string, Proof?)> StepAsync(string message, CancellationToken cancellation) =>
+            message.Split('\0') is [var acting, var user, var password] && (acting.Length == 0 || acting == user)
+                ? ("", await passwords.CheckAsync(user, password, visit.Host, cancellation))
+                : Malformed("NUL, the user, NUL and the password, for no other user");
+    }
+
+    /// <summary>RFC 7628. A bad token is answered with a status first, which the client acknowledges.</summary>
+    private sealed class Bearer(Tokens tokens, Visit visit) : SaslExchange("OAUTHBEARER")
+    {
+        private const string TokenKey = "auth=Bearer ";
+
+        private Proof? _failure;
+
+        public override async Task<(string, Proof?)> StepAsync(string message, CancellationToken cancellation)
+        {
+            if (_failure is not null)
+            {
+                return ("", _failure);
+            }
+
+            string[] parts = message.Split('\u0001');
+            if (parts[0].Split(',') is not ["n" or "y", var acting, ""]
+                || Array.Find(parts, part => part.StartsWith(TokenKey, StringComparison.OrdinalIgnoreCase)) is not { } token)
+            {
+                return Malformed("n,, and auth=Bearer with the token");
+            }
+
+            Proof proof = await tokens.CheckAsync(token[TokenKey.Length..].Trim(), cancellation);
+            if (proof.Identity is not null || proof.IsOpen)
+            {
+                return proof.Identity is { } identity && !ActsAs(acting, identity.User) ? Malformed("for the token's user") : ("", proof);
+            }
+
+            // Some clients hang up instead of acknowledging.
+            visit.Gate.Audit.Refused(visit, proof.Problem);
+            _failure = proof;
+            return ("""{"status":"invalid_token"}""", null);
+        }
+    }
+}

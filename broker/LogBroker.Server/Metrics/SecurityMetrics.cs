@@ -1,0 +1,32 @@
+using System.Diagnostics.Metrics;
+
+namespace LogBroker.Server;
+
+/// <summary>What is counted of callers. No label names a user. Thread-safe.</summary>
+internal sealed class SecurityMetrics : IDisposable
+{
+    private readonly Meter _meter = new(ServerMetrics.MeterName, ServerVersion.Text);
+    private readonly Counter<long> _events;
+    private readonly Counter<double> _throttled;
+
+    public SecurityMetrics(TlsCertificates? certificates)
+    {
+        _events = _meter.CreateCounter<long>("logbroker_audit_events_total", null, "Sign-ins, refusals and changes, by event and door.");
+        _throttled = _meter.CreateCounter<double>("logbroker_throttle_seconds_total", "s", "How long clients have waited, by quota.");
+        if (certificates is not null)
+        {
+            _meter.CreateObservableGauge(
+                "logbroker_certificate_expiry_timestamp_seconds",
+                () => certificates.Current.ExpiresAt.ToUnixTimeSeconds(),
+                "s",
+                "When the certificate in use, or its authority, expires.");
+        }
+    }
+
+    public void Audited(string name, Door door) => _events.Add(1, new("event", name), new("door", door.Name));
+
+    public void Throttled(string quota, TimeSpan wait) => _throttled.Add(wait.TotalSeconds, tag: new("quota", quota));
+
+    /// <inheritdoc/>
+    public void Dispose() => _meter.Dispose();
+}

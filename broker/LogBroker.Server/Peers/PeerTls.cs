@@ -1,0 +1,50 @@
+using System.Net.Security;
+using System.Security.Authentication;
+using System.Security.Cryptography.X509Certificates;
+using LogBroker.Protocol;
+
+namespace LogBroker.Server;
+
+/// <summary>The steps by which a running cluster changes over to mutual TLS.</summary>
+internal enum PeerTlsMode
+{
+    /// <summary>Dials in plaintext, and accepts both.</summary>
+    Accept,
+
+    /// <summary>Dials with TLS, and accepts both.</summary>
+    Prefer,
+
+    /// <summary>TLS only.</summary>
+    Require,
+}
+
+/// <summary>Mutual TLS between nodes: each end proves by its certificate which node it is. Thread-safe.</summary>
+internal sealed record PeerTls(TlsCertificates Certificates, PeerTlsMode Mode)
+{
+    /// <summary>Why the other end of a connection is not this node, or null.</summary>
+    public static string? ProblemOf(TlsPeer peer, NodeId node, string address) =>
+        peer.Certificate is not { } certificate ? peer.Problem ?? $"node {node} has shown no certificate"
+        : NodeCertificate.ProblemOf(certificate, node, HostPort.HostOf(address)) is { } problem
+            ? $"the certificate {ShownValue.Of(certificate.Subject)} {problem}"
+        : null;
+
+    /// <summary>How a node is dialed, with the certificates of this moment.</summary>
+    public SslClientAuthenticationOptions OptionsFor(NodeId node, string address)
+    {
+        TlsMaterial material = Certificates.Current;
+        return new SslClientAuthenticationOptions
+        {
+            EnabledSslProtocols = TlsPort.Protocols,
+            ClientCertificateContext = material.Identity,
+            CertificateChainPolicy = CertificateChecks.PolicyOf(material.Authorities),
+            AllowTlsResume = false,
+            RemoteCertificateValidationCallback = (_, certificate, chain, errors) =>
+            {
+                // The name that counts is the node's.
+                var peer = new TlsPeer();
+                peer.Shows(certificate as X509Certificate2, chain, errors & ~SslPolicyErrors.RemoteCertificateNameMismatch);
+                return ProblemOf(peer, node, address) is { } problem ? throw new AuthenticationException(problem) : true;
+            },
+        };
+    }
+}

@@ -1,0 +1,104 @@
+using System.Buffers;
+using System.Text.Encodings.Web;
+using System.Text.Json;
+using LogBroker.Protocol;
+using Microsoft.Extensions.Logging;
+
+namespace LogBroker.Server;
+
+/// <summary>
+/// Who was let in or refused, and who changed what: one JSON object a line. Refusals go to the broker's log too. Anybody can cause
+/// those, so the same one is written once in ten seconds, and few in all; the metrics count each. Thread-safe.
+/// </summary>
+/// <param name="path">The file, or "" for none.</param>
+/// <param name="metrics">Counts the events.</param>
+/// <param name="time">The clock.</param>
+/// <param name="log">The broker's log.</param>
+internal sealed class Audit(string path, SecurityMetrics metrics, TimeProvider time, ILogger log)
+{
+    private const int RefusalsInPeriodMax = 500;
+
+    private static readonly TimeSpan Period = TimeSpan.FromSeconds(10);
+
+    private readonly Lock _lock = new();
+    private readonly HashSet<string> _refusals = [];
+    private volatile AuditFile? _file;
+    private long _periodAt = time.GetTimestamp();
+
+    /// <summary>Begins to write. Returns why it cannot, or null.</summary>
+    public string? Open() => path.Length == 0 ? null : (_file = new AuditFile(path, time, log)).Check();
+
+    public void SignedIn(Caller caller) => Note("signed-in", caller.Visit, caller.Identity, null);
+
+    public void Changed(Caller caller, string what) => Note("changed", caller.Visit, caller.Identity, what);
+
+    public void Refused(Visit visit, string why) => NoteRefusal("refused", visit, null, why, null);
+
+    public void Denied(Caller caller, BrokerError error) => NoteRefusal("denied", caller.Visit, caller.Identity, error.Message, error);
+
+    public void Ended(Caller caller, string why) =>
+        NoteRefusal("ended", caller.Visit, caller.Identity, $"{caller.Identity.Principal} is cut off: {why}", null);
+
+    private void Note(string name, Visit visit, Identity? identity, string? detail, BrokerError? error = null)
+    {
+        metrics.Audited(name, visit.Door);
+        _file?.Append(LineOf(name, visit, identity, detail, error));
+    }
+
+    private void NoteRefusal(string name, Visit visit, Identity? identity, string why, BrokerError? error)
+    {
+        if (!IsNews($"{visit.Door.Name} {visit.Host} {why}"))
+        {
+            metrics.Audited(name, visit.Door);
+            return;
+        }
+
+        SecurityLog.Refused(log, visit.Door.Name, visit.Host.ToString(), why);
+        Note(name, visit, identity, why, error);
+    }
+
+    private bool IsNews(string refusal)
+    {
+        lock (_lock)
+        {
+            if (time.GetElapsedTime(_periodAt) >= Period)
+            {
+                _periodAt = time.GetTimestamp();
+                _refusals.Clear();
+            }
+
+            return _refusals.Count < RefusalsInPeriodMax && _refusals.Add(refusal);
+        }
+    }
+
+    private ReadOnlySpan<byte> LineOf(string name, Visit visit, Identity? identity, string? detail, BrokerError? error)
+    {
+        (string Key, string? Value)[] fields =
+        [
+            ("event", name),
+            ("door", visit.Door.Name),
+            ("host", visit.Host.ToString()),
+            ("principal", identity?.Principal),
+            ("method", identity?.Method),
+            ("operation", error?.Metadata["operation"]),
+            ("resource", error?.Metadata["resource"]),
+            ("name", error?.Metadata["name"]),
+            ("detail", detail),
+        ];
+        var line = new ArrayBufferWriter<byte>();
+        using (var json = new Utf8JsonWriter(line, new JsonWriterOptions { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping }))
+        {
+            json.WriteStartObject();
+            json.WriteString("time", time.GetUtcNow().UtcDateTime);
+            foreach ((string key, string? value) in fields.Where(field => field.Value is not null))
+            {
+                json.WriteString(key, value);
+            }
+
+            json.WriteEndObject();
+        }
+
+        line.Write("\n"u8);
+        return line.WrittenSpan;
+    }
+}

@@ -1,0 +1,85 @@
+using LogBroker.Cluster;
+using LogBroker.Protocol;
+
+namespace LogBroker.Server;
+
+/// <summary>The changes that a caller can make at any door, each made and then audited in the same words. Rights are the door's.</summary>
+internal readonly struct AuditedChanges(IBroker broker, Caller caller, CancellationToken cancellation)
+{
+    public async Task<Result<TopicDescription>> CreateTopic(CreateTopicCommand command) =>
+        Audit(await broker.CreateTopic(command, cancellation), command.ValidateOnly, $"created topic {command.Name}");
+
+    public async Task<Result<TopicDescription>> AlterTopic(AlterTopicCommand command) => Audit(
+        await broker.AlterTopic(command, cancellation),
+        command.ValidateOnly,
+        $"configured topic {command.Name}: "
+            + string.Join(", ", command.Set.Select(set => $"{set.Key}={set.Value}").Concat(command.Unset.Select(key => $"unset {key}"))));
+
+    public async Task<Result<TopicDescription>> AddPartitions(AddPartitionsCommand command) => Audit(
+        await broker.AddPartitions(command, cancellation), command.ValidateOnly, $"gave topic {command.Topic} {command.Partitions} partitions");
+
+    public async Task<Result<TopicId>> DeleteTopic(string topic, TopicId? id, bool validateOnly) =>
+        Audit(await broker.DeleteTopic(topic, id, validateOnly, cancellation), validateOnly, $"deleted topic {topic}");
+
+    public async Task<Result<Offset>> DeleteRecords(TopicPartition partition, Offset before, bool validateOnly)
+    {
+        Result<Offset> start = await broker.DeleteRecords(partition, before, validateOnly, cancellation);
+        return Audit(start, validateOnly, $"deleted records of {partition} before offset {(start.IsOk ? start.Value : before)}");
+    }
+
+    public async Task<Result<NodeId>> TransferLeader(TopicPartition partition, NodeId to) =>
+        Audit(await broker.TransferLeader(partition, to, cancellation), validateOnly: false, $"moved the leadership of {partition}");
+
+    public async Task<BrokerError?> SetDraining(NodeId node, bool isDraining) => Audit(
+        await broker.SetDraining(node, isDraining, cancellation), validateOnly: false, $"{(isDraining ? "" : "un")}drained node {node}");
+
+    public async Task<Result<OffsetChange[]>> AlterOffsets(string group, OffsetTarget[] targets, bool validateOnly) => Audit(
+        await broker.Groups.Alter(group, targets, validateOnly, cancellation),
+        validateOnly,
+        $"set offsets of group {group}: {string.Join(", ", targets.Select(target => $"{target.Partition}={target.Offset}"))}");
+
+    public async Task<BrokerError?> DeleteGroup(string group, bool validateOnly) =>
+        Audit(await broker.Groups.Delete(group, validateOnly, cancellation), validateOnly, $"deleted group {group}");
+
+    /// <summary>See <see cref="IAccess.Change"/>.</summary>
+    public async Task<Result<AccessChange[]>> ChangeAccess(Func<AccessState, IEnumerable<AccessChange>> plan)
+    {
+        AccessChange[] planned = [];
+        Result<AccessChange[]> made = await broker.Access.Change(state => planned = [.. plan(state)], cancellation);
+        foreach (AccessChange change in planned)
+        {
+            caller.Changed(change.ToString(), made.Error);
+        }
+
+        return made;
+    }
+
+    /// <summary>Deletes the rules that match any of the filters, and returns them.</summary>
+    public async Task<Result<AccessRule[]>> DeleteRules(AccessRuleFilter[] filters)
+    {
+        const int FiltersMax = 1_000;
+        if (ErrorMap.TooMany("filters", filters.Length, FiltersMax) is { } tooMany)
+        {
+            return tooMany;
+        }
+
+        Result<AccessChange[]> made = await ChangeAccess(now => now.Rules.Find(filters).Select(r => new AccessChange.OfRule(r, false)));
+        return made.IsOk ? Array.ConvertAll(made.Value, change => ((AccessChange.OfRule)change).Rule) : made.Error;
+    }
+
+    private Result<T> Audit<T>(Result<T> result, bool validateOnly, string what)
+    {
+        Audit(result.Error, validateOnly, what);
+        return result;
+    }
+
+    private BrokerError? Audit(BrokerError? error, bool validateOnly, string what)
+    {
+        if (!validateOnly)
+        {
+            caller.Changed(what, error);
+        }
+
+        return error;
+    }
+}

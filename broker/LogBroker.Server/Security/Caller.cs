@@ -1,0 +1,165 @@
+using System.Collections.Concurrent;
+using LogBroker.Cluster;
+using LogBroker.Protocol;
+
+namespace LogBroker.Server;
+
+/// <summary>
+/// Somebody who was let in, and what they may do. Decisions are kept until the rules change, which the next question notices. A refusal
+/// never depends on whether the resource exists. Thread-safe.
+/// </summary>
+internal sealed class Caller(Visit visit, Identity identity)
+{
+    private const int DecisionsMax = 4_096;
+
+    private readonly Gatekeeper _gate = visit.Gate;
+    private volatile Decisions? _decisions;
+
+    public Visit Visit => visit;
+
+    public Identity Identity => identity;
+
+    /// <summary>True for a super user, and for everybody on a node without authentication.</summary>
+    public bool IsUnrestricted { get; } = !visit.Gate.Options.Authenticates || visit.Gate.Options.SuperUsers.Contains(identity.User);
+
+    /// <summary>Why the identity no longer counts, or null.</summary>
+    public string? WhyEnded =>
+        identity.ExpiresAt is { } end && _gate.Time.GetUtcNow() >= end ? "the token has expired"
+        : identity.Password is var (mechanism, credential)
+            && !ReferenceEquals(_gate.State.Credentials.GetValueOrDefault((identity.User, mechanism)), credential)
+            ? "the user was deleted, or has another password"
+        : null;
+
+    /// <summary>The same, audited: for who ends a call or a connection because of it.</summary>
+    public string? Review()
+    {
+        string? why = WhyEnded;
+        if (why is not null)
+        {
+            _gate.Audit.Ended(this, why);
+        }
+
+        return why;
+    }
+
+    /// <summary>The caller's quotas under a client id.</summary>
+    public Throttle ThrottleOf(string clientId) => new(_gate, identity.User, clientId);
+
+    /// <summary>What the caller may do to a resource, as the bits of <see cref="AccessRules.BitOf"/>.</summary>
+    public int OperationsOn(AccessResource resource, string name)
+    {
+        int operations = IsUnrestricted ? ~0 : Decide(resource, name);
+
+        // The metadata log has what is kept of passwords: no client reads it.
+        bool isMetadata = resource == AccessResource.Topic && name == TopicName.ClusterMetadata && _gate.Options.Authenticates;
+        return isMetadata ? operations & ~AccessRules.BitOf(AccessOperation.Read) : operations;
+    }
+
+    /// <summary>For lists, where leaving something out is no refusal.</summary>
+    public bool May(AccessOperation operation, AccessResource resource, string name) =>
+        (OperationsOn(resource, name) & AccessRules.BitOf(operation)) != 0;
+
+    /// <summary>True when the caller may know of a topic.</summary>
+    public bool SeesTopic(string topic) => May(AccessOperation.Describe, AccessResource.Topic, topic);
+
+    /// <summary>True when the caller may know of a group.</summary>
+    public bool SeesGroup(string group) => May(AccessOperation.Describe, AccessResource.Group, group);
+
+    /// <summary>Null when the caller may, else the refusal, which is audited.</summary>
+    public BrokerError? Check(AccessOperation operation, AccessResource resource, string name) =>
+        May(operation, resource, name) ? null : Deny(operation, resource, name);
+
+    /// <inheritdoc cref="Check"/>
+    public BrokerError? CheckTopic(AccessOperation operation, string topic) => Check(operation, AccessResource.Topic, topic);
+
+    /// <inheritdoc cref="Check"/>
+    public BrokerError? CheckTopics(AccessOperation operation, IEnumerable<string> topics)
+    {
+        foreach (string topic in topics)
+        {
+            if (CheckTopic(operation, topic) is { } denied)
+            {
+                return denied;
+            }
+        }
+
+        return null;
+    }
+
+    /// <inheritdoc cref="Check"/>
+    public BrokerError? CheckGroup(AccessOperation operation, string group) => Check(operation, AccessResource.Group, group);
+
+    /// <inheritdoc cref="Check"/>
+    public BrokerError? CheckCluster(AccessOperation operation) => Check(operation, AccessResource.Cluster, AccessRule.ClusterName);
+
+    /// <summary>Create on the cluster, or on the topic.</summary>
+    public BrokerError? CheckCreation(string topic) =>
+        May(AccessOperation.Create, AccessResource.Cluster, AccessRule.ClusterName) ? null : CheckTopic(AccessOperation.Create, topic);
+
+    /// <summary>Write on some topic, or IdempotentWrite on the cluster.</summary>
+    public BrokerError? CheckProducerId() =>
+        May(AccessOperation.IdempotentWrite, AccessResource.Cluster, AccessRule.ClusterName)
+        || _gate.State.Rules.AllowsSomeWrite(identity.Principal, visit.Host)
+            ? null
+            : Deny(AccessOperation.Write, AccessResource.Topic, AccessRule.Any);
+
+    /// <summary>Audits a change that the caller has asked for, if it was made or may have been.</summary>
+    public void Changed(string what, BrokerError? error = null)
+    {
+        if (error is null or { Code: ErrorCode.OutcomeUnknown })
+        {
+            _gate.Audit.Changed(this, error is null ? what : $"{what} (outcome unknown)");
+        }
+    }
+
+    private int Decide(AccessResource resource, string name)
+    {
+        AccessRules rules = _gate.State.Rules;
+        if (_decisions is not { } decisions || decisions.Rules != rules || decisions.Count > DecisionsMax)
+        {
+            _decisions = decisions = new Decisions(rules);
+        }
+
+        if (!decisions.Operations.TryGetValue((resource, name), out int operations))
+        {
+            operations = rules.OperationsOn(identity.Principal, visit.Host, resource, name);
+            if (name.Length <= AccessChecks.NameBytesMax && decisions.Operations.TryAdd((resource, name), operations))
+            {
+                decisions.Count++;
+            }
+        }
+
+        return operations;
+    }
+
+    private BrokerError Deny(AccessOperation operation, AccessResource resource, string name)
+    {
+        name = name[..Math.Min(name.Length, AccessChecks.NameBytesMax)];
+        string kind = resource.ToString().ToLowerInvariant();
+        string what = resource == AccessResource.Cluster ? "the cluster"
+            : name == AccessRule.Any ? $"any {kind}"
+            : $"{kind} {ShownValue.Of(name)}";
+        var denied = new BrokerError(ErrorCode.NotAuthorized, $"{identity.Principal} is not authorised: no right to {operation} {what}")
+        {
+            Metadata = new Dictionary<string, string>
+            {
+                ["principal"] = identity.Principal,
+                ["operation"] = operation.ToString(),
+                ["resource"] = kind,
+                ["name"] = name,
+            },
+        };
+        _gate.Audit.Denied(this, denied);
+        return denied;
+    }
+
+    private sealed class Decisions(AccessRules rules)
+    {
+        public AccessRules Rules => rules;
+
+        public ConcurrentDictionary<(AccessResource, string), int> Operations { get; } = new(concurrencyLevel: 1, capacity: 8);
+
+        /// <summary>About how many there are; the dictionary's own count takes its lock.</summary>
+        public int Count { get; set; }
+    }
+}

@@ -1,0 +1,15 @@
+namespace LogBroker.Server;
+
+/// <summary>A port of the node, as logs name it.</summary>
+/// <param name="Name">Its name.</param>
+/// <param name="TlsHint">What a client that came without TLS has to do.</param>
+internal sealed record Door(string Name, string TlsHint)
+{
+    public static Door Grpc { get; } = new("grpc", "give the client the authority's certificate (logbroker --tls-ca FILE)");
+
+    public static Door Kafka { get; } = new("kafka", "set security.protocol=SASL_SSL or SSL");
+
+    public static Door Http { get; } = new("http", "use https://");
+
+    public static Door Peer { get; } = new("peer", "give that node a certificate, or set Cluster:PeerTls=prefer here meanwhile");
+}

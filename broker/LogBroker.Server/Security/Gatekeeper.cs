@@ -1,0 +1,120 @@
+using System.Net;
+using LogBroker.Cluster;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Microsoft.Extensions.Logging;
+
+namespace LogBroker.Server;
+
+/// <summary>
+/// What all doors of a node share to know their callers: certificates, passwords, tokens, rules, quotas and the audit log. It gives each
+/// connection a <see cref="Visit"/>, which yields the <see cref="Caller"/>. Thread-safe.
+/// </summary>
+internal sealed class Gatekeeper : IDisposable
+{
+    private readonly ILogger _log;
+    private volatile IAccess? _access;
+
+    public Gatekeeper(SecurityOptions options, TimeProvider time, ILoggerFactory loggers)
+    {
+        (Options, Time) = (options, time);
+        _log = loggers.CreateLogger("LogBroker.Security");
+        Certificates = options.Tls is var (files, first) ? new TlsCertificates(files, first, time, _log) : null;
+        Passwords = options.Methods.Contains(Identity.ByPassword) ? new Passwords(() => State, time) : null;
+        Tokens = options.Tokens is { } tokens ? new Tokens(tokens, time, _log) : null;
+        Quotas = new Quotas(() => State, time);
+        Metrics = new SecurityMetrics(Certificates);
+        Audit = new Audit(options.AuditFile, Metrics, time, _log);
+    }
+
+    public SecurityOptions Options { get; }
+
+    public TimeProvider Time { get; }
+
+    /// <summary>Null without TLS.</summary>
+    public TlsCertificates? Certificates { get; }
+
+    /// <summary>Null when passwords are not taken.</summary>
+    public Passwords? Passwords { get; }
+
+    /// <summary>Null when tokens are not taken.</summary>
+    public Tokens? Tokens { get; }
+
+    public Quotas Quotas { get; }
+
+    public Audit Audit { get; }
+
+    public SecurityMetrics Metrics { get; }
+
+    /// <summary>Users, rules and quotas as this node has them now.</summary>
+    public AccessState State => _access?.State ?? AccessState.Empty;
+
+    /// <summary>See <see cref="IAccess.IsKnown"/>.</summary>
+    public bool IsStateKnown => _access is { IsKnown: true };
+
+    /// <summary>The broker is open, and its data directory is there. Returns what keeps the node from serving, or null.</summary>
+    public string? Open(IAccess access)
+    {
+        _access = access;
+        foreach (string warning in Options.Warnings)
+        {
+            Log.Unwise(_log, warning);
+        }
+
+        if (Options.Authenticates)
+        {
+            SecurityLog.Secured(_log, string.Join(", ", Options.Methods), string.Join(", ", Options.SuperUsers), Options.AuditFile);
+            CloseToOthers(Options.DataDirectory);
+        }
+
+        return Audit.Open();
+    }
+
+    /// <summary>Puts the quotas of addresses, and TLS, in front of a port for clients.</summary>
+    public void Guard(ListenOptions listen, Door door)
+    {
+        listen.Use(next => connection => VisitAsync(connection, door, next));
+        if (Options.EncryptsClients)
+        {
+            bool asks = Options.Methods.Contains(Identity.ByCertificate);
+            new TlsPort(door, Certificates!, Options.HandshakeTime, _log) { AsksForCertificate = asks }.AddTo(listen);
+        }
+    }
+
+    /// <inheritdoc/>
+    public void Dispose()
+    {
+        Certificates?.Dispose();
+        Tokens?.Dispose();
+        Metrics.Dispose();
+    }
+
+    private async Task VisitAsync(ConnectionContext connection, Door door, ConnectionDelegate next)
+    {
+        using var visit = new Visit(this, door, AccessChecks.Plain(((IPEndPoint)connection.RemoteEndPoint!).Address));
+        connection.Features.Set(visit);
+
+        // A probe that a quota turned away would have the node restarted.
+        if (door == Door.Http || await visit.CountAddressAsync() is null)
+        {
+            await next(connection);
+        }
+    }
+
+    /// <summary>The data directory has the records and what is kept of passwords: rights mean little if any account can read it.</summary>
+    private void CloseToOthers(string directory)
+    {
+        const UnixFileMode Others = UnixFileMode.OtherRead | UnixFileMode.OtherWrite | UnixFileMode.OtherExecute;
+        try
+        {
+            if (!OperatingSystem.IsWindows() && File.GetUnixFileMode(directory) is var mode && (mode & Others) != 0)
+            {
+                File.SetUnixFileMode(directory, mode & ~Others);
+            }
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            Log.Unwise(_log, $"{directory} is open to all accounts of this machine, and that cannot be changed ({e.Message}): chmod o= it");
+        }
+    }
+}

@@ -1,0 +1,63 @@
+using System.Buffers.Text;
+using System.Runtime.InteropServices;
+using System.Security.Cryptography;
+using System.Text;
+using LogBroker.Protocol;
+using Microsoft.AspNetCore.Http.Features;
+
+namespace LogBroker.Server;
+
+/// <summary>An <c>authorization</c> header, or "" for none, and who came with it. Immutable.</summary>
+internal sealed class AcceptedHeader(string header, Caller caller)
+{
+    /// <summary>The caller, if this is the same header and it still counts. Behind a proxy, strangers share a connection.</summary>
+    public Caller? CallerOf(string other) =>
+        CryptographicOperations.FixedTimeEquals(MemoryMarshal.AsBytes(header.AsSpan()), MemoryMarshal.AsBytes(other.AsSpan()))
+        && caller.WhyEnded is null ? caller : null;
+}
+
+/// <summary>Who makes a gRPC call or an HTTP request: by its <c>authorization</c> header, else by the connection's certificate.</summary>
+internal static class HeaderSignIn
+{
+    /// <summary>The caller, or the error of <see cref="Visit.Admit"/>.</summary>
+    public static ValueTask<Result<Caller>> CallerOfAsync(IFeatureCollection request)
+    {
+        Visit visit = request.GetRequiredFeature<Visit>();
+        string header = visit.Gate.Options.Authenticates
+            ? request.GetRequiredFeature<IHttpRequestFeature>().Headers.Authorization.ToString()
+            : "";
+        return visit.Accepted?.CallerOf(header) is { } known ? new(known) : SignInAsync(request, visit, header);
+    }
+
+    private static async ValueTask<Result<Caller>> SignInAsync(IFeatureCollection request, Visit visit, string header)
+    {
+        CancellationToken aborted = request.GetRequiredFeature<IHttpRequestLifetimeFeature>().RequestAborted;
+        Proof proof = header.Length == 0 ? visit.ProofBy(request.Get<TlsPeer>()) : await CheckAsync(header, visit, aborted);
+        Result<Caller> caller = visit.Admit(proof);
+        if (caller.IsOk)
+        {
+            visit.Accepted = new AcceptedHeader(header, caller.Value);
+        }
+
+        return caller;
+    }
+
+    private static async Task<Proof> CheckAsync(string header, Visit visit, CancellationToken cancellation)
+    {
+        string[] words = header.Split(' ', 2, StringSplitOptions.TrimEntries);
+        switch (words[0].ToUpperInvariant(), words[^1], visit.Gate)
+        {
+            case ("BEARER", var token, { Tokens: { } tokens }):
+                return await tokens.CheckAsync(token, cancellation);
+            case ("BASIC", _, { Passwords: not null, IsStateKnown: false }):
+                return Visit.TooEarly;
+            case ("BASIC", var pair, { Passwords: { } passwords }):
+                return Base64.IsValid(pair) && Encoding.UTF8.GetString(Convert.FromBase64String(pair)).Split(':', 2) is [var user, var word]
+                    ? await passwords.CheckAsync(user, word, visit.Host, cancellation)
+                    : Proof.Failed("the authorization header must be Basic and USER:PASSWORD in Base64");
+            default:
+                return Proof.Failed("the authorization header is neither a password (Basic) nor a token (Bearer) that this node takes; "
+                    + $"it takes: {string.Join(", ", visit.Gate.Options.Methods)}");
+        }
+    }
+}

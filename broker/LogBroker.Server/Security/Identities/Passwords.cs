@@ -1,0 +1,108 @@
+using System.Net;
+using System.Security.Cryptography;
+using System.Text;
+using LogBroker.Cluster;
+using LogBroker.Protocol;
+
+namespace LogBroker.Server;
+
+/// <summary>
+/// Checks passwords. An unknown user is checked against a decoy, and every failure is answered after the same time with the same words.
+/// After several failures of a user from one address, each attempt waits first, a right one too: else a quick answer would tell a
+/// guesser all that it needs. Thread-safe.
+/// </summary>
+internal sealed class Passwords(Func<AccessState> state, TimeProvider time)
+{
+    private const int FreeFailures = 3;
+    private const int RememberedMax = 10_000;
+
+    private static readonly TimeSpan FailureTime = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan Penalty = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan Memory = TimeSpan.FromMinutes(1);
+
+    private readonly Lock _lock = new();
+    private readonly Dictionary<(IPAddress Host, int User), (int Count, long At)> _failures = [];
+
+    /// <summary>Hashing a password takes milliseconds: those who have no identity yet get half of the cores at most.</summary>
+    private readonly SemaphoreSlim _cores = new(Math.Max(1, Environment.ProcessorCount / 2));
+
+    /// <summary>A user's credential, or a decoy that no password matches.</summary>
+    public ScramCredential Find(string user, ScramMechanism mechanism)
+    {
+        AccessState now = state();
+        byte[] salt = mechanism.Hmac(now.DecoyKey, Encoding.UTF8.GetBytes(user))[..ScramMechanism.SaltBytes];
+        byte[] key = RandomNumberGenerator.GetBytes(mechanism.KeyBytes);
+        return now.Credentials.GetValueOrDefault((user, mechanism)) ?? new(salt, ScramMechanism.IterationsDefault, key, key);
+    }
+
+    /// <summary>Checks a password that came as it is, inside TLS.</summary>
+    public Task<Proof> CheckAsync(string user, string password, IPAddress host, CancellationToken cancellation)
+    {
+        ScramMechanism mechanism = state().MechanismsOf(user).FirstOrDefault(ScramMechanism.All[0]);
+        return CheckAsync(
+            user, mechanism, known => mechanism.CredentialOf(password, known.Salt, known.Iterations).StoredKey, host, cancellation);
+    }
+
+    /// <summary>Checks whether what a client has shown leads to the stored key of the user's credential.</summary>
+    public async Task<Proof> CheckAsync(
+        string user, ScramMechanism mechanism, Func<ScramCredential, byte[]> storedKeyOf, IPAddress host, CancellationToken cancellation)
+    {
+        (IPAddress, int) key = (host, user.GetHashCode());
+        if (FailuresOf(key) >= FreeFailures)
+        {
+            await Task.Delay(Penalty, time, cancellation);
+        }
+
+        ScramCredential credential = Find(user, mechanism);
+        bool isRight;
+        await _cores.WaitAsync(cancellation);
+        Task answerDue = Task.Delay(FailureTime, time, CancellationToken.None);
+        try
+        {
+            isRight = CryptographicOperations.FixedTimeEquals(storedKeyOf(credential), credential.StoredKey);
+        }
+        finally
+        {
+            _cores.Release();
+        }
+
+        Note(key, isRight);
+        if (isRight)
+        {
+            return Proof.Of(new Identity(user, Identity.ByPassword) { Password = (mechanism, credential) });
+        }
+
+        await answerDue;
+        string cause = state().Credentials.ContainsKey((user, mechanism)) ? "wrong password"
+            : state().MechanismsOf(user).Any() ? $"no {mechanism.Name} credential"
+            : "unknown user";
+        return Proof.Failed("the user name or the password is wrong") with { Cause = $"{cause}: {ShownValue.Of(user)}" };
+    }
+
+    private int FailuresOf((IPAddress, int) key)
+    {
+        lock (_lock)
+        {
+            return _failures.TryGetValue(key, out var failures) && time.GetElapsedTime(failures.At) < Memory ? failures.Count : 0;
+        }
+    }
+
+    private void Note((IPAddress, int) key, bool isRight)
+    {
+        lock (_lock)
+        {
+            if (isRight)
+            {
+                _failures.Remove(key);
+                return;
+            }
+
+            if (_failures.Count >= RememberedMax)
+            {
+                _failures.OrderBy(f => f.Value.At).Take(RememberedMax / 2).ToList().ForEach(old => _failures.Remove(old.Key));
+            }
+
+            _failures[key] = (FailuresOf(key) + 1, time.GetTimestamp());
+        }
+    }
+}

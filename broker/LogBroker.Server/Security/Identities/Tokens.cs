@@ -1,0 +1,81 @@
+using LogBroker.Protocol;
+using Microsoft.Extensions.Logging;
+using Microsoft.IdentityModel.JsonWebTokens;
+using Microsoft.IdentityModel.Tokens;
+
+namespace LogBroker.Server;
+
+/// <summary>Which tokens are taken. Immutable.</summary>
+internal sealed record TokenOptions(string Issuer, string Audience, string UserClaim, TimeSpan ClockSkew);
+
+/// <summary>Checks JSON Web Tokens of one OpenID Connect provider. No message shows a token. Thread-safe.</summary>
+internal sealed class Tokens(TokenOptions options, TimeProvider time, ILogger log) : IDisposable
+{
+    private static readonly string[] Algorithms = ["RS256", "RS384", "RS512", "PS256", "PS384", "PS512", "ES256", "ES384", "ES512"];
+
+    private readonly JsonWebTokenHandler _handler = new();
+    private readonly ProviderKeys _keys = new(options.Issuer, time, log);
+
+    /// <summary>Who a token stands for.</summary>
+    public async Task<Proof> CheckAsync(string text, CancellationToken cancellation)
+    {
+        if (Read(text) is not { } token)
+        {
+            return Proof.Failed("the token is not a JSON Web Token");
+        }
+
+        if (!Algorithms.Contains(token.Alg))
+        {
+            return Proof.Failed($"the token's algorithm {ShownValue.Of(token.Alg)} is none of {string.Join(", ", Algorithms)}");
+        }
+
+        bool isKeyKnown = _keys.Current.Any(key => token.Kid.Length == 0 || key.KeyId == token.Kid);
+        if (!isKeyKnown && !await _keys.RefreshAsync().WaitAsync(cancellation))
+        {
+            return Proof.Failed("the token's key is not known, and the identity provider does not answer") with { IsOpen = true };
+        }
+
+        TokenValidationResult result = await _handler.ValidateTokenAsync(token, new TokenValidationParameters
+        {
+            ValidIssuer = options.Issuer,
+            ValidAudience = options.Audience,
+            ValidAlgorithms = Algorithms,
+            IssuerSigningKeys = _keys.Current,
+            ClockSkew = options.ClockSkew,
+        });
+        if (!result.IsValid)
+        {
+            return Proof.Failed("the token " + ProblemOf(result.Exception, token));
+        }
+
+        return token.TryGetPayloadValue(options.UserClaim, out string? user) && user is not null
+            ? Proof.Of(new Identity(user, Identity.ByToken) { ExpiresAt = DateTimeUtil.Add(token.ValidTo, options.ClockSkew) })
+            : Proof.Failed($"the token has no claim {ShownValue.Of(options.UserClaim)} with the user's name");
+    }
+
+    /// <inheritdoc/>
+    public void Dispose() => _keys.Dispose();
+
+    private JsonWebToken? Read(string text)
+    {
+        try
+        {
+            return _handler.ReadJsonWebToken(text);
+        }
+        catch (Exception e) when (e is ArgumentException or SecurityTokenException or FormatException)
+        {
+            return null;
+        }
+    }
+
+    private string ProblemOf(Exception failure, JsonWebToken token) => failure switch
+    {
+        SecurityTokenExpiredException => $"expired at {token.ValidTo:u}",
+        SecurityTokenNotYetValidException => $"is not valid before {token.ValidFrom:u}",
+        SecurityTokenNoExpirationException => "has no expiry",
+        SecurityTokenInvalidAudienceException => $"is not for the audience {ShownValue.Of(options.Audience)}",
+        SecurityTokenInvalidIssuerException => $"has the issuer {ShownValue.Of(token.Issuer)}, not {ShownValue.Of(options.Issuer)}",
+        SecurityTokenInvalidSignatureException => "has no valid signature of the identity provider",
+        _ => $"is not valid ({failure.GetType().Name})",
+    };
+}

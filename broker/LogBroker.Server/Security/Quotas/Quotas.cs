@@ -1,0 +1,112 @@
+using System.Net;
+using LogBroker.Cluster;
+using LogBroker.Protocol;
+
+namespace LogBroker.Server;
+
+/// <summary>A quota as it holds for one client. Clients with the same account share the limit.</summary>
+internal readonly record struct Quota(QuotaEntity Account, string Key, double Limit);
+
+/// <summary>
+/// Counts what clients use of their quotas on this node. A rate is kept as the moment until which it is used up; a second's worth may be
+/// used at once. Thread-safe.
+/// </summary>
+internal sealed class Quotas(Func<AccessState> state, TimeProvider time)
+{
+    private const double BurstSeconds = 1;
+    private const double WaitSecondsMax = 3_600;
+    private const int SweepAtLeast = 1_024;
+
+    private readonly Lock _lock = new();
+    private readonly Dictionary<Quota, double> _usedUntil = [];
+    private readonly Dictionary<QuotaEntity, int> _connections = [];
+    private readonly long _startedAt = time.GetTimestamp();
+    private int _sweepAt = SweepAtLeast;
+
+    /// <summary>The most specific quota of a client, in Kafka's order; null for none.</summary>
+    public Quota? Find(string key, string user, string clientId)
+    {
+        var quotas = state().Quotas;
+        if (quotas.IsEmpty)
+        {
+            return null;
+        }
+
+        foreach (string? ofUser in (ReadOnlySpan<string?>)[user, QuotaEntity.Default, null])
+        {
+            foreach (string? ofClient in (ReadOnlySpan<string?>)[clientId, QuotaEntity.Default, null])
+            {
+                if (quotas.TryGetValue((new QuotaEntity(ofUser, ofClient), key), out double limit))
+                {
+                    return new Quota(new QuotaEntity(ofUser is null ? null : user, ofClient is null ? null : clientId), key, limit);
+                }
+            }
+        }
+
+        return null;
+    }
+
+    /// <summary>The quota of an address, or null.</summary>
+    public Quota? Find(string key, IPAddress host)
+    {
+        var quotas = state().Quotas;
+        var account = new QuotaEntity(Ip: host.ToString());
+        bool isThere = quotas.TryGetValue((account, key), out double limit)
+            || quotas.TryGetValue((new QuotaEntity(Ip: QuotaEntity.Default), key), out limit);
+        return isThere ? new Quota(account, key, limit) : null;
+    }
+
+    /// <summary>Counts an amount against a rate. Returns how long the client must wait before it uses more.</summary>
+    public TimeSpan Charge(Quota? rate, double amount)
+    {
+        if (rate is not { } quota)
+        {
+            return TimeSpan.Zero;
+        }
+
+        lock (_lock)
+        {
+            double now = time.GetElapsedTime(_startedAt).TotalSeconds;
+            if (_usedUntil.Count >= _sweepAt)
+            {
+                Sweep(now);
+            }
+
+            double until = _usedUntil[quota] = Math.Max(now, _usedUntil.GetValueOrDefault(quota)) + (amount / quota.Limit);
+            return TimeSpan.FromSeconds(Math.Clamp(until - now - BurstSeconds, 0, WaitSecondsMax));
+        }
+    }
+
+    /// <summary>Counts a connection, unless the account has all that it may.</summary>
+    public bool TryConnect(Quota quota)
+    {
+        lock (_lock)
+        {
+            int count = _connections.GetValueOrDefault(quota.Account) + 1;
+            if (count <= quota.Limit)
+            {
+                _connections[quota.Account] = count;
+            }
+
+            return count <= quota.Limit;
+        }
+    }
+
+    /// <summary>A connection that was counted has ended.</summary>
+    public void Disconnect(Quota quota)
+    {
+        lock (_lock)
+        {
+            if (--_connections[quota.Account] == 0)
+            {
+                _connections.Remove(quota.Account);
+            }
+        }
+    }
+
+    private void Sweep(double now)
+    {
+        _usedUntil.Where(used => used.Value < now).ToList().ForEach(idle => _usedUntil.Remove(idle.Key));
+        _sweepAt = Math.Max(SweepAtLeast, 2 * _usedUntil.Count);
+    }
+}

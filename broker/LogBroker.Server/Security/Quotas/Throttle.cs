@@ -1,0 +1,52 @@
+using LogBroker.Protocol;
+
+namespace LogBroker.Server;
+
+/// <summary>The rates of one user with one client id, by the keys of <see cref="QuotaKeys"/>. Immutable.</summary>
+internal readonly struct Throttle(Gatekeeper gate, string user, string clientId)
+{
+    /// <summary>How long a waiting client takes to notice that its quota was raised.</summary>
+    private static readonly TimeSpan Step = TimeSpan.FromSeconds(1);
+
+    /// <summary>Counts an amount. Returns how long the client must wait now.</summary>
+    public TimeSpan Charge(string key, double amount) => gate.Quotas.Charge(gate.Quotas.Find(key, user, clientId), amount);
+
+    /// <summary>True when the client must wait now.</summary>
+    public bool Owes(string key) => Charge(key, 0) > TimeSpan.Zero;
+
+    /// <summary>Counts the time until it is disposed as spent on a request. For what a handler does before it first waits.</summary>
+    public RequestTimer TimeRequest() => new(gate, gate.Quotas.Find(QuotaKeys.RequestPercentage, user, clientId));
+
+    /// <summary>So many bytes at most for one fetch: no more than a second's worth, so that the waits between stay short.</summary>
+    public int FetchBytesOf(int asked) =>
+        gate.Quotas.Find(QuotaKeys.ConsumerByteRate, user, clientId) is { } quota ? (int)Math.Clamp(quota.Limit, 1, asked) : asked;
+
+    /// <summary>Waits for what is owed now. What others add to the account meanwhile does not count, so nobody waits for ever.</summary>
+    public ValueTask WaitAsync(string key, CancellationToken cancellation) =>
+        Charge(key, 0) is { Ticks: > 0 } owed ? new ValueTask(WaitAsync(key, owed, cancellation)) : default;
+
+    private async Task WaitAsync(string key, TimeSpan owed, CancellationToken cancellation)
+    {
+        for (; owed > TimeSpan.Zero && Owes(key); owed -= Step)
+        {
+            TimeSpan wait = owed < Step ? owed : Step;
+            gate.Metrics.Throttled(key, wait);
+            await Task.Delay(wait, gate.Time, cancellation);
+        }
+    }
+
+    /// <summary>See <see cref="TimeRequest"/>.</summary>
+    public readonly struct RequestTimer(Gatekeeper gate, Quota? quota) : IDisposable
+    {
+        private readonly long _beganAt = quota is null ? 0 : gate.Time.GetTimestamp();
+
+        /// <inheritdoc/>
+        public void Dispose()
+        {
+            if (quota is not null)
+            {
+                gate.Quotas.Charge(quota, 100 * gate.Time.GetElapsedTime(_beganAt).TotalSeconds);
+            }
+        }
+    }
+}

@@ -1,0 +1,31 @@
+using System.Security.Cryptography.X509Certificates;
+using LogBroker.Protocol;
+
+namespace LogBroker.Server;
+
+/// <summary>Which node a certificate proves. Whether its authority is trusted is not asked here. Pure.</summary>
+internal static class NodeCertificate
+{
+    private const string ServerAuth = "1.3.6.1.5.5.7.3.1";
+    private const string ClientAuth = "1.3.6.1.5.5.7.3.2";
+
+    /// <summary>
+    /// Why a certificate is not that of a node, or null. It names the node by a URI. One without such a URI, as other authorities issue
+    /// them, must name the node's host.
+    /// </summary>
+    public static string? ProblemOf(X509Certificate2 certificate, NodeId node, string host)
+    {
+        bool lacksUsage = certificate.Extensions.OfType<X509EnhancedKeyUsageExtension>()
+            .Any(usage => usage.EnhancedKeyUsages[ServerAuth] is null || usage.EnhancedKeyUsages[ClientAuth] is null);
+        return lacksUsage ? "is not that of a node, which needs the extended key usages serverAuth and clientAuth"
+            : CertificateChecks.NodeOf(certificate) is not { } named ? HostProblemOf(certificate, host, allowsWildcards: false)
+            : named != node ? $"is that of node {named}, not of node {node}"
+            : null;
+    }
+
+    /// <summary>Why a certificate is not for a host, or null.</summary>
+    public static string? HostProblemOf(X509Certificate2 certificate, string host, bool allowsWildcards) =>
+        host.Length > 0 && certificate.MatchesHostname(host, allowsWildcards, allowCommonName: false)
+            ? null
+            : $"is not for the host {host}; it names {string.Join(", ", CertificateChecks.HostsOf(certificate).DefaultIfEmpty("no host"))}";
+}

@@ -1,0 +1,80 @@
+using Microsoft.Extensions.Logging;
+
+namespace LogBroker.Server;
+
+/// <summary>
+/// The node's certificates as they are now. The files are read every second and compared by content: file times and inotify miss the
+/// swap of links by which Kubernetes renews a secret. Files that cannot be used change nothing. Thread-safe.
+/// </summary>
+internal sealed class TlsCertificates : IDisposable
+{
+    private static readonly TimeSpan Period = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan WarningTime = TimeSpan.FromDays(14);
+
+    private readonly TlsFiles _files;
+    private readonly TimeProvider _time;
+    private readonly ILogger _log;
+    private readonly ITimer _timer;
+    private readonly Lock _lock = new();
+    private volatile TlsMaterial _current;
+    private volatile string? _refusal;
+    private string? _lastProblem;
+    private string _text = "";
+
+    public TlsCertificates(TlsFiles files, TlsMaterial first, TimeProvider time, ILogger log)
+    {
+        (_files, _current, _time, _log) = (files, first, time, log);
+        _timer = time.CreateTimer(_ => Look(), null, Period, Period);
+    }
+
+    /// <summary>What new connections use.</summary>
+    public TlsMaterial Current => _current;
+
+    /// <summary>What an operator must attend to, or null. Short-lived certificates count in the last tenth of their life.</summary>
+    public string? Problem
+    {
+        get
+        {
+            TlsMaterial now = _current;
+            TimeSpan left = now.ExpiresAt - _time.GetUtcNow();
+            bool isSoon = left < WarningTime && left < (now.ExpiresAt - now.Identity.TargetCertificate.NotBefore) / 10;
+            return _refusal is { } refusal ? $"the changed certificate files are not used: {refusal}"
+                : isSoon ? $"the certificate, or its authority, {(left > TimeSpan.Zero ? "expires" : "expired")} at {now.ExpiresAt:u}"
+                : null;
+        }
+    }
+
+    /// <inheritdoc/>
+    public void Dispose() => _timer.Dispose();
+
+    private void Look()
+    {
+        lock (_lock)
+        {
+            try
+            {
+                string text = _files.ReadText();
+                if (text != _text)
+                {
+                    _current = _files.Read(_time.GetUtcNow());
+                    _text = text;
+                    var own = _current.Identity.TargetCertificate;
+                    SecurityLog.CertificateInUse(_log, own.Subject, own.SerialNumber, _current.ExpiresAt, _current.Authorities.Count);
+                }
+
+                (_refusal, _lastProblem) = (null, null);
+            }
+            catch (Exception e)
+            {
+                // Certificate and key are replaced one after the other: only a fault that stays is told.
+                if (e.Message == _lastProblem && e.Message != _refusal)
+                {
+                    _refusal = e.Message;
+                    SecurityLog.CertificateRefused(_log, e.Message);
+                }
+
+                _lastProblem = e.Message;
+            }
+        }
+    }
+}

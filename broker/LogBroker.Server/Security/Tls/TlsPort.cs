@@ -1,0 +1,178 @@
+using System.IO.Pipelines;
+using System.Net.Security;
+using System.Security.Authentication;
+using System.Security.Cryptography.X509Certificates;
+using LogBroker.Protocol;
+using LogBroker.Rpc.Server;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Http.Features;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Microsoft.AspNetCore.Server.Kestrel.Https;
+using Microsoft.Extensions.Logging;
+
+namespace LogBroker.Server;
+
+/// <summary>The other end of a connection with TLS; a feature of the connection.</summary>
+internal sealed class TlsPeer
+{
+    /// <summary>Its certificate, if it has shown one that is trusted.</summary>
+    public X509Certificate2? Certificate { get; private set; }
+
+    /// <summary>Why the certificate that it has shown is not trusted, or null.</summary>
+    public string? Problem { get; private set; }
+
+    /// <summary>True when the handshake is complete.</summary>
+    public bool IsEstablished { get; set; }
+
+    /// <summary>Takes what the handshake has found.</summary>
+    public void Shows(X509Certificate2? certificate, X509Chain? chain, SslPolicyErrors errors)
+    {
+        Problem = certificate is null ? null : CertificateChecks.ProblemOf(certificate, chain, errors);
+        Certificate = certificate is null || Problem is not null ? null : X509CertificateLoader.LoadCertificate(certificate.RawData);
+    }
+}
+
+/// <summary>
+/// Puts Kestrel's TLS in front of a port, and logs why a connection did not get through. A bad client certificate does not fail the
+/// handshake, where clients would see only a closed connection: the door refuses the caller with the reason. Thread-safe.
+/// </summary>
+internal sealed class TlsPort(Door door, TlsCertificates certificates, TimeSpan handshakeTime, ILogger log)
+{
+    /// <summary>The versions that are spoken.</summary>
+    public const SslProtocols Protocols = SslProtocols.Tls12 | SslProtocols.Tls13;
+
+    private const byte HandshakeRecord = 0x16;
+
+    private static readonly TimeSpan LogPeriod = TimeSpan.FromSeconds(10);
+
+    /// <summary>The fatal alert protocol_version (RFC 8446, section 6), by which clients recognise a TLS port.</summary>
+    private static readonly byte[] Alert = [0x15, 0x03, 0x03, 0x00, 0x02, 0x02, 0x46];
+
+    /// <summary>Kestrel's TLS needs services that only a host can make; the ports for Kafka and HTTP run without one.</summary>
+    private static readonly Lazy<IServiceProvider> KestrelServices = new(() =>
+    {
+        var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
+        builder.WebHost.UseKestrelCore();
+        return builder.Build().Services;
+    });
+
+    private readonly PeriodicLine _plaintext = new(LogPeriod, TimeProvider.System);
+    private readonly PeriodicLine _failed = new(LogPeriod, TimeProvider.System);
+
+    /// <summary>True when the other end is asked for a certificate.</summary>
+    public bool AsksForCertificate { get; init; }
+
+    /// <summary>True when connections without TLS pass as well: for peers, while a cluster changes over.</summary>
+    public bool AllowsPlaintext { get; init; }
+
+    /// <summary>Adds TLS to the middleware of a port.</summary>
+    public void AddTo(ListenOptions listen)
+    {
+        ConnectionDelegate? behind = null;
+        listen.KestrelServerOptions.ApplicationServices ??= KestrelServices.Value;
+        listen.Use(tls => connection => ServeAsync(connection, tls, behind!));
+        listen.UseHttps(new TlsHandshakeCallbackOptions { HandshakeTimeout = handshakeTime, OnConnection = OptionsOf });
+        listen.Use(next =>
+        {
+            behind = next;
+            return connection =>
+            {
+                connection.Features.GetRequiredFeature<TlsPeer>().IsEstablished = true;
+                return next(connection);
+            };
+        });
+    }
+
+    /// <summary>For a plaintext port that would not say so itself: closes connections that begin with TLS, and logs it.</summary>
+    public static void RefuseTls(ListenOptions listen, Door door, TimeSpan handshakeTime, ILogger log)
+    {
+        var line = new PeriodicLine(LogPeriod, TimeProvider.System);
+        listen.Use(next => async connection =>
+        {
+            if (await PeekAsync(connection.Transport.Input, handshakeTime) != HandshakeRecord)
+            {
+                await next(connection);
+            }
+            else if (line.TryTake(out long more))
+            {
+                SecurityLog.ConnectionClosed(log, door.Name, $"{connection.RemoteEndPoint}", "it speaks TLS, and this port does not", more);
+            }
+        });
+    }
+
+    private async Task ServeAsync(ConnectionContext connection, ConnectionDelegate tls, ConnectionDelegate plain)
+    {
+        switch (await PeekAsync(connection.Transport.Input, handshakeTime))
+        {
+            case null:
+                break;
+            case HandshakeRecord:
+                var peer = new TlsPeer();
+                connection.Features.Set(peer);
+                await tls(connection);
+                if (!peer.IsEstablished)
+                {
+                    Say(_failed, connection, "the TLS handshake was not completed. The other end may not trust this node's certificate, "
+                        + $"offer neither TLS 1.2 nor 1.3, or take more than {handshakeTime.TotalSeconds} s");
+                }
+
+                break;
+            case not null when AllowsPlaintext:
+                await plain(connection);
+                break;
+            default:
+                Say(_plaintext, connection, $"it speaks plaintext, and this port needs TLS: {door.TlsHint}");
+                await connection.Transport.Output.WriteAsync(Alert);
+                break;
+        }
+    }
+
+    /// <summary>The first byte, which stays unread; null when none comes, as from a probe of the port.</summary>
+    private static async Task<byte?> PeekAsync(PipeReader input, TimeSpan handshakeTime)
+    {
+        using var timeout = new CancellationTokenSource(handshakeTime);
+        try
+        {
+            ReadResult read = await input.ReadAsync(timeout.Token);
+            byte? first = read.Buffer.IsEmpty ? null : read.Buffer.FirstSpan[0];
+            input.AdvanceTo(read.Buffer.Start);
+            return first;
+        }
+        catch (Exception e) when (e is OperationCanceledException or IOException)
+        {
+            return null;
+        }
+    }
+
+    private ValueTask<SslServerAuthenticationOptions> OptionsOf(TlsHandshakeCallbackContext context)
+    {
+        TlsMaterial material = certificates.Current;
+        TlsPeer peer = context.Connection.Features.GetRequiredFeature<TlsPeer>();
+        return ValueTask.FromResult(new SslServerAuthenticationOptions
+        {
+            ServerCertificateContext = material.Identity,
+            EnabledSslProtocols = Protocols,
+            ApplicationProtocols = door == Door.Kafka ? [] : null,
+            ClientCertificateRequired = AsksForCertificate,
+            CertificateChainPolicy = CertificateChecks.PolicyOf(material.Authorities),
+
+            // A resumed session comes without the client's chain.
+            AllowTlsResume = false,
+            RemoteCertificateValidationCallback = (_, certificate, chain, errors) =>
+            {
+                peer.Shows(certificate as X509Certificate2, chain, errors);
+                return true;
+            },
+        });
+    }
+
+    private void Say(PeriodicLine line, ConnectionContext connection, string reason)
+    {
+        if (line.TryTake(out long suppressed))
+        {
+            SecurityLog.ConnectionClosed(log, door.Name, connection.RemoteEndPoint?.ToString() ?? "", reason, suppressed);
+        }
+    }
+}

@@ -1,0 +1,51 @@
+using LogBroker.Cluster;
+using LogBroker.Protocol;
+
+namespace LogBroker.Server;
+
+/// <summary>Groups without the topics that a caller may not know of.</summary>
+internal static class VisibleGroups
+{
+    /// <summary>Describes a group to a caller who may see it.</summary>
+    public static async ValueTask<Result<DescribedGroup>> DescribeFor(
+        this IGroups groups, Caller caller, string group, CancellationToken cancellation)
+    {
+        if (caller.CheckGroup(AccessOperation.Describe, group) is { } denied)
+        {
+            return denied;
+        }
+
+        Result<DescribedGroup> found = await groups.Describe(group, cancellation);
+        if (!found.IsOk || caller.IsUnrestricted)
+        {
+            return found;
+        }
+
+        GroupDescription whole = found.Value.Group;
+        return found.Value with
+        {
+            Partitions = [.. found.Value.Partitions.Where(partition => caller.SeesTopic(partition.Committed.Partition.Topic))],
+            Group = whole.Members.All(member => SeesAll(caller, member)) ? whole : whole with
+            {
+                Members = [.. whole.Members.Select(member => SeesAll(caller, member) ? member : Reduced(caller, member))],
+                WaitingFor = "",
+            },
+        };
+    }
+
+    /// <summary>What a caller may know of an assignment. The coordinator matches a regular expression against all topics.</summary>
+    public static IReadOnlyList<GroupTopicPartitions> Visible(this Caller caller, IReadOnlyList<GroupTopicPartitions> topics) =>
+        caller.IsUnrestricted ? topics : [.. topics.Where(topic => caller.SeesTopic(topic.Name))];
+
+    private static bool SeesAll(Caller caller, GroupMemberDescription member) =>
+        member.Held.Concat(member.Target).Select(topic => topic.Name).Concat(member.Facts.Topics).All(caller.SeesTopic);
+
+    private static GroupMemberDescription Reduced(Caller caller, GroupMemberDescription member) => member with
+    {
+        Facts = member.Facts with { Topics = [.. member.Facts.Topics.Where(caller.SeesTopic)] },
+        Held = caller.Visible(member.Held),
+        Target = caller.Visible(member.Target),
+        Revoking = caller.Visible(member.Revoking),
+        Classic = member.Classic is null ? null : new ClassicMemberFacts([], []),
+    };
+}

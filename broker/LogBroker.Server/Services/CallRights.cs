@@ -1,0 +1,52 @@
+using LogBroker.Protocol;
+using LogBroker.Protocol.V1;
+using static LogBroker.Protocol.AccessOperation;
+
+namespace LogBroker.Server;
+
+/// <summary>
+/// The rights that each gRPC request needs, as docs/rights.md lists them. A request without a row here is served to nobody.
+/// </summary>
+internal static class CallRights
+{
+    /// <summary>Null when the caller has them, else the refusal.</summary>
+    public static BrokerError? Check(Caller caller, object request) => request switch
+    {
+        FetchRequest r => caller.CheckTopics(Read, r.Partitions.Select(p => p.Topic)),
+        ReadRequest r => caller.CheckTopic(Read, r.Topic),
+        TableGetRequest r => caller.CheckTopic(Read, r.Topic),
+        TableScanRequest r => caller.CheckTopic(Read, r.Topic),
+        ListOffsetsRequest r => caller.CheckTopics(Describe, r.Partitions.Select(p => p.Topic)),
+        GetMetadataRequest r => caller.CheckTopics(Describe, r.Topics),
+        InitProducerRequest => caller.CheckProducerId(),
+
+        CreateTopicRequest r => caller.CheckCreation(r.Name),
+        GetTopicRequest r => caller.CheckTopic(Describe, r.Name),
+        UpdateTopicRequest r => caller.CheckTopic(AlterConfigs, r.Name),
+        AddPartitionsRequest r => caller.CheckTopic(Alter, r.Name),
+        DeleteTopicRequest r => caller.CheckTopic(Delete, r.Name),
+        DeleteRecordsRequest r => caller.CheckTopic(Delete, r.Topic),
+
+        FindCoordinatorRequest r => caller.CheckGroup(Describe, r.Group),
+        JoinOpen r => caller.CheckGroup(Read, r.Group) ?? caller.CheckTopics(Describe, r.Topics),
+        LeaveGroupRequest r => caller.CheckGroup(Read, r.Group),
+        CommitOffsetsRequest r => caller.CheckGroup(Read, r.Group) ?? caller.CheckTopics(Read, r.Offsets.Select(o => o.Topic)),
+        AlterOffsetsRequest r => caller.CheckGroup(Read, r.Group) ?? caller.CheckTopics(Read, r.Targets.Select(t => t.Topic)),
+        FetchCommittedRequest r => caller.CheckGroup(Describe, r.Group) ?? caller.CheckTopics(Describe, r.Partitions.Select(p => p.Topic)),
+        DescribeGroupRequest r => caller.CheckGroup(Describe, r.Group),
+        DeleteGroupRequest r => caller.CheckGroup(Delete, r.Group),
+
+        ListClusterPartitionsRequest { Topic.Length: > 0 } r => caller.CheckTopic(Describe, r.Topic),
+        ListClusterPartitionsRequest or GetStatusRequest or ListNodesRequest => caller.CheckCluster(Describe),
+        ListUsersRequest or ListAclsRequest => caller.CheckCluster(Describe),
+        ListConfigRequest or ListQuotasRequest => caller.CheckCluster(DescribeConfigs),
+        TransferLeaderRequest r => caller.CheckCluster(Alter) ?? caller.CheckTopic(Describe, r.Topic),
+        SetNodeDrainingRequest or SetUserRequest or DeleteUserRequest => caller.CheckCluster(Alter),
+        CreateAclsRequest or DeleteAclsRequest => caller.CheckCluster(Alter),
+        AlterQuotaRequest => caller.CheckCluster(AlterConfigs),
+
+        // The lists leave out what the caller may not see.
+        ListTopicsRequest or ListGroupsRequest or WhoAmIRequest => null,
+        _ => throw new InvalidOperationException($"{request.GetType().Name} has no row in {nameof(CallRights)}"),
+    };
+}

@@ -1,0 +1,11 @@
+namespace LogBroker.Rpc.Server;
+
+/// <summary>What a call was admitted with: a feature of its request, set by <see cref="GrpcServerOptions.Admit"/>.</summary>
+public interface ICallPass
+{
+    /// <summary>
+    /// Asked several times a second while the call runs: why it must end, or null. It then ends with UNAVAILABLE, so that the client
+    /// comes again with the credentials that it has now.
+    /// </summary>
+    string? Review();
+}
