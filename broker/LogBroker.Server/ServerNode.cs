@@ -79,7 +79,7 @@ internal static class ServerNode
         metrics.Observe(broker);
         fatal.Started();
 
-        var facts = new NodeFacts(options.Config, () => Volatile.Read(ref advertised), () => metrics.Uptime) { OpenPorts = options.OpenPorts };
+        var facts = new NodeFacts(options.Config, () => Volatile.Read(ref advertised), () => metrics.Uptime);
         await using var grpc = new GrpcServer(GrpcOptions(options, gate, metrics), Services(broker, facts, options, grpcHealth), loggers);
         if ((gate.Open(broker.Access) ?? await BindAsync(() => grpc.StartAsync(), options, ConfigTable.ListenGrpc)
             ?? await kafka.OpenAsync(broker)) is { } doorFault)
@@ -284,7 +284,7 @@ internal static class ServerNode
         new ConsumerService(broker, limits).AddTo(services);
         new TopicsService(broker).AddTo(services);
         new TablesService(broker).AddTo(services);
-        new ClusterService(broker, facts).AddTo(services);
+        new ClusterService(broker, facts with { OpenPorts = options.OpenPorts }).AddTo(services);
         new GroupsService(broker, facts).AddTo(services);
         new AccessService(broker).AddTo(services);
         return services;

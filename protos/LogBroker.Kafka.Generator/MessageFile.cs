@@ -10,8 +10,8 @@ namespace LogBroker.Kafka.Generator;
 ///   Name: type @versions tag N = default
 /// </code>
 /// A type is <c>bool int8 int16 uint16 int32 int64 float64 uuid string bytes records</c> or the name of a struct, whose fields follow
-/// four spaces further in where it comes first; brackets make an array of it. <c>?</c> allows null, <c>?N</c> from version N on. Without versions a
-/// field is there whenever its struct is. Tagged fields with their default are not written.
+/// four spaces further in where it comes first; brackets make an array of it. <c>?</c> allows null, <c>?N</c> from version N on.
+/// Without versions a field is there whenever its struct is. Tagged fields with their default are not written.
 /// </summary>
 internal sealed class MessageFile
 {

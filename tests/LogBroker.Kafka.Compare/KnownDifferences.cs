@@ -19,7 +19,7 @@ internal static class KnownDifferences
     [
         // Versions.
         new(@"^versions .*ApiKeys\[\d+\].* \| -$",
-            "APIs are listed when they work: not transactions, authentication, quotas and share groups"),
+            "APIs are listed when they work: not transactions, delegation tokens and share groups"),
         new(@"^versions .*(Supported|Finalized)Features.* \| -$", "features switch on what is not there, such as new transactions"),
 
         // Messages for people.

@@ -11,7 +11,8 @@ internal static class LineProducer
     public static int Run(string servers, string topic, TextReader lines)
     {
         int failures = 0;
-        var config = new ProducerConfig
+        string[] more = Environment.GetEnvironmentVariable("CLIENT_PROPERTIES")?.Split('\n') ?? [];
+        var config = new ProducerConfig(more.Select(line => line.Split('=', 2)).ToDictionary(pair => pair[0], pair => pair[1]))
         {
             BootstrapServers = servers,
             EnableIdempotence = true,

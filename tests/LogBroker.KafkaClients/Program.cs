@@ -3,6 +3,7 @@ using LogBroker.KafkaClients;
 
 const string Usage = """
     Confluent.Kafka and Streamiz as programs. Records are lines: KEY<tab>VALUE.
+    The producer takes further settings from the lines KEY=VALUE of the variable CLIENT_PROPERTIES.
 
       produce SERVERS TOPIC                  writes what comes on standard input, idempotently; ends with 0 when all of it is acknowledged
       consume SERVERS TOPIC GROUP PROTOCOL   prints PARTITION<tab>OFFSET<tab>KEY<tab>VALUE until SIGTERM; PROTOCOL is classic or consumer

@@ -30,7 +30,12 @@ internal sealed record LoadTarget(string Servers, string Topic, Scenario Scenari
     /// <summary>
     /// A client for one producer or reader. Each has its own, and so its own connections, as if they were different programs.
     /// </summary>
-    public LogBrokerClient Connect() => new(new LogBrokerClientOptions { Servers = Servers, ClientId = "bench" });
+    public LogBrokerClient Connect() => new(
+        (Environment.GetEnvironmentVariable("LOGBROKER_TLS_CA") is null ? new() : LogBrokerClientOptions.FromEnvironment()) with
+        {
+            Servers = Servers,
+            ClientId = "bench",
+        });
 
     /// <summary>The scenario's batching; everything else stays at its default, idempotence included.</summary>
     public ProducerOptions ProducerOptions() => new()

@@ -139,7 +139,9 @@ internal sealed record SecurityOptions
 
         string[] asked = [.. ListOf(config, SecurityKeys.Methods).Select(method => method.ToLowerInvariant())];
         faults.AddRange(asked.Where(method => ProblemOf(method) is not null).Select(method => config.Fault(
-            SecurityKeys.Methods, $"has {ShownValue.Of(method)}, which {ProblemOf(method)}", "give certificate, password, token; or none")));
+            SecurityKeys.Methods,
+            $"has {ShownValue.Of(method)}, which {ProblemOf(method)}",
+            "give certificate, password, token; or none")));
         string[] all = [Identity.ByCertificate, Identity.ByPassword, Identity.ByToken];
         return [.. all.Where(method => ProblemOf(method) is null && (asked.Length == 0 || asked.Contains(method)))];
     }

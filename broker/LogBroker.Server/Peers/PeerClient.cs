@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using System.Security.Authentication;
 using LogBroker.Rpc;
 using Microsoft.Extensions.Logging;
 
@@ -115,6 +116,13 @@ internal sealed class PeerClient(
             if (node.Refused.TryTake(out long more))
             {
                 PeerLog.DialRefused(log, node.Node.Value, node.Address, PeerLog.Plain(refused.Message), more);
+            }
+        }
+        else if (e.GetBaseException() is AuthenticationException untrusted)
+        {
+            if (node.Refused.TryTake(out long more))
+            {
+                PeerLog.DialRefused(log, node.Node.Value, node.Address, PeerLog.Plain(untrusted.Message), more);
             }
         }
         else if (node.Unreachable.TryTake(out long more))

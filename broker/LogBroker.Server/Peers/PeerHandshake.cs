@@ -145,7 +145,8 @@ internal sealed class PeerHandshake(PeerTransportSettings settings, PeerIdentity
         }
     }
 
-    private static ByteString MacOf(PeerSecret? secret, ReadOnlySpan<byte> role, PeerFacts dialer, PeerFacts dialed, NodeId expected) => secret is not null
+    private static ByteString MacOf(
+        PeerSecret? secret, ReadOnlySpan<byte> role, PeerFacts dialer, PeerFacts dialed, NodeId expected) => secret is not null
         ? UnsafeByteOperations.UnsafeWrap(PeerFacts.Prove(secret, role, dialer, dialed, expected))
         : ByteString.Empty;
 

@@ -16,7 +16,9 @@ internal readonly struct AuditedChanges(IBroker broker, Caller caller, Cancellat
             + string.Join(", ", command.Set.Select(set => $"{set.Key}={set.Value}").Concat(command.Unset.Select(key => $"unset {key}"))));
 
     public async Task<Result<TopicDescription>> AddPartitions(AddPartitionsCommand command) => Audit(
-        await broker.AddPartitions(command, cancellation), command.ValidateOnly, $"gave topic {command.Topic} {command.Partitions} partitions");
+        await broker.AddPartitions(command, cancellation),
+        command.ValidateOnly,
+        $"gave topic {command.Topic} {command.Partitions} partitions");
 
     public async Task<Result<TopicId>> DeleteTopic(string topic, TopicId? id, bool validateOnly) =>
         Audit(await broker.DeleteTopic(topic, id, validateOnly, cancellation), validateOnly, $"deleted topic {topic}");

@@ -39,22 +39,22 @@ public sealed class ClusterConfigurationTests : IDisposable
     public void Input50_what_cannot_be_a_cluster_is_refused(string what, string[] flags, string said)
     {
         Assert.NotEmpty(what);
-        Assert.Null(From(flags, out var faults));
+        Assert.Null(ServerFlags.Read(flags, out var faults));
         Assert.Contains(said, Assert.Single(faults).ToString(), StringComparison.Ordinal);
     }
 
     [Fact]
     public void The_own_entry_says_where_to_listen_unless_it_is_said_apart()
     {
-        var two = From(["--cluster", Three, "--node-id", "2"], out _)!.Cluster!;
+        var two = ServerFlags.Read(["--cluster", Three, "--node-id", "2"], out _)!.Cluster!;
         Assert.Equal(["1", "2", "3"], two.Nodes.Select(n => n.Node.ToString()));
         Assert.Equal("127.0.0.1:17072", Assert.Single(two.EndPoints).ToString());
         Assert.Same(ConfigTable.ClusterPeers, two.EndPointsKey);
         Assert.Empty(two.Warnings);
-        var apart = From(["--cluster", Three, "--peer", "127.0.0.1:0"], out _)!.Cluster!;
+        var apart = ServerFlags.Read(["--cluster", Three, "--peer", "127.0.0.1:0"], out _)!.Cluster!;
         Assert.Equal("127.0.0.1:0", Assert.Single(apart.EndPoints).ToString());
-        Assert.Equal("127.0.0.1:7071", From(["--cluster", "1@127.0.0.1"], out _)!.Cluster!.Nodes[0].PeerAddress);
-        Assert.Null(From([], out _)!.Cluster);
+        Assert.Equal("127.0.0.1:7071", ServerFlags.Read(["--cluster", "1@127.0.0.1"], out _)!.Cluster!.Nodes[0].PeerAddress);
+        Assert.Null(ServerFlags.Read([], out _)!.Cluster);
     }
 
     [Fact]
@@ -62,14 +62,14 @@ public sealed class ClusterConfigurationTests : IDisposable
     {
         string file = Secret("  0123456789abcdef\n", UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.OtherRead);
         string[] flags = ["--cluster", "1@192.0.2.1:17071,2@192.0.2.2:17071", "--peer", "0.0.0.0:17071", "--peer-secret-file", file];
-        var cluster = From(flags, out _)!.Cluster!;
+        var cluster = ServerFlags.Read(flags, out _)!.Cluster!;
         Assert.Collection(
             cluster.Warnings,
             line => Assert.Contains("2 nodes survive no more failures than 1", line, StringComparison.Ordinal),
             line => Assert.Contains("chmod 600", line, StringComparison.Ordinal),
             line => Assert.Contains("not encrypted", line, StringComparison.Ordinal));
         string closed = Secret("0123456789abcdef", UnixFileMode.UserRead | UnixFileMode.UserWrite);
-        Assert.Empty(From(["--cluster", Three, "--peer-secret-file", closed], out _)!.Cluster!.Warnings);
+        Assert.Empty(ServerFlags.Read(["--cluster", Three, "--peer-secret-file", closed], out _)!.Cluster!.Warnings);
     }
 
     [Fact]
@@ -80,7 +80,7 @@ public sealed class ClusterConfigurationTests : IDisposable
         Assert.Equal(0, listed.ExitCode);
         Assert.Contains(file, listed.Output, StringComparison.Ordinal);
         Assert.DoesNotContain("well kept", listed.Output + listed.Error, StringComparison.Ordinal);
-        var options = From(["--cluster", Three, "--peer-secret-file", file], out _)!;
+        var options = ServerFlags.Read(["--cluster", Three, "--peer-secret-file", file], out _)!;
         Assert.DoesNotContain("well kept", options.ToString() + options.Cluster, StringComparison.Ordinal);
     }
 
@@ -102,18 +102,6 @@ public sealed class ClusterConfigurationTests : IDisposable
     }
 
     public void Dispose() => _directory.Dispose();
-
-    private static BrokerOptions? From(string[] flags, out IReadOnlyList<ConfigFault> faults)
-    {
-        var written = flags.Chunk(2).Select(pair => new WrittenValue(
-            ConfigTable.All.Single(key => key.ShortFlag == pair[0] || key.Flag == pair[0]).Name,
-            pair[1],
-            ConfigOrigin.Flag,
-            "flag " + pair[0]));
-        var config = ConfigLoader.Load(null, new Hashtable(), written, out faults);
-        Assert.NotNull(config);
-        return BrokerOptions.From(config, null, out faults);
-    }
 
     private string Secret(string content, UnixFileMode mode)
     {

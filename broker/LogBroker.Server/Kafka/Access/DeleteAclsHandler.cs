@@ -13,7 +13,8 @@ internal sealed class DeleteAclsHandler(IBroker broker)
         DeleteAclsRequest request, Caller caller, BrokerError? refusal, short version, CancellationToken cancellation)
     {
         AccessRuleFilter[] filters = Array.ConvertAll(request.Filters, f => KafkaAcls.FilterOf(
-            f.ResourceTypeFilter, f.ResourceNameFilter, f.PatternTypeFilter, f.PrincipalFilter, f.HostFilter, f.Operation, f.PermissionType));
+            f.ResourceTypeFilter, f.ResourceNameFilter, f.PatternTypeFilter,
+            f.PrincipalFilter, f.HostFilter, f.Operation, f.PermissionType));
         AdminError error = KafkaAcls.Refusal(caller, AccessOperation.Alter, refusal);
         AccessRule[] deleted = [];
         if (!error.IsError)

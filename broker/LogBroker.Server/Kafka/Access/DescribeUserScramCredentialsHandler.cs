@@ -23,7 +23,8 @@ internal sealed class DescribeUserScramCredentialsHandler(IBroker broker)
         });
     }
 
-    private static DescribeUserScramCredentialsResponse.DescribeUserScramCredentialsResult Tell(AccessState state, string user, bool isTwice)
+    private static DescribeUserScramCredentialsResponse.DescribeUserScramCredentialsResult Tell(
+        AccessState state, string user, bool isTwice)
     {
         ScramMechanism[] mechanisms = isTwice ? [] : [.. state.MechanismsOf(user)];
         AdminError error = isTwice ? AdminErrors.Because(KafkaError.DuplicateResource, "the user is in the request twice")

@@ -18,9 +18,10 @@ internal static class KafkaAcls
     /// Why the caller cannot work on rules. Without authentication they are switched off: consoles take this very error for that, and any
     /// other for a failure.
     /// </summary>
-    public static AdminError Refusal(Caller caller, AccessOperation operation, BrokerError? other) => caller.Visit.Gate.Options.Authenticates
-        ? AdminErrors.Of(caller.CheckCluster(operation) ?? other)
-        : AdminErrors.Because(KafkaError.SecurityDisabled, "there are no access rules: whoever can connect may do everything");
+    public static AdminError Refusal(Caller caller, AccessOperation operation, BrokerError? other) =>
+        caller.Visit.Gate.Options.Authenticates
+            ? AdminErrors.Of(caller.CheckCluster(operation) ?? other)
+            : AdminErrors.Because(KafkaError.SecurityDisabled, "there are no access rules: whoever can connect may do everything");
 
     /// <summary>A filter of a request.</summary>
     public static AccessRuleFilter FilterOf(

@@ -74,7 +74,7 @@ internal sealed class DescribeTopicPartitionsHandler(KafkaCluster cluster)
                 Name = name,
                 IsInternal = TopicName.IsInternal(name),
                 Partitions = [],
-                };
+            };
         }
 
         int count = Math.Clamp(places.Partitions.Count - first, 0, room);
@@ -85,7 +85,7 @@ internal sealed class DescribeTopicPartitionsHandler(KafkaCluster cluster)
             TopicId = places.Topic.Id.Value,
             IsInternal = places.Topic.IsInternal,
             Partitions = [.. Enumerable.Range(first, count).Select(i => Tell(i, places.Partitions[i], nodes))],
-            };
+        };
     }
 
     private static DescribeTopicPartitionsResponse.DescribeTopicPartitionsResponsePartition Tell(

@@ -126,7 +126,8 @@ internal sealed class KafkaClientConnection : IDisposable
     {
         string bytes = call.Header.Key == (short)KafkaApi.Fetch ? QuotaKeys.ConsumerByteRate : QuotaKeys.ProducerByteRate;
         bool hasRecords = (KafkaApi)call.Header.Key is KafkaApi.Fetch or KafkaApi.Produce;
-        if (_client.SignIn.Caller is null || !(call.Throttle.Owes(QuotaKeys.RequestPercentage) || (hasRecords && call.Throttle.Owes(bytes))))
+        if (_client.SignIn.Caller is null
+            || !(call.Throttle.Owes(QuotaKeys.RequestPercentage) || (hasRecords && call.Throttle.Owes(bytes))))
         {
             return;
         }

@@ -46,7 +46,8 @@ public sealed class KafkaDoorTests
     public async Task It_opens_again_at_the_same_address()
     {
         using var metrics = new ServerMetrics(TimeProvider.System);
-        await using var door = new KafkaDoor(OptionsOf(("Listen:Kafka", "127.0.0.1:0")), OpenGate.Gate, metrics, NullLoggerFactory.Instance);
+        await using var door = new KafkaDoor(
+            OptionsOf(("Listen:Kafka", "127.0.0.1:0")), OpenGate.Gate, metrics, NullLoggerFactory.Instance);
         await door.OpenAsync(Handlers);
         string address = door.Advertised;
         await door.CloseAsync(TimeSpan.Zero);

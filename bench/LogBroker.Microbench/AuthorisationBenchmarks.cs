@@ -1,0 +1,44 @@
+using System.Net;
+using BenchmarkDotNet.Attributes;
+using LogBroker.Cluster;
+using LogBroker.Protocol;
+using LogBroker.Server;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace LogBroker.Microbench;
+
+/// <summary>What a batch or a fetched partition pays for its right, and what the first question of a connection costs.</summary>
+[MemoryDiagnoser]
+public class AuthorisationBenchmarks : IAccess
+{
+    private const string Topic = "orders-7.europe";
+
+    private Caller _caller = null!;
+
+    [Params(10, 100_000)]
+    public int Rules { get; set; }
+
+    public AccessState State { get; private set; } = AccessState.Empty;
+
+    public bool IsKnown => true;
+
+    [GlobalSetup]
+    public void Setup()
+    {
+        var rule = new AccessRule("User:shop", AccessOperation.Write, AccessResource.Topic, "") { Pattern = AccessPattern.Prefixed };
+        State = State.With(Enumerable.Range(0, Rules).Select(i => new AccessChange.OfRule(rule with { Name = $"orders-{i}." }, true)));
+        var options = new SecurityOptions { Methods = [Identity.ByCertificate], DataDirectory = "none" };
+        var gate = new Gatekeeper(options, TimeProvider.System, NullLoggerFactory.Instance);
+        gate.Open(this);
+        _caller = new Caller(new Visit(gate, Door.Kafka, IPAddress.Loopback), new Identity("shop", Identity.ByCertificate));
+    }
+
+    [Benchmark]
+    public BrokerError? Again() => _caller.CheckTopic(AccessOperation.Write, Topic);
+
+    [Benchmark]
+    public int First() => State.Rules.OperationsOn("User:shop", IPAddress.Loopback, AccessResource.Topic, Topic);
+
+    public Task<Result<AccessChange[]>> Change(Func<AccessState, IEnumerable<AccessChange>> plan, CancellationToken cancellation) =>
+        throw new NotSupportedException();
+}

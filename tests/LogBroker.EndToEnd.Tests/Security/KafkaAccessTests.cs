@@ -1,0 +1,89 @@
+using System.Text;
+using Confluent.Kafka;
+using Confluent.Kafka.Admin;
+using LogBroker.Client;
+using LogBroker.Kafka;
+using LogBroker.KafkaWire;
+
+namespace LogBroker.EndToEnd.Tests;
+
+/// <summary>Kafka's admin API works on the same users, rules and quotas as the SDK.</summary>
+[Collection(SecuredDefinition.Name)]
+public sealed class KafkaAccessTests(SecuredServer secured)
+{
+    [Fact]
+    public async Task Confluent_signs_in_with_a_token_and_administers_users_and_rules()
+    {
+        var config = new AdminClientConfig
+        {
+            BootstrapServers = secured.Server.KafkaAddress,
+            SecurityProtocol = SecurityProtocol.SaslSsl,
+            SslCaLocation = secured.AuthorityFile,
+            SaslMechanism = SaslMechanism.OAuthBearer,
+        };
+        using IAdminClient admin = new AdminClientBuilder(config).SetOAuthBearerTokenRefreshHandler(
+            (client, _) => client.OAuthBearerSetToken(secured.Provider.Token("admin"), TestProvider.In(3600) * 1000, "admin")).Build();
+        var user = new UserScramCredentialUpsertion
+        {
+            User = "made",
+            Password = Encoding.UTF8.GetBytes(SecuredServer.Password),
+            ScramCredentialInfo = new() { Mechanism = ScramMechanism.ScramSha512, Iterations = 5000 },
+        };
+        var rule = new AclBinding
+        {
+            Pattern = new() { Type = ResourceType.Topic, Name = "made-", ResourcePatternType = ResourcePatternType.Prefixed },
+            Entry = new() { Principal = "User:made", Host = "*", Operation = AclOperation.All, PermissionType = AclPermissionType.Allow },
+        };
+        await admin.AlterUserScramCredentialsAsync([user]);
+        await admin.CreateAclsAsync([rule]);
+
+        await using LogBrokerClient made = secured.Client(Credentials.Password("made", SecuredServer.Password));
+        await made.Topics.EnsureAsync("made-here");
+        var described = Assert.Single((await admin.DescribeUserScramCredentialsAsync(["made"])).UserScramCredentialsDescriptions);
+        Assert.Equal(5000, Assert.Single(described.ScramCredentialInfos).Iterations);
+        AclBindingFilter filter = rule.ToFilter();
+        (filter.PatternFilter.Name, filter.PatternFilter.ResourcePatternType) = ("made-here", ResourcePatternType.Match);
+        Assert.Equal([rule], (await admin.DescribeAclsAsync(filter)).AclBindings);
+        Assert.Equal([rule], (await admin.DeleteAclsAsync([filter]))[0].AclBindings);
+        Assert.Empty(await made.Topics.ListAsync());
+    }
+
+    [Fact]
+    public async Task The_most_specific_quota_counts()
+    {
+        await using KafkaConnection admin = await secured.KafkaAsync(secured.Authority.Issue("admin"));
+        AlterClientQuotasRequest.EntryData Entry(string? clientId, string key, double value) => new()
+        {
+            Entity = [new() { EntityType = "user", EntityName = "ranked" }, new() { EntityType = "client-id", EntityName = clientId }],
+            Ops = [new() { Key = key, Value = value }],
+        };
+        var change = new AlterClientQuotasRequest
+        {
+            Entries = [Entry(null, "producer_byte_rate", 1), Entry("fast", "producer_byte_rate", 1e9), Entry("slow", "unknown", 1)],
+        };
+        Assert.Equal([0, 0, 42], (await admin.AskAsync<AlterClientQuotasResponse>(change, 1)).Entries.Select(e => (int)e.ErrorCode));
+        var defaults = new DescribeClientQuotasRequest { Components = [new() { EntityType = "client-id", MatchType = 1 }] };
+        Assert.Equal(1, Assert.Single((await admin.AskAsync<DescribeClientQuotasResponse>(defaults, 1)).Entries!).Values[0].Value);
+
+        await using KafkaConnection kafka = await secured.KafkaAsync(secured.Authority.Issue("ranked"));
+        foreach (string clientId in (string[])["fast", "slow"])
+        {
+            kafka.ClientId = clientId;
+            ProduceResponse answer = await kafka.AskAsync<ProduceResponse>(new ProduceRequest { Acks = 1 }, 9);
+            Assert.Equal(clientId == "slow", answer.ThrottleTimeMs > 0);
+        }
+    }
+
+    [Fact]
+    public async Task The_fetch_session_of_another_user_does_not_exist()
+    {
+        string topic = await secured.UserAsync("session");
+        await using KafkaConnection owner = await secured.KafkaAsync(secured.Authority.Issue(topic));
+        await using KafkaConnection other = await secured.KafkaAsync(secured.Authority.Issue("other"));
+        var first = new FetchRequest { SessionEpoch = 0, Topics = [new() { Topic = topic, Partitions = [new()] }] };
+        var next = new FetchRequest { SessionEpoch = 1, SessionId = (await owner.AskAsync<FetchResponse>(first, 12)).SessionId };
+
+        Assert.Equal((short)KafkaError.FetchSessionIdNotFound, (await other.AskAsync<FetchResponse>(next, 12)).ErrorCode);
+        Assert.Equal(0, (await owner.AskAsync<FetchResponse>(next, 12)).ErrorCode);
+    }
+}

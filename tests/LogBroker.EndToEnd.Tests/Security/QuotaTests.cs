@@ -1,0 +1,98 @@
+using System.Buffers;
+using LogBroker.Client;
+using LogBroker.Kafka;
+using LogBroker.KafkaWire;
+using LogBroker.Protocol;
+using LogBroker.TestKit;
+
+namespace LogBroker.EndToEnd.Tests;
+
+/// <summary>Quotas at the doors. They are so low that a client would wait for hours, until the test takes them away.</summary>
+[Collection(SecuredDefinition.Name)]
+public sealed class QuotaTests(SecuredServer secured)
+{
+    [Fact]
+    public async Task A_producer_over_its_quota_waits_at_both_doors_and_others_do_not()
+    {
+        string user = await secured.UserAsync("loud");
+        await secured.Admin.Access.SetQuotaAsync(new(user), QuotaKeys.ProducerByteRate, 10);
+        await using KafkaConnection kafka = await secured.KafkaAsync(secured.Authority.Issue(user));
+        var records = new KafkaRecords(new ReadOnlySequence<byte>(TestBatches.Of(1, 10_000)));
+        var request = new ProduceRequest
+        {
+            Acks = -1,
+            TimeoutMs = 30_000,
+            TopicData = [new() { Name = user, PartitionData = [new() { Records = records }] }],
+        };
+        Assert.InRange((await kafka.AskAsync<ProduceResponse>(request, 9)).ThrottleTimeMs, 1_000_000, 1_020_000);
+
+        Task<ProduceResponse> second = kafka.AskAsync<ProduceResponse>(request, 9);
+        await using LogBrokerClient client = secured.Client(Credentials.Password(user, SecuredServer.Password));
+        await using var producer = client.CreateProducer<string, string>(user);
+        var third = producer.ProduceAsync("k", "waits").AsTask();
+        await UntilWaitedAsync(QuotaKeys.ProducerByteRate, seconds: 3);
+        await using var other = secured.Admin.CreateProducer<string, string>(user);
+        Assert.Equal(1, (await other.ProduceAsync("k", "passes")).Offset);
+
+        await secured.Admin.Access.DeleteQuotaAsync(new(user), QuotaKeys.ProducerByteRate);
+        Assert.Equal([2, 3], new[] { (await second).Responses[0].PartitionResponses[0].BaseOffset, (await third).Offset }.Order());
+    }
+
+    [Fact]
+    public async Task A_reader_over_its_quota_gets_nothing_on_a_new_connection_either()
+    {
+        string user = await secured.UserAsync("greedy");
+        await using var producer = secured.Admin.CreateProducer<string, string>(user);
+        await producer.ProduceAsync("k", new string('v', 10_000));
+        await secured.Admin.Access.SetQuotaAsync(new(user), QuotaKeys.ConsumerByteRate, 1);
+        await using LogBrokerClient client = secured.Client(Credentials.Password(user, SecuredServer.Password));
+        await client.ReadAsync<string, string>(user, Position.Start).FirstAsync();
+
+        await using KafkaConnection kafka = await secured.KafkaAsync(secured.Authority.Issue(user));
+        IKafkaMessage fetch = new SampleRequests(user, "", default).Of(KafkaApi.Fetch);
+        Assert.True(await kafka.AskAsync<FetchResponse>(fetch, 12) is { Responses: [], ThrottleTimeMs: > 0 });
+        await secured.Admin.Access.DeleteQuotaAsync(new(user), QuotaKeys.ConsumerByteRate);
+        Assert.NotEqual(0, (await kafka.AskAsync<FetchResponse>(fetch, 12)).Responses[0].Partitions[0].Records.Length);
+    }
+
+    [Fact]
+    public async Task Requests_wait_when_their_time_is_used_up()
+    {
+        var entity = new QuotaEntity(ClientId: "chatty");
+        await secured.Admin.Access.SetQuotaAsync(entity, QuotaKeys.RequestPercentage, 1e-9);
+        await using KafkaConnection kafka = await secured.KafkaAsync(secured.Authority.Issue("anybody"));
+        kafka.ClientId = "chatty";
+        await AskAsync(kafka);
+        Task second = AskAsync(kafka);
+
+        await UntilWaitedAsync(QuotaKeys.RequestPercentage, seconds: 1);
+        Assert.False(second.IsCompleted);
+        await secured.Admin.Access.DeleteQuotaAsync(entity, QuotaKeys.RequestPercentage);
+        await second;
+    }
+
+    [Theory]
+    [InlineData(QuotaKeys.MaxConnections, 1)]
+    [InlineData(QuotaKeys.ConnectionCreationRate, 0.001)]
+    public async Task One_connection_too_many_is_turned_away(string key, double limit)
+    {
+        await secured.Admin.Access.SetQuotaAsync(new(User: key), key, limit);
+        await using KafkaConnection first = await secured.KafkaAsync(secured.Authority.Issue(key));
+        await using KafkaConnection second = await secured.KafkaAsync(secured.Authority.Issue(key));
+        await AskAsync(first);
+
+        await Assert.ThrowsAsync<EndOfStreamException>(() => AskAsync(second));
+        await AskAsync(first);
+        await secured.LoggedAsync(key, "is used up");
+    }
+
+    private static Task<MetadataResponse> AskAsync(KafkaConnection kafka) => kafka.AskAsync<MetadataResponse>(new MetadataRequest(), 12);
+
+    private async Task UntilWaitedAsync(string key, int seconds)
+    {
+        using HttpClient http = secured.Http(secured.Authority.Issue("admin"));
+        string series = $"logbroker_throttle_seconds_total{{quota=\"{key}\"}} ";
+        await Wait.UntilAsync(async () => (await http.GetStringAsync("/metrics")).Split('\n')
+            .Any(line => line.StartsWith(series, StringComparison.Ordinal) && double.Parse(line[series.Length..]) >= seconds));
+    }
+}

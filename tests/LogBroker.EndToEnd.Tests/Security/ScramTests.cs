@@ -1,0 +1,84 @@
+using System.Net;
+using LogBroker.Cluster;
+using LogBroker.Server;
+using Microsoft.Extensions.Time.Testing;
+
+namespace LogBroker.EndToEnd.Tests;
+
+/// <summary>The SCRAM exchange, with the example of RFC 7677, section 3; and what failures cost.</summary>
+public sealed class ScramTests
+{
+    private const string Own = "rOprNGfwEbeRWgbNEkqO";
+    private const string Servers = "%hvYDpWUa2RaTCAfuxFIlj)hNlF$k0";
+    private const string Salt = "W22ZaJ0SNY7soEsUEjb6gQ==";
+    private const string First = $"r={Own}{Servers},s={Salt},i=4096";
+
+    private static readonly ScramMechanism Scram = ScramMechanism.All[0];
+    private static readonly ScramCredential Credential = Scram.CredentialOf("pencil", Convert.FromBase64String(Salt), 4096);
+    private static readonly AccessState State = AccessState.Empty.With([new AccessChange.OfUser("user", Scram, Credential)]);
+
+    [Fact]
+    public async Task The_example_of_the_RFC()
+    {
+        (string answer, Proof? proof) = await FinishAsync($"c=biws,r={Own}{Servers},p=dHzbZapWIk4jUhN+Ute9ytag9zjfMHgsqmmiz7AndVQ=");
+        Assert.Equal(("v=6rriTRBi23WpRR/wtup+mMhUZUn/dB5nLTJRsjl95G4=", "User:user"), (answer, proof!.Identity!.Principal));
+    }
+
+    /// <summary>Nonce and header are checked (redpanda #3015), and old librdkafka may double its part (kcat #462).</summary>
+    [Theory]
+    [InlineData($"c=biws,r={Own}{Own}{Servers}", "pencil", true)]
+    [InlineData($"c=biws,r={Own}{Servers}", "eraser", false)]
+    [InlineData($"c=biws,r={Own}", "pencil", false)]
+    [InlineData($"c=eSws,r={Own}{Servers}", "pencil", false)]
+    public async Task The_last_message_must_fit_the_first(string last, string password, bool isTaken)
+    {
+        byte[] salted = System.Security.Cryptography.Rfc2898DeriveBytes.Pbkdf2(password, Credential.Salt, 4096, Scram.Algorithm, 32);
+        byte[] key = Scram.Hmac(salted, "Client Key"u8);
+        byte[] signature = Scram.Hmac(Scram.Hash(key), System.Text.Encoding.UTF8.GetBytes($"n=user,r={Own},{First},{last}"));
+        (_, Proof? proof) = await FinishAsync($"{last},p={Convert.ToBase64String([.. key.Zip(signature, (a, b) => (byte)(a ^ b))])}");
+        Assert.Equal(isTaken, proof!.Identity is not null);
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("n,,n=,r=abc")]
+    [InlineData("n,a=admin,n=user,r=abc")]
+    [InlineData("p=tls-unique,,n=user,r=abc")]
+    public async Task A_malformed_first_message_is_answered(string message) =>
+        Assert.Contains("must be n,,n=USER", (await Exchange().StepAsync(message, default)).Proof!.Problem, StringComparison.Ordinal);
+
+    [Fact]
+    public async Task An_unknown_user_has_the_same_salt_each_time() =>
+        Assert.Equal(await Exchange().StepAsync("n,,n=nobody,r=a", default), await Exchange().StepAsync("n,,n=nobody,r=a", default));
+
+    [Theory]
+    [InlineData("user")]
+    [InlineData("nobody")]
+    public async Task Failures_take_the_same_time_and_after_three_every_attempt_waits(string user)
+    {
+        var time = new FakeTimeProvider();
+        var passwords = new Passwords(() => State, time);
+        for (int i = 0; i < 3; i++)
+        {
+            Task<Proof> failure = passwords.CheckAsync(user, "wrong", IPAddress.Loopback, default);
+            time.Advance(TimeSpan.FromMilliseconds(99));
+            Assert.False(failure.IsCompleted);
+            time.Advance(TimeSpan.FromMilliseconds(1));
+            Assert.Null((await failure).Identity);
+        }
+
+        Task<Proof> slowed = passwords.CheckAsync(user, "pencil", IPAddress.Loopback, default);
+        time.Advance(TimeSpan.FromMilliseconds(999));
+        Assert.False(slowed.IsCompleted);
+        Assert.NotNull((await passwords.CheckAsync("user", "pencil", IPAddress.IPv6Loopback, default)).Identity);
+    }
+
+    private static ScramExchange Exchange() => new(Scram, new(() => State, TimeProvider.System), IPAddress.Loopback) { Nonce = Servers };
+
+    private static async Task<(string, Proof?)> FinishAsync(string last)
+    {
+        ScramExchange exchange = Exchange();
+        Assert.Equal(First, (await exchange.StepAsync($"n,,n=user,r={Own}", default)).Answer);
+        return await exchange.StepAsync(last, default);
+    }
+}

@@ -1,0 +1,107 @@
+using System.Collections;
+using System.Security.Cryptography.X509Certificates;
+using System.Text;
+using LogBroker.Server;
+using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
+
+namespace LogBroker.EndToEnd.Tests;
+
+/// <summary>Configuration and files of a secured node: what is refused, and what happens when they change.</summary>
+public sealed class SecurityFilesTests : IDisposable
+{
+    private const string Cluster = "--cluster 1@127.0.0.1:17071,2@127.0.0.1:17072,3@127.0.0.1:17073";
+
+    private readonly TestDirectory _directory = new();
+    private readonly TestAuthority _authority = new();
+
+    public SecurityFilesTests()
+    {
+        _authority.Write(_directory.File("good"), _authority.Issue("node", ["127.0.0.1"], node: 1));
+        _authority.Write(_directory.File("expired"), _authority.Issue("node", ["127.0.0.1"], fromDay: -2, untilDay: -1));
+        _authority.Write(_directory.File("foreign"), new TestAuthority("foreign").Issue("node", ["127.0.0.1"]));
+    }
+
+    [Theory]
+    [InlineData("--tls-dir ./missing", "tls.crt does not exist")]
+    [InlineData("--tls-dir ./expired", "tls.crt expired at")]
+    [InlineData("--tls-dir ./good --host 127.0.0.2", "is not for the host 127.0.0.2; it names 127.0.0.1")]
+    [InlineData("--tls-dir ./good --tls-key ./expired/tls.key", "is not the RSA or ECDSA key of")]
+    [InlineData("--tls-dir ./good --tls-key ./good/tls.crt", "has no private key")]
+    [InlineData("--tls-cert ./good/tls.crt", "--tls-key")]
+    [InlineData($"--tls-dir ./good --node-id 2 {Cluster}", "is that of node 1, not of node 2")]
+    [InlineData($"--tls-dir ./foreign {Cluster}", "not a trusted authority")]
+    [InlineData($"--tls-dir ./good --peer-tls prefer --peer 0.0.0.0:17071 {Cluster}", "prove nothing without a secret")]
+    [InlineData("--super-user admin", "has no effect without TLS")]
+    [InlineData("--host 127.0.0.1:7070", "without a port")]
+    [InlineData("--tls-dir ./good --auth:methods token", "needs Auth:TokenIssuer")]
+    [InlineData("--tls-dir ./good --auth:methods password,none", "is no method")]
+    [InlineData("--tls-dir ./good --auth:tokenissuer http://login.example", "https")]
+    [InlineData("--tls-dir ./good --auth:methods none --http 0.0.0.0:7080", "--insecure")]
+    [InlineData("--tls-dir ./good --tls:clients false --http 0.0.0.0:7080", "--insecure")]
+    public void What_would_not_be_secure_or_would_not_work_is_refused(string flags, string said)
+    {
+        Assert.Null(From(flags, out IReadOnlyList<ConfigFault> faults));
+        Assert.Contains(said, Assert.Single(faults).ToString(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Ports_beyond_loopback_are_secured_or_named_as_open()
+    {
+        Assert.Empty(From($"--tls-dir ./good --http 0.0.0.0:7080 --peer 0.0.0.0:17071 {Cluster}", out _)!.OpenPorts);
+        Assert.Equal(
+            ["the http port 0.0.0.0:7080 has no TLS and no authentication"], From("--insecure true --http 0.0.0.0:7080", out _)!.OpenPorts);
+    }
+
+    [Theory]
+    [InlineData("utf-8")]
+    [InlineData("utf-16")]
+    public void Files_as_Windows_saves_them(string encoding)
+    {
+        foreach (string file in Directory.GetFiles(_directory.File("good")))
+        {
+            File.WriteAllText(file, File.ReadAllText(file).TrimEnd().ReplaceLineEndings("\r\n"), Encoding.GetEncoding(encoding));
+        }
+
+        Assert.NotNull(From($"--tls-dir ./good {Cluster}", out _));
+    }
+
+    /// <summary>Kubernetes swaps a link, which other brokers have missed until the certificate expired (redpanda #9976).</summary>
+    [Fact]
+    public void A_swapped_link_renews_and_bad_files_change_nothing()
+    {
+        string link = _directory.File("link");
+        Directory.CreateSymbolicLink(link, "good");
+        (TlsFiles files, TlsMaterial first) = From("--tls-dir ./link", out _)!.Security.Tls!.Value;
+        var time = new FakeTimeProvider(DateTimeOffset.UtcNow);
+        using var certificates = new TlsCertificates(files, first, time, NullLogger.Instance);
+        X509Certificate2 Swap(string target)
+        {
+            File.Delete(link);
+            Directory.CreateSymbolicLink(link, target);
+            time.Advance(TimeSpan.FromSeconds(2));
+            return certificates.Current.Identity.TargetCertificate;
+        }
+
+        Assert.Equal(first.Identity.TargetCertificate, Swap("expired"));
+        Assert.Contains("are not used", certificates.Problem, StringComparison.Ordinal);
+        X509Certificate2 aged = _authority.Issue("node", fromDay: -360, untilDay: 5);
+        Assert.Equal(aged, Swap(_authority.Write(_directory.File("aged"), aged)));
+        Assert.Contains("expires at", certificates.Problem, StringComparison.Ordinal);
+        Swap("good");
+        Assert.Null(certificates.Problem);
+    }
+
+    [Fact]
+    public void The_audit_log_keeps_four_old_files()
+    {
+        var file = new AuditFile(_directory.File("audit"), TimeProvider.System, NullLogger.Instance, bytesMax: 1);
+        Array.ForEach("1234567"u8.ToArray(), line => file.Append([line]));
+        Assert.Equal("76543", string.Concat(Directory.GetFiles(_directory.Path, "audit*").Order().Select(File.ReadAllText)));
+    }
+
+    public void Dispose() => _directory.Dispose();
+
+    private BrokerOptions? From(string flags, out IReadOnlyList<ConfigFault> faults) =>
+        ServerFlags.Read([.. flags.Split(' ').Select(word => word is ['.', '/', .. var name] ? _directory.File(name) : word)], out faults);
+}

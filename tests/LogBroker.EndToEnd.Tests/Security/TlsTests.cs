@@ -1,0 +1,80 @@
+using System.Net;
+using System.Net.Security;
+using System.Net.Sockets;
+using System.Security.Authentication;
+using System.Security.Cryptography.X509Certificates;
+using LogBroker.Kafka;
+using LogBroker.KafkaWire;
+
+namespace LogBroker.EndToEnd.Tests;
+
+/// <summary>TLS at the doors for clients, and the certificates that they refuse.</summary>
+[Collection(SecuredDefinition.Name)]
+public sealed class TlsTests(SecuredServer secured)
+{
+    private static readonly string[] Doors = ["grpc", "kafka", "http"];
+
+    [Theory]
+    [InlineData(SslProtocols.Tls12)]
+    [InlineData(SslProtocols.Tls13)]
+    public Task Every_door_speaks(SslProtocols version) => Assert.AllAsync(Doors, async door =>
+    {
+        SslClientAuthenticationOptions tls = secured.Tls();
+        tls.EnabledSslProtocols = version;
+        await using SslStream stream = await SecuredServer.ConnectAsync(secured.Server.Ready.Fields[door], tls);
+        Assert.Equal(version, stream.SslProtocol);
+    });
+
+    [Theory]
+    [InlineData("expired at")]
+    [InlineData("is not valid before")]
+    [InlineData("is self-signed")]
+    [InlineData("is not a trusted authority")]
+    [InlineData("must have one common name")]
+    public async Task A_bad_certificate_of_a_super_user_is_refused_with_its_fault(string fault)
+    {
+        X509Certificate2 bad = fault switch
+        {
+            "expired at" => secured.Authority.Issue("admin", fromDay: -2, untilDay: -1),
+            "is not valid before" => secured.Authority.Issue("admin", fromDay: 1),
+            "is self-signed" => secured.Authority.Issue("admin", isSelfSigned: true),
+            "must have one common name" => secured.Authority.Issue("admin, CN=guest"),
+            _ => new TestAuthority("issuing authority").Issue("admin"),
+        };
+
+        using HttpClient http = secured.Http(bad);
+        using HttpResponseMessage answer = await http.GetAsync("/metrics");
+        Assert.Equal(HttpStatusCode.Unauthorized, answer.StatusCode);
+        Assert.Contains(fault, await answer.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+        await using KafkaConnection kafka = await secured.KafkaAsync(bad);
+        await Assert.ThrowsAsync<EndOfStreamException>(() => kafka.AskAsync<MetadataResponse>(new MetadataRequest(), 12));
+        await secured.LoggedAsync("kafka port", fault);
+    }
+
+    [Fact]
+    public Task Plaintext_on_a_port_with_TLS_is_named() => Assert.AllAsync(Doors, async door =>
+    {
+        await using NetworkStream stream = await SecuredServer.ConnectAsync(secured.Server.Ready.Fields[door]);
+        await stream.WriteAsync("GET / HTTP/1.1\r\n\r\n"u8.ToArray());
+        await secured.LoggedAsync($"{door} port", "it speaks plaintext");
+    });
+
+    [Fact]
+    public async Task TLS_on_a_port_without_is_named()
+    {
+        await using ServerProcess plain = await ServerProcess.StartAsync();
+        await Assert.AllAsync(
+            Doors, door => Assert.ThrowsAsync<IOException>(() => SecuredServer.ConnectAsync(plain.Ready.Fields[door], secured.Tls())));
+        await Wait.UntilAsync(() => plain.ErrorLines.Count(line => line.Contains("it speaks TLS", StringComparison.Ordinal)) == 3);
+    }
+
+    [Fact]
+    public Task Half_a_handshake_is_ended_and_holds_nobody_up() => Task.WhenAll(Doors.Select(async door =>
+    {
+        await using NetworkStream stream = await SecuredServer.ConnectAsync(secured.Server.Ready.Fields[door]);
+        await stream.WriteAsync(new byte[] { 0x16, 0x03, 0x01, 0x02, 0x00, 0x01 });
+        await using SslStream other = await SecuredServer.ConnectAsync(secured.Server.Ready.Fields[door], secured.Tls());
+        Assert.Equal(0, await stream.ReadAsync(new byte[1]).AsTask().WaitAsync(TestClient.CallTime));
+        await secured.LoggedAsync($"{door} port", "handshake was not completed");
+    }));
+}
