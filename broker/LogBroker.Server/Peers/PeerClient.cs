@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using System.Security.Authentication;
 using LogBroker.Rpc;
 using Microsoft.Extensions.Logging;
 
@@ -55,9 +56,10 @@ internal sealed class PeerClient(
     private async Task LinkAsync(CancellationToken stop)
     {
         // A channel of its own: a lost link leaves no connection behind that the next one would be put on.
-        await using var channel = GrpcChannel.ForAddress("http://" + node.Address, new GrpcChannelOptions
+        await using var channel = GrpcChannel.ForAddress((settings.DialsWithTls ? "https://" : "http://") + node.Address, new()
         {
-            ConnectTimeout = settings.ConnectTime,
+            Tls = settings.DialsWithTls ? () => settings.Tls!.OptionsFor(node.Node, node.Address) : null,
+            ConnectTimeout = settings.DialsWithTls ? settings.HandshakeTime : settings.ConnectTime,
             KeepAlivePingDelay = settings.PingDelay,
             KeepAlivePingTimeout = settings.PingTimeout,
             ReceiveBytesMax = settings.AnswerBytesMax,
@@ -114,6 +116,13 @@ internal sealed class PeerClient(
             if (node.Refused.TryTake(out long more))
             {
                 PeerLog.DialRefused(log, node.Node.Value, node.Address, PeerLog.Plain(refused.Message), more);
+            }
+        }
+        else if (e.GetBaseException() is AuthenticationException untrusted)
+        {
+            if (node.Refused.TryTake(out long more))
+            {
+                PeerLog.DialRefused(log, node.Node.Value, node.Address, PeerLog.Plain(untrusted.Message), more);
             }
         }
         else if (node.Unreachable.TryTake(out long more))
