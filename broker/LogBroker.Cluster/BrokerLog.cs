@@ -109,7 +109,7 @@ internal static partial class BrokerLog
     public static partial void GivenUp(ILogger log, string partition, string position);
 
     [LoggerMessage(3071, LogLevel.Information,
-        "From now on {Feature} are in use: nodes of an older version that does not read them cannot take part any more")]
+        "The feature {Feature} is in use from now on: nodes of an older version that does not read it cannot take part any more")]
     public static partial void FeatureUsed(ILogger log, string feature);
 
     [LoggerMessage(3024, LogLevel.Error, "A metadata record cannot be applied: {Reason}")]

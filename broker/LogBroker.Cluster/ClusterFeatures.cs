@@ -109,7 +109,7 @@ internal sealed class ClusterFeatures(ReplicaEnvironment env, ClusterView cluste
         }
 
         return cluster.FeaturesInUse.Contains(feature) ? null : refusal ?? new BrokerError(
-            ErrorCode.Busy, $"the controller has not noted in time that {ClusterFeatureName.Of(feature)} are in use; try again");
+            ErrorCode.Busy, $"the controller has not noted in time that {Describe(feature)} are in use; try again");
     }
 
     /// <summary>Null when every configured node reads a feature, else one that does not; busy while that is not known.</summary>

@@ -26,8 +26,11 @@ public sealed class AccessTests
     [Fact]
     public async Task TenThousandRulesAreOneChangeAndOutlastARestart()
     {
-        await using TestBroker node = await TestBroker.Open();
+        await using TestBroker node = await TestBroker.Open(with: settings => settings with { MetadataSegmentBytes = 4 << 20 });
         AccessChange[] many = [.. Enumerable.Range(0, 10_000).Select(i => new AccessChange.OfRule(Rule with { Name = $"t{i}" }, true))];
+        Assert.Equal(
+            ErrorCode.LimitExceeded,
+            (await node.Broker.Access.Change(_ => [.. many, .. many, .. many, .. many], default)).Error!.Code);
         Assert.Null((await node.Broker.Access.Change(_ => many, default)).Error);
         await node.Restart();
 

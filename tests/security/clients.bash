@@ -53,7 +53,7 @@ try_java() {
   tool admin configs --alter --user java --add-config 'SCRAM-SHA-512=[password=set-by-java]'
   tool admin acls --add --allow-principal User:java --consumer --topic orders --group java > /dev/null
   says User:java logbroker acl list
-  says by-cli tool java console-consumer --topic orders --group java --from-beginning --max-messages 2
+  says ', 2, ' tool java consumer-perf-test --topic orders --group java --num-records 2 --timeout 60000
   refused "Kafka's tool" 'password is wrong' tool wrong topics --list
 }
 

@@ -79,17 +79,15 @@ internal sealed class MetadataLog(PartitionReplica replica, IBrokerThreads threa
     public async Task<BrokerError?> Change(IReadOnlyList<MetadataRecord> records, long nowMs)
     {
         using var builder = new BatchBuilder(Limits.BatchBytesDefault);
-        foreach (MetadataRecord record in records)
+        bool hasAll = records.All(record => builder.TryAppend(nowMs, OptionalBytes.Null, record.Write()));
+        ReadOnlyMemory<byte> batch = hasAll ? builder.Finish() : default;
+        int bytesMax = Math.Min(Limits.BatchBytesDefault, TopicConfigKeys.BatchBytesMaxOf(replica.Topic.Config));
+        if (!hasAll || batch.Length > bytesMax)
         {
-            if (!builder.TryAppend(nowMs, OptionalBytes.Null, record.Write()))
-            {
-                return new BrokerError(
-                    ErrorCode.LimitExceeded,
-                    $"the change of the metadata is larger than {Limits.BatchBytesDefault} bytes; nothing was changed");
-            }
+            return new BrokerError(
+                ErrorCode.LimitExceeded, $"the change of the metadata is larger than {bytesMax} bytes; nothing was changed: split it");
         }
 
-        ReadOnlyMemory<byte> batch = builder.Finish();
         var sink = new OneOutcome();
         int timeoutMs = settings.Cluster is null ? int.MaxValue : CommitMsMax;
         var command = new ProduceCommand(replica.Name, 0, RequiredAcks.Quorum, timeoutMs, Epoch.None);

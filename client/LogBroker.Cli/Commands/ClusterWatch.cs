@@ -58,7 +58,7 @@ internal sealed class ClusterWatch
     /// <param name="isDone">The condition.</param>
     /// <param name="say">What is shown while waiting.</param>
     /// <param name="ct">Ends it.</param>
-    /// <param name="check">Called before each look; throws when waiting is pointless.</param>
+    /// <param name="check">Called again and again; throws when waiting is pointless.</param>
     /// <exception cref="CliException">With <see cref="ExitCode.Timeout"/>: it did not hold in time.</exception>
     public static async Task<(ClusterView View, ClusterHealth Health)> UntilAsync(
         CommandContext context,
@@ -75,10 +75,9 @@ internal sealed class ClusterWatch
         using ProgressLine? progress = ProgressLine.Start(context, () => (null, "waiting: " + last));
         while (true)
         {
-            check?.Invoke();
             try
             {
-                ClusterView view = await ClusterSurvey.TakeAsync(context, topic: null, ct);
+                ClusterView view = await LookAsync(context, check, ct);
                 var health = ClusterHealth.Of(view);
                 if (isDone(view, health))
                 {
@@ -98,6 +97,27 @@ internal sealed class ClusterWatch
             }
 
             await Task.Delay(WaitInterval, time, ct);
+        }
+    }
+
+    /// <summary>A look at a cluster where nobody answers takes long: the check goes on meanwhile.</summary>
+    private static async Task<ClusterView> LookAsync(CommandContext context, Action? check, CancellationToken ct)
+    {
+        check?.Invoke();
+        using var over = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        Task<ClusterView> look = ClusterSurvey.TakeAsync(context, topic: null, over.Token);
+        try
+        {
+            while (check is not null && await Task.WhenAny(look, Task.Delay(WaitInterval, context.Host.Time)) != look)
+            {
+                check();
+            }
+
+            return await look;
+        }
+        finally
+        {
+            await over.CancelAsync();
         }
     }
 

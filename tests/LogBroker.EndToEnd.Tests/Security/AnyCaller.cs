@@ -34,7 +34,7 @@ internal sealed partial class AnyCaller : IAsyncDisposable
         return new(answer.StatusCode is HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden, await answer.Content.ReadAsStringAsync());
     }
 
-    /// <summary>On the wire every call is a stream in both directions. Reads one answer for each request.</summary>
+    /// <summary>On the wire every call is a stream in both directions. Reads to the status, where there is an end.</summary>
     public async Task<CallOutcome> CallAsync(MethodDescriptor described, params IMessage[] requests)
     {
         Marshaller<Empty> any = Marshaller.Protobuf(Empty.Parser);
@@ -51,7 +51,15 @@ internal sealed partial class AnyCaller : IAsyncDisposable
             }
 
             await call.RequestStream.CompleteAsync();
-            for (int i = 0; i < requests.Length && await call.ResponseStream.MoveNext(); i++)
+        }
+        catch (RpcException)
+        {
+            // It was refused before it had sent all; the responses have the status.
+        }
+
+        try
+        {
+            for (int i = 0; (described.Name != "Watch" || i == 0) && await call.ResponseStream.MoveNext(); i++)
             {
                 text += call.ResponseStream.Current.ToByteString().ToStringUtf8();
             }

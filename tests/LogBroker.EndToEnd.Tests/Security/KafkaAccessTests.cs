@@ -45,7 +45,7 @@ public sealed class KafkaAccessTests(SecuredServer secured)
         (filter.PatternFilter.Name, filter.PatternFilter.ResourcePatternType) = ("made-here", ResourcePatternType.Match);
         Assert.Equal([rule], (await admin.DescribeAclsAsync(filter)).AclBindings);
         Assert.Equal([rule], (await admin.DeleteAclsAsync([filter]))[0].AclBindings);
-        Assert.Empty(await made.Topics.ListAsync());
+        Assert.Empty(await made.Topics.ListAsync().ToListAsync());
     }
 
     [Fact]

@@ -10,4 +10,6 @@ internal static class OpenGate
     public static Gatekeeper Gate { get; } = new(new SecurityOptions(), TimeProvider.System, NullLoggerFactory.Instance);
 
     public static Visit Visit() => new(Gate, Door.Kafka, IPAddress.Loopback);
+
+    public static Caller Caller() => new(Visit(), Identity.Anonymous);
 }

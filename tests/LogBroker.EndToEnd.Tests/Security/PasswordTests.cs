@@ -8,6 +8,7 @@ using LogBroker.Client;
 using LogBroker.Kafka;
 using LogBroker.KafkaWire;
 using LogBroker.Protocol;
+using AutoOffsetReset = Confluent.Kafka.AutoOffsetReset;
 
 namespace LogBroker.EndToEnd.Tests;
 

@@ -44,12 +44,19 @@ public sealed class RightsTests(SecuredServer secured)
         await secured.Admin.Access.CreateRulesAsync(roles.SelectMany(role => role.Rules));
         SampleRequests samples = await CreateAsync("walked");
         Call[] calls = await CallsAsync();
+        await using var admin = new AnyCaller(secured, "admin");
         var wrong = new List<string>();
         foreach (Role role in roles)
         {
             await using var caller = new AnyCaller(secured, role.User);
             foreach (Call call in calls)
             {
+                if (call.Name == nameof(KafkaApi.OffsetDelete))
+                {
+                    // An earlier role may have deleted the last offset, and with it the group.
+                    await admin.AskAsync(KafkaApi.OffsetCommit, samples.Of(KafkaApi.OffsetCommit), 8);
+                }
+
                 CallOutcome outcome = await call.Make(caller, samples);
                 if (outcome.IsRefused == Table[call.Name].All(role.Has))
                 {

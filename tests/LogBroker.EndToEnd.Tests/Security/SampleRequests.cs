@@ -18,6 +18,7 @@ internal sealed record SampleRequests(string Topic, string Group, Guid TopicId)
     public IKafkaMessage Of(KafkaApi api) => api switch
     {
         KafkaApi.DeleteTopics => new DeleteTopicsRequest { TopicNames = [Topic + "-gone"], Topics = [new() { Name = Topic + "-gone" }] },
+        KafkaApi.DeleteGroups => new DeleteGroupsRequest { GroupsNames = [Group + "-gone"] },
         KafkaApi.Metadata => new MetadataRequest { Topics = [new() { Name = Topic }] },
         KafkaApi.SaslHandshake => new SaslHandshakeRequest { Mechanism = "PLAIN" },
         _ => (IKafkaMessage)Fill(TypeOf(api, "Request")),

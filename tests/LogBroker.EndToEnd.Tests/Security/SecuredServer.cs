@@ -42,7 +42,7 @@ public sealed class SecuredServer : IAsyncLifetime
         Authority.Write(NodeDirectory, Authority.Issue("node", ["127.0.0.1"]));
         Server = await ServerProcess.StartAsync(arguments:
         [
-            "--tls-dir", NodeDirectory, "--super-user", "admin", "--auth:tokenissuer", Provider.Issuer, "--logging:level", "Trace",
+            "--tls-dir", NodeDirectory, "--super-user", "admin", "--auth:tokenissuer", Provider.Issuer, "--logging:level", "Debug",
             "--groups:offsetspartitions", "1", "--groups:initialrebalancedelay", "0", "--topicdefaults:partitions", "1",
         ]);
         string admin = Authority.Write(_directory.File("admin"), Authority.Issue("admin"));

@@ -39,7 +39,7 @@ public sealed class TlsTests(SecuredServer secured)
             "is not valid before" => secured.Authority.Issue("admin", fromDay: 1),
             "is self-signed" => secured.Authority.Issue("admin", isSelfSigned: true),
             "must have one common name" => secured.Authority.Issue("admin, CN=guest"),
-            _ => new TestAuthority("issuing authority").Issue("admin"),
+            _ => new TestAuthority("another authority").Issue("admin"),
         };
 
         using HttpClient http = secured.Http(bad);
@@ -49,6 +49,14 @@ public sealed class TlsTests(SecuredServer secured)
         await using KafkaConnection kafka = await secured.KafkaAsync(bad);
         await Assert.ThrowsAsync<EndOfStreamException>(() => kafka.AskAsync<MetadataResponse>(new MetadataRequest(), 12));
         await secured.LoggedAsync("kafka port", fault);
+    }
+
+    [Fact]
+    public async Task A_certificate_that_only_claims_the_authority_gets_nothing()
+    {
+        using HttpClient http = secured.Http(new TestAuthority("issuing authority").Issue("admin"));
+        await Assert.ThrowsAsync<HttpRequestException>(() => http.GetStringAsync("/metrics"));
+        await secured.LoggedAsync("http port", "certificate");
     }
 
     [Fact]

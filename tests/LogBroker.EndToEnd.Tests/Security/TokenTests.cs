@@ -40,7 +40,7 @@ public sealed class TokenTests(SecuredServer secured)
 
         Assert.Equal(HttpStatusCode.Unauthorized, await StatusAsync(token));
         await using KafkaConnection kafka = await secured.KafkaAsync();
-        Assert.Equal("""{"status":"invalid_token"}"""u8, (await SignInAsync(kafka, token)).AuthBytes);
+        Assert.Equal("""{"status":"invalid_token"}"""u8.ToArray(), (await SignInAsync(kafka, token)).AuthBytes);
         SaslAuthenticateResponse last = await SecuredServer.SaslAsync(kafka, "\u0001");
         Assert.Equal(58, last.ErrorCode);
         Assert.Contains(fault, last.ErrorMessage, StringComparison.Ordinal);

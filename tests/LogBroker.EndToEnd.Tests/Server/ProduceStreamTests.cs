@@ -12,7 +12,7 @@ public sealed class ProduceStreamTests
     public async Task A_client_that_does_not_read_its_acks_is_held_back()
     {
         var limits = new StreamLimits(2, 1024, TimeSpan.FromHours(1), TimeSpan.FromSeconds(1), TimeProvider.System);
-        using var stream = new ProduceStream(null!, limits, new CallPass(new Caller(OpenGate.Visit(), Identity.Anonymous), ""));
+        using var stream = new ProduceStream(null!, limits, new CallPass(OpenGate.Caller(), ""));
         await stream.HandAsync(RefusedBatch(1), TestContext.Current.CancellationToken);
         await stream.HandAsync(RefusedBatch(2), TestContext.Current.CancellationToken);
         Task third = stream.HandAsync(RefusedBatch(3), TestContext.Current.CancellationToken).AsTask();

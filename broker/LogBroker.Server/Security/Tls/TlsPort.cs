@@ -115,7 +115,7 @@ internal sealed class TlsPort(Door door, TlsCertificates certificates, TimeSpan 
                 if (!peer.IsEstablished)
                 {
                     Say(_failed, connection, "the TLS handshake was not completed. The other end may not trust this node's certificate, "
-                        + $"offer neither TLS 1.2 nor 1.3, or take more than {handshakeTime.TotalSeconds} s");
+                        + $"show a forged one, offer neither TLS 1.2 nor 1.3, or take more than {handshakeTime.TotalSeconds} s");
                 }
 
                 break;

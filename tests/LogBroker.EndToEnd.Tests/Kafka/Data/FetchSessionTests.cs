@@ -189,7 +189,8 @@ public sealed class FetchSessionTests
         }
 
         private FetchResponse Ask(FetchSession session, FetchRequest request, ModelPartition[] partitions) =>
-            new FetchResponses(_cluster, session, request, Version).Of(
+            new FetchResponses(_cluster, session, request, Version, OpenGate.Caller())
+                    .Of(
                 new FetchAnswer([.. session.Items.Select(i => partitions[i.Partition.Partition].Find(i.Offset))]));
 
         private FetchRequest RequestOf(IEnumerable<int> partitions) =>
