@@ -157,6 +157,9 @@ internal sealed partial class FakeBroker : IAsyncDisposable
             {
                 EndPoints = [new IPEndPoint(IPAddress.Loopback, _port.Numbers[0])],
                 ReceiveBytesMax = Limits.RequestBytesMax,
+
+                // Calls that come through a TlsFront say https.
+                Guard = listen => listen.KestrelServerOptions.AllowAlternateSchemes = true,
             },
             services);
         await _server.StartAsync();

@@ -112,6 +112,7 @@ internal static class CallErrors
             if (cause is TimeoutException or HttpRequestException
                 {
                     HttpRequestError: HttpRequestError.ConnectionError or HttpRequestError.NameResolutionError
+                        or HttpRequestError.SecureConnectionError
                 })
             {
                 return true;

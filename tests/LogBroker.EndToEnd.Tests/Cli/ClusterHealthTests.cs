@@ -19,6 +19,16 @@ public sealed class ClusterHealthTests
     }
 
     [Fact]
+    public void An_open_port_is_named_and_is_no_problem()
+    {
+        NodeAnswer[] answers = Sayings.Healthy;
+        answers[1] = answers[1] with { Status = answers[1].Status with { OpenPorts = ["gRPC has no TLS"] } };
+        ClusterView view = ClusterMerge.Merge(answers, []);
+        Assert.Equal([(2, "gRPC has no TLS")], ClusterRecords.OpenPorts(view));
+        Assert.Equal(ExitCode.Ok, ClusterHealth.Of(view).Exit);
+    }
+
+    [Fact]
     public void A_node_alone()
     {
         ClusterHealth health = Sayings.HealthOf([Sayings.Answer(1, [Sayings.Node(1)], [Sayings.Led("orders", 0, 1)])]);
