@@ -96,7 +96,7 @@ internal static class ErrorText
         failure is not null && (failure is AuthenticationException || IsOfHandshake(failure.InnerException));
 
     /// <summary>The command that gives the missing right, or null when the broker has not named it.</summary>
-    private static string? AllowingCommand(IReadOnlyDictionary<string, string> details)
+    private static string? AllowingCommand(IReadOnlyDictionary<string, string> details, CommandContext context)
     {
         if (!details.TryGetValue("principal", out string? principal) || !details.TryGetValue("name", out string? name)
             || !Enum.TryParse(details.GetValueOrDefault("operation"), ignoreCase: true, out AccessOperation operation)
@@ -105,6 +105,13 @@ internal static class ErrorText
             return null;
         }
 
+        // These commands are refused at their first question, and would be again with that right alone.
+        operation = (operation, context.Arguments.CommandResult.Command.Name) switch
+        {
+            (AccessOperation.Describe, "produce") => AccessOperation.Write,
+            (AccessOperation.Describe, "consume" or "get" or "scan") => AccessOperation.Read,
+            _ => operation,
+        };
         string what = resource == AccessResource.Cluster ? "--cluster" : $"--{RuleOptions.Word(resource)} {RepeatedCommand.Quoted(name)}";
         return operation == AccessOperation.IdempotentWrite
             ? $"logbroker acl allow {RepeatedCommand.Quoted(principal)} --producer --topic TOPIC"
@@ -119,7 +126,7 @@ internal static class ErrorText
             "--tls-ca FILE names the cluster's authority; logbroker certs list shows hosts and expiry",
         ErrorCode.Unauthenticated when context.Connection is { Credentials: null, Tls: null or { CertificateFile: null } } =>
             "say who you are: --tls-dir DIR, or --tls-ca FILE --user NAME; a profile holds only for the servers that it names",
-        ErrorCode.NotAuthorized when AllowingCommand(failure.Details) is { } command =>
+        ErrorCode.NotAuthorized when AllowingCommand(failure.Details, context) is { } command =>
             "unless a rule denies it, an administrator allows it with: " + command,
         ErrorCode.UnknownUser => "see: logbroker user list",
         ErrorCode.None when IsOfHandshake(failure) =>
