@@ -9,10 +9,10 @@ PATH=$PATH:/usr/sbin ip link set lo up
 # shellcheck source=tests/smoke/broker.bash
 source "$(dirname "$0")/../tests/smoke/broker.bash"
 rounds=${1:-3}
-records=2000000
+records=1000000
 cd "$work"
-export LOGBROKER_PROFILES=$work/none.json LOG_DIR=$work/logs
-"$logbroker" certs create --nodes 1@127.0.0.1 > /dev/null
+export LOG_DIR=$work/logs
+"$logbroker" certs create --nodes 1@127.0.0.1 2> certs.err
 cat certs/node-1/tls.{key,crt} > node.pem
 password=$(head -c 12 /dev/urandom | base64)
 
@@ -50,7 +50,7 @@ start_kafka-tls() {
 # Each of these prints MB/s.
 sdk() (
   [ "$system" = plaintext ] || export LOGBROKER_TLS_CA=certs/ca.crt LOGBROKER_USER=bench LOGBROKER_PASSWORD=$password
-  echo '{"Name":"TLS","Workload":"TLS","Class":"A","Kind":"'"$1"'","Warmup":"00:00:01","Duration":"00:00:04","PreloadBytes":'"$2"'}' > scenario.json
+  echo '{"Name":"TLS","Workload":"TLS","Class":"A","Kind":"'"$1"'","Warmup":"00:00:01","Duration":"00:00:03","PreloadBytes":'"$2"'}' > scenario.json
   load() { "$root/bench/LogBroker.Bench/bin/Release/net10.0/LogBroker.Bench" load --servers 127.0.0.1:7070 --topic "$1" --scenario-file scenario.json --phase "$2"; }
   "$logbroker" topic create "$1" > /dev/null 2>&1
   load "$1" prepare > /dev/null

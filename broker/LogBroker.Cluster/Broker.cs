@@ -19,7 +19,6 @@ public sealed class Broker : IBroker, IAsyncDisposable
     private readonly IBrokerThreads _threads;
     private readonly DataDirectory _directory;
     private readonly IStateStore? _ownedState;
-    private readonly StorageMetrics _storageMetrics;
     private readonly ChangeLock _changes = new();
     private readonly ClusterView _cluster = new();
     private readonly NodeCoordinators _coordinators;
@@ -40,13 +39,12 @@ public sealed class Broker : IBroker, IAsyncDisposable
     private IDisposable? _ticker;
 
     internal Broker(
-        ReplicaEnvironment env, IBrokerThreads threads, DataDirectory directory, IStateStore? ownedState, StorageMetrics storageMetrics)
+        ReplicaEnvironment env, IBrokerThreads threads, DataDirectory directory, IStateStore? ownedState)
     {
         _env = env;
         _threads = threads;
         _directory = directory;
         _ownedState = ownedState;
-        _storageMetrics = storageMetrics;
 
         // What this node hosts.
         _coordinators = new NodeCoordinators(env, _cluster);
@@ -344,7 +342,7 @@ public sealed class Broker : IBroker, IAsyncDisposable
     private void LetGo()
     {
         _env.Metrics.Dispose();
-        _storageMetrics.Dispose();
+        _env.Logs.Metrics.Dispose();
         _cleaning.Dispose();
         _env.Tables.Dispose();
         _ownedState?.Dispose();
@@ -359,6 +357,6 @@ public sealed class Broker : IBroker, IAsyncDisposable
     {
         _ticker?.Dispose();
         _env.Metrics.Dispose();
-        _storageMetrics.Dispose();
+        _env.Logs.Metrics.Dispose();
     }
 }

@@ -148,7 +148,7 @@ internal sealed class BrokerStart
             Disk = directory.Meta.DirectoryId,
             Log = log,
         };
-        var broker = new Broker(env, threads, directory, ownedState, storageMetrics);
+        var broker = new Broker(env, threads, directory, ownedState);
         BrokerError? error = await broker.Start(progress, cancellation);
         return error is null ? broker : error;
     }

@@ -81,8 +81,7 @@ internal static class ServerNode
 
         var facts = new NodeFacts(options.Config, () => Volatile.Read(ref advertised), () => metrics.Uptime);
         await using var grpc = new GrpcServer(GrpcOptions(options, gate, metrics), Services(broker, facts, options, grpcHealth), loggers);
-        if ((gate.Open(broker.Access) ?? await BindAsync(() => grpc.StartAsync(), options, ConfigTable.ListenGrpc)
-            ?? await kafka.OpenAsync(broker)) is { } doorFault)
+        if ((gate.Open(broker.Access) ?? await OpenDoorsAsync(options, broker, grpc, kafka)) is { } doorFault)
         {
             return Refuse(ServerExit.Failed, doorFault);
         }
@@ -92,12 +91,14 @@ internal static class ServerNode
         SayReady(options, log, broker, grpc, kafka, http, peers, advertised);
         progress.Ready($"serving gRPC on {grpc.BoundEndPoints[0]}");
 
-        await WaitAsync(signals.Asked);
-        SayStopping(options, log, signals.Name);
+        await UntilStoppedAsync(options, log, signals);
         health.Draining();
         await StopAsync(options, broker, grpc, kafka, log);
         return ServerExit.Ok;
     }
+
+    private static async Task<string?> OpenDoorsAsync(BrokerOptions options, Broker broker, GrpcServer grpc, KafkaDoor kafka) =>
+        await BindAsync(() => grpc.StartAsync(), options, ConfigTable.ListenGrpc) ?? await kafka.OpenAsync(broker);
 
     /// <summary>Null, or why a door could not be opened.</summary>
     private static async Task<string?> BindAsync(Func<Task> start, BrokerOptions options, ConfigKey address)
@@ -137,9 +138,10 @@ internal static class ServerNode
         return SayDescriptors(options, log);
     }
 
-    private static void SayStopping(BrokerOptions options, ILogger log, string signal)
+    private static async Task UntilStoppedAsync(BrokerOptions options, ILogger log, StopSignals signals)
     {
-        Log.Stopping(log, signal);
+        await WaitAsync(signals.Asked);
+        Log.Stopping(log, signals.Name);
         SystemdNotify.Stopping("finishing what is in flight");
         // Leaderships and calls may take this long each, and logs are flushed behind them.
         SystemdNotify.ExtendTimeout((2 * options.Config.Duration(ConfigTable.NodeStopTimeout)) + FlushTime);

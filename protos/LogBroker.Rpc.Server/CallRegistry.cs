@@ -195,9 +195,8 @@ internal sealed class CallRegistry : IDisposable
                 break;
             case Overdue.Flush:
                 // A status would wait behind the data that nobody reads.
-                call.Reset(GrpcProtocol.ErrorCancel);
-                call.Force(new(Grpc.Core.StatusCode.Cancelled,
-                    $"The client did not read for {_options.MessageWriteTimeout.TotalSeconds} s."));
+                string why = $"The client did not read for {_options.MessageWriteTimeout.TotalSeconds} s.";
+                call.Force(new(Grpc.Core.StatusCode.Cancelled, why), resets: true);
                 break;
             case Overdue.Handler:
                 call.Reset(GrpcProtocol.ErrorCancel);

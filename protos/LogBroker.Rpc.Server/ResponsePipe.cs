@@ -113,5 +113,5 @@ internal sealed class ResponsePipe(IHttpResponseBodyFeature body, ServerCall cal
     }
 
     private FlushResult Look(in FlushResult flushed) =>
-        flushed.IsCompleted || (flushed.IsCanceled && call.Forced is not null) ? throw call.Cancelled() : flushed;
+        flushed.IsCompleted || call.Forced is not null ? throw call.Cancelled() : flushed;
 }

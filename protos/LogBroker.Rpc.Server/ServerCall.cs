@@ -93,13 +93,19 @@ internal sealed class ServerCall : IHttpRequestLifetimeFeature, IDisposable
         return new OperationCanceledException("The call is cancelled.", token);
     }
 
-    /// <summary>Cancels the call from outside of its flow; the first one wins. It ends with this status.</summary>
-    public void Force(Grpc.Core.Status status)
+    /// <summary>Cancels the call from outside of its flow; the first one wins. It ends with this status, or a reset.</summary>
+    public void Force(Grpc.Core.Status status, bool resets = false)
     {
         var forced = new ForcedEnd(status, Options.TimeProvider.GetTimestamp());
         if (Interlocked.CompareExchange(ref _forced, forced, null) is not null)
         {
             return;
+        }
+
+        // Behind the mark: a flush that the reset wakes must find the call ended.
+        if (resets)
+        {
+            Reset(GrpcProtocol.ErrorCancel);
         }
 
         lock (_lock)

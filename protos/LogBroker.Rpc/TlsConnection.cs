@@ -16,7 +16,9 @@ internal static class TlsConnection
             options.TargetHost = context.DnsEndPoint.Host.Trim('[', ']');
             options.ApplicationProtocols = [SslApplicationProtocol.Http2];
             await HandshakeAsync(stream, options, cancellationToken).ConfigureAwait(false);
-            return stream;
+            return stream.NegotiatedApplicationProtocol == SslApplicationProtocol.Http2
+                ? stream
+                : throw new IOException("the port speaks TLS but not gRPC; it may be the one for Kafka clients");
         }
         catch
         {

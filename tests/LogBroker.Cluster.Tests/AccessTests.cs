@@ -47,6 +47,7 @@ public sealed class AccessTests
         [
             (new AccessChange.OfRule(Rule with { Principal = "shop" }, true), "must be User:NAME"),
             (new AccessChange.OfRule(Rule with { Name = "orders*" }, true), "would match no topic"),
+            (new AccessChange.OfRule(Rule with { Name = "orders,bills" }, true), "would match no topic"),
             (new AccessChange.OfRule(Rule with { Name = "" }, true), "1 to 255 bytes"),
             (new AccessChange.OfRule(Rule with { Host = "127.1" }, true), "neither an IP address"),
             (new AccessChange.OfRule(Rule with { Operation = 0 }, true), "operation 0 is none of"),

@@ -18,6 +18,9 @@ public sealed class BrokerEnvironment
         // One on a rather full disk is healthy too.
         Environment.SetEnvironmentVariable("LOGBROKER__Storage__DiskLowWatermark", "1%");
 
+        // Commands do not use the profiles of whoever runs the tests.
+        Environment.SetEnvironmentVariable("LOGBROKER_PROFILES", Path.Combine(AppContext.BaseDirectory, "no-profiles.json"));
+
         // Hexadecimal. They live for seconds, and a third of their processor time went into compiling anew, optimised, what was called
         // 30 times.
         Environment.SetEnvironmentVariable("DOTNET_TC_CallCountThreshold", "1000");

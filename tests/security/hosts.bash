@@ -14,7 +14,7 @@ fi
 # shellcheck source=tests/smoke/broker.bash
 source "$(dirname "${BASH_SOURCE[0]}")/../smoke/broker.bash"
 PATH=$(dirname "$logbroker"):$PATH
-export LOGBROKER_PROFILES=$work/profiles.json LOGBROKER_TIMEOUT=30s LOGBROKER__Storage__DiskLowWatermark=1% LOGBROKER__Groups__OffsetsPartitions=3
+export LOGBROKER_TIMEOUT=30s LOGBROKER__Storage__DiskLowWatermark=1% LOGBROKER__Groups__OffsetsPartitions=3
 export LOGBROKER__Groups__InitialRebalanceDelay=0
 nodes=1@host1,2@host2,3@host3
 node_pids=()

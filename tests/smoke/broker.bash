@@ -14,6 +14,8 @@ source "$root/tests/leash.bash"
 hold_on_leash
 
 work=$(mktemp -d "${TMPDIR:-/tmp}/logbroker-XXXXXX")
+# Not the profiles of whoever runs this.
+export LOGBROKER_PROFILES=$work/profiles.json
 broker_pid=
 broker_starts=0
 broker_flags=()

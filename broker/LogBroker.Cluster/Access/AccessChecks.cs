@@ -61,8 +61,9 @@ public static class AccessChecks
         { Pattern: not (AccessPattern.Literal or AccessPattern.Prefixed) } => $"pattern {rule.Pattern} is neither Literal nor Prefixed",
         { Resource: AccessResource.Cluster } when !rule.Covers(AccessRule.ClusterName) =>
             $"name {ShownValue.Of(rule.Name)} is not that of the cluster, {AccessRule.ClusterName}",
-        { Resource: AccessResource.Topic } and not { Name: AccessRule.Any, Pattern: AccessPattern.Literal } when rule.Name.Contains('*') =>
-            $"name {ShownValue.Of(rule.Name)} would match no topic: * stands alone for all topics, and a prefix is written without it",
+        { Resource: AccessResource.Topic } and not { Name: AccessRule.Any, Pattern: AccessPattern.Literal }
+            when !rule.Name.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '_' or '-') =>
+            $"name {ShownValue.Of(rule.Name)} would match no topic: give one name or prefix of letters, digits and . _ -, or * alone",
         { Host: not AccessRule.Any } when AddressOf(rule.Host) is null => $"host {ShownValue.Of(rule.Host)} is neither an IP address nor *",
         _ => ProblemOfName("user", rule.Principal[AccessRule.UserPrefix.Length..])
             ?? ProblemOfName("name", rule.Name)

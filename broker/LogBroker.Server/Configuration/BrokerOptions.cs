@@ -145,8 +145,7 @@ internal sealed record BrokerOptions
         if (!isLoopback && !SecurityOptions.AsksForIdentities(config) && config.Number(ConfigTable.ListenInsecure) == 0)
         {
             faults.Add(config.Fault(key, "is reachable from other machines, and there is no authentication",
-                "secure it with --tls-dir (see `logbroker certs create`), listen on 127.0.0.1, "
-                + "or say --insecure to serve everybody who can connect"));
+                $"{SecurityOptions.HowToSecure(config)}, listen on 127.0.0.1, or say --insecure to serve everybody who can connect"));
         }
 
         return endPoints;

@@ -183,7 +183,7 @@ internal sealed record ClusterOptions
         IReadOnlyList<IPEndPoint> endPoints,
         List<ConfigFault> faults)
     {
-        const string Remedy = "give every node the same secret with --peer-secret-file, or a certificate with --tls-dir";
+        const string Remedy = "give every node the same secret with --peer-secret-file, or mutual TLS: --tls-dir without --peer-tls";
         foreach (var node in nodes)
         {
             HostPort.TryParse(node.PeerAddress, out var at);

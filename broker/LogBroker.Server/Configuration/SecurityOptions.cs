@@ -5,8 +5,6 @@ namespace LogBroker.Server;
 /// <summary>What the configuration says of TLS and identities, checked. Without anything said: neither. Immutable.</summary>
 internal sealed record SecurityOptions
 {
-    private const string GiveCertificate = "give --tls-dir a directory that `logbroker certs create` has made";
-
     /// <summary>The files and what they held at the start; null without a certificate.</summary>
     public (TlsFiles Files, TlsMaterial First)? Tls { get; init; }
 
@@ -45,6 +43,12 @@ internal sealed record SecurityOptions
     public static bool AsksForIdentities(EffectiveConfig config) => HasCertificate(config) && config.Number(SecurityKeys.TlsClients) != 0
         && !config.Text(SecurityKeys.Methods).Equals(Identity.ByNothing, StringComparison.OrdinalIgnoreCase);
 
+    /// <summary>What is missing for that.</summary>
+    public static string HowToSecure(EffectiveConfig config) =>
+        !HasCertificate(config) ? "give --tls-dir a directory that `logbroker certs create` has made"
+        : config.Number(SecurityKeys.TlsClients) == 0 ? "remove Tls:Clients=false"
+        : "remove Auth:Methods=none";
+
     /// <summary>Reads and checks; of no use when a fault was added.</summary>
     public static SecurityOptions From(EffectiveConfig config, ClusterOptions? cluster, List<ConfigFault> faults)
     {
@@ -54,11 +58,11 @@ internal sealed record SecurityOptions
         string[] superUsers = [.. ListOf(config, SecurityKeys.SuperUsers).Select(WithoutPrefix)];
 
         // Who sets one of these believes that the node is secured.
-        ConfigKey[] idle = encrypts ? [] : [SecurityKeys.Methods, SecurityKeys.SuperUsers, SecurityKeys.TokenIssuer];
+        ConfigKey[] idle = AsksForIdentities(config) ? [] : [SecurityKeys.Methods, SecurityKeys.SuperUsers, SecurityKeys.TokenIssuer];
         idle = files is null ? [.. idle, SecurityKeys.TlsKey, SecurityKeys.TlsAuthority, SecurityKeys.PeerTls] : idle;
         faults.AddRange(idle
             .Where(key => config[key].Origin != ConfigOrigin.Default && config.Text(key) is not ("" or Identity.ByNothing))
-            .Select(key => config.Fault(key, "has no effect without TLS", files is null ? GiveCertificate : "set Tls:Clients to true")));
+            .Select(key => config.Fault(key, $"has no effect without {(encrypts ? "authentication" : "TLS")}", HowToSecure(config))));
 
         string data = Path.GetFullPath(config.Text(ConfigTable.DataDirectory));
         var tls = files is null ? null : Read(config, files, faults);

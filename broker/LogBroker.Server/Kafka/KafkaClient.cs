@@ -20,6 +20,12 @@ internal sealed class KafkaClient(Visit visit, TlsPeer? tls, NameCache names)
     /// <summary>Its batches that are on their way into the log.</summary>
     public ProduceRequests Produces { get; } = new();
 
+    /// <summary>True from its first Produce request on.</summary>
+    public bool HasProduced { get; set; }
+
+    /// <summary>The group for which it last committed without being a member, or null.</summary>
+    public string? LastGroupSet { get; set; }
+
     /// <summary>The name of the program as it said it with ApiVersions, or "".</summary>
     public string Software { get; set; } = "";
 

@@ -7,8 +7,9 @@ using Microsoft.Extensions.Logging;
 namespace LogBroker.Server;
 
 /// <summary>
-/// Who was let in or refused, and who changed what: one JSON object a line. Refusals go to the broker's log too. Anybody can cause
-/// those, so the same one is written once in ten seconds, and few in all; the metrics count each. Thread-safe.
+/// Who was let in or refused, and who changed what: one JSON object a line. Refusals go to the broker's log too. Every change is
+/// written. Of other events the same one is written once in ten seconds, and few of each kind, so that they cannot crowd changes out; the
+/// metrics count each. Thread-safe.
 /// </summary>
 /// <param name="path">The file, or "" for none.</param>
 /// <param name="metrics">Counts the events.</param>
@@ -16,28 +17,29 @@ namespace LogBroker.Server;
 /// <param name="log">The broker's log.</param>
 internal sealed class Audit(string path, SecurityMetrics metrics, TimeProvider time, ILogger log)
 {
-    private const int RefusalsInPeriodMax = 500;
+    private const int OfKindInPeriodMax = 500;
 
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(10);
 
     private readonly Lock _lock = new();
-    private readonly HashSet<string> _refusals = [];
+    private readonly HashSet<string> _written = [];
+    private readonly Dictionary<string, int> _ofKind = [];
     private volatile AuditFile? _file;
     private long _periodAt = time.GetTimestamp();
 
     /// <summary>Begins to write. Returns why it cannot, or null.</summary>
     public string? Open() => path.Length == 0 ? null : (_file = new AuditFile(path, time, log)).Check();
 
-    public void SignedIn(Caller caller) => Note("signed-in", caller.Visit, caller.Identity, null);
+    public void SignedIn(Caller caller) => NoteOnce("signed-in", caller.Visit, caller.Identity, null);
 
     public void Changed(Caller caller, string what) => Note("changed", caller.Visit, caller.Identity, what);
 
-    public void Refused(Visit visit, string why) => NoteRefusal("refused", visit, null, why, null);
+    public void Refused(Visit visit, string why) => NoteOnce("refused", visit, null, why);
 
-    public void Denied(Caller caller, BrokerError error) => NoteRefusal("denied", caller.Visit, caller.Identity, error.Message, error);
+    public void Denied(Caller caller, BrokerError error) => NoteOnce("denied", caller.Visit, caller.Identity, error.Message, error);
 
     public void Ended(Caller caller, string why) =>
-        NoteRefusal("ended", caller.Visit, caller.Identity, $"{caller.Identity.Principal} is cut off: {why}", null);
+        NoteOnce("ended", caller.Visit, caller.Identity, $"{caller.Identity.Principal} is cut off: {why}");
 
     private void Note(string name, Visit visit, Identity? identity, string? detail, BrokerError? error = null)
     {
@@ -45,29 +47,37 @@ internal sealed class Audit(string path, SecurityMetrics metrics, TimeProvider t
         _file?.Append(LineOf(name, visit, identity, detail, error));
     }
 
-    private void NoteRefusal(string name, Visit visit, Identity? identity, string why, BrokerError? error)
+    private void NoteOnce(string name, Visit visit, Identity? identity, string? why, BrokerError? error = null)
     {
-        if (!IsNews($"{visit.Door.Name} {visit.Host} {why}"))
+        if (!IsNews(name, $"{visit.Door.Name} {visit.Host} {identity?.User} {identity?.Method} {why}"))
         {
             metrics.Audited(name, visit.Door);
             return;
         }
 
-        SecurityLog.Refused(log, visit.Door.Name, visit.Host.ToString(), why);
+        if (why is not null)
+        {
+            SecurityLog.Refused(log, visit.Door.Name, visit.Host.ToString(), why);
+        }
+
         Note(name, visit, identity, why, error);
     }
 
-    private bool IsNews(string refusal)
+    private bool IsNews(string kind, string what)
     {
         lock (_lock)
         {
             if (time.GetElapsedTime(_periodAt) >= Period)
             {
                 _periodAt = time.GetTimestamp();
-                _refusals.Clear();
+                _written.Clear();
+                _ofKind.Clear();
             }
 
-            return _refusals.Count < RefusalsInPeriodMax && _refusals.Add(refusal);
+            int count = _ofKind.GetValueOrDefault(kind);
+            bool isNews = count < OfKindInPeriodMax && _written.Add(what);
+            _ofKind[kind] = isNews ? count + 1 : count;
+            return isNews;
         }
     }
 

@@ -6,8 +6,15 @@ namespace LogBroker.Server;
 /// <summary>The changes that a caller can make at any door, each made and then audited in the same words. Rights are the door's.</summary>
 internal readonly struct AuditedChanges(IBroker broker, Caller caller, CancellationToken cancellation)
 {
-    public async Task<Result<TopicDescription>> CreateTopic(CreateTopicCommand command) =>
-        Audit(await broker.CreateTopic(command, cancellation), command.ValidateOnly, $"created topic {command.Name}");
+    public async Task<Result<TopicDescription>> CreateTopic(CreateTopicCommand command)
+    {
+        Result<TopicDescription> created = await broker.CreateTopic(command, cancellation);
+
+        // The broker names the other topic, which the caller may not be allowed to see.
+        return created.Error is { Code: ErrorCode.TopicCollision } && !caller.IsUnrestricted
+            ? new BrokerError(ErrorCode.TopicCollision, $"topic {ShownValue.Of(command.Name)} is too like another name; choose a new one")
+            : Audit(created, command.ValidateOnly, $"created topic {command.Name}");
+    }
 
     public async Task<Result<TopicDescription>> AlterTopic(AlterTopicCommand command) => Audit(
         await broker.AlterTopic(command, cancellation),

@@ -62,6 +62,9 @@ internal sealed class Caller(Visit visit, Identity identity)
     /// <summary>True when the caller may know of a topic.</summary>
     public bool SeesTopic(string topic) => May(AccessOperation.Describe, AccessResource.Topic, topic);
 
+    /// <summary>The same, or one of the broker's own topics, which every cluster has.</summary>
+    public bool KnowsOf(string topic) => SeesTopic(topic) || TopicName.IsInternal(topic);
+
     /// <summary>True when the caller may know of a group.</summary>
     public bool SeesGroup(string group) => May(AccessOperation.Describe, AccessResource.Group, group);
 
@@ -92,6 +95,11 @@ internal sealed class Caller(Visit visit, Identity identity)
     /// <inheritdoc cref="Check"/>
     public BrokerError? CheckCluster(AccessOperation operation) => Check(operation, AccessResource.Cluster, AccessRule.ClusterName);
 
+    /// <summary>Describe on every topic that users have made. The refusal names none of them.</summary>
+    public BrokerError? CheckAllTopics(TopicCatalog topics) => topics.Topics.All(topic => KnowsOf(topic.Name))
+        ? null
+        : Deny(AccessOperation.Describe, AccessResource.Topic, AccessRule.Any, "all topics");
+
     /// <summary>Create on the cluster, or on the topic.</summary>
     public BrokerError? CheckCreation(string topic) =>
         May(AccessOperation.Create, AccessResource.Cluster, AccessRule.ClusterName) ? null : CheckTopic(AccessOperation.Create, topic);
@@ -101,7 +109,7 @@ internal sealed class Caller(Visit visit, Identity identity)
         May(AccessOperation.IdempotentWrite, AccessResource.Cluster, AccessRule.ClusterName)
         || _gate.State.Rules.AllowsSomeWrite(identity.Principal, visit.Host)
             ? null
-            : Deny(AccessOperation.Write, AccessResource.Topic, AccessRule.Any);
+            : Deny(AccessOperation.Write, AccessResource.Topic, AccessRule.Any, "any topic");
 
     /// <summary>Audits a change that the caller has asked for, if it was made or may have been.</summary>
     public void Changed(string what, BrokerError? error = null)
@@ -132,13 +140,11 @@ internal sealed class Caller(Visit visit, Identity identity)
         return operations;
     }
 
-    private BrokerError Deny(AccessOperation operation, AccessResource resource, string name)
+    private BrokerError Deny(AccessOperation operation, AccessResource resource, string name, string? what = null)
     {
         name = name[..Math.Min(name.Length, AccessChecks.NameBytesMax)];
         string kind = resource.ToString().ToLowerInvariant();
-        string what = resource == AccessResource.Cluster ? "the cluster"
-            : name == AccessRule.Any ? $"any {kind}"
-            : $"{kind} {ShownValue.Of(name)}";
+        what ??= resource == AccessResource.Cluster ? "the cluster" : $"{kind} {ShownValue.Of(name)}";
         var denied = new BrokerError(ErrorCode.NotAuthorized, $"{identity.Principal} is not authorised: no right to {operation} {what}")
         {
             Metadata = new Dictionary<string, string>

@@ -149,6 +149,8 @@ internal sealed class ClusterService(IBroker broker, NodeFacts facts)
             error ??= ErrorMap.Invalid("page_token", ShownValue.Of(request.PageToken), "is none of this server");
         }
 
+        // Health and drains are judged by this list: one that left partitions out would call a cluster well that is not.
+        error ??= request.Topic.Length > 0 ? null : context.Caller.CheckAllTopics(broker.Topics);
         if (error is not null)
         {
             return Task.FromResult(ErrorMap.Refuse<ListClusterPartitionsResponse>(context, error));
@@ -157,7 +159,7 @@ internal sealed class ClusterService(IBroker broker, NodeFacts facts)
         int size = request.PageSize == 0 ? PageSizeDefault : Math.Min(request.PageSize, PageSizeMax);
         var response = new ListClusterPartitionsResponse { NodeId = broker.NodeId.Value };
         Caller caller = context.Caller;
-        foreach (var partition in broker.DescribeCluster().Partitions.Where(p => IsAsked(request, p) && caller.SeesTopic(p.Name.Topic)))
+        foreach (var partition in broker.DescribeCluster().Partitions.Where(p => IsAsked(request, p) && caller.KnowsOf(p.Name.Topic)))
         {
             if (last is { } before && !ClusterMessages.IsBehind(partition.Name, before))
             {

@@ -1,4 +1,3 @@
-using System.Collections;
 using System.Runtime.Versioning;
 using LogBroker.Server;
 

@@ -26,16 +26,18 @@ public sealed class QuotaTests(SecuredServer secured)
         };
         Assert.InRange((await kafka.AskAsync<ProduceResponse>(request, 9)).ThrottleTimeMs, 1_000_000, 1_020_000);
 
-        Task<ProduceResponse> second = kafka.AskAsync<ProduceResponse>(request, 9);
+        await using KafkaConnection fresh = await secured.KafkaAsync(secured.Authority.Issue(user));
+        var waiting = Task.WhenAll(kafka.AskAsync<ProduceResponse>(request, 9), fresh.AskAsync<ProduceResponse>(request, 9));
         await using LogBrokerClient client = secured.Client(Credentials.Password(user, SecuredServer.Password));
         await using var producer = client.CreateProducer<string, string>(user);
         var third = producer.ProduceAsync("k", "waits").AsTask();
-        await UntilWaitedAsync(QuotaKeys.ProducerByteRate, seconds: 3);
+        await UntilWaitedAsync(QuotaKeys.ProducerByteRate, seconds: 6);
         await using var other = secured.Admin.CreateProducer<string, string>(user);
         Assert.Equal(1, (await other.ProduceAsync("k", "passes")).Offset);
 
         await secured.Admin.Access.DeleteQuotaAsync(new(user), QuotaKeys.ProducerByteRate);
-        Assert.Equal([2, 3], new[] { (await second).Responses[0].PartitionResponses[0].BaseOffset, (await third).Offset }.Order());
+        IEnumerable<long> offsets = (await waiting).Select(answer => answer.Responses[0].PartitionResponses[0].BaseOffset);
+        Assert.Equal([2, 3, 4], offsets.Append((await third).Offset).Order());
     }
 
     [Fact]

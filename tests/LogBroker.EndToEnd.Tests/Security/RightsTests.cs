@@ -85,6 +85,8 @@ public sealed class RightsTests(SecuredServer secured)
             Assert.Equal((call.Name, true, missing.Text), (call.Name, there.IsRefused, there.Text.Replace("hidden", "absent")));
         }
 
+        Assert.Contains("set offsets of group walked-both: hidden/0=0", File.ReadAllText(secured.AuditFile), StringComparison.Ordinal);
+        Assert.True((await caller.CallAsync(MethodOf("ListClusterPartitions"), new Protocol.V1.ListClusterPartitionsRequest())).IsRefused);
         Func<AnyCaller, Task<CallOutcome>>[] lists =
         [
             c => c.GetAsync("/metrics/detail"),
@@ -106,6 +108,16 @@ public sealed class RightsTests(SecuredServer secured)
             Assert.Contains("hidden", (await list(admin)).Text, StringComparison.Ordinal);
             Assert.DoesNotContain("hidden", (await list(caller)).Text, StringComparison.Ordinal);
         });
+    }
+
+    [Fact]
+    public async Task A_collision_does_not_name_the_other_topic()
+    {
+        await secured.Admin.Topics.EnsureAsync("twin_a");
+        await secured.Admin.Access.CreateRulesAsync([new("User:twin", AccessOperation.All, AccessResource.Topic, "twin.a")]);
+        await using var caller = new AnyCaller(secured, "twin");
+        CallOutcome outcome = await caller.CallAsync(MethodOf("CreateTopic"), new Protocol.V1.CreateTopicRequest { Name = "twin.a" });
+        Assert.Equal("topic \"twin.a\" is too like another name; choose a new one", outcome.Text);
     }
 
     [Fact]

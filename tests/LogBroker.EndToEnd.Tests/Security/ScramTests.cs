@@ -67,9 +67,10 @@ public sealed class ScramTests
             Assert.Null((await failure).Identity);
         }
 
-        Task<Proof> slowed = passwords.CheckAsync(user, "pencil", IPAddress.Loopback, default);
+        Task<Proof>[] slowed = [.. Enumerable.Range(0, 6).Select(_ => passwords.CheckAsync(user, "pencil", IPAddress.Loopback, default))];
         time.Advance(TimeSpan.FromMilliseconds(999));
-        Assert.False(slowed.IsCompleted);
+        Assert.DoesNotContain(slowed[..5], attempt => attempt.IsCompleted);
+        Assert.True(await slowed[5] is { Identity: null, IsOpen: true });
         Assert.NotNull((await passwords.CheckAsync("user", "pencil", IPAddress.IPv6Loopback, default)).Identity);
     }
 

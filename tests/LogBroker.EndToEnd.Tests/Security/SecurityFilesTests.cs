@@ -1,4 +1,3 @@
-using System.Collections;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using LogBroker.Server;
@@ -33,6 +32,7 @@ public sealed class SecurityFilesTests : IDisposable
     [InlineData($"--tls-dir ./foreign {Cluster}", "not a trusted authority")]
     [InlineData($"--tls-dir ./good --peer-tls prefer --peer 0.0.0.0:17071 {Cluster}", "prove nothing without a secret")]
     [InlineData("--super-user admin", "has no effect without TLS")]
+    [InlineData("--tls-dir ./good --auth:methods none --super-user admin", "has no effect without authentication")]
     [InlineData("--host 127.0.0.1:7070", "without a port")]
     [InlineData("--tls-dir ./good --auth:methods token", "needs Auth:TokenIssuer")]
     [InlineData("--tls-dir ./good --auth:methods password,none", "is no method")]

@@ -35,7 +35,7 @@ internal static class PassedRequests
 
         if (answer.Value.IsEmpty)
         {
-            return new BrokerError(ErrorCode.NotLeader, $"node {to} has to carry this out, and does not serve Kafka clients");
+            return new BrokerError(ErrorCode.NotLeader, $"node {to} has to carry this out, and does not serve such Kafka clients");
         }
 
         var reader = new KafkaReader(new ReadOnlySequence<byte>(answer.Value));
@@ -73,9 +73,9 @@ internal static class PassedRequests
         version = reader.Int16();
         var identity = new Identity(reader.String(isFlexible: false), reader.String(isFlexible: false));
 
-        // A node without authentication vouches for nobody.
+        // A node without authentication vouches for nobody, and checks no rights.
         if (!IPAddress.TryParse(reader.String(isFlexible: false), out IPAddress? host)
-            || (gate.Options.Authenticates && identity.Method == Identity.ByNothing))
+            || gate.Options.Authenticates == (identity.Method == Identity.ByNothing))
         {
             return null;
         }

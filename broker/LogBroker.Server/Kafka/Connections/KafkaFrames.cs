@@ -20,6 +20,9 @@ internal sealed class KafkaFrames : IDisposable
     /// </summary>
     private const int PieceBytes = 1024 * 1024;
 
+    /// <summary>With TLS fewer, so that the client decrypts one piece while the next is encrypted.</summary>
+    private const int TlsPieceBytes = 128 * 1024;
+
     private readonly KafkaTransport _transport;
     private readonly KafkaSignIn _signIn;
     private readonly KafkaServerOptions _options;
@@ -190,9 +193,11 @@ internal sealed class KafkaFrames : IDisposable
     private async ValueTask SendPiecesAsync()
     {
         byte[] piece = PinnedBufferPool.Shared.Rent((int)Math.Min(_output.Length, PieceBytes));
+        bool hasTls = _transport.PlainSocket is null;
+        Memory<byte> room = piece.AsMemory(0, hasTls ? Math.Min(piece.Length, TlsPieceBytes) : piece.Length);
         try
         {
-            while (_output.Read(piece) is > 0 and var count)
+            while (_output.Read(room.Span, copiesAll: hasTls) is > 0 and var count)
             {
                 await SendAsync(piece.AsMemory(0, count));
                 if (_transport.PlainSocket is { } socket)

@@ -76,18 +76,19 @@ internal sealed class KafkaOutput : IKafkaRecordsOutput
 
     /// <summary>
     /// Copies the next bytes to where they are sent from. Returns how many; 0 at the end. Of a long piece of the log only the beginning is
-    /// copied: <see cref="SendLog"/> has the rest.
+    /// copied: <see cref="SendLog"/> has the rest, unless TLS needs all of it copied.
     /// </summary>
     /// <exception cref="IOException">The log cannot be read.</exception>
-    public int Read(Span<byte> destination)
+    public int Read(Span<byte> destination, bool copiesAll = false)
     {
         int filled = 0;
         while (filled < destination.Length && (_readBytes < _length || _readInserts < _inserts.Count))
         {
             Span<byte> rest = destination[filled..];
             int log = NextInsertBytes;
-            filled += log == 0 ? ReadBytes(rest) : ReadInsert(log >= UncopiedBytesMin ? rest[..Math.Min(rest.Length, CopiedBytes)] : rest);
-            if (log >= UncopiedBytesMin)
+            bool isLong = log >= UncopiedBytesMin && !copiesAll;
+            filled += log == 0 ? ReadBytes(rest) : ReadInsert(isLong ? rest[..Math.Min(rest.Length, CopiedBytes)] : rest);
+            if (isLong)
             {
                 break;
             }

@@ -52,6 +52,7 @@ internal abstract class KafkaTransport
     private sealed class Encrypted(ConnectionContext connection, SslStream stream) : KafkaTransport
     {
         private readonly CancellationTokenSource _receiving = new();
+        private readonly TlsOutput _output = connection.Features.GetRequiredFeature<TlsOutput>();
 
         public override SafeHandle? PlainSocket => null;
 
@@ -61,7 +62,9 @@ internal abstract class KafkaTransport
         {
             try
             {
+                _output.Hold();
                 await stream.WriteAsync(bytes);
+                await _output.SendAsync();
                 return bytes.Length;
             }
             catch (Exception e) when (e is IOException or OperationCanceledException)

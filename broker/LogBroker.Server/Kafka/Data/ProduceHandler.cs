@@ -33,6 +33,13 @@ internal sealed class ProduceHandler(KafkaCluster cluster)
                 $"it produces in version {call.Version}, whose record format is not supported; {ProduceRequest.VersionMin} is the lowest");
         }
 
+        // Later requests wait before they are read. Without this a new connection would escape what the last one owes.
+        if (!call.Client.HasProduced)
+        {
+            call.Client.HasProduced = true;
+            await call.Throttle.WaitAsync(QuotaKeys.ProducerByteRate, call.Ends);
+        }
+
         TimeSpan owed = call.Throttle.Charge(QuotaKeys.ProducerByteRate, call.Frame?.Length ?? 0);
         BrokerError? refusal = ProduceChecks.Refusal(request);
         var outcomes = new ProduceOutcomes(BatchesOf(request));

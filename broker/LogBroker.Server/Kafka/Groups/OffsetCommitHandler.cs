@@ -44,6 +44,15 @@ internal sealed class OffsetCommitHandler(IBroker broker) : KafkaHandler<OffsetC
             error = KafkaError.IllegalGeneration;
         }
 
+        // So tools reset a group. Consumers that assign partitions themselves commit the same way, again and again: the first is audited.
+        bool isSet = request.MemberId.Length == 0 && error == KafkaError.None && codes.Contains(KafkaError.None);
+        if (isSet && call.Client.LastGroupSet != request.GroupId)
+        {
+            call.Client.LastGroupSet = request.GroupId;
+            IEnumerable<string> set = offsets.Where((_, i) => codes[i] == KafkaError.None).Select(o => $"{o.Partition}={o.Offset}");
+            call.Caller.Changed($"set offsets of group {request.GroupId}: {string.Join(", ", set)}");
+        }
+
         return Answer(request, refusals, error, codes);
     }
 

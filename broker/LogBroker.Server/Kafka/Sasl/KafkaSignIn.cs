@@ -46,7 +46,8 @@ internal sealed class KafkaSignIn(Visit visit, TlsPeer? peer)
 
         if (_caller is null)
         {
-            Result<Caller> admitted = visit.Admit(visit.ProofBy(peer));
+            bool isEarly = visit.Gate is { Options.Authenticates: true, IsStateKnown: false };
+            Result<Caller> admitted = visit.Admit(isEarly ? Visit.TooEarly : visit.ProofBy(peer));
             _caller = admitted.IsOk ? admitted.Value : throw new KafkaFormatException(admitted.Error.Message);
         }
 

@@ -8,12 +8,13 @@ namespace LogBroker.Server;
 
 /// <summary>
 /// Checks passwords. An unknown user is checked against a decoy, and every failure is answered after the same time with the same words.
-/// After several failures of a user from one address, each attempt waits first, a right one too: else a quick answer would tell a
+/// After several failures of a user from one address, attempts take turns, right ones too: else a quick answer would tell a
 /// guesser all that it needs. Thread-safe.
 /// </summary>
 internal sealed class Passwords(Func<AccessState> state, TimeProvider time)
 {
     private const int FreeFailures = 3;
+    private const int WaitingMax = 5;
     private const int RememberedMax = 10_000;
 
     private static readonly TimeSpan FailureTime = TimeSpan.FromMilliseconds(100);
@@ -21,7 +22,7 @@ internal sealed class Passwords(Func<AccessState> state, TimeProvider time)
     private static readonly TimeSpan Memory = TimeSpan.FromMinutes(1);
 
     private readonly Lock _lock = new();
-    private readonly Dictionary<(IPAddress Host, int User), (int Count, long At)> _failures = [];
+    private readonly Dictionary<(IPAddress Host, int User), Failures> _failures = [];
 
     /// <summary>Hashing a password takes milliseconds: those who have no identity yet get half of the cores at most.</summary>
     private readonly SemaphoreSlim _cores = new(Math.Max(1, Environment.ProcessorCount / 2));
@@ -48,10 +49,12 @@ internal sealed class Passwords(Func<AccessState> state, TimeProvider time)
         string user, ScramMechanism mechanism, Func<ScramCredential, byte[]> storedKeyOf, IPAddress host, CancellationToken cancellation)
     {
         (IPAddress, int) key = (host, user.GetHashCode());
-        if (FailuresOf(key) >= FreeFailures)
+        if (TakeTurn(key) is not { } wait)
         {
-            await Task.Delay(Penalty, time, cancellation);
+            return Proof.Failed("too many attempts with a wrong password; try again later") with { IsOpen = true };
         }
+
+        await Task.Delay(wait, time, cancellation);
 
         ScramCredential credential = Find(user, mechanism);
         bool isRight;
@@ -79,11 +82,29 @@ internal sealed class Passwords(Func<AccessState> state, TimeProvider time)
         return Proof.Failed("the user name or the password is wrong") with { Cause = $"{cause}: {ShownValue.Of(user)}" };
     }
 
-    private int FailuresOf((IPAddress, int) key)
+    private TimeSpan Now => time.GetElapsedTime(0);
+
+    private Failures FailuresOf((IPAddress, int) key) =>
+        _failures.TryGetValue(key, out Failures failures) && Now - failures.At < Memory ? failures : default;
+
+    /// <summary>How long an attempt waits; null when too many do.</summary>
+    private TimeSpan? TakeTurn((IPAddress, int) key)
     {
         lock (_lock)
         {
-            return _failures.TryGetValue(key, out var failures) && time.GetElapsedTime(failures.At) < Memory ? failures.Count : 0;
+            if (FailuresOf(key) is not { Count: >= FreeFailures } failures)
+            {
+                return TimeSpan.Zero;
+            }
+
+            TimeSpan wait = TimeSpan.FromTicks(Math.Max(0, (failures.LastTurn - Now).Ticks)) + Penalty;
+            if (wait > WaitingMax * Penalty)
+            {
+                return null;
+            }
+
+            _failures[key] = failures with { LastTurn = Now + wait };
+            return wait;
         }
     }
 
@@ -102,7 +123,10 @@ internal sealed class Passwords(Func<AccessState> state, TimeProvider time)
                 _failures.OrderBy(f => f.Value.At).Take(RememberedMax / 2).ToList().ForEach(old => _failures.Remove(old.Key));
             }
 
-            _failures[key] = (FailuresOf(key) + 1, time.GetTimestamp());
+            Failures before = FailuresOf(key);
+            _failures[key] = before with { Count = before.Count + 1, At = Now };
         }
     }
+
+    private readonly record struct Failures(int Count, TimeSpan At, TimeSpan LastTurn);
 }

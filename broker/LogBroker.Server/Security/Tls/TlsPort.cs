@@ -50,6 +50,8 @@ internal sealed class TlsPort(Door door, TlsCertificates certificates, TimeSpan 
     /// <summary>The fatal alert protocol_version (RFC 8446, section 6), by which clients recognise a TLS port.</summary>
     private static readonly byte[] Alert = [0x15, 0x03, 0x03, 0x00, 0x02, 0x02, 0x46];
 
+    private static readonly byte[] HttpHint = [.. "HTTP/1.1 400 Bad Request\r\nConnection: close\r\n\r\nThis port needs https://\n"u8];
+
     /// <summary>Kestrel's TLS needs services that only a host can make; the ports for Kafka and HTTP run without one.</summary>
     private static readonly Lazy<IServiceProvider> KestrelServices = new(() =>
     {
@@ -80,6 +82,7 @@ internal sealed class TlsPort(Door door, TlsCertificates certificates, TimeSpan 
             return connection =>
             {
                 connection.Features.GetRequiredFeature<TlsPeer>().IsEstablished = true;
+                connection.Transport = connection.Features.GetRequiredFeature<TlsOutput>().Above(connection.Transport);
                 return next(connection);
             };
         });
@@ -110,7 +113,10 @@ internal sealed class TlsPort(Door door, TlsCertificates certificates, TimeSpan 
                 break;
             case HandshakeRecord:
                 var peer = new TlsPeer();
+                var output = new TlsOutput(connection.Transport);
                 connection.Features.Set(peer);
+                connection.Features.Set(output);
+                connection.Transport = output.Below;
                 await tls(connection);
                 if (!peer.IsEstablished)
                 {
@@ -124,7 +130,7 @@ internal sealed class TlsPort(Door door, TlsCertificates certificates, TimeSpan 
                 break;
             default:
                 Say(_plaintext, connection, $"it speaks plaintext, and this port needs TLS: {door.TlsHint}");
-                await connection.Transport.Output.WriteAsync(Alert);
+                await connection.Transport.Output.WriteAsync(door == Door.Http ? HttpHint : Alert);
                 break;
         }
     }

@@ -1,0 +1,72 @@
+using System.IO.Pipelines;
+
+namespace LogBroker.Server;
+
+/// <summary>
+/// Sends the TLS records of one flush together. SslStream flushes each record by itself, which would wake the socket's sender and the
+/// client for every 16 KiB. A feature of the connection; for one writer at a time.
+/// </summary>
+internal sealed class TlsOutput(IDuplexPipe socket)
+{
+    private readonly Records _records = new(socket.Output);
+
+    /// <summary>What TLS reads from and writes to.</summary>
+    public IDuplexPipe Below => new Duplex(socket.Input, _records);
+
+    /// <summary>What the door reads from and writes to.</summary>
+    public IDuplexPipe Above(IDuplexPipe tls) => new Duplex(tls.Input, new Plaintext(tls.Output, this));
+
+    /// <summary>Records wait from here on, until <see cref="SendAsync"/>.</summary>
+    public void Hold() => _records.AreHeld = true;
+
+    /// <summary>Sends what waits.</summary>
+    public ValueTask<FlushResult> SendAsync(CancellationToken cancellation = default)
+    {
+        _records.AreHeld = false;
+        return _records.FlushAsync(cancellation);
+    }
+
+    private sealed record Duplex(PipeReader Input, PipeWriter Output) : IDuplexPipe;
+
+    private abstract class Forwarder(PipeWriter inner) : PipeWriter
+    {
+        public override bool CanGetUnflushedBytes => inner.CanGetUnflushedBytes;
+
+        public override long UnflushedBytes => inner.UnflushedBytes;
+
+        public override void Advance(int bytes) => inner.Advance(bytes);
+
+        public override Memory<byte> GetMemory(int sizeHint = 0) => inner.GetMemory(sizeHint);
+
+        public override Span<byte> GetSpan(int sizeHint = 0) => inner.GetSpan(sizeHint);
+
+        public override void CancelPendingFlush() => inner.CancelPendingFlush();
+
+        public override void Complete(Exception? exception = null) => inner.Complete(exception);
+
+        public override ValueTask CompleteAsync(Exception? exception = null) => inner.CompleteAsync(exception);
+
+        public override ValueTask<FlushResult> FlushAsync(CancellationToken cancellationToken = default) =>
+            inner.FlushAsync(cancellationToken);
+    }
+
+    private sealed class Records(PipeWriter socket) : Forwarder(socket)
+    {
+        public bool AreHeld { get; set; }
+
+        public override ValueTask<FlushResult> FlushAsync(CancellationToken cancellationToken = default) =>
+            AreHeld ? default : base.FlushAsync(cancellationToken);
+    }
+
+    private sealed class Plaintext(PipeWriter tls, TlsOutput output) : Forwarder(tls)
+    {
+        public override void CancelPendingFlush() => output._records.CancelPendingFlush();
+
+        public override async ValueTask<FlushResult> FlushAsync(CancellationToken cancellationToken = default)
+        {
+            output.Hold();
+            await base.FlushAsync(cancellationToken);
+            return await output.SendAsync(cancellationToken);
+        }
+    }
+}
