@@ -50,14 +50,14 @@ start_kafka-tls() {
 # Each of these prints MB/s.
 sdk() (
   [ "$system" = plaintext ] || export LOGBROKER_TLS_CA=certs/ca.crt LOGBROKER_USER=bench LOGBROKER_PASSWORD=$password
-  echo '{"Name":"TLS","Workload":"TLS","Class":"A","Kind":"'"$1"'","Warmup":"00:00:01","Duration":"00:00:03","PreloadBytes":'"$2"'}' > scenario.json
+  echo '{"Name":"TLS","Workload":"TLS","Class":"A","Kind":"'"$1"'","Warmup":"00:00:04","Duration":"00:00:03","PreloadBytes":'"$2"'}' > scenario.json
   load() { "$root/bench/LogBroker.Bench/bin/Release/net10.0/LogBroker.Bench" load --servers 127.0.0.1:7070 --topic "$1" --scenario-file scenario.json --phase "$2"; }
   "$logbroker" topic create "$1" > /dev/null 2>&1
   load "$1" prepare > /dev/null
   load "$1" run | sed -E 's/.*"(Produced|Consumed)":\{[^}]*"Bytes":([0-9]+),"Seconds":([0-9.]+).*/\2 \3/' | awk '{ print $1 / $2 / 1e6 }'
 )
 sdk_in() { sdk Ingest 0; }
-sdk_out() { sdk CatchUp $((records * 1024)); }
+sdk_out() { sdk CatchUp $((2 * records * 1024)); }
 
 java() { "$KAFKA_HOME/bin/kafka-$1-perf-test.sh" --bootstrap-server 127.0.0.1:9092 --command-config "$system.properties" --topic java "${@:2}" 2> java.err; }
 java_in() {
