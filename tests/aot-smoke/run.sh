@@ -51,7 +51,7 @@ start_broker()
     (setsid bash "$root/tests/leash.bash" $$ "aot-smoke-$$" &)
     export LOGBROKER_TEST_LEASH="aot-smoke-$$"
     dotnet "$root/broker/LogBroker.Server/bin/Release/net10.0/logbrokerd.dll" --data-dir "$work/data" --grpc 127.0.0.1:0 \
-        --http 127.0.0.1:0 > "$work/ready" 2> "$work/broker.log" &
+        --http 127.0.0.1:0 --kafka "" > "$work/ready" 2> "$work/broker.log" &
     broker=$!
     rounds=0
     until grep -q '^LogBroker ready:' "$work/ready"
