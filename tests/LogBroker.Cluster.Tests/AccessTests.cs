@@ -71,7 +71,9 @@ public sealed class AccessTests
     public async Task ANodeJudgesNobodyUntilItHasWhatChangedWhileItWasAway()
     {
         await using ThreeNodes cluster = await ThreeNodes.Start();
-        foreach (int round in (int[])[1, 2, 3])
+
+        // In the last rounds the node has missed nothing, and its leader has nothing to send.
+        foreach (int round in (int[])[1, 2, 3, 4, 5])
         {
             await cluster.Stop(2);
             if (round < 3)

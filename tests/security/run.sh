@@ -67,6 +67,7 @@ replace_certificates() {
   renew_by trust next/ca.crt
   refused "a certificate of the old authority" 'not a trusted authority' logbroker whoami -s host1:7070 --tls-dir old-admin
   restart_node 2 --node-id 2 --host host2 --cluster "$nodes" --tls-dir certs/node-2 --super-user admin
+  says User:node-1 logbroker whoami -s host2:7070 --tls-dir certs/node-1
   end_load "certificates and authority replaced"
   [ -z "$(grep -rlsFf - node-*.err host?/data /proc/[0-9]*/cmdline <<< "$password")" ] || fail "the password is shown"
 }

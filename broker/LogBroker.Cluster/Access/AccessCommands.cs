@@ -18,8 +18,17 @@ internal sealed class AccessCommands(ClusterView cluster, Controller controller,
     {
         get
         {
-            if (!_isKnown && cluster.MetadataIfFormed is { Replica: var replica } metadata
-                && (replica.View.Serves || replica.Distance.HasReachedEnd) && metadata.Applied >= replica.Log.Bounds.End)
+            if (_isKnown || cluster.MetadataIfFormed is not { Replica: var replica } metadata)
+            {
+                return _isKnown;
+            }
+
+            if (!replica.View.Serves && !replica.Distance.HasReachedEnd)
+            {
+                // A leader that has nothing new says nothing unless it is asked.
+                replica.Table.AskForWhole();
+            }
+            else if (metadata.Applied >= replica.Log.Bounds.End)
             {
                 _isKnown = true;
             }

@@ -65,6 +65,9 @@ internal sealed class Gatekeeper : IDisposable
         {
             SecurityLog.Secured(_log, string.Join(", ", Options.Methods), string.Join(", ", Options.SuperUsers), Options.AuditFile);
             CloseToOthers(Options.DataDirectory);
+
+            // The first question makes the node find out, so it should not be a client's.
+            _ = access.IsKnown;
         }
 
         return Audit.Open();
