@@ -31,6 +31,7 @@ public sealed class AccessTests
         Assert.Equal(
             ErrorCode.LimitExceeded,
             (await node.Broker.Access.Change(_ => [.. many, .. many, .. many, .. many], default)).Error!.Code);
+        Assert.Empty(node.Broker.Features.InUse);
         Assert.Null((await node.Broker.Access.Change(_ => many, default)).Error);
         await node.Restart();
 

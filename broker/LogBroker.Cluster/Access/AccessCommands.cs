@@ -49,9 +49,10 @@ internal sealed class AccessCommands(ClusterView cluster, Controller controller,
                 return tried;
             }
 
-            if (await features.Use(ClusterFeature.Access, cancellation) is { } unread)
+            BrokerError? tooLarge = cluster.Metadata.CheckSize(RecordOf(tried.Value));
+            if ((tooLarge ?? await features.Use(ClusterFeature.Access, cancellation)) is { } refusal)
             {
-                return unread;
+                return refusal;
             }
         }
 
@@ -82,9 +83,9 @@ internal sealed class AccessCommands(ClusterView cluster, Controller controller,
             return changes;
         }
 
-        AccessChange[] all = State.DecoyKey.Length > 0
-            ? changes.Value
-            : [new AccessChange.OfDecoyKey(RandomNumberGenerator.GetBytes(DecoyKeyBytes)), .. changes.Value];
-        return await controller.Commit(new MetadataRecord.AccessChanged(all)) is { } error ? error : changes;
+        return await controller.Commit(RecordOf(changes.Value)) is { } error ? error : changes;
     }
+
+    private MetadataRecord.AccessChanged RecordOf(AccessChange[] changes) => new(
+        State.DecoyKey.Length > 0 ? changes : [new AccessChange.OfDecoyKey(RandomNumberGenerator.GetBytes(DecoyKeyBytes)), .. changes]);
 }

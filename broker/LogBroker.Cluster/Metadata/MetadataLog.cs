@@ -79,13 +79,9 @@ internal sealed class MetadataLog(PartitionReplica replica, IBrokerThreads threa
     public async Task<BrokerError?> Change(IReadOnlyList<MetadataRecord> records, long nowMs)
     {
         using var builder = new BatchBuilder(Limits.BatchBytesDefault);
-        bool hasAll = records.All(record => builder.TryAppend(nowMs, OptionalBytes.Null, record.Write()));
-        ReadOnlyMemory<byte> batch = hasAll ? builder.Finish() : default;
-        int bytesMax = Math.Min(Limits.BatchBytesDefault, TopicConfigKeys.BatchBytesMaxOf(replica.Topic.Config));
-        if (!hasAll || batch.Length > bytesMax)
+        if (Build(builder, records, nowMs, out ReadOnlyMemory<byte> batch) is { } tooLarge)
         {
-            return new BrokerError(
-                ErrorCode.LimitExceeded, $"the change of the metadata is larger than {bytesMax} bytes; nothing was changed: split it");
+            return tooLarge;
         }
 
         var sink = new OneOutcome();
@@ -95,6 +91,24 @@ internal sealed class MetadataLog(PartitionReplica replica, IBrokerThreads threa
         await threads.Until(sink.Done);
         ProduceOutcome outcome = await sink.Done;
         return outcome.Error ?? CatchUp();
+    }
+
+    /// <summary>Null when records fit into one change, else the refusal that <see cref="Change"/> would give.</summary>
+    public BrokerError? CheckSize(params IReadOnlyList<MetadataRecord> records)
+    {
+        using var builder = new BatchBuilder(Limits.BatchBytesDefault);
+        return Build(builder, records, 0, out _);
+    }
+
+    private BrokerError? Build(BatchBuilder builder, IReadOnlyList<MetadataRecord> records, long nowMs, out ReadOnlyMemory<byte> batch)
+    {
+        bool hasAll = records.All(record => builder.TryAppend(nowMs, OptionalBytes.Null, record.Write()));
+        batch = hasAll ? builder.Finish() : default;
+        int bytesMax = Math.Min(Limits.BatchBytesDefault, TopicConfigKeys.BatchBytesMaxOf(replica.Topic.Config));
+        return hasAll && batch.Length <= bytesMax
+            ? null
+            : new BrokerError(
+                ErrorCode.LimitExceeded, $"the change of the metadata is larger than {bytesMax} bytes; nothing was changed: split it");
     }
 
     private BrokerError? Apply(ReadOnlyMemory<byte> batches)
