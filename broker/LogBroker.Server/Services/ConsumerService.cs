@@ -48,12 +48,16 @@ internal sealed class ConsumerService(IBroker broker, StreamLimits limits)
             ?? ErrorMap.OutOfRange("max_wait_ms", request.MaxWaitMs, 0, Limits.FetchWaitMsMax);
         for (int i = 0; error is null && i < request.Partitions.Count; i++)
         {
-            error = ErrorMap.OutOfRange(FieldOf(i, "max_bytes"), request.Partitions[i].MaxBytes, 0, int.MaxValue)
-                ?? ErrorMap.OutOfRange(FieldOf(i, "leader_epoch"), request.Partitions[i].LeaderEpoch, 0, int.MaxValue);
+            error = Negative(i, "max_bytes", request.Partitions[i].MaxBytes)
+                ?? Negative(i, "leader_epoch", request.Partitions[i].LeaderEpoch);
         }
 
         return error;
     }
+
+    /// <summary>The field's name is put together only for an error: every fetch comes here twice for each partition.</summary>
+    private static BrokerError? Negative(int index, string field, int value) =>
+        value >= 0 ? null : ErrorMap.OutOfRange(FieldOf(index, field), value, 0, int.MaxValue);
 
     private static string FieldOf(int index, string field) => string.Create(CultureInfo.InvariantCulture, $"partitions[{index}].{field}");
 
