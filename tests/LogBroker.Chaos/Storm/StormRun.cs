@@ -1,11 +1,15 @@
 namespace LogBroker.Chaos;
 
-/// <summary>A storm by a seed: members are killed, paused, added and stopped, and brokers are killed, until the time is over.</summary>
+/// <summary>
+/// A storm by a seed: members are killed, paused, added and stopped, and brokers are killed. It ends when the time is over and enough has
+/// happened for a verdict.
+/// </summary>
 internal sealed class StormRun
 {
     private const int MembersAtFirst = 3;
     private const int MembersMin = 2;
     private const long ApartNs = 4_000_000_000;
+    private const long OvertimeNsMax = 120_000_000_000;
 
     private readonly StormScene _scene;
     private readonly Random _random;
@@ -35,7 +39,7 @@ internal sealed class StormRun
     private async Task StormAsync(CancellationToken cancellation)
     {
         long endNs = GroupHistory.NowNs + (long)_scene.Settings.Time.TotalNanoseconds;
-        while (GroupHistory.NowNs < endNs)
+        while (GroupHistory.NowNs < endNs || (GroupHistory.NowNs < endNs + OvertimeNsMax && !HasSeenEnough()))
         {
             if (_bag.Count == 0)
             {
@@ -56,6 +60,15 @@ internal sealed class StormRun
 
             await _scene.BuryAsync();
         }
+    }
+
+    /// <summary>On a busy machine the time can be over before a member that had partitions was hit.</summary>
+    private bool HasSeenEnough()
+    {
+        GroupCheckOptions least = _scene.Settings.Minimum;
+        GroupCounts seen = GroupChecker.Check(_scene.History.Events, least).Counts;
+        return seen.Kills >= least.KillsMin && seen.Pauses >= least.PausesMin && seen.Takeovers >= least.TakeoversMin
+            && seen.Assignments >= least.AssignmentsMin && seen.Commits >= least.CommitsMin;
     }
 
     // Each kind comes as often as here in every round, in an order by the seed.
