@@ -9,7 +9,7 @@ public sealed class CutNetworkTests
     private const int Seed = 11;
     private static readonly TimeSpan CallTime = TimeSpan.FromSeconds(5);
 
-    [Fact]
+    [HeavyFact]
     public async Task Fault21_22_23_25_in_namespaces_isolated_unheard_separated_and_narrow_nodes_lose_nothing_and_others_lead()
     {
         var network = await SceneTest.OrSkipAsync(NamespaceNetwork.MakeAsync());
@@ -26,7 +26,7 @@ public sealed class CutNetworkTests
         });
     }
 
-    [Fact]
+    [HeavyFact]
     public Task Fault22_a_leader_that_hears_nobody_or_is_heard_by_nobody_is_replaced() =>
         SceneTest.RunAsync(SceneTest.Small with { HasProxies = true }, faults: 2, leaderChanges: 2, async scene =>
         {
@@ -35,7 +35,7 @@ public sealed class CutNetworkTests
             await FireAtLeaderAsync(scene, leader => NetworkFaults.Deafen(scene, leader, random));
         });
 
-    [Fact]
+    [HeavyFact]
     public Task Fault24_25_flapping_links_clogs_delays_and_resets_lose_nothing() =>
         SceneTest.RunAsync(SceneTest.Small with { HasProxies = true }, faults: 4, leaderChanges: 0, async scene =>
         {

@@ -29,7 +29,7 @@ public sealed class KilledNodesTests
             await scene.ProgressAsync(100);
         });
 
-    [Fact]
+    [HeavyFact]
     public Task With_two_of_three_killed_a_produce_is_unavailable_in_time_and_what_was_acknowledged_is_on_each_replica_later() =>
         SceneTest.RunAsync(SceneTest.Small, faults: 1, leaderChanges: 0, async scene =>
         {

@@ -66,7 +66,7 @@ public sealed class LateDuplicateTests
     /// The request waits in a proxy, not for the 60 s of the table but until what matters has happened: others lead, the same request was
     /// written by them, and more of its producer than the window of sequences remembers.
     /// </summary>
-    [Fact]
+    [HeavyFact]
     public Task Fault27_a_request_held_until_after_a_failover_is_written_once_and_refused_when_older_than_the_window() =>
         SceneTest.RunAsync(SceneTest.Small with { HasProxies = true }, faults: 1, leaderChanges: 1, async scene =>
         {

@@ -17,7 +17,7 @@ public sealed class LostDiskTests
             await scene.FireAsync(ProcessFaults.Kill(scene, ChaosScene.Others(leader)[0]), () => scene.ProgressAsync(60));
         });
 
-    [Fact]
+    [HeavyFact]
     public Task Fault17_a_disk_that_is_rolled_back_loses_nothing() =>
         SceneTest.RunAsync(SceneTest.Small, faults: 1, leaderChanges: 0, async scene =>
         {

@@ -17,7 +17,7 @@ public sealed class PowerCutTests
             }
         });
 
-    [Fact]
+    [HeavyFact]
     public Task Fault3_a_power_cut_of_the_leader_loses_nothing_that_was_acknowledged() =>
         SceneTest.RunAsync(SceneTest.Small with { HasImages = true }, faults: 1, leaderChanges: 1, async scene =>
         {
@@ -69,7 +69,7 @@ public sealed class PowerCutTests
     /// Pause A, write through B and C, cut B's power, pause C, resume A, start B. Another system elected a leader without the
     /// acknowledged records then, and stayed split for good (NATS#7567): it had acknowledged what B had not synced.
     /// </summary>
-    [Fact]
+    [HeavyFact]
     public Task Fault5_S27_one_power_cut_between_pauses_splits_nothing_and_loses_nothing() =>
         SceneTest.RunAsync(SceneTest.Small with { HasImages = true }, faults: 1, leaderChanges: 1, async scene =>
         {

@@ -16,7 +16,7 @@ public sealed class RetentionRaceTests
     /// <summary>Between two looks, so that those who look leave the cores to the brokers.</summary>
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(30);
 
-    [Fact]
+    [HeavyFact]
     public async Task Fault36_compaction_through_kills_and_reads_removes_only_what_has_a_newer_record()
     {
         await using var load = await KeyedLoad.StartAsync(
@@ -41,7 +41,7 @@ public sealed class RetentionRaceTests
         }
     }
 
-    [Fact]
+    [HeavyFact]
     public async Task Fault36_retention_through_kills_and_reads_keeps_a_whole_suffix_and_its_start_never_goes_back()
     {
         const int RetentionBytes = 192 * 1024;

@@ -61,7 +61,7 @@ public sealed class SyncFailureTests
         Assert.Single(server.ErrorLines, l => l.StartsWith("LogBroker stopped: ", StringComparison.Ordinal));
     }
 
-    [Fact]
+    [HeavyFact]
     public async Task Fault9_a_start_that_meets_the_same_failure_backs_off_before_it_ends()
     {
         using var directory = new TestDirectory();
@@ -90,7 +90,7 @@ public sealed class SyncFailureTests
         Assert.Equal([(0L, "kept")], TestClient.Records((await reader.FetchAsync("orders", 0, 0)).Batches));
     }
 
-    [Fact]
+    [HeavyFact]
     public async Task Fault18_slow_syncs_make_late_acknowledgements_and_leave_memory_topics_alone()
     {
         const int DelayMs = 600;

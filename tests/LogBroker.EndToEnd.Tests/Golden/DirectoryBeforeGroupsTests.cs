@@ -43,7 +43,7 @@ public sealed class DirectoryBeforeGroupsTests
         await CheckGroupAsync(server.GrpcAddress, "packed", 2 * GoldenDirectory.PackedCount);
     }
 
-    [Fact]
+    [HeavyFact]
     public async Task Three_nodes_read_on_each_replica_go_on_with_a_producer_and_make_groups()
     {
         using var directory = new TestDirectory();

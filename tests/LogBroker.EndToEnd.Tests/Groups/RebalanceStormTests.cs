@@ -8,8 +8,8 @@ namespace LogBroker.EndToEnd.Tests.Groups;
 /// </summary>
 public sealed class RebalanceStormTests
 {
-    [Theory]
-    [HeavyData(1)]
+    [HeavyTheory]
+    [InlineData(1)]
     [InlineData(3)]
     public async Task Fault35_no_record_is_skipped_and_a_zombie_commits_nothing(int nodes)
     {

@@ -114,7 +114,7 @@ public sealed class ExhaustionTests
     }
 
     /// <summary>.NET makes no thread without a descriptor, and ended the process when connections had taken all.</summary>
-    [Fact]
+    [HeavyFact]
     public async Task Fault30_connections_leave_descriptors_for_files_and_probes()
     {
         const int Limit = 340;
@@ -157,7 +157,7 @@ public sealed class ExhaustionTests
         Assert.Equal(0, await server.StopAsync());
     }
 
-    [Fact]
+    [HeavyFact]
     public async Task Fault31_a_storm_of_large_batches_under_a_memory_cap()
     {
         await using var server = await ServerProcess.StartAsync(
