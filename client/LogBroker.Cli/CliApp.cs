@@ -9,15 +9,17 @@ namespace LogBroker.Cli;
 /// </summary>
 internal static class CliApp
 {
-    // A position may begin with @, which would be taken for a response file.
-    private static readonly ParserConfiguration Parsing = new() { ResponseFileTokenReplacer = null, EnablePosixBundling = true };
+    /// <summary>How a line is parsed. A position may begin with @, which would be taken for a response file.</summary>
+    public static readonly ParserConfiguration Parsing = new() { ResponseFileTokenReplacer = null, EnablePosixBundling = true };
 
     /// <summary>Runs a command line.</summary>
     public static async Task<ExitCode> RunAsync(string[] args, CliHost host, CancellationToken ct)
     {
         try
         {
-            ExitCode exit = await RunParsedAsync(args, host, ct);
+            ExitCode exit = args is [CompletionCommand.Question, var shell, .. var words]
+                ? await CompletionCommand.AnswerAsync(host, shell, words, ct)
+                : await RunParsedAsync(args, host, ct);
             host.Stdout.Flush();
             return exit;
         }

@@ -6,6 +6,10 @@ namespace LogBroker.Cli;
 /// <summary>The help of a command: what it is for, examples, then everything else.</summary>
 internal static class HelpWriter
 {
+    /// <summary>What the exit codes mean.</summary>
+    public const string ExitCodes = "0 ok, 1 unexpected, 2 usage, 3 not found, 4 conflict, 5 not allowed, 6 unavailable, 7 timeout, "
+        + "8 done in part, 9 damaged data found, 10 check: warning, 11 check: critical, 130 interrupted.";
+
     private const int WidthMax = 110;
 
     /// <summary>Writes it.</summary>
@@ -47,8 +51,7 @@ internal static class HelpWriter
         Section(output, "Options of every command:", [.. globals.All.Select(Shown), ("-h, --help", "Show this help.")]);
         if (command is RootCommand)
         {
-            output.WriteLine("Exit codes: 0 ok, 1 unexpected, 2 usage, 3 not found, 4 conflict, 5 not allowed, 6 unavailable, 7 timeout,");
-            output.WriteLine("            8 done in part, 9 damaged data found, 10 check: warning, 11 check: critical, 130 interrupted.");
+            output.WriteLine("Exit codes: " + string.Join(output.NewLine + new string(' ', 12), Wrapped(ExitCodes, 95)));
         }
     }
 
@@ -83,7 +86,8 @@ internal static class HelpWriter
 
     private static bool IsBuiltIn(Option option) => option is HelpOption or VersionOption || option.Hidden;
 
-    private static (string Name, string Description) Shown(Option option)
+    /// <summary>An option as it is typed, and what it is for.</summary>
+    public static (string Name, string Description) Shown(Option option)
     {
         string aliases = string.Join(", ", option.Aliases.Where(a => a.Length == 2).Append(option.Name));
         return ((aliases.StartsWith("--", StringComparison.Ordinal) ? "    " : "") + aliases
@@ -127,7 +131,8 @@ internal static class HelpWriter
         }
     }
 
-    private static IEnumerable<string> Wrapped(string text, int columns)
+    /// <summary>Text in lines, broken at spaces.</summary>
+    public static IEnumerable<string> Wrapped(string text, int columns)
     {
         while (text.Length > columns)
         {

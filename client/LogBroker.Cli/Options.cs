@@ -45,6 +45,7 @@ internal static class Options
     public static Option<string?> Choice(string name, string? alias, string helpName, string description, params string[] words)
     {
         Option<string?> option = Text(name, alias, helpName, description);
+        option.CompletionSources.Add(words);
         option.Validators.Add(result =>
         {
             string? value = result.Tokens.Count > 0 ? result.Tokens[^1].Value : null;

@@ -1,0 +1,89 @@
+using System.CommandLine;
+using System.Text;
+using LogBroker.Protocol;
+
+namespace LogBroker.Cli;
+
+/// <summary><c>completion</c>, which writes a shell's script, and <c>__complete</c>, which answers that script.</summary>
+internal static class CompletionCommand
+{
+    /// <summary>The first word of a script's question. It is no command of the tree, so nothing shows or suggests it.</summary>
+    public const string Question = "__complete";
+
+    private static readonly string[] Shells = ["bash", "zsh", "fish", "powershell"];
+
+    /// <summary>The command.</summary>
+    public static CliCommand Create()
+    {
+        var shell = new Argument<string>("shell") { HelpName = "SHELL", Description = "bash, zsh, fish or powershell." };
+        shell.CompletionSources.Add(Shells);
+        return new CliCommand("completion", "Write the script that lets a shell complete commands, options, topics and groups.")
+        {
+            Arguments = { shell },
+            Examples =
+            [
+                ("completion bash > ~/.local/share/bash-completion/completions/logbroker", "or in ~/.bashrc: source <(…)"),
+                ("completion zsh > \"${fpath[1]}/_logbroker\"", "or in ~/.zshrc: source <(…)"),
+                ("completion fish > ~/.config/fish/completions/logbroker.fish", ""),
+                ("completion powershell | Out-String | Invoke-Expression", "in $PROFILE"),
+            ],
+            Details = "Topics and groups come from the broker that the typed line, the environment or the profile names.\n"
+                + "When it does not answer within a second, there are none.",
+            Run = (context, _) =>
+            {
+                string name = context.Arguments.GetRequiredValue(shell) is var typed and not "pwsh" ? typed : "powershell";
+                context.Host.Stdout.Write(Encoding.UTF8.GetBytes(Shells.Contains(name)
+                    ? CompletionScripts.Of(name)
+                    : throw CliException.Usage($"SHELL: {ShownValue.Of(name)} is none of {string.Join(", ", Shells)}")));
+                return Task.FromResult(ExitCode.Ok);
+            },
+        };
+    }
+
+    /// <summary>Writes what may stand at the cursor, in the form that the shell's script reads.</summary>
+    /// <param name="host">The environment.</param>
+    /// <param name="shell">Which one asks.</param>
+    /// <param name="words">The line up to the cursor, and for bash the end of it that a candidate replaces.</param>
+    /// <param name="ct">Ends it.</param>
+    public static async Task<ExitCode> AnswerAsync(CliHost host, string shell, string[] words, CancellationToken ct)
+    {
+        string text = words.FirstOrDefault() ?? host.Environment("LOGBROKER_COMPLETE_LINE") ?? "";
+        var line = TypedLine.Parse(text, shell == "powershell" ? '`' : '\\', host.Environment("HOME"));
+        Offer offer = await new Completer(new CommandTree(), host).CompleteAsync(line, ct);
+        var answer = new StringBuilder(offer.Kind).Append('\n');
+        foreach ((string word, string description) in offer.Candidates)
+        {
+            string shown = description.Split(". ")[0].TrimEnd('.');
+            answer.Append(shell switch
+            {
+                "bash" => ForBash(word, line, words.ElementAtOrDefault(1)),
+                "zsh" => word.Replace("\\", "\\\\").Replace(":", "\\:") + (shown.Length > 0 ? ":" + shown : ""),
+                "powershell" => $"{ForPowerShell(word)}\t{word}\t{(shown.Length > 0 ? shown : word)}",
+                _ => $"{word}\t{shown}",
+            }).Append('\n');
+        }
+
+        host.Stdout.Write(Encoding.UTF8.GetBytes(answer.ToString()));
+        return ExitCode.Ok;
+    }
+
+    /// <summary>Bash quotes nothing itself, and replaces only what stands behind the last <c>=</c>, <c>:</c> or open quote.</summary>
+    private static string ForBash(string word, TypedLine line, string? replaced)
+    {
+        string end = replaced is null ? line.Current : TypedLine.Parse($"{line.OpenQuote}{replaced}", '\\', null).Current;
+        string rest = line.Current.EndsWith(end, StringComparison.Ordinal) ? word[(line.Current.Length - end.Length)..] : word;
+        return line.OpenQuote switch
+        {
+            '\'' => rest.Replace("'", "'\\''"),
+            '"' => string.Concat(rest.Select(c => c == '!' ? "\"\\!\"" : "\"$`\\".Contains(c) ? "\\" + c : c.ToString())),
+            _ => string.Concat(rest.Select(c => IsPlain(c) || !char.IsAscii(c) ? c.ToString() : "\\" + c)),
+        };
+    }
+
+    /// <summary>PowerShell takes typographic quotes for plain ones.</summary>
+    private static string ForPowerShell(string word) => word.All(IsPlain)
+        ? word
+        : $"'{string.Concat(word.Select(c => c is '\'' or (>= '\u2018' and <= '\u201b') ? new string(c, 2) : c.ToString()))}'";
+
+    private static bool IsPlain(char c) => char.IsAsciiLetterOrDigit(c) || "-_./=:".Contains(c);
+}

@@ -1,0 +1,127 @@
+using System.CommandLine;
+
+namespace LogBroker.Cli;
+
+/// <summary>Finds in the command tree what may stand at the cursor: a command, an option, or a value of an option or argument.</summary>
+internal sealed class Completer(CommandTree tree, CliHost host)
+{
+    private readonly List<string> _arguments = [];
+    private readonly List<string> _connection = [];
+    private readonly HashSet<Option> _given = [];
+    private Command _command = tree.Root;
+    private Option? _waiting;
+    private bool _hasOptionsEnded;
+
+    /// <summary>What begins like the word at the cursor. One call for each instance.</summary>
+    public async Task<Offer> CompleteAsync(TypedLine line, CancellationToken ct)
+    {
+        foreach (string word in line.Words)
+        {
+            Pass(word);
+        }
+
+        string current = line.Current;
+        string head = "";
+        if (_waiting is null && IsOption(current) && current.Split('=', 2) is [var name, _])
+        {
+            (_waiting, head) = (Find(name), name + "=");
+        }
+
+        Offer offer = _waiting is { } option ? await Values().OfAsync(option, option.HelpName, ct)
+            : IsOption(current) ? OptionNames()
+            : _command.Subcommands.Count > 0 ? CommandNames()
+            : await ArgumentValuesAsync(current, ct);
+        return offer with
+        {
+            Candidates =
+            [
+                .. offer.Candidates.Select(c => c with { Word = head + c.Word })
+                    .Where(c => c.Word.StartsWith(current, StringComparison.Ordinal) && !c.Word.Any(char.IsControl)),
+            ],
+        };
+    }
+
+    private void Pass(string word)
+    {
+        if (_waiting is { } option)
+        {
+            _waiting = null;
+            _connection.AddRange(IsAboutConnection(option) ? [option.Name, word] : []);
+        }
+        else if (word == "--" && !_hasOptionsEnded)
+        {
+            _hasOptionsEnded = true;
+        }
+        else if (IsOption(word) && word != "-")
+        {
+            PassOption(word);
+        }
+        else if (_command.Subcommands.FirstOrDefault(c => c.Name == word) is { } below)
+        {
+            _command = below;
+        }
+        else
+        {
+            _arguments.Add(word);
+        }
+    }
+
+    private void PassOption(string word)
+    {
+        string[] parts = word.Split('=', 2);
+        if (Find(parts[0]) is not { } option)
+        {
+            return;
+        }
+
+        _given.Add(option);
+        if (option.Arity.MinimumNumberOfValues == 0 && option.HelpName is null)
+        {
+            _connection.AddRange(IsAboutConnection(option) ? [option.Name] : []);
+            return;
+        }
+
+        _waiting = option;
+        if (parts is [_, var value])
+        {
+            Pass(value);
+        }
+    }
+
+    private async Task<Offer> ArgumentValuesAsync(string current, CancellationToken ct)
+    {
+        Argument? argument = _arguments.Count < _command.Arguments.Count
+            ? _command.Arguments[_arguments.Count]
+            : _command.Arguments.LastOrDefault(a => a.Arity.MaximumNumberOfValues > 1);
+        if (argument is null)
+        {
+            return current.Length == 0 ? OptionNames() : Offer.Nothing;
+        }
+
+        // What is to be created is none of what is there.
+        Offer offer = _command.Name == "create" ? Offer.Nothing : await Values().OfAsync(argument, argument.HelpName, ct);
+        bool isList = argument.Arity.MaximumNumberOfValues > 1;
+        return offer with { Candidates = [.. offer.Candidates.Where(c => !isList || !_arguments.Contains(c.Word))] };
+    }
+
+    private ValueCompletion Values() => new(host, tree, _command, _connection);
+
+    private Offer CommandNames() => _arguments.Count > 0
+        ? Offer.Nothing
+        : new Offer("words", [.. _command.Subcommands.Where(c => !c.Hidden).Select(c => new Candidate(c.Name, c.Description ?? ""))]);
+
+    private Offer OptionNames() => new(
+        "words",
+        [
+            .. Known().Where(o => !o.Hidden && (!_given.Contains(o) || o.Arity.MaximumNumberOfValues > 1))
+                .Select(o => new Candidate(o.Name, o.Description ?? "")),
+        ]);
+
+    private IEnumerable<Option> Known() => _command.Options.Union(tree.Root.Options);
+
+    private Option? Find(string name) => Known().FirstOrDefault(o => o.Name == name || o.Aliases.Contains(name));
+
+    private bool IsOption(string word) => !_hasOptionsEnded && word.StartsWith('-');
+
+    private bool IsAboutConnection(Option option) => tree.Globals.All.Contains(option) && option != tree.Globals.Output;
+}

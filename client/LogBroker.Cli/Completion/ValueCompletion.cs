@@ -1,0 +1,85 @@
+using System.CommandLine;
+using System.CommandLine.Completions;
+using LogBroker.Client;
+
+namespace LogBroker.Cli;
+
+/// <summary>
+/// The values of an option or argument, known by what the help calls them. Names of topics and groups come from the broker. Somebody
+/// waits with a finger on the key: whatever fails or takes long gives no names, and no message.
+/// </summary>
+/// <param name="host">The environment.</param>
+/// <param name="tree">All commands.</param>
+/// <param name="command">The one that is typed.</param>
+/// <param name="connection">The typed options that say where the broker is.</param>
+internal sealed class ValueCompletion(CliHost host, CommandTree tree, Command command, IReadOnlyList<string> connection)
+{
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
+
+    /// <summary>The values; <paramref name="helpName"/> is what the help calls them.</summary>
+    public async Task<Offer> OfAsync(Symbol symbol, string? helpName, CancellationToken ct)
+    {
+        string? group = command.Parents.FirstOrDefault()?.Name;
+        bool isProfile = symbol.Name.EndsWith("-profile", StringComparison.Ordinal) || (symbol is Argument && group == "profile");
+        return helpName switch
+        {
+            "FILE" or "FILE|-" => new Offer("files", []),
+            "DIR" => new Offer(command.Name == "dump" ? "files" : "directories", []),
+            "POSITION" => Offer.Of(["start", "end"]),
+            "NAME" when isProfile => Offer.Of(Profiles()),
+            "NAME" when symbol is Argument && group == "user" => Offer.Of(await AskAsync(UsersAsync, ct)),
+            "TOPIC" or "SOURCE" or "TARGET" when group != "storage" => Offer.Of(await AskAsync(TopicsAsync, ct)),
+            "GROUP" => Offer.Of(await AskAsync(GroupsAsync, ct)),
+            "KEY=VALUE" when group == "topic" => Offer.Of((await AskAsync(TopicKeysAsync, ct)).Select(k => k + "=")) with { Kind = "keys" },
+            "KEY" when group is "topic" or "config" => Offer.Of(await AskAsync(TopicKeysAsync, ct)),
+            _ => Offer.Of(symbol.GetCompletions(CompletionContext.Empty).Select(c => c.Label)),
+        };
+    }
+
+    private static async Task<IEnumerable<string>> TopicsAsync(LogBrokerClient client, CancellationToken ct) =>
+        await client.Topics.ListAsync(includeInternal: false, ct).Select(t => t.Name).ToListAsync(ct);
+
+    private static async Task<IEnumerable<string>> GroupsAsync(LogBrokerClient client, CancellationToken ct) =>
+        (await client.Groups.ListAsync(ct)).Select(g => g.Group);
+
+    private static async Task<IEnumerable<string>> UsersAsync(LogBrokerClient client, CancellationToken ct) =>
+        (await client.Access.ListUsersAsync(ct)).Select(u => u.Name);
+
+    /// <summary>Every topic has all keys, so any one tells them.</summary>
+    private static async Task<IEnumerable<string>> TopicKeysAsync(LogBrokerClient client, CancellationToken ct) =>
+        (await client.Topics.ListAsync(includeInternal: true, ct).FirstOrDefaultAsync(ct)) is { } any
+            ? (await client.Topics.GetAsync(any.Name, ct)).Config.Select(c => c.Key)
+            : [];
+
+    private IEnumerable<string> Profiles()
+    {
+        try
+        {
+            return ProfileFile.Load(host.Environment).Profiles.Keys.Order(StringComparer.Ordinal);
+        }
+        catch (InvalidDataException)
+        {
+            return [];
+        }
+    }
+
+    private async Task<IEnumerable<string>> AskAsync(
+        Func<LogBrokerClient, CancellationToken, Task<IEnumerable<string>>> ask, CancellationToken ct)
+    {
+        // Without a terminal, so that nobody is asked for a password.
+        var silent = new CliHost { Stdout = Stream.Null, Stderr = TextWriter.Null, Stdin = Stream.Null, Environment = host.Environment };
+        try
+        {
+            var context = new CommandContext(silent, tree.Root.Parse(connection, CliApp.Parsing), tree.Globals);
+            TimeSpan patience = context.Arguments.GetValue(tree.Globals.Timeout) is null ? Patience : context.Timeout!.Value;
+            await using LogBrokerClient client = context.CreateClient(patience);
+            using var late = CancellationTokenSource.CreateLinkedTokenSource(ct);
+            late.CancelAfter(patience);
+            return (await ask(client, late.Token)).Order(StringComparer.Ordinal);
+        }
+        catch (Exception e) when (e is LogBrokerException or CliException or OperationCanceledException or InvalidOperationException)
+        {
+            return [];
+        }
+    }
+}
