@@ -43,6 +43,8 @@ internal sealed class CommandTree
         Root.Subcommands.Add(DevCommands.Create());
         Root.Subcommands.Add(ConfigCommands.Create());
         Root.Subcommands.Add(StorageCommands.Create());
+        Root.Subcommands.Add(CompletionCommand.Create());
+        Root.Subcommands.Add(ManCommand.Create());
         Root.Subcommands.Add(VersionCommand.Create());
     }
 
