@@ -11,6 +11,13 @@ internal sealed class CliException(ExitCode exit, string message, string? hint =
     /// <summary>What to do about it, or null.</summary>
     public string? Hint { get; } = hint;
 
+    /// <summary>True when one record of the input is malformed, and those behind it can be read.</summary>
+    public bool IsOfOneRecord { get; private init; }
+
+    /// <summary>One record of the input is malformed.</summary>
+    public static CliException BadRecord(string message, string? hint = null) =>
+        new(ExitCode.Usage, message, hint) { IsOfOneRecord = true };
+
     /// <summary>The command or an input is wrong.</summary>
     public static CliException Usage(string message, string? hint = null) => new(ExitCode.Usage, message, hint);
 }

@@ -31,6 +31,9 @@ internal sealed class CliHost
     /// <summary>Shows a question and reads the answer unseen; that is null when the person gives up. Null without a terminal.</summary>
     public Func<string, string?>? AskHidden { get; init; }
 
+    /// <summary>Takes the whole terminal. Null where there is none that has keys and can move its cursor.</summary>
+    public Func<IFullScreen>? OpenScreen { get; init; }
+
     /// <summary>Characters of a line of the terminal.</summary>
     public int TerminalColumns { get; init; } = 120;
 
@@ -55,9 +58,12 @@ internal sealed class CliHost
         bool stdoutIsTerminal = !Console.IsOutputRedirected;
         bool stderrIsTerminal = !Console.IsErrorRedirected;
         var stderr = new StreamWriter(Console.OpenStandardError(), new UTF8Encoding(false), 1024) { AutoFlush = true };
+        var stdout = new BufferedStream(StandardStream.OpenOutput(), 64 * 1024);
+        bool hasScreen = stdoutIsTerminal && !Console.IsInputRedirected && System.Environment.GetEnvironmentVariable("TERM") != "dumb";
         return new CliHost
         {
-            Stdout = new BufferedStream(StandardStream.OpenOutput(), 64 * 1024),
+            Stdout = stdout,
+            OpenScreen = hasScreen ? () => new FullScreen(stdout) : null,
             Stderr = TextWriter.Synchronized(stderr),
             Stdin = Console.OpenStandardInput(),
             StdoutReaderHasGone = StandardStream.OutputReaderHasGone,

@@ -28,6 +28,7 @@ internal sealed class CommandContext
             "tsv" => OutputFormat.Tsv,
             "json" => OutputFormat.Json,
             "jsonl" => OutputFormat.Jsonl,
+            "csv" => OutputFormat.Csv,
             _ => host.StdoutIsTerminal ? OutputFormat.Table : OutputFormat.Tsv,
         };
         Timeout = arguments.GetValue(globals.Timeout) is { } text ? DurationText.Parse(text, "--timeout")
@@ -92,6 +93,9 @@ internal sealed class CommandContext
 
     /// <summary>Uses these brokers from now on, without TLS and credentials, whatever options, environment and profile say.</summary>
     public void UseServers(string servers) => _connection = new LogBrokerClientOptions { Servers = servers };
+
+    /// <summary>The same run, for calls to another cluster.</summary>
+    public CommandContext For(LogBrokerClientOptions connection) => new(Host, Arguments, Globals) { _connection = connection };
 
     /// <summary>Makes a client; the caller disposes of it.</summary>
     /// <exception cref="CliException">The list of servers is none.</exception>

@@ -32,11 +32,12 @@ internal sealed class GlobalOptions
         "--output",
         "-o",
         "FORMAT",
-        "table, tsv, json or jsonl. Default: table on a terminal, else plain values between tabs, without a header.",
+        "table, tsv, json, jsonl or csv. Default: table on a terminal, else plain values between tabs, without a header.",
         "table",
         "tsv",
         "json",
-        "jsonl");
+        "jsonl",
+        "csv");
 
     /// <summary>How long to wait for a broker.</summary>
     public Option<string?> Timeout { get; } = Options.Text(

@@ -66,6 +66,16 @@ internal static class Options
     public static Argument<string[]> Topics() =>
         new("topic") { HelpName = "TOPIC", Description = "One or more topics.", Arity = ArgumentArity.OneOrMore };
 
+    /// <summary>Refuses options that have no meaning here; <paramref name="why"/> follows the name of the first that is given.</summary>
+    /// <exception cref="CliException">One is given.</exception>
+    public static void Refuse(ParseResult arguments, Option[] options, string why)
+    {
+        if (Array.Find(options, o => arguments.GetResult(o) is { Implicit: false }) is { } given)
+        {
+            throw CliException.Usage($"{given.Name} {why}");
+        }
+    }
+
     private static void OnlyOnce(OptionResult result)
     {
         if (result.IdentifierTokenCount > 1)

@@ -136,7 +136,8 @@ internal static class ClusterRecords
         _ => "ok",
     };
 
-    private static string StateOf(NodeView node) => node.HasJoined ? node.Presence.ToString().ToLowerInvariant() : "joining";
+    /// <summary>The state of a node in one word.</summary>
+    public static string StateOf(NodeView node) => node.HasJoined ? node.Presence.ToString().ToLowerInvariant() : "joining";
 
     private static long SilentMs(NodeView node) =>
         node.Described.Silence is { } silence ? (long)silence.TotalMilliseconds : -1;

@@ -25,17 +25,35 @@ internal static class ClusterSurvey
             (answers, silences) = await AskAllAsync(client, topic, ct);
         }
 
-        return answers.Count > 0 ? ClusterMerge.Merge(answers, silences)
-            : throw new ServerUnreachableException($"cannot reach {silences[0].Server}: {silences[0].Reason}");
+        return Merged(answers, silences);
     }
 
+    /// <summary>Asks once, with a client that the caller keeps for the next time.</summary>
+    /// <exception cref="LogBrokerException">Nobody answers, or all refuse.</exception>
+    public static async Task<ClusterView> TakeOnceAsync(LogBrokerClient client, CancellationToken ct)
+    {
+        (List<NodeAnswer> answers, List<NodeSilence> silences) = await AskAllAsync(client, topic: null, ct);
+        if (answers.Count == 0)
+        {
+            // The client knows other nodes than the first ones, and the words for a refusal.
+            ClusterNodes known = await client.Cluster.ListNodesAsync(server: null, ct);
+            (answers, silences) = await AskAllAsync(client, topic: null, ct, known.Nodes.Select(n => n.Address).Where(a => a.Length > 0));
+        }
+
+        return Merged(answers, silences);
+    }
+
+    private static ClusterView Merged(List<NodeAnswer> answers, List<NodeSilence> silences) => answers.Count > 0
+        ? ClusterMerge.Merge(answers, silences)
+        : throw new ServerUnreachableException($"cannot reach {silences[0].Server}: {silences[0].Reason}");
+
     private static async Task<(List<NodeAnswer> Answers, List<NodeSilence> Silences)> AskAllAsync(
-        LogBrokerClient client, string? topic, CancellationToken ct)
+        LogBrokerClient client, string? topic, CancellationToken ct, IEnumerable<string>? more = null)
     {
         var answers = new List<NodeAnswer>();
         var silences = new List<NodeSilence>();
         var asked = new HashSet<string>(StringComparer.OrdinalIgnoreCase);
-        string[] next = [.. client.Cluster.Servers];
+        string[] next = [.. client.Cluster.Servers.Union(more ?? [])];
         while (next.Length > 0)
         {
             asked.UnionWith(next);

@@ -22,9 +22,9 @@ internal static class CompletionCommand
             Arguments = { shell },
             Examples =
             [
-                ("completion bash > ~/.local/share/bash-completion/completions/logbroker", "or in ~/.bashrc: source <(…)"),
-                ("completion zsh > \"${fpath[1]}/_logbroker\"", "or in ~/.zshrc: source <(…)"),
-                ("completion fish > ~/.config/fish/completions/logbroker.fish", ""),
+                ("completion bash > ~/.local/share/bash-completion/completions/logbroker", "once"),
+                ("completion zsh > \"${fpath[1]}/_logbroker\"", "once"),
+                ("completion fish > ~/.config/fish/completions/logbroker.fish", "once"),
                 ("completion powershell | Out-String | Invoke-Expression", "in $PROFILE"),
             ],
             Details = "Topics and groups come from the broker that the typed line, the environment or the profile names.\n"

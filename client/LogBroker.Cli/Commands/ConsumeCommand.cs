@@ -28,7 +28,7 @@ internal static class ConsumeCommand
     public static CliCommand Create()
     {
         var words = new Words();
-        return new CliCommand("consume", "Read records.")
+        var command = new CliCommand("consume", "Read records.")
         {
             Arguments = { words.Topics },
             Options =
@@ -45,10 +45,13 @@ internal static class ConsumeCommand
                 ("consume orders -g billing", "shares the partitions with the other members of a group, and commits"),
                 ("consume orders -f '%p:%o %k=%v{json}'", "in a format of your own"),
                 ("consume orders -o jsonl > orders.jsonl", "exactly, for produce -i jsonl"),
+                ("consume orders -o csv --columns %k,customer.name,total", "the key and two fields of JSON values, below a header"),
             ],
             Details = Help,
             Run = (context, ct) => RunAsync(context, words, ct),
         };
+        Array.ForEach(words.Csv.All, command.Options.Add);
+        return command;
     }
 
     private static Task<ExitCode> RunAsync(CommandContext context, Words words, CancellationToken ct)
@@ -89,6 +92,7 @@ internal static class ConsumeCommand
             context.Arguments.GetValue(words.Delimiter),
             context.Arguments.GetValue(words.KeyDelimiter),
             names.Length > 1);
+        sink = words.Csv.Sink(context) ?? sink;
         long? count = context.Arguments.GetValue(words.Count);
         return member is not null
             ? new GroupConsumeRun(context, member, sink, count).RunAsync(ct)
@@ -146,6 +150,7 @@ internal static class ConsumeCommand
                 OutputFormat.Json => new JsonRecordSink(stdout, isDocument: true),
                 OutputFormat.Jsonl => new JsonRecordSink(stdout, isDocument: false),
                 OutputFormat.Tsv => new TsvRecordSink(stdout),
+                OutputFormat.Csv => new CsvRecordSink(context),
                 _ => new TableRecordSink(context.Host, showsTopic),
             };
     }
@@ -183,6 +188,8 @@ internal static class ConsumeCommand
 
         public Option<string?> KeyDelimiter { get; } =
             Options.Text("--key-delimiter", "-K", "DELIM", "Write the key and this in front of the value. As in produce.");
+
+        public CsvOutputOptions Csv { get; } = new();
 
         private static Option<string?> FromOption()
         {

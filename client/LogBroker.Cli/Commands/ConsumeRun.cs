@@ -80,6 +80,11 @@ internal sealed class ConsumeRun(
         return next.Count >= partitionCount ? pairs : $"{pairs},{others}";
     }
 
+    /// <summary>The words for <see cref="ReadEventKind.Truncated"/>.</summary>
+    internal static string DeletedWarning(in ReadEvent happened) =>
+        $"warning: {happened.Topic} partition {happened.Partition}: offsets {happened.PreviousOffset} to {happened.Offset - 1} "
+        + "were deleted before they were read";
+
     private async Task CheckTopicsAsync(LogBrokerClient client, CancellationToken ct)
     {
         ClusterMetadata metadata = await client.Cluster.GetMetadataAsync(topics, ct);
@@ -191,9 +196,7 @@ internal sealed class ConsumeRun(
 
                 break;
             case ReadEventKind.Truncated:
-                context.Note(
-                    $"warning: {happened.Topic} partition {happened.Partition}: offsets {happened.PreviousOffset} to {happened.Offset - 1} "
-                    + "were deleted before they were read");
+                context.Note(DeletedWarning(happened));
                 _next[(happened.Topic, happened.Partition)] = happened.Offset;
                 break;
             default:

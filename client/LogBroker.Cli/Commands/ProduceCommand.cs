@@ -14,6 +14,7 @@ internal sealed class ProduceCommand
         delimiter of the input may be missing. A delimiter may have the escapes \n \r \t \0 \\ \xHH.
         With -i jsonl each line is an object as consume -o jsonl writes it: key, value (or keyBase64, valueBase64), headers,
         timestampMs; topic and offset are ignored, and so is partition without --keep-partitions.
+        With -i csv each row below the header becomes a JSON object of strings. The separator and UTF-16 are recognised.
         Lost connections and broker restarts are survived for 2 minutes, or as long as --timeout says, without losing, doubling or
         reordering records. How many were acknowledged is said on stderr; -o jsonl writes a receipt per record.
         """;
@@ -28,11 +29,15 @@ internal sealed class ProduceCommand
 
     private readonly Option<string?> _delimiter = Options.Text("--delimiter", "-D", "DELIM", "What ends a record. Default: \\n.");
     private readonly Option<string?> _input = Options.Choice(
-        "--input", "-i", "FORMAT", "lines (default), jsonl, or bytes: as lines, but nothing is taken for text.", "lines", "jsonl", "bytes");
+        "--input", "-i", "FORMAT", "lines (default), jsonl, csv, or bytes: as lines, but nothing is taken for text.",
+        "lines", "jsonl", "csv", "bytes");
 
     private readonly Option<string?> _keyDelimiter = Options.Text("--key-delimiter", "-K", "DELIM", "What stands between key and value.");
     private readonly Option<string?> _keyRegex = Options.Text(
         "--key-regex", null, "REGEX", "Takes the key out of the record: the first group, or the whole match. ^ and $ match at lines.");
+
+    private readonly Option<string?> _keyField = Options.Text(
+        "--key-field", null, "FIELD", "Takes the key from a field of a JSON value, such as customer.id, or from a column of CSV.");
 
     private readonly Option<string?> _key = Options.Text("--key", "-k", "KEY", "The key of every record.");
     private readonly Option<string[]> _headers = Options.Many("--header", "-H", "KEY:VALUE", "A header of every record.");
@@ -40,13 +45,11 @@ internal sealed class ProduceCommand
     private readonly Option<bool> _tombstone = Options.Switch(
         "--tombstone", null, "Send null values, which delete keys: of -k alone, without input; else each record is a key.");
 
-    private readonly Option<string?> _rate = Options.Text("--rate", null, "RATE", "At most so many records: 500, 5k/s, 300/m.");
+    private readonly Option<string?> _rate = RateOption();
     private readonly Option<string?> _acks = Options.Choice(
         "--acks", null, "ACKS", "quorum (default), leader or none.", "quorum", "leader", "none");
 
-    private readonly Option<string?> _compression = Options.Choice(
-        "--compression", "-z", "CODEC", "none (default), gzip, snappy, lz4 or zstd.", "none", "gzip", "snappy", "lz4", "zstd");
-
+    private readonly Option<string?> _compression = CompressionOption();
     private readonly Option<long?> _compressionLevel = Options.Number(
         "--compression-level", null, "N", "How hard the codec tries: gzip 1 to 9, lz4 1 to 17, zstd up to 22.", int.MinValue, int.MaxValue);
 
@@ -55,22 +58,37 @@ internal sealed class ProduceCommand
     private readonly Option<long?> _skip =
         Options.Number("--skip", null, "N", "Skip the first records of the input, as a resume hint says.", 0);
 
+    private readonly CsvInputOptions _csv = new();
+    private readonly FollowOptions _follow = new();
+
+    /// <summary><c>--rate</c>.</summary>
+    public static Option<string?> RateOption() => Options.Text("--rate", null, "RATE", "At most so many records: 500, 5k/s, 300/m.");
+
+    /// <summary><c>--compression</c>.</summary>
+    public static Option<string?> CompressionOption() => Options.Choice(
+        "--compression", "-z", "CODEC", "none (default), gzip, snappy, lz4 or zstd.", "none", "gzip", "snappy", "lz4", "zstd");
+
+    /// <summary>What <c>--compression</c> says.</summary>
+    public static Compression CompressionOf(string? codec) => codec is null ? Compression.None : Enum.Parse<Compression>(codec, true);
+
     /// <summary>The command.</summary>
     public static CliCommand Create()
     {
         var it = new ProduceCommand();
-        return new CliCommand("produce", "Write records.")
+        var command = new CliCommand("produce", "Write records.")
         {
             Arguments = { it._topic, it._file },
             Options =
             {
-                it._delimiter, it._input, it._keyDelimiter, it._keyRegex, it._key, it._headers, it._partition, it._tombstone,
+                it._delimiter, it._input, it._keyDelimiter, it._keyRegex, it._keyField, it._key, it._headers, it._partition, it._tombstone,
                 it._rate, it._acks, it._compression, it._compressionLevel, it._keepPartitions, it._skip,
             },
             Examples =
             [
                 ("produce orders < orders.txt", "one record per line"),
-                ("produce orders orders.csv -K , --rate 5k/s", "key in front of the first comma, 5,000 records a second"),
+                ("produce orders orders.txt -K : --rate 5k/s", "key in front of the first colon, 5,000 records a second"),
+                ("produce orders orders.csv -i csv --key-field id", "each row as a JSON object, with the column id as key"),
+                ("produce logs --follow app.log --state app.state", "as tail -F; the next run goes on where this one stops"),
                 ("produce orders -k 42 -H source:web", "key 42, a header, values from the terminal"),
                 ("produce packages Packages -D '\\n\\n' --key-regex '^Package: (.*)$'", "stanzas with an empty line between them"),
                 ("produce orders -i jsonl < orders.jsonl", "what consume -o jsonl has written"),
@@ -79,6 +97,8 @@ internal sealed class ProduceCommand
             Details = Help,
             Run = it.RunAsync,
         };
+        Array.ForEach([.. it._csv.All, .. it._follow.All], command.Options.Add);
+        return command;
     }
 
     private async Task<ExitCode> RunAsync(CommandContext context, CancellationToken ct)
@@ -87,25 +107,31 @@ internal sealed class ProduceCommand
         var options = new ProducerOptions
         {
             Acks = arguments.GetValue(_acks) switch { "leader" => Acks.Leader, "none" => Acks.None, _ => Acks.Quorum },
-            Compression = CompressionOf(arguments),
+            Compression = CompressionOf(arguments.GetValue(_compression)),
             CompressionLevel = LevelOf(arguments),
             DeliveryTimeout = context.Timeout ?? TimeSpan.FromMinutes(2),
         };
         RecordRate? rate = arguments.GetValue(_rate) is { } rateText ? RecordRate.Parse(rateText) : null;
         RecordTemplate template = Template(arguments);
         CheckCombinations(arguments, template);
+        string topic = arguments.GetRequiredValue(_topic);
+        Func<Stream, IRecordSource> read = Reader(context, template);
+        if (_follow.Plan(arguments, topic, arguments.GetValue(_file), arguments.GetValue(_skip)) is { } plan)
+        {
+            using var followed = new FollowedSource(context, plan with { IsText = arguments.GetValue(_input) != "bytes" }, read);
+            return await new ProduceRun(context, topic, followed, new ProduceInput(null, null) { Path = plan.Path }, skipped: 0)
+                .RunAsync(options, rate, ct);
+        }
+
         ProduceInput input = Open(context, template);
         await using (input.Stream)
         {
-            IRecordSource source = Source(context, template, input.Stream);
-            string topic = arguments.GetRequiredValue(_topic);
+            IRecordSource source = input.Stream is { } stream ? read(stream) : new SingleRecordSource(
+                new ProducerRecord(template.Key, null) { Partition = template.Partition, Headers = template.Headers });
             return await new ProduceRun(context, topic, source, input, arguments.GetValue(_skip) ?? 0)
                 .RunAsync(options, rate, ct);
         }
     }
-
-    private Compression CompressionOf(ParseResult arguments) =>
-        arguments.GetValue(_compression) is { } codec ? Enum.Parse<Compression>(codec, ignoreCase: true) : Compression.None;
 
     private int? LevelOf(ParseResult arguments)
     {
@@ -114,7 +140,7 @@ internal sealed class ProduceCommand
             return null;
         }
 
-        Compression codec = CompressionOf(arguments);
+        Compression codec = CompressionOf(arguments.GetValue(_compression));
         string name = codec.ToString().ToLowerInvariant();
         return CompressionLevels.Of((CompressionCodec)codec) is not var (min, max)
             ? throw CliException.Usage($"--compression-level needs a codec with levels, and {name} has none", "add -z zstd, lz4 or gzip")
@@ -138,6 +164,24 @@ internal sealed class ProduceCommand
         if (keys > 1)
         {
             throw CliException.Usage("-k, -K and --key-regex exclude each other");
+        }
+
+        if (keys > 0)
+        {
+            Options.Refuse(arguments, [_keyField], "excludes -k, -K and --key-regex");
+        }
+
+        if (arguments.GetValue(_input) != "csv")
+        {
+            Options.Refuse(arguments, _csv.All, "needs -i csv");
+        }
+        else
+        {
+            Options.Refuse(arguments, [_delimiter, _keyDelimiter, _keyRegex], "is not for -i csv, which has --separator and --key-field");
+            if (template is { IsTombstone: true, Key: null } && arguments.GetValue(_keyField) is null)
+            {
+                throw CliException.Usage("--tombstone with -i csv needs the column of the keys", "add --key-field COLUMN");
+            }
         }
 
         bool isJsonl = arguments.GetValue(_input) == "jsonl";
@@ -190,19 +234,22 @@ internal sealed class ProduceCommand
         }
     }
 
-    private IRecordSource Source(CommandContext context, RecordTemplate template, Stream? input)
+    /// <summary>What makes records of an input.</summary>
+    private Func<Stream, IRecordSource> Reader(CommandContext context, RecordTemplate template)
+    {
+        string? keyField = context.Arguments.GetValue(_keyField);
+
+        // The key of a tombstone is taken from its value first.
+        RecordTemplate whole = keyField is null ? template : template with { IsTombstone = false };
+        Func<Stream, IRecordSource> read = context.Arguments.GetValue(_input) == "csv"
+            ? _csv.Reader(context, whole)
+            : input => Lines(context, whole, input);
+        return keyField is null ? read : input => new KeyFieldSource(read(input), new JsonField(keyField), template.IsTombstone);
+    }
+
+    private IRecordSource Lines(CommandContext context, RecordTemplate template, Stream input)
     {
         ParseResult arguments = context.Arguments;
-        if (input is null)
-        {
-            return new SingleRecordSource(
-                new ProducerRecord(new ReadOnlyMemory<byte>(template.Key), null)
-                {
-                    Partition = template.Partition,
-                    Headers = template.Headers,
-                });
-        }
-
         string form = arguments.GetValue(_input) ?? "lines";
         byte[] delimiter = Escapes.Delimiter(arguments.GetValue(_delimiter) ?? "\\n", "-D");
         var text = new SavedInput(input, isJson: form == "jsonl", keepsReturns: delimiter.Contains((byte)'\r'));

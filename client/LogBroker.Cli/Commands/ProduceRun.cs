@@ -12,6 +12,7 @@ internal sealed class ProduceRun(
 {
     private static readonly TimeSpan InterruptGrace = TimeSpan.FromSeconds(5);
 
+    private readonly FollowedSource? _followed = source as FollowedSource;
     private readonly ProduceTally _tally = new(context);
     private Acks _acks;
     private readonly long _startedAt = context.Host.Time.GetTimestamp();
@@ -23,15 +24,16 @@ internal sealed class ProduceRun(
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(ct);
         _tally.StopRequested = stop;
         await using LogBrokerClient client = context.CreateLastingClient();
-        if (input.IsTyped)
+        if (input.IsTyped || _followed is not null)
         {
-            _ = await client.Topics.GetAsync(topic, ct); // before somebody types for nothing
+            _ = await client.Topics.GetAsync(topic, ct); // before somebody types or waits for nothing
         }
 
         Producer producer = client.CreateProducer(options);
         CliException? badInput = null;
         using (ProgressLine? progress = input.IsTyped ? null : ProgressLine.Start(context, ProgressState))
         {
+            Task checkpoints = KeepPlaceAsync(producer, stop);
             try
             {
                 badInput = await HandOverAsync(producer, rate, stop.Token);
@@ -41,7 +43,13 @@ internal sealed class ProduceRun(
                 // Interrupted, or stopped by a failure that the tally has: what was handed over is still waited for.
             }
 
-            await FlushAsync(producer, ct);
+            bool isAnswered = await FlushAsync(producer, ct);
+            if (_followed is not null)
+            {
+                await stop.CancelAsync();
+                await checkpoints;
+                Answered(isAnswered ? _followed.Place : null);
+            }
         }
 
         if (badInput is null && !stop.IsCancellationRequested && _tally.Summary().HandedOver == 0)
@@ -56,6 +64,40 @@ internal sealed class ProduceRun(
         }
 
         return exit;
+    }
+
+    /// <summary>Waits for the answers, after Ctrl-C for a few seconds only. False when some are missing.</summary>
+    public static async Task<bool> FlushAsync(Producer producer, CancellationToken interrupted)
+    {
+        using var patience = new CancellationTokenSource();
+        await using CancellationTokenRegistration hurry = interrupted.Register(() => patience.CancelAfter(InterruptGrace));
+        try
+        {
+            await producer.FlushAsync(patience.Token);
+            return true;
+        }
+        catch (Exception e) when (e is OperationCanceledException or LogBrokerException)
+        {
+            // Every record has a callback, so the report knows what became of them.
+            return false;
+        }
+    }
+
+    private Task KeepPlaceAsync(Producer producer, CancellationTokenSource stop)
+    {
+        if (_followed is null)
+        {
+            return Task.CompletedTask;
+        }
+
+        _tally.Refused = error => context.Error($"{input.Path}: left out: {error.Message}", null);
+        return Checkpoints.KeepAsync(producer, () => _followed.Place, Answered, context.Host.Time, stop);
+    }
+
+    private void Answered(FollowState? place)
+    {
+        _followed!.Keep(_tally.HasStopped ? null : place);
+        _tally.FlushReceipts();
     }
 
     /// <summary>Returns what was wrong with the input, or null.</summary>
@@ -96,6 +138,7 @@ internal sealed class ProduceRun(
                 return new CliException(ExitCode.Unexpected, "cannot read the input: " + e.Message);
             }
 
+            _followed?.Taken();
             ct.ThrowIfCancellationRequested();
         }
     }
@@ -111,24 +154,6 @@ internal sealed class ProduceRun(
         {
             _tally.NotTaken();
             throw;
-        }
-    }
-
-    private async Task FlushAsync(Producer producer, CancellationToken interrupted)
-    {
-        using var patience = new CancellationTokenSource();
-        await using CancellationTokenRegistration hurry = interrupted.Register(() => patience.CancelAfter(InterruptGrace));
-        try
-        {
-            await producer.FlushAsync(patience.Token);
-        }
-        catch (OperationCanceledException)
-        {
-            // The report says how many are without an answer.
-        }
-        catch (LogBrokerException)
-        {
-            // Every record has a callback, so the tally has it.
         }
     }
 
@@ -187,7 +212,7 @@ internal sealed class ProduceRun(
         {
             context.Note($"interrupted: {HumanSize.Counted(sum.Unanswered, "record")} without an answer may or may not have been written");
         }
-        else if (sum.Failed == 0 && input.CanComeAgain)
+        else if (_followed is not null ? !_tally.HasStopped : sum.Failed == 0 && input.CanComeAgain)
         {
             context.Note("interrupted; " + GoOn(sum));
         }
@@ -196,6 +221,15 @@ internal sealed class ProduceRun(
     private string GoOn(ProduceSummary sum)
     {
         var changes = new Dictionary<string, string?> { ["--skip"] = OutputText.Plain(skipped + sum.Acknowledged) };
+        if (_followed is { Plan.StatePath: null, Place: { } place })
+        {
+            changes = new() { ["--skip"] = OutputText.Plain(place.Records), ["--from"] = null };
+        }
+        else if (_followed is not null)
+        {
+            changes = [];
+        }
+
         string command = RepeatedCommand.Of(context, input.Path is { } path ? [topic, path] : [topic], changes);
         return input.Redirected is { } file ? $"go on with: {command} < {RepeatedCommand.Quoted(file)}"
             : (input.Path is null ? "with the same input again, go on with: " : "go on with: ") + command;

@@ -57,15 +57,14 @@ internal sealed record ProduceSummary
 }
 
 /// <summary>
-/// Counts what becomes of records, and with <c>-o jsonl</c> or <c>-o tsv</c> writes a receipt for each. Thread-safe: answers come
-/// on the producer's
-/// threads.
+/// Counts what becomes of records, and with <c>-o jsonl</c>, <c>tsv</c> or <c>csv</c> writes a receipt for each. Thread-safe: answers
+/// come on the producer's threads.
 /// </summary>
 internal sealed class ProduceTally(CommandContext context)
 {
     private readonly Lock _lock = new();
     private readonly SortedDictionary<int, (long Records, long First, long Last)> _partitions = [];
-    private readonly bool _writesReceipts = context is { HasOutputFormat: true, Format: OutputFormat.Jsonl or OutputFormat.Tsv };
+    private readonly bool _writesReceipts = context is { HasOutputFormat: true, Format: not (OutputFormat.Table or OutputFormat.Json) };
     private long _handedOver;
     private long _acknowledged;
     private long _failed;
@@ -75,6 +74,12 @@ internal sealed class ProduceTally(CommandContext context)
 
     /// <summary>Cancelled when a failure means that no record can be written any more.</summary>
     public CancellationTokenSource? StopRequested { get; set; }
+
+    /// <summary>True after such a failure.</summary>
+    public bool HasStopped { get; private set; }
+
+    /// <summary>Is told of each record that is refused for what it is.</summary>
+    public Action<LogBrokerException>? Refused { get; set; }
 
     /// <summary>Counts a record that the producer is about to get.</summary>
     public void HandedOver() => Interlocked.Increment(ref _handedOver);
@@ -119,9 +124,23 @@ internal sealed class ProduceTally(CommandContext context)
             }
         }
 
-        if (!ConcernsOnlyItself(error))
+        if (ConcernsOnlyItself(error))
         {
+            Refused?.Invoke(error);
+        }
+        else
+        {
+            HasStopped = true;
             StopRequested?.Cancel();
+        }
+    }
+
+    /// <summary>Hands the receipts so far to the operating system.</summary>
+    public void FlushReceipts()
+    {
+        lock (_lock)
+        {
+            context.Host.Stdout.Flush();
         }
     }
 

@@ -55,6 +55,7 @@ internal static class StorageDumpCommand
             OutputFormat.Json => new JsonRecordSink(context.Host.Stdout, isDocument: true),
             OutputFormat.Jsonl => new JsonRecordSink(context.Host.Stdout, isDocument: false),
             OutputFormat.Tsv => new TsvRecordSink(context.Host.Stdout),
+            OutputFormat.Csv => new CsvRecordSink(context),
             _ => new TableRecordSink(context.Host, showsTopic: true),
         };
 

@@ -38,6 +38,7 @@ internal static class TopicAlterCommands
                 TopicDescription before = await client.Topics.GetAsync(topic, ct);
                 TopicDescription planned = await client.Topics.UpdateAsync(topic, values, keys, validateOnly: true, ct);
                 bool differs = TopicChange.ConfigDiff(context, before, planned);
+                await MessageSizeNote.WriteAsync(context, client, values, ct);
                 if (!differs || context.Arguments.GetValue(change.DryRun))
                 {
                     context.Outcome(TopicRecords.Whole(planned), differs ? "nothing was changed (dry run)" : "nothing to change");

@@ -15,6 +15,7 @@ internal static class TopicCommands
         Describe(),
         TopicAlterCommands.Alter(),
         TopicAlterCommands.AddPartitions(),
+        TopicCopyCommand.Create(),
         TopicDeleteCommands.Trim(),
         TopicDeleteCommands.Delete(),
     };
@@ -75,6 +76,7 @@ internal static class TopicCommands
                 context.Outcome(
                     TopicRecords.Whole(created),
                     isDry ? $"topic {topic} can be created; nothing was (dry run)" : $"created topic {topic} with {Shape(created)}");
+                await MessageSizeNote.WriteAsync(context, client, pairs, ct);
                 return ExitCode.Ok;
             },
         };

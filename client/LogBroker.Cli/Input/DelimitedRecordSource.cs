@@ -50,8 +50,8 @@ internal sealed class DelimitedRecordSource(
             int at = piece.Span.IndexOf(keyDelimiter);
             if (at < 0)
             {
-                throw CliException.Usage(
-                    $"record {chunks.Count} has no key delimiter: {Start(piece)}", "-K says what stands between key and value");
+                throw CliException.BadRecord(
+                    $"record {chunks.Count} has no key delimiter: {Start(piece.Span)}", "-K says what stands between key and value");
             }
 
             key = piece[..at];
@@ -76,17 +76,18 @@ internal sealed class DelimitedRecordSource(
             Match match = regex.Match(Encoding.UTF8.GetString(piece.Span));
             return match.Success
                 ? Encoding.UTF8.GetBytes(match.Groups[match.Groups.Count > 1 ? 1 : 0].Value)
-                : throw CliException.Usage($"record {chunks.Count} does not match --key-regex: {Start(piece)}");
+                : throw CliException.BadRecord($"record {chunks.Count} does not match --key-regex: {Start(piece.Span)}");
         }
         catch (RegexMatchTimeoutException)
         {
-            throw CliException.Usage($"record {chunks.Count}: --key-regex took longer than a second", "make the expression simpler");
+            throw CliException.BadRecord($"record {chunks.Count}: --key-regex took longer than a second", "make the expression simpler");
         }
     }
 
-    private static string Start(ReadOnlyMemory<byte> piece)
+    /// <summary>The beginning of a record, for a message.</summary>
+    public static string Start(ReadOnlySpan<byte> piece)
     {
-        string text = OutputText.Visible(Encoding.UTF8.GetString(piece.Span[..Math.Min(64, piece.Length)]));
+        string text = OutputText.Visible(Encoding.UTF8.GetString(piece[..Math.Min(64, piece.Length)]));
         return $"'{text}{(piece.Length > 64 ? "…" : "")}'";
     }
 }

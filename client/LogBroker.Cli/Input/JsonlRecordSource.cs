@@ -46,7 +46,7 @@ internal sealed class JsonlRecordSource(ChunkReader chunks, RecordTemplate templ
         {
             string hint = line.Span.StartsWith("{\"records\":["u8) ? "this is the document of consume -o json; expected that of -o jsonl"
                 : "expected one object per line, in the form of consume -o jsonl";
-            throw CliException.Usage($"line {chunks.Count} is no record: {Cause(line.Span, e)}", hint);
+            throw CliException.BadRecord($"line {chunks.Count} is no record: {Cause(line.Span, e)}", hint);
         }
     }
 

@@ -14,4 +14,7 @@ internal enum OutputFormat
 
     /// <summary>One JSON document per line and item.</summary>
     Jsonl,
+
+    /// <summary>Values between commas, below a header.</summary>
+    Csv,
 }

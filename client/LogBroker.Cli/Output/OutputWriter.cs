@@ -36,6 +36,7 @@ internal abstract class OutputWriter
         OutputFormat.Json => new JsonOutputWriter(host.Stdout),
         OutputFormat.Jsonl => new JsonlOutputWriter(host.Stdout),
         OutputFormat.Tsv => new TsvOutputWriter(host.Stdout),
+        OutputFormat.Csv => new CsvOutputWriter(host.Stdout),
         _ => new TableOutputWriter(host),
     };
 }

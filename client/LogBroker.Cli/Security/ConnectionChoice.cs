@@ -17,9 +17,19 @@ internal static class ConnectionChoice
     };
 
     /// <summary>Puts it together, and asks a person for a password that is missing.</summary>
-    public static LogBrokerClientOptions Make(CommandContext context) => Checked(() =>
+    public static LogBrokerClientOptions Make(CommandContext context) =>
+        Make(context, Given(context), context.Arguments.GetValue(context.Globals.Profile), context.Host.Environment);
+
+    /// <summary>A second cluster, by its servers or profile alone: the credentials of the first must not be sent to it.</summary>
+    public static LogBrokerClientOptions OfOtherCluster(CommandContext context, string? servers, string? profile) =>
+        servers is not null && string.IsNullOrWhiteSpace(servers)
+            ? throw CliException.Usage("--to-servers is empty; give HOST:PORT")
+            : Make(context, new ClientProfile { Servers = servers }, profile, v => IsOfFile(v) ? context.Host.Environment(v) : null);
+
+    private static LogBrokerClientOptions Make(
+        CommandContext context, ClientProfile given, string? profile, Func<string, string?> environment) => Checked(() =>
     {
-        ClientProfile chosen = Given(context).Complete(context.Arguments.GetValue(context.Globals.Profile), context.Host.Environment);
+        ClientProfile chosen = Completed(context, given, profile, environment);
         if (chosen is { User: { } user, Password: null, PasswordFile: null, Token: null, TokenFile: null })
         {
             string question = $"password of {UserNames.Of(user, "LOGBROKER_USER")}";
@@ -29,6 +39,43 @@ internal static class ConnectionChoice
 
         return chosen.ToOptions();
     });
+
+    /// <summary>
+    /// A damaged file of profiles is passed over when the servers are named and no profile is. But it may have asked for TLS to these
+    /// servers, so not where records would then cross a network in plaintext without anybody having said so.
+    /// </summary>
+    private static ClientProfile Completed(CommandContext context, ClientProfile given, string? profile, Func<string, string?> environment)
+    {
+        try
+        {
+            return given.Complete(profile, environment);
+        }
+        catch (Exception e) when (e is InvalidDataException or ArgumentException
+            && profile is null && string.IsNullOrWhiteSpace(environment("LOGBROKER_PROFILE")))
+        {
+            ClientProfile alone = given.Complete(null, name => IsOfFile(name) ? null : environment(name));
+            if (alone.Servers is not { } servers)
+            {
+                throw;
+            }
+
+            bool saysHow = alone != new ClientProfile { Servers = servers };
+            if (!saysHow && !servers.Split(',', StringSplitOptions.TrimEntries).All(IsLoopback))
+            {
+                throw CliException.Usage(
+                    e.Message,
+                    $"a profile may ask for TLS to {servers}; to go on without the file, add --tls or set LOGBROKER_PROFILES=/dev/null");
+            }
+
+            context.Note($"warning: no profile is used: {e.Message}");
+            return alone;
+        }
+    }
+
+    private static bool IsLoopback(string server) => Uri.TryCreate("http://" + server, UriKind.Absolute, out Uri? uri) && uri.IsLoopback;
+
+    /// <summary>True for the variables that say where the file of profiles is.</summary>
+    private static bool IsOfFile(string variable) => variable is "LOGBROKER_PROFILES" or "XDG_CONFIG_HOME" or "HOME" or "USERPROFILE";
 
     /// <summary>Makes a usage error of what the SDK finds wrong with options and files.</summary>
     public static T Checked<T>(Func<T> make)

@@ -26,6 +26,7 @@ internal sealed record CliRun(int ExitCode, string Output, string Error)
         Dictionary<string, string>? environment = null,
         byte[]? inputBytes = null,
         TimeSpan? nodePatience = null,
+        IFullScreen? screen = null,
         CancellationToken interrupted = default)
     {
         var stdout = new MemoryStream();
@@ -38,6 +39,7 @@ internal sealed record CliRun(int ExitCode, string Output, string Error)
             StdoutIsTerminal = isTerminal,
             StderrIsTerminal = isTerminal,
             StdinIsTerminal = isTerminal,
+            OpenScreen = screen is null ? null : () => screen,
             UsesColor = false,
             NodePatience = nodePatience ?? TimeSpan.FromMinutes(1),
             Environment = name => environment?.GetValueOrDefault(name) ?? (name == "LOGBROKER_TIMEOUT" ? Timeout : null),

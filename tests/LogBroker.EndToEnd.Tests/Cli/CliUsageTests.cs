@@ -105,6 +105,8 @@ public sealed class CliUsageTests
     [InlineData("cluster", "drain", "1")]
     [InlineData("config", "list")]
     [InlineData("config", "explain", "retention.ms")]
+    [InlineData("topic", "copy", "a", "b")]
+    [InlineData("top")]
     public async Task Input52_without_a_broker_the_address_and_the_reason_are_named(params string[] args)
     {
         using var ports = new HeldPorts(1);

@@ -1,0 +1,38 @@
+using LogBroker.Client;
+using LogBroker.Protocol;
+
+namespace LogBroker.Cli;
+
+/// <summary>Warns of a <c>max.message.bytes</c> that no gRPC request has room for. It is no error: Kafka's clients can use it.</summary>
+internal static class MessageSizeNote
+{
+    private const string TopicKey = "max.message.bytes";
+    private const string BrokerKey = "Limits:MaxRequestBytes";
+    private const int RequestOverheadBytes = Limits.RequestBytesMax - Limits.BatchBytesMax;
+
+    /// <summary>Looks at configuration that the broker has taken.</summary>
+    public static async Task WriteAsync(
+        CommandContext context, LogBrokerClient client, IReadOnlyDictionary<string, string> config, CancellationToken ct)
+    {
+        if (!config.TryGetValue(TopicKey, out string? text) || !HumanUnits.TryParseBytes(text, out long bytes))
+        {
+            return;
+        }
+
+        try
+        {
+            string? limit = (await client.Cluster.ListConfigAsync(ct)).FirstOrDefault(e => e.Key == BrokerKey)?.Value;
+            if (HumanUnits.TryParseBytes(limit, out long requestBytes) && bytes > requestBytes - RequestOverheadBytes)
+            {
+                context.Note(
+                    $"warning: {TopicKey} is {text}, but the broker's {BrokerKey} of {limit} lets the SDK and this program send only "
+                    + $"{HumanUnits.OfBytes(requestBytes - RequestOverheadBytes)}; "
+                    + $"raise it to {HumanUnits.OfBytes(bytes + RequestOverheadBytes)} on every node");
+            }
+        }
+        catch (LogBrokerException)
+        {
+            // Who may create a topic need not be allowed to read the broker's configuration.
+        }
+    }
+}

@@ -1,0 +1,134 @@
+using System.CommandLine;
+using LogBroker.Client;
+using LogBroker.Protocol;
+
+namespace LogBroker.Cli;
+
+/// <summary><c>top</c>: a screen that stays up to date, or single looks for programs.</summary>
+internal static class TopCommand
+{
+    private const string Help =
+        """
+        Keys: q, Esc or Ctrl-C leave; left and right (or s) choose the column to sort by; r reverses; Tab goes to the next list; up, down,
+        PgUp, PgDn, Home and End scroll. Without a terminal, or with -o or -n, it writes the rates of one interval and ends.
+        """;
+
+    private static readonly TimeSpan IntervalMin = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan IntervalMax = TimeSpan.FromHours(1);
+    private static readonly TimeSpan KeysEvery = TimeSpan.FromMilliseconds(40);
+
+    /// <summary>The command.</summary>
+    public static CliCommand Create()
+    {
+        Option<string?> interval = Options.Text("--interval", "-d", "TIME", "The time between two looks. Default 2s.");
+        Option<long?> count = Options.Number("--count", "-n", "N", "Write so many looks, one below the other, and end.", 1);
+        return new CliCommand("top", "Watch the rates of topics, the lag of groups, and the nodes.")
+        {
+            Options = { interval, count },
+            Examples = [("top", "until q"), ("top -o jsonl -d 10s -n 6", "a minute of rates, for a program")],
+            Details = Help,
+            Run = (context, ct) =>
+                RunAsync(context, IntervalOf(context.Arguments.GetValue(interval)), context.Arguments.GetValue(count), ct),
+        };
+    }
+
+    private static TimeSpan IntervalOf(string? text) =>
+        DurationText.Parse(text ?? "2s", "--interval") is var interval && interval >= IntervalMin && interval <= IntervalMax
+            ? interval
+            : throw CliException.Usage($"--interval: {text} is not from 100ms to 1h");
+
+    private static async Task<ExitCode> RunAsync(CommandContext context, TimeSpan interval, long? count, CancellationToken ct)
+    {
+        if (context.Format == OutputFormat.Csv || (context.Format == OutputFormat.Json && count > 1))
+        {
+            throw CliException.Usage(count > 1 ? "-n is no single document" : "three lists are no single table", "use -o jsonl");
+        }
+
+        // With the patience and the words of any other command, when nobody answers.
+        await using (LogBrokerClient client = context.CreateClient())
+        {
+            await client.Cluster.GetMetadataAsync(null, ct);
+        }
+
+        await using var sampler = new TopSampler(context);
+        TopSample first = await sampler.TakeAsync(ct);
+        return count is null && !context.HasOutputFormat && context.Host.OpenScreen is { } open
+            ? await WatchAsync(context, sampler, first, interval, open, ct)
+            : await WriteAsync(context, sampler, interval, count ?? 1, ct);
+    }
+
+    private static async Task<ExitCode> WriteAsync(
+        CommandContext context, TopSampler sampler, TimeSpan interval, long count, CancellationToken ct)
+    {
+        var screen = new TopScreen(context);
+        ExitCode exit = ExitCode.Ok;
+        await sampler.TakeAsync(ct); // the first look had to connect, so its numbers are later than its time
+        for (long look = 0; look < count; look++)
+        {
+            TopSample sample = await NextAsync(context, sampler, interval, ct);
+            context.Host.Stdout.Write(look > 0 && context.Format == OutputFormat.Table ? "\n"u8 : []);
+            context.Output.Single(screen.Record(sample));
+            context.Host.Stdout.Flush();
+            foreach ((string name, TopList list) in new[] { ("topics", sample.Topics), ("groups", sample.Groups), ("nodes", sample.Nodes) })
+            {
+                if (list.Failure is { } failure)
+                {
+                    context.Error($"the {name} are missing: {ErrorText.Of(failure, context)}", null);
+                    exit = ExitCode.Partial;
+                }
+            }
+        }
+
+        return exit;
+    }
+
+    private static async Task<ExitCode> WatchAsync(
+        CommandContext context, TopSampler sampler, TopSample sample, TimeSpan interval, Func<IFullScreen> open, CancellationToken ct)
+    {
+        var screen = new TopScreen(context);
+        using var over = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        Task<TopSample> next = NextAsync(context, sampler, interval, over.Token);
+        try
+        {
+            using IFullScreen terminal = open();
+            (int Width, int Height)? shown = null;
+            while (true)
+            {
+                for (; terminal.ReadKey() is { } key; shown = null)
+                {
+                    if (key.KeyChar is 'q' or 'Q' or '\e' or '\u0003')
+                    {
+                        return key.KeyChar == '\u0003' ? ExitCode.Interrupted : ExitCode.Ok;
+                    }
+
+                    screen.Press(key);
+                }
+
+                if (next.IsCompleted)
+                {
+                    (sample, shown) = (await next, null);
+                    next = NextAsync(context, sampler, interval, over.Token);
+                }
+
+                if (terminal.Size is var size && size != shown)
+                {
+                    terminal.Show(screen.Lines(sample, size.Width, size.Height));
+                    shown = size;
+                }
+
+                await Task.Delay(KeysEvery, context.Host.Time, ct);
+            }
+        }
+        finally
+        {
+            await over.CancelAsync();
+            await ((Task)next).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    private static async Task<TopSample> NextAsync(CommandContext context, TopSampler sampler, TimeSpan interval, CancellationToken ct)
+    {
+        await Task.Delay(interval, context.Host.Time, ct);
+        return await sampler.TakeAsync(ct);
+    }
+}

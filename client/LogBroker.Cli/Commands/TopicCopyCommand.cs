@@ -1,0 +1,87 @@
+using System.CommandLine;
+using LogBroker.Client;
+using LogBroker.Protocol;
+
+namespace LogBroker.Cli;
+
+/// <summary><c>topic copy</c>: its options; <see cref="CopyRun"/> does the work.</summary>
+internal sealed class TopicCopyCommand
+{
+    private const string Help =
+        """
+        Keys, values, headers, timestamps, tombstones, partitions and the order in each partition stay. Offsets are the target's own.
+        A target that is not there is created with the partitions and the configuration of the source. Positions are those of consume.
+        Ctrl-C prints the command that goes on.
+        """;
+
+    private readonly Argument<string> _source = new("source") { HelpName = "SOURCE", Description = "The topic to read." };
+    private readonly Argument<string> _target = new("target") { HelpName = "TARGET", Description = "The topic to write." };
+    private readonly Option<string?> _from = Options.Text("--from", null, "POSITION", "Where to begin. Default: start.");
+    private readonly Option<string?> _until = Options.Text("--until", null, "POSITION", "Where to end. Default: the end as it is now.");
+    private readonly Option<string[]> _partitions = Options.Many("--partition", "-p", "N", "Only these partitions: 0, 0,2 or 0-5.");
+    private readonly Option<bool> _follow = Options.Switch("--follow", "-F", "Copy new records too, until Ctrl-C.");
+    private readonly Option<string?> _toProfile = Options.Text("--to-profile", null, "NAME", "The profile of the target's cluster.");
+    private readonly Option<string?> _toServers = Options.Text(
+        "--to-servers", null, "HOST:PORT,…", "The target's cluster. The TLS options and credentials of the source are not used for it.");
+
+    private readonly Option<bool> _repartition =
+        Options.Switch("--repartition", null, "Choose partitions anew, by key: for a target with another number of them.");
+
+    private readonly Option<string?> _rate = ProduceCommand.RateOption();
+    private readonly Option<string?> _compression = ProduceCommand.CompressionOption();
+    private readonly Option<bool> _yes = Options.Switch("--yes", "-y", "Do not ask when the target has records already.");
+
+    /// <summary>The command.</summary>
+    public static CliCommand Create()
+    {
+        var it = new TopicCopyCommand();
+        return new CliCommand("copy", "Copy records to another topic, also of another cluster.")
+        {
+            Arguments = { it._source, it._target },
+            Options =
+            {
+                it._from, it._until, it._partitions, it._follow, it._toProfile, it._toServers, it._repartition, it._rate, it._compression,
+                it._yes,
+            },
+            Examples =
+            [
+                ("topic copy orders orders-backup", "everything"),
+                ("topic copy orders orders --to-profile test --from @-1h", "the last hour, to another cluster"),
+                ("topic copy orders orders-wide --repartition --follow", "to a topic with more partitions, and what comes"),
+            ],
+            Details = Help,
+            Run = it.RunAsync,
+        };
+    }
+
+    private async Task<ExitCode> RunAsync(CommandContext context, CancellationToken ct)
+    {
+        ParseResult given = context.Arguments;
+        var plan = ConsumePlan.Parse(
+            given.GetValue(_from), given.GetValue(_until), given.GetRequiredValue(_partitions), given.GetValue(_follow), context.Host.Time);
+        ZoneNote.Write(context, "--from", given.GetValue(_from));
+        ZoneNote.Write(context, "--until", given.GetValue(_until));
+        RecordPacer? pacer = given.GetValue(_rate) is { } rate ? new RecordPacer(RecordRate.Parse(rate), context.Host.Time) : null;
+        var options = new ProducerOptions
+        {
+            Compression = ProduceCommand.CompressionOf(given.GetValue(_compression)),
+            DeliveryTimeout = context.Timeout ?? TimeSpan.FromMinutes(2),
+        };
+        CommandContext there = (given.GetValue(_toServers) ?? given.GetValue(_toProfile)) is null
+            ? context
+            : context.For(ConnectionChoice.OfOtherCluster(context, given.GetValue(_toServers), given.GetValue(_toProfile)));
+
+        await using LogBrokerClient client = context.CreateLastingClient();
+        await using LogBrokerClient targetClient = there.CreateLastingClient();
+        TopicDescription source = await client.Topics.GetAsync(given.GetRequiredValue(_source), ct);
+        var target = new CopyTarget(there, targetClient, given.GetRequiredValue(_target))
+        {
+            KeepsPartitions = !given.GetValue(_repartition),
+        };
+        var run = new CopyRun(context, client, source.Name, plan, target) { Pacer = pacer };
+        await run.PlanAsync(source, ct);
+        bool goesOn = plan.Offsets.Count > 0;
+        await target.PrepareAsync(source, (await client.Cluster.GetMetadataAsync(null, ct)).ClusterId, goesOn || given.GetValue(_yes), ct);
+        return await run.RunAsync(options, ct);
+    }
+}

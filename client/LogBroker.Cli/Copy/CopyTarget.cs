@@ -1,0 +1,116 @@
+using LogBroker.Client;
+using LogBroker.Protocol;
+
+namespace LogBroker.Cli;
+
+/// <summary>The topic that <c>topic copy</c> writes to: found and checked, or created like the source.</summary>
+internal sealed class CopyTarget(CommandContext context, LogBrokerClient client, string name)
+{
+    private const string TimestampKeys = "message.timestamp.";
+
+    /// <summary>Has the connection to its cluster.</summary>
+    public CommandContext Context => context;
+
+    /// <summary>Of its cluster.</summary>
+    public LogBrokerClient Client => client;
+
+    /// <summary>The topic.</summary>
+    public string Name => name;
+
+    /// <summary>True when each record goes to the partition of the same number.</summary>
+    public required bool KeepsPartitions { get; init; }
+
+    /// <summary>Makes sure that it is there and fits.</summary>
+    /// <param name="source">What is copied.</param>
+    /// <param name="sourceCluster">The id of its cluster.</param>
+    /// <param name="mayHaveRecords">False asks before records are added to others.</param>
+    /// <param name="ct">Ends it.</param>
+    /// <exception cref="CliException">It does not fit, or its cluster refuses.</exception>
+    public async Task PrepareAsync(TopicDescription source, string sourceCluster, bool mayHaveRecords, CancellationToken ct)
+    {
+        try
+        {
+            bool isSameCluster = (await client.Cluster.GetMetadataAsync(null, ct)).ClusterId == sourceCluster;
+            TopicDescription target = await FindAsync(ct) ?? await CreateAsync(source, isSameCluster, ct);
+            Check(source, target, isSameCluster);
+            long records = target.Partitions.Sum(p => p.HighWatermark - p.LogStartOffset);
+            if (records > 0 && !mayHaveRecords)
+            {
+                context.Note($"topic {name} has {HumanSize.Counted(records, "record")} already");
+                await context.ConfirmAsync(isYes: false, "add the copies behind them?", ct);
+            }
+        }
+        catch (LogBrokerException e)
+        {
+            throw Failure(e, "");
+        }
+    }
+
+    /// <summary>A failure in words that cannot be taken for one of the source.</summary>
+    public CliException Failure(LogBrokerException failure, string what) => new(
+        ErrorText.ExitOf(failure),
+        $"target {name}: {what}{ErrorText.Of(failure, context)}",
+        ErrorText.HintOf(failure, context)?.Replace("with -s ", "with --to-servers ", StringComparison.Ordinal));
+
+    private async Task<TopicDescription?> FindAsync(CancellationToken ct)
+    {
+        try
+        {
+            await using var survey = new TopicSurvey(context, client);
+            return await survey.GetAsync(name, ct);
+        }
+        catch (LogBrokerException e) when (e.Reason == ErrorCode.UnknownTopicOrPartition)
+        {
+            return null;
+        }
+    }
+
+    private async Task<TopicDescription> CreateAsync(TopicDescription source, bool isSameCluster, CancellationToken ct)
+    {
+        // Another cluster has other defaults. Rules for timestamps would replace or refuse those of the records.
+        ILookup<bool, TopicConfigEntry> isCopied = source.Config
+            .Where(c => c.Origin == ConfigOrigin.Topic || (c.Origin == ConfigOrigin.Broker && !isSameCluster))
+            .ToLookup(c => !c.Key.StartsWith(TimestampKeys, StringComparison.Ordinal));
+        TopicDescription created = await client.Topics.CreateAsync(
+            name,
+            spec =>
+            {
+                spec.Partitions = source.Partitions.Count;
+                spec.ReplicationFactor = isSameCluster ? source.ReplicationFactor : 0;
+                foreach (TopicConfigEntry entry in isCopied[true])
+                {
+                    spec.Config[entry.Key] = entry.Value;
+                }
+            },
+            validateOnly: false,
+            ct);
+        string leftOut = string.Join(", ", isCopied[false].Select(c => $"{c.Key}={c.Value}"));
+        context.Note(
+            $"created topic {name} with {HumanSize.Counted(created.Partitions.Count, "partition")} and the configuration of {source.Name}"
+            + (leftOut.Length > 0 ? $", but without {leftOut}, so that records keep their times" : ""));
+        return created;
+    }
+
+    private void Check(TopicDescription source, TopicDescription target, bool isSameCluster)
+    {
+        if (isSameCluster && target.TopicId == source.TopicId)
+        {
+            throw CliException.Usage(
+                $"topic {name} cannot be copied into itself", "name another topic, or another cluster with --to-profile or --to-servers");
+        }
+
+        if (KeepsPartitions && target.Partitions.Count != source.Partitions.Count)
+        {
+            throw new CliException(
+                ExitCode.Conflict,
+                $"topic {source.Name} has {HumanSize.Counted(source.Partitions.Count, "partition")}, "
+                    + $"the target {name} has {target.Partitions.Count}",
+                "--repartition chooses each record's partition anew, by its key");
+        }
+
+        if (target.Config.Any(c => c is { Key: TimestampKeys + "type", Value: "LogAppendTime" }))
+        {
+            context.Note($"warning: topic {name} has {TimestampKeys}type=LogAppendTime, so the copies get the time of now");
+        }
+    }
+}

@@ -1,0 +1,63 @@
+using System.CommandLine;
+
+namespace LogBroker.Cli;
+
+/// <summary>What <c>produce --follow</c> is asked to do.</summary>
+/// <param name="Topic">Where the records go.</param>
+/// <param name="Path">The name that is followed.</param>
+internal sealed record FollowPlan(string Topic, string Path)
+{
+    /// <summary>The file of <see cref="FollowState"/>, or null.</summary>
+    public string? StatePath { get; init; }
+
+    /// <summary>True leaves out what the file has now, unless there is a state.</summary>
+    public bool BeginsAtEnd { get; init; }
+
+    /// <summary>Records to leave out of the first file.</summary>
+    public long Skipped { get; init; }
+
+    /// <summary>False when every byte counts.</summary>
+    public bool IsText { get; init; }
+}
+
+/// <summary>The options of <c>produce --follow</c>.</summary>
+internal sealed class FollowOptions
+{
+    private readonly Option<bool> _follow =
+        Options.Switch("--follow", "-F", "Wait for new lines of FILE, also when it is truncated or rotated, until Ctrl-C.");
+
+    private readonly Option<string?> _state =
+        Options.Text("--state", null, "FILE", "With --follow: keep there how far it has come, and go on from there.");
+
+    private readonly Option<string?> _from = Options.Choice(
+        "--from", null, "WHERE", "With --follow: start (default), or end for new lines only. A state goes before it.", "start", "end");
+
+    /// <summary>All of them.</summary>
+    public Option[] All => [_follow, _state, _from];
+
+    /// <summary>What they say; null without <c>--follow</c>.</summary>
+    /// <exception cref="CliException">They contradict each other or the file.</exception>
+    public FollowPlan? Plan(ParseResult given, string topic, string? path, long? skipped)
+    {
+        if (!given.GetValue(_follow))
+        {
+            Options.Refuse(given, All[1..], "needs --follow");
+            return null;
+        }
+
+        if (path is null or "-" or "" || Directory.Exists(path))
+        {
+            throw CliException.Usage("--follow needs a FILE", "a pipe is read until it ends, without --follow");
+        }
+
+        if (skipped is not null)
+        {
+            Options.Refuse(given, All[1..], "and --skip exclude each other");
+        }
+
+        string? state = given.GetValue(_state);
+        return state is not null && (state.Length == 0 || Path.GetFullPath(state) == Path.GetFullPath(path))
+            ? throw CliException.Usage("--state needs a file of its own", $"for example --state {Path.GetFileName(path)}.state")
+            : new FollowPlan(topic, path) { StatePath = state, BeginsAtEnd = given.GetValue(_from) == "end", Skipped = skipped ?? 0 };
+    }
+}

@@ -1,0 +1,39 @@
+using System.Buffers;
+
+namespace LogBroker.Cli;
+
+/// <summary>A header with the names of JSON, and a row of plain values for each item. Lists inside an item are left out.</summary>
+internal sealed class CsvOutputWriter(Stream stdout) : OutputWriter
+{
+    private readonly CsvRows _rows = new();
+    private readonly ArrayBufferWriter<byte> _bytes = new();
+    private string[] _header = [];
+
+    /// <inheritdoc/>
+    public override void Single(OutputRecord record) => Item(record);
+
+    /// <inheritdoc/>
+    public override void BeginList(string name)
+    {
+    }
+
+    /// <inheritdoc/>
+    public override void Item(OutputRecord record)
+    {
+        OutputField[] fields = [.. record.Scalars.Where(f => f.InTable)];
+        if (!fields.Select(f => f.Name).SequenceEqual(_header))
+        {
+            _header = [.. fields.Select(f => f.Name)];
+            _rows.Write(_header, _bytes);
+        }
+
+        _rows.Write(fields.Select(f => OutputText.Plain(f.Value)), _bytes);
+        stdout.Write(_bytes.WrittenSpan);
+        _bytes.ResetWrittenCount();
+    }
+
+    /// <inheritdoc/>
+    public override void EndList()
+    {
+    }
+}

@@ -1,0 +1,149 @@
+using System.Text;
+using System.Text.Json;
+using LogBroker.Protocol;
+
+namespace LogBroker.Cli;
+
+/// <summary>
+/// A header, and a row for each record: its parts, or fields of its JSON value. Null is an empty cell, and bytes that are no text are
+/// hexadecimal.
+/// </summary>
+internal sealed class CsvRecordSink : RecordSink
+{
+    private const string AllFields = "*";
+
+    private static readonly Dictionary<string, (string Name, Func<ShownRecord, string> Cell)> Parts = new()
+    {
+        ["%t"] = ("topic", r => r.Topic),
+        ["%p"] = ("partition", r => OutputText.Plain(r.Partition)),
+        ["%o"] = ("offset", r => OutputText.Plain(r.Offset)),
+        ["%d"] = ("timestamp", r => TimestampText.Of(r.TimestampMs)),
+        ["%T"] = ("timestampMs", r => OutputText.Plain(r.TimestampMs)),
+        ["%k"] = ("key", r => Text(r.Key)),
+        ["%v"] = ("value", r => Text(r.Value)),
+        ["%h"] = ("headers", r => string.Join(',', r.Headers.Select(h => $"{h.Key}:{Text(h.Value)}"))),
+    };
+
+    private readonly CommandContext _context;
+    private readonly CsvRows _rows;
+    private readonly string[] _asked;
+    private readonly HashSet<string> _notes = [];
+    private readonly HashSet<string> _unseen;
+    private (string Name, Func<ShownRecord, string> Cell)[] _columns = [];
+    private HashSet<string>? _firstFields;
+
+    /// <param name="context">Has stdout, and takes notes about what is left out.</param>
+    /// <param name="columns">What <c>--columns</c> says; null for the parts of a record.</param>
+    /// <param name="separator">What stands between cells.</param>
+    /// <param name="isForSpreadsheet">See <see cref="CsvRows"/>.</param>
+    /// <exception cref="CliException">A column is none.</exception>
+    public CsvRecordSink(CommandContext context, string? columns = null, char separator = ',', bool isForSpreadsheet = false)
+        : base(context.Host.Stdout)
+    {
+        _context = context;
+        _rows = new CsvRows(separator, isForSpreadsheet);
+        _asked = (columns ?? "%t,%p,%o,%d,%k,%v,%h").Split(',', StringSplitOptions.TrimEntries);
+        _unseen = [.. _asked.Where(c => c != AllFields && !Parts.ContainsKey(c))];
+        if (_unseen.FirstOrDefault(c => c is "" or ['%', _]) is { } wrong)
+        {
+            throw CliException.Usage(
+                $"--columns: {ShownValue.Of(wrong)} is no column", $"expected names of fields, '*', or {string.Join(' ', Parts.Keys)}");
+        }
+    }
+
+    /// <inheritdoc/>
+    protected override void Append(in ShownRecord record)
+    {
+        ShownRecord shown = record;
+        if (Count == 1)
+        {
+            _firstFields = _asked.Contains(AllFields) ? [.. FieldsOf(shown)] : null;
+            WriteHeader(_firstFields is null ? [] : FieldsOf(shown).Distinct());
+        }
+        else if (_firstFields is { } known && FieldsOf(shown).Find(name => !known.Contains(name)) is { } other)
+        {
+            NoteOnce("other", shown, $"has the field {ShownValue.Of(other)}, which the first record lacks; --columns '*,NAME' adds one");
+        }
+
+        _rows.Write(_columns.Select(c => c.Cell(shown)), Pending);
+    }
+
+    /// <inheritdoc/>
+    protected override void AppendEnd()
+    {
+        if (Count == 0)
+        {
+            WriteHeader([]);
+        }
+        else if (_unseen.Count > 0)
+        {
+            _context.Note($"warning: no record has the field {string.Join(" or ", _unseen.Select(name => ShownValue.Of(name)))}");
+        }
+    }
+
+    private static string Text(ReadOnlyMemory<byte>? bytes) =>
+        bytes is not { } some ? "" : RecordJson.IsText(some.Span) ? Encoding.UTF8.GetString(some.Span) : OutputText.Hex(some.Span);
+
+    private void WriteHeader(IEnumerable<string> fields)
+    {
+        _columns =
+        [
+            .. _asked.SelectMany(c => c == AllFields ? fields.Except(_asked).Select(Field)
+                : [Parts.TryGetValue(c, out (string, Func<ShownRecord, string>) part) ? part : Field(c)]),
+        ];
+        _firstFields?.UnionWith(_asked);
+        if (_columns.Length > 0)
+        {
+            _rows.Write(_columns.Select(c => c.Name), Pending);
+        }
+    }
+
+    private (string Name, Func<ShownRecord, string> Cell) Field(string path)
+    {
+        var field = new JsonField(path);
+        return (path, record => CellOf(field, record));
+    }
+
+    private string CellOf(JsonField field, ShownRecord record)
+    {
+        try
+        {
+            if (record.Value is not { } value || field.Find(value.Span) == JsonTokenType.None)
+            {
+                return "";
+            }
+
+            _unseen.Remove(field.Path);
+            return Text(field.Text);
+        }
+        catch (JsonException)
+        {
+            NoteNoObject(record);
+            return "";
+        }
+    }
+
+    private List<string> FieldsOf(ShownRecord record)
+    {
+        try
+        {
+            return record.Value is { } value ? JsonField.NamesOf(value.Span) : [];
+        }
+        catch (JsonException)
+        {
+            NoteNoObject(record);
+            return [];
+        }
+    }
+
+    private void NoteNoObject(ShownRecord record) =>
+        NoteOnce("json", record, "is no JSON object, so its fields are empty; %v is the value");
+
+    private void NoteOnce(string kind, ShownRecord record, string what)
+    {
+        if (_notes.Add(kind))
+        {
+            _context.Note($"warning: the value at {record.Topic}/{record.Partition}, offset {record.Offset}, {what}");
+        }
+    }
+}

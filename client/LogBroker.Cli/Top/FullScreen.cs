@@ -1,0 +1,62 @@
+using System.Text;
+
+namespace LogBroker.Cli;
+
+/// <summary>A terminal that a command has for itself. Disposing it gives the terminal back as it was.</summary>
+internal interface IFullScreen : IDisposable
+{
+    /// <summary>Its size now.</summary>
+    (int Width, int Height) Size { get; }
+
+    /// <summary>The next key that was pressed, Ctrl-C included; null when there is none.</summary>
+    ConsoleKeyInfo? ReadKey();
+
+    /// <summary>Replaces what is shown.</summary>
+    void Show(IReadOnlyList<string> lines);
+}
+
+/// <summary>The terminal of the process, on its alternate screen.</summary>
+internal sealed class FullScreen : IFullScreen
+{
+    private readonly Stream _stdout;
+
+    public FullScreen(Stream stdout)
+    {
+        _stdout = stdout;
+
+        // Ctrl-Z and Ctrl-\ become keys as well, so no key leaves the shell on this screen.
+        Console.TreatControlCAsInput = true;
+
+        // The alternate screen, no cursor, and no wrapping: wide characters make a line longer than it was counted.
+        Write("\e[?1049h\e[?25l\e[?7l");
+    }
+
+    /// <inheritdoc/>
+    public (int Width, int Height) Size => Console.WindowWidth is > 0 and var width ? (width, Math.Max(1, Console.WindowHeight)) : (80, 24);
+
+    /// <inheritdoc/>
+    public ConsoleKeyInfo? ReadKey() => Console.KeyAvailable ? Console.ReadKey(intercept: true) : null;
+
+    /// <inheritdoc/>
+    public void Show(IReadOnlyList<string> lines) => Write("\e[H\e[K" + string.Join("\r\n\e[K", lines));
+
+    /// <inheritdoc/>
+    public void Dispose()
+    {
+        try
+        {
+            Write("\e[?7h\e[?25h\e[?1049l");
+            Console.TreatControlCAsInput = false;
+        }
+        catch (IOException)
+        {
+            // The terminal was closed.
+        }
+    }
+
+    private void Write(string text)
+    {
+        _stdout.Write(Encoding.UTF8.GetBytes(text));
+        _stdout.Flush();
+    }
+}

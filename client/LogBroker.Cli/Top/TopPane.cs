@@ -1,0 +1,94 @@
+namespace LogBroker.Cli;
+
+/// <summary>One list on the screen of <c>top</c>, with its order and how far it is scrolled.</summary>
+/// <param name="noun">What its rows are.</param>
+/// <param name="titles">Of its columns; the first is the name.</param>
+/// <param name="sortedBy">The column that orders it at first.</param>
+internal sealed class TopPane(string noun, string[] titles, int sortedBy)
+{
+    private const int Gap = 2;
+    private const int NameColumnsMin = 12;
+
+    /// <summary>Numbers get room to grow, so that the columns do not move with every look.</summary>
+    private const int ColumnsMin = 9;
+
+    private static readonly Comparer<object?> Order = Comparer<object?>.Create(
+        (a, b) => a is string text ? string.CompareOrdinal(text, (string?)b) : Comparer<object?>.Default.Compare(a, b));
+
+    private int _sortedBy = sortedBy;
+    private bool _isReversed;
+    private int _first;
+    private int _rowsShown = 1;
+
+    /// <summary>Changes the order or the place. Other keys change nothing.</summary>
+    public void Press(ConsoleKeyInfo key)
+    {
+        int step = key.Key == ConsoleKey.RightArrow || key.KeyChar is 's' or '>' ? 1
+            : key.Key == ConsoleKey.LeftArrow || key.KeyChar == '<' ? titles.Length - 1
+            : 0;
+        _sortedBy = (_sortedBy + step) % titles.Length;
+        _isReversed = step == 0 && _isReversed != (key.KeyChar == 'r');
+        _first = key.Key switch
+        {
+            ConsoleKey.DownArrow or ConsoleKey.J => _first + 1,
+            ConsoleKey.UpArrow or ConsoleKey.K => _first - 1,
+            ConsoleKey.PageDown => _first + _rowsShown,
+            ConsoleKey.PageUp => _first - _rowsShown,
+            ConsoleKey.End => int.MaxValue / 2,
+            _ => key.Key == ConsoleKey.Home || step != 0 || key.KeyChar == 'r' ? 0 : _first,
+        };
+    }
+
+    /// <summary>The rows in its order: amounts from the largest, names from A, the unknown last.</summary>
+    public OutputRecord[] Sorted(OutputRecord[] rows)
+    {
+        IOrderedEnumerable<OutputRecord> known = rows.OrderBy(r => ValueOf(r, _sortedBy) is null);
+        Func<OutputRecord, object?> value = row => ValueOf(row, _sortedBy);
+        return [.. (Descends(rows) ? known.ThenByDescending(value, Order) : known.ThenBy(value, Order)).ThenBy(r => ValueOf(r, 0), Order)];
+    }
+
+    /// <summary>The header, and at most <paramref name="height"/> lines below it. Columns that have no room are left out.</summary>
+    public List<string> Lines(OutputRecord[] rows, string? failure, int width, int height)
+    {
+        _rowsShown = Math.Max(1, rows.Length > height && height > 1 ? height - 1 : height);
+        _first = Math.Clamp(_first, 0, Math.Max(0, rows.Length - _rowsShown));
+        string[][] cells =
+        [
+            [.. titles.Select((title, i) => i == _sortedBy ? title + (Descends(rows) ? '▼' : '▲') : title)],
+            .. Sorted(rows).Skip(_first).Take(_rowsShown)
+                .Select(r => r.Select(f => OutputText.Visible(f.Human ?? OutputText.Plain(f.Value))).ToArray()),
+        ];
+        int[] widths = [.. titles.Select((title, i) => cells.Select(c => c[i].Length).Append(title.Length + 1).Append(ColumnsMin).Max())];
+        int others = widths.Skip(1).Sum(w => w + Gap);
+        widths[0] = Math.Min(Math.Max(widths[0], NameColumnsMin), Math.Max(NameColumnsMin, Math.Max(width / 3, width - others)));
+        List<string> lines = [.. cells.Select(row => Line(row, widths, rows, width))];
+        if (rows.Length == 0)
+        {
+            lines.Add(failure is null ? $"no {noun}" : OutputText.Visible(failure));
+        }
+        else if (rows.Length > _rowsShown && height > 1)
+        {
+            lines.Add($"{noun} {_first + 1} to {_first + _rowsShown} of {HumanSize.Count(rows.Length)}");
+        }
+
+        return lines;
+    }
+
+    private static object? ValueOf(OutputRecord row, int column) => row.ElementAt(column).Value;
+
+    private static bool IsAmount(OutputRecord[] rows, int column) =>
+        column > 0 && (rows.Length == 0 || ValueOf(rows[0], column) is not string);
+
+    private static string Line(string[] cells, int[] widths, OutputRecord[] rows, int width)
+    {
+        string line = TopScreen.Cut(cells[0], widths[0]).PadRight(widths[0]);
+        for (int i = 1; i < cells.Length && line.Length + Gap + widths[i] <= width; i++)
+        {
+            line += new string(' ', Gap) + (IsAmount(rows, i) ? cells[i].PadLeft(widths[i]) : cells[i].PadRight(widths[i]));
+        }
+
+        return line;
+    }
+
+    private bool Descends(OutputRecord[] rows) => IsAmount(rows, _sortedBy) != _isReversed;
+}

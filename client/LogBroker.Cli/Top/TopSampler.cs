@@ -1,0 +1,150 @@
+using System.Collections.Concurrent;
+using LogBroker.Client;
+using LogBroker.Protocol;
+
+namespace LogBroker.Cli;
+
+/// <summary>A list of <c>top</c>.</summary>
+/// <param name="Rows">Its rows, in no order.</param>
+/// <param name="Failure">Why there are none, or null.</param>
+internal sealed record TopList(OutputRecord[] Rows, LogBrokerException? Failure = null);
+
+/// <summary>One look at a cluster.</summary>
+internal sealed record TopSample(DateTimeOffset Time, ClusterHealth? Health, TopList Topics, TopList Groups, TopList Nodes);
+
+/// <summary>
+/// Looks at a cluster again and again over the same connections. A list that fails, for a missing right or a dead node, leaves the others
+/// as they are. One look at a time.
+/// </summary>
+internal sealed class TopSampler : IAsyncDisposable
+{
+    private const int GroupsAtOnce = 8;
+
+    private readonly CommandContext _context;
+    private readonly LogBrokerClient _client;
+    private readonly TopicSurvey _survey;
+    private readonly Growth _records;
+    private readonly Growth _bytes;
+    private readonly Growth _commits;
+
+    public TopSampler(CommandContext context)
+    {
+        _context = context;
+        _client = context.CreateImpatientClient();
+        _survey = new TopicSurvey(context, _client);
+        _records = new Growth(context.Host.Time, mayShrink: false);
+        _bytes = new Growth(context.Host.Time, mayShrink: true);
+        _commits = new Growth(context.Host.Time, mayShrink: true);
+    }
+
+    /// <summary>Looks. Rates are those since the last look, and unknown in the first.</summary>
+    public async Task<TopSample> TakeAsync(CancellationToken ct)
+    {
+        ClusterHealth? health = null;
+        Array.ForEach([_records, _bytes, _commits], growth => growth.BeginLook());
+        TopList[] lists = await Task.WhenAll(
+            ListAsync(() => TopicsAsync(ct)),
+            ListAsync(() => GroupsAsync(ct)),
+            ListAsync(async () =>
+            {
+                ClusterView view = await ClusterSurvey.TakeOnceAsync(_client, ct);
+                health = ClusterHealth.Of(view);
+                return [.. view.Nodes.Select(Node)];
+            }));
+        return new TopSample(_context.Host.Time.GetLocalNow(), health, lists[0], lists[1], lists[2]);
+    }
+
+    /// <inheritdoc/>
+    public async ValueTask DisposeAsync()
+    {
+        await _survey.DisposeAsync();
+        await _client.DisposeAsync();
+    }
+
+    private static async Task<TopList> ListAsync(Func<Task<OutputRecord[]>> rows)
+    {
+        try
+        {
+            return new TopList(await rows());
+        }
+        catch (LogBrokerException e)
+        {
+            return new TopList([], e);
+        }
+    }
+
+    private static OutputRecord Node(NodeView node) => new()
+    {
+        { "nodeId", node.NodeId },
+        { "state", ClusterRecords.StateOf(node) + (node.Described.IsDraining ? ", draining" : "") },
+        { "leads", node.Leads },
+        { "logBytes", node.Status?.LogBytes, Size(node.Status?.LogBytes) },
+        { "diskFreeBytes", node.Status?.DiskFreeBytes, Size(node.Status?.DiskFreeBytes) },
+        { "uptimeMs", (long?)node.Status?.Uptime.TotalMilliseconds, Time(node.Status?.Uptime) },
+        { "grpcAddress", node.Described.Address },
+    };
+
+    private static string Size(long? bytes) => bytes is { } some ? HumanSize.Bytes(some) : "?";
+
+    private static string Time(TimeSpan? span) => span is { } some ? HumanSize.Duration(some) : "?";
+
+    private static string Count(long? count) => count is { } some ? HumanSize.Count(some) : "?";
+
+    private static string Rate(double? rate) => rate is > 0 and < 10 ? OutputText.Plain(rate) : Count((long?)rate);
+
+    private async Task<OutputRecord[]> TopicsAsync(CancellationToken ct)
+    {
+        List<TopicDescription> topics = await _survey.ListAsync(includeInternal: false, ct).ToListAsync(ct);
+        return [.. topics.Select(Topic)];
+    }
+
+    private OutputRecord Topic(TopicDescription topic)
+    {
+        PartitionDescription[] online = [.. topic.Partitions.Where(p => p.State == PartitionState.Online)];
+        double? rate = _records.PerSecond(online.Select(p => ((topic.TopicId, "", p.Partition), p.HighWatermark)));
+        long? growth = (long?)_bytes.PerSecond(online.Select(p => ((topic.TopicId, "", p.Partition), p.SizeBytes)));
+        long records = topic.Partitions.Sum(p => p.HighWatermark - p.LogStartOffset);
+        long bytes = topic.Partitions.Sum(p => p.SizeBytes);
+        return new OutputRecord
+        {
+            { "topic", topic.Name },
+            { "recordsPerSecond", rate, Rate(rate) },
+            { "bytesPerSecond", growth, Size(growth) },
+            { "records", records, Count(records) },
+            { "sizeBytes", bytes, Size(bytes) },
+            { "partitions", topic.Partitions.Count },
+        };
+    }
+
+    private async Task<OutputRecord[]> GroupsAsync(CancellationToken ct)
+    {
+        var rows = new ConcurrentBag<OutputRecord>();
+        var some = new ParallelOptions { MaxDegreeOfParallelism = GroupsAtOnce, CancellationToken = ct };
+        await Parallel.ForEachAsync(await _client.Groups.ListAsync(ct), some, async (group, _) => rows.Add(await GroupAsync(group, ct)));
+        return [.. rows];
+    }
+
+    private async Task<OutputRecord> GroupAsync(GroupSummary group, CancellationToken ct)
+    {
+        GroupLag? lag = null;
+        try
+        {
+            lag = await _client.Groups.GetLagAsync(group.Group, withTime: true, ct);
+        }
+        catch (LogBrokerException)
+        {
+            // Deleted meanwhile, or its coordinator moves: the row says that the lag is not known.
+        }
+
+        double? rate = _commits.PerSecond((lag?.Partitions ?? []).Select(p => ((group.Group, p.Topic, p.Partition), p.Committed)));
+        return new OutputRecord
+        {
+            { "group", group.Group },
+            { "lagRecords", lag?.Records, Count(lag?.Records) },
+            { "lagMs", (long?)lag?.Time?.TotalMilliseconds, lag?.Time == TimeSpan.Zero ? "0" : Time(lag?.Time) },
+            { "committedPerSecond", rate, Rate(rate) },
+            { "members", group.Members },
+            { "state", group.State.ToString().ToLowerInvariant() },
+        };
+    }
+}

@@ -1,0 +1,88 @@
+using System.Globalization;
+
+namespace LogBroker.Cli;
+
+/// <summary>What <c>top</c> shows on a terminal of some size, and what its keys do.</summary>
+internal sealed class TopScreen(CommandContext context)
+{
+    private const string Keys = "q quit   ←→ sort   r reverse   Tab next list   ↑↓ scroll";
+
+    /// <summary>The health and the keys.</summary>
+    private const int FrameLines = 2;
+
+    /// <summary>An empty line and a header.</summary>
+    private const int PaneLines = 2;
+
+    private readonly TopPane[] _panes =
+    [
+        new("topics", ["TOPIC", "RECORDS/S", "BYTES/S", "RECORDS", "SIZE", "PARTITIONS"], sortedBy: 1),
+        new("groups", ["GROUP", "LAG", "LAG TIME", "COMMITTED/S", "MEMBERS", "STATE"], sortedBy: 1),
+        new("nodes", ["NODE", "STATE", "LEADS", "LOGS", "DISK FREE", "UPTIME", "ADDRESS"], sortedBy: 0),
+    ];
+
+    private int _chosen;
+
+    /// <summary>Text in at most so many columns.</summary>
+    public static string Cut(string text, int columns) => text.Length <= columns ? text : text[..Math.Max(0, columns - 1)] + "…";
+
+    /// <summary>A look as data, in the order of the screen.</summary>
+    public OutputRecord Record(TopSample sample) => new()
+    {
+        { "timestampMs", sample.Time.ToUnixTimeMilliseconds(), TimestampText.Of(sample.Time.ToUnixTimeMilliseconds()) },
+        { "summary", Summary(sample) },
+        { "topics", _panes[0].Sorted(sample.Topics.Rows) },
+        { "groups", _panes[1].Sorted(sample.Groups.Rows) },
+        { "nodes", _panes[2].Sorted(sample.Nodes.Rows) },
+    };
+
+    /// <summary>Takes a key.</summary>
+    public void Press(ConsoleKeyInfo key)
+    {
+        if (key.Key == ConsoleKey.Tab)
+        {
+            _chosen = (_chosen + (key.Modifiers.HasFlag(ConsoleModifiers.Shift) ? _panes.Length - 1 : 1)) % _panes.Length;
+        }
+        else
+        {
+            _panes[_chosen].Press(key);
+        }
+    }
+
+    /// <summary>Exactly <paramref name="height"/> lines. A terminal that is too low for all lists shows the chosen one.</summary>
+    public List<string> Lines(TopSample sample, int width, int height)
+    {
+        TopList[] lists = [sample.Topics, sample.Groups, sample.Nodes];
+        int[] shown = height >= FrameLines + (_panes.Length * (PaneLines + 2)) ? [0, 1, 2] : [_chosen];
+        int[] heights = Share(height - FrameLines - (shown.Length * PaneLines), [.. shown.Select(i => Math.Max(1, lists[i].Rows.Length))]);
+        string top = Cut($"{sample.Time.ToString("HH:mm:ss", CultureInfo.InvariantCulture)}  {OutputText.Visible(Summary(sample))}", width);
+        List<string> lines = [Styled(top, sample.Health?.Worst switch { Severity.Note => "32", Severity.Warning => "33", _ => "31" })];
+        foreach ((int i, int rows) in shown.Zip(heights))
+        {
+            string? failure = lists[i].Failure is { } e ? ErrorText.Of(e, context) : null;
+            string[] pane = [.. _panes[i].Lines(lists[i].Rows, failure, width, rows).Select(line => Cut(line, width))];
+
+            // Reverse video is no colour, and without it nobody would see which list the keys are for.
+            lines.AddRange(["", i == _chosen ? $"\e[7m{pane[0].PadRight(width)}\e[0m" : Styled(pane[0], "1"), .. pane[1..]]);
+        }
+
+        return [.. lines.Concat(Enumerable.Repeat("", height)).Take(height - 1), Styled(Cut(Keys, width), "2")];
+    }
+
+    /// <summary>Each list gets an equal part of the lines; what a short one does not need goes to the others.</summary>
+    private static int[] Share(int lines, int[] wanted)
+    {
+        int[] given = new int[wanted.Length];
+        int waiting = wanted.Length;
+        foreach (int i in Enumerable.Range(0, wanted.Length).OrderBy(i => wanted[i]))
+        {
+            given[i] = Math.Min(wanted[i], Math.Max(1, lines / waiting--));
+            lines -= given[i];
+        }
+
+        return given;
+    }
+
+    private string Summary(TopSample sample) => sample.Health?.Summary ?? ErrorText.Of(sample.Nodes.Failure!, context);
+
+    private string Styled(string text, string style) => context.Host.UsesColor ? $"\e[{style}m{text}\e[0m" : text;
+}

@@ -1,0 +1,145 @@
+using LogBroker.Cli;
+
+namespace LogBroker.EndToEnd.Tests.Cli;
+
+/// <summary><c>topic copy</c>, and what else needs a second cluster or a profile.</summary>
+[Collection(CliBrokerDefinition.Name)]
+public sealed class CliCopyTests(CliBroker broker)
+{
+    private const string Mixed = """
+        {"partition":0,"timestampMs":1000,"key":"a","value":"","headers":[{"key":"h","value":"1"},{"key":"h","value":null}]}
+        {"partition":0,"timestampMs":3000,"key":"a","value":null}
+        {"partition":2,"timestampMs":2000,"key":null,"valueBase64":"/wA="}
+        {"partition":2,"timestampMs":4000,"key":"","value":"last"}
+        """;
+
+    [Fact]
+    public async Task Every_part_of_a_record_is_kept()
+    {
+        string topic = await MixedTopic();
+        string[] config = ["-c", "retention.ms=-1", "-c", "message.timestamp.type=LogAppendTime"];
+        (await broker.Run(["topic", "alter", topic, "-y", .. config])).MustSucceed();
+        (await broker.Run("topic", "copy", topic, topic + "-copy")).MustSucceed();
+        Assert.Equal(await Records(topic), await Records(topic + "-copy"));
+        Assert.Contains("retention.ms\t-1\ttopic", (await broker.Run("topic", "describe", topic + "-copy")).Output);
+
+        CliRun again = await broker.Run("topic", "copy", topic, topic + "-copy");
+        Assert.Equal(2, again.ExitCode);
+        Assert.Contains("has 4 records already", again.Error);
+        Assert.Contains("into itself", (await broker.Run("topic", "copy", topic, topic, "-y")).Error);
+    }
+
+    [Fact]
+    public async Task A_range_goes_to_other_partitions_only_when_asked()
+    {
+        string topic = await MixedTopic();
+        string narrow = await broker.NewTopic();
+        Assert.Equal(4, (await broker.Run("topic", "copy", topic, narrow)).ExitCode);
+        (await broker.Run("topic", "copy", topic, narrow, "--repartition", "--from", "@2", "--until", "@4")).MustSucceed();
+        Assert.Equal(["2000", "3000"], Lines(await broker.Run("consume", narrow, "-f", "%T")));
+    }
+
+    [Fact]
+    public async Task The_command_after_Ctrl_C_copies_the_rest_once()
+    {
+        string topic = await broker.NewTopic(3);
+        string target = await broker.NewTopic(3);
+        (await broker.RunWith(string.Join('\n', Enumerable.Range(0, 3000)), "produce", topic, "--key-regex", ".*")).MustSucceed();
+        using var interrupted = new CancellationTokenSource();
+        Task<CliRun> slow = CliRun.With(
+            ["topic", "copy", topic, target, "--rate", "20", "--follow"], environment: broker.Environment, interrupted: interrupted.Token);
+        await broker.Run("consume", target, "-F", "-n", "3");
+        await interrupted.CancelAsync();
+        CliRun first = await slow;
+        Assert.Equal(130, first.ExitCode);
+        (await broker.Run("topic", "copy", topic, target, "--from", first.Error.Split("--from ")[^1].Trim())).MustSucceed();
+
+        // An answer that takes longer than the patience after Ctrl-C is said to be missing.
+        string format = first.Error.Contains("twice", StringComparison.Ordinal) ? "%p %k" : "%p %o %k";
+        Assert.Equal(
+            Lines(await broker.Run("consume", topic, "-f", format)), Lines(await broker.Run("consume", target, "-f", format)).Distinct());
+    }
+
+    [Fact]
+    public async Task A_refused_record_ends_the_copy_in_front_of_itself()
+    {
+        string topic = await broker.NewTopic();
+        (await broker.RunWith($"a\n{new string('b', 5000)}\nc\n", "produce", topic)).MustSucceed();
+        (await broker.Run("topic", "create", topic + "-small", "-p", "1", "-c", "max.message.bytes=1000")).MustSucceed();
+        CliRun run = await broker.Run("topic", "copy", topic, topic + "-small");
+        Assert.Equal(8, run.ExitCode);
+        Assert.Contains($"the record at {topic}/0, offset 1", run.Error);
+        Assert.EndsWith("--from 0=1\n", run.Error);
+        Assert.Equal("a\n", (await broker.Run("consume", topic + "-small")).Output);
+    }
+
+    [HeavyFact]
+    public async Task Another_cluster_is_named_by_a_profile_and_has_limits_of_its_own()
+    {
+        await using ServerProcess other = await ServerProcess.StartAsync(arguments: ["--limits:maxrequestbytes", "2MiB"]);
+        using var directory = new TestDirectory();
+        Dictionary<string, string> environment = broker.Environment;
+        environment["LOGBROKER_PROFILES"] = directory.File("profiles.json");
+        async Task<CliRun> Run(params string[] args) => (await CliRun.With(args, environment: environment)).MustSucceed();
+
+        string topic = await MixedTopic();
+        await Run("profile", "set", "other", "-s", other.GrpcAddress);
+        await Run("topic", "copy", topic, topic, "--to-profile", "other");
+        Assert.Equal(await Records(topic), Lines(await Run("consume", topic, "-o", "jsonl", "--profile", "other"), topic));
+
+        CliRun large = await Run("topic", "create", "large", "-c", "max.message.bytes=8MiB", "--profile", "other");
+        Assert.Contains("Limits:MaxRequestBytes of 2MiB", large.Error);
+        CliRun fitting = await Run("topic", "alter", "large", "-y", "-c", "max.message.bytes=1984KiB", "--profile", "other");
+        Assert.DoesNotContain("warning", fitting.Error);
+    }
+
+    [Fact]
+    public async Task A_damaged_file_of_profiles_is_passed_over_only_where_no_TLS_can_be_lost()
+    {
+        using var directory = new TestDirectory();
+        Dictionary<string, string> environment = new() { ["LOGBROKER_PROFILES"] = directory.File("profiles.json") };
+        await File.WriteAllTextAsync(environment["LOGBROKER_PROFILES"], "{ \"current\": ");
+        Task<CliRun> List(params string[] options) => CliRun.With(["topic", "list", .. options], environment: environment);
+
+        Assert.StartsWith("warning: no profile is used: ", (await List("-s", broker.Server.GrpcAddress)).MustSucceed().Error);
+        Assert.Equal(2, (await List("-s", broker.Server.GrpcAddress, "--profile", "a")).ExitCode);
+
+        CliException refusal = Assert.Throws<CliException>(() => Context(environment, "-s", "broker.invalid").Connection);
+        Assert.Contains("add --tls or set LOGBROKER_PROFILES=/dev/null", refusal.Hint);
+        Assert.NotNull(Context(environment, "-s", "broker.invalid", "--tls").Connection.Tls);
+    }
+
+    [Fact]
+    public void The_credentials_of_the_source_are_not_sent_to_the_target()
+    {
+        CommandContext context = Context(new() { ["LOGBROKER_TOKEN"] = "secret" }, "-s", "source.invalid");
+        Assert.NotNull(context.Connection.Credentials);
+        Assert.Null(ConnectionChoice.OfOtherCluster(context, "target.invalid", null).Credentials);
+    }
+
+    /// <summary>Chooses a connection, and opens none.</summary>
+    private static CommandContext Context(Dictionary<string, string> environment, params string[] options)
+    {
+        var tree = new CommandTree();
+        var host = new CliHost
+        {
+            Stdout = Stream.Null,
+            Stderr = TextWriter.Null,
+            Stdin = Stream.Null,
+            Environment = environment.GetValueOrDefault,
+        };
+        return new CommandContext(host, tree.Root.Parse(options), tree.Globals);
+    }
+
+    private static string[] Lines(CliRun run, string topic = "?") =>
+        [.. run.MustSucceed().Output.Replace($"\"{topic}\"", "").Split('\n', StringSplitOptions.RemoveEmptyEntries).Order()];
+
+    private async Task<string[]> Records(string topic) => Lines(await broker.Run("consume", topic, "-o", "jsonl"), topic);
+
+    private async Task<string> MixedTopic()
+    {
+        string topic = await broker.NewTopic(3);
+        (await broker.RunWith(Mixed, "produce", topic, "-i", "jsonl", "--keep-partitions")).MustSucceed();
+        return topic;
+    }
+}
