@@ -34,6 +34,7 @@ internal sealed class CommandTree
         Root.Subcommands.Add(GroupCommands.Create());
         Root.Subcommands.Add(TableCommands.Create());
         Root.Subcommands.Add(ClusterCommands.Create());
+        Root.Subcommands.Add(TopCommand.Create());
         Root.Subcommands.Add(CertsCommands.Create());
         Root.Subcommands.Add(ProfileCommands.Create());
         Root.Subcommands.Add(UserCommands.WhoAmI());
