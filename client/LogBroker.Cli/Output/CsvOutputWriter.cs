@@ -3,14 +3,21 @@ using System.Buffers;
 namespace LogBroker.Cli;
 
 /// <summary>A header with the names of JSON, and a row of plain values for each item. Lists inside an item are left out.</summary>
-internal sealed class CsvOutputWriter(Stream stdout) : OutputWriter
+internal sealed class CsvOutputWriter(CliHost host) : OutputWriter
 {
     private readonly CsvRows _rows = new();
     private readonly ArrayBufferWriter<byte> _bytes = new();
     private string[] _header = [];
 
     /// <inheritdoc/>
-    public override void Single(OutputRecord record) => Item(record);
+    public override void Single(OutputRecord record)
+    {
+        Item(record);
+        if (string.Join(", ", record.Lists.Where(l => l.Items.Count > 0).Select(l => l.Name)) is { Length: > 0 } lists)
+        {
+            host.Stderr.WriteLine($"warning: CSV is one table, so this is left out: {lists}; -o json has everything");
+        }
+    }
 
     /// <inheritdoc/>
     public override void BeginList(string name)
@@ -28,7 +35,7 @@ internal sealed class CsvOutputWriter(Stream stdout) : OutputWriter
         }
 
         _rows.Write(fields.Select(f => OutputText.Plain(f.Value)), _bytes);
-        stdout.Write(_bytes.WrittenSpan);
+        host.Stdout.Write(_bytes.WrittenSpan);
         _bytes.ResetWrittenCount();
     }
 

@@ -36,7 +36,7 @@ internal abstract class OutputWriter
         OutputFormat.Json => new JsonOutputWriter(host.Stdout),
         OutputFormat.Jsonl => new JsonlOutputWriter(host.Stdout),
         OutputFormat.Tsv => new TsvOutputWriter(host.Stdout),
-        OutputFormat.Csv => new CsvOutputWriter(host.Stdout),
+        OutputFormat.Csv => new CsvOutputWriter(host),
         _ => new TableOutputWriter(host),
     };
 }

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using LogBroker.Client;
-using LogBroker.Protocol;
 
 namespace LogBroker.Cli;
 
