@@ -50,7 +50,9 @@ internal sealed class CopyTarget(CommandContext context, LogBrokerClient client,
     public CliException Failure(LogBrokerException failure, string what) => new(
         ErrorText.ExitOf(failure),
         $"target {name}: {what}{ErrorText.Of(failure, context)}",
-        ErrorText.HintOf(failure, context)?.Replace("with -s ", "with --to-servers ", StringComparison.Ordinal));
+        failure is OutcomeUnknownException { Partition: not null }
+            ? null // the command that goes on says what to do
+            : ErrorText.HintOf(failure, context)?.Replace("with -s ", "with --to-servers ", StringComparison.Ordinal));
 
     private async Task<TopicDescription?> FindAsync(CancellationToken ct)
     {

@@ -133,7 +133,7 @@ internal sealed class CsvRecordSource(CsvText text, RecordTemplate template, cha
     {
         _line = _linesAbove + parser.RawRow + 1;
         _hasBadQuote = false;
-        text.BeginRow();
+        text.BeginRow(_line);
         if (!await parser.ReadAsync().ConfigureAwait(false))
         {
             return null;

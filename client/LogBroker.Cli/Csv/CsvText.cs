@@ -21,6 +21,7 @@ internal sealed class CsvText(Stream input, Encoding encoding) : TextReader
     private ReadOnlyMemory<char> _pending;
     private ReadOnlyMemory<char> _returned;
     private long _rowBeganAt;
+    private long _rowLine = 1;
     private bool _isAtEnd;
     private bool _isAfterReturn;
 
@@ -30,8 +31,8 @@ internal sealed class CsvText(Stream input, Encoding encoding) : TextReader
     /// <summary>Ends a wait; the parser's calls have no token.</summary>
     public CancellationToken Cancellation { get; set; }
 
-    /// <summary>The parser has finished a row: the limit of a row counts from here.</summary>
-    public void BeginRow() => _rowBeganAt = BytesRead;
+    /// <summary>A row begins in this line: its limit counts from here.</summary>
+    public void BeginRow(long line) => (_rowBeganAt, _rowLine) = (BytesRead, line);
 
     /// <summary>The next row as it stands there, without its line end; null at the end.</summary>
     public async ValueTask<string?> TakeRowAsync()
@@ -90,7 +91,7 @@ internal sealed class CsvText(Stream input, Encoding encoding) : TextReader
             if (BytesRead - _rowBeganAt > Limits.BatchBytesMax)
             {
                 throw CliException.Usage(
-                    $"the row near byte {_rowBeganAt} is longer than {HumanSize.Bytes(Limits.BatchBytesMax)}", "is a quote not closed?");
+                    $"the row in line {_rowLine} is longer than {HumanSize.Bytes(Limits.BatchBytesMax)}", "is a quote not closed?");
             }
 
             // A terminal or pipe cannot be interrupted while it is read: abandon the read instead.
