@@ -34,6 +34,7 @@ internal sealed class CommandTree
         Root.Subcommands.Add(GroupCommands.Create());
         Root.Subcommands.Add(TableCommands.Create());
         Root.Subcommands.Add(ClusterCommands.Create());
+        Root.Subcommands.Add(TopCommand.Create());
         Root.Subcommands.Add(CertsCommands.Create());
         Root.Subcommands.Add(ProfileCommands.Create());
         Root.Subcommands.Add(UserCommands.WhoAmI());
@@ -43,6 +44,8 @@ internal sealed class CommandTree
         Root.Subcommands.Add(DevCommands.Create());
         Root.Subcommands.Add(ConfigCommands.Create());
         Root.Subcommands.Add(StorageCommands.Create());
+        Root.Subcommands.Add(CompletionCommand.Create());
+        Root.Subcommands.Add(ManCommand.Create());
         Root.Subcommands.Add(VersionCommand.Create());
     }
 

@@ -45,6 +45,7 @@ internal static class Options
     public static Option<string?> Choice(string name, string? alias, string helpName, string description, params string[] words)
     {
         Option<string?> option = Text(name, alias, helpName, description);
+        option.CompletionSources.Add(words);
         option.Validators.Add(result =>
         {
             string? value = result.Tokens.Count > 0 ? result.Tokens[^1].Value : null;
@@ -64,6 +65,16 @@ internal static class Options
     /// <summary>The topics that a command is about.</summary>
     public static Argument<string[]> Topics() =>
         new("topic") { HelpName = "TOPIC", Description = "One or more topics.", Arity = ArgumentArity.OneOrMore };
+
+    /// <summary>Refuses options that have no meaning here; <paramref name="why"/> follows the name of the first that is given.</summary>
+    /// <exception cref="CliException">One is given.</exception>
+    public static void Refuse(ParseResult arguments, Option[] options, string why)
+    {
+        if (Array.Find(options, o => arguments.GetResult(o) is { Implicit: false }) is { } given)
+        {
+            throw CliException.Usage($"{given.Name} {why}");
+        }
+    }
 
     private static void OnlyOnce(OptionResult result)
     {
