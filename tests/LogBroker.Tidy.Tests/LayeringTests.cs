@@ -27,6 +27,7 @@ public sealed class LayeringTests
             "LogBroker.Server", "LogBroker.Cluster", "LogBroker.Storage", "LogBroker.Client", "LogBroker.Protocol",
         ],
         ["LogBroker.Client.Extensions"] = ["LogBroker.Client"],
+        ["LogBroker.Aspire.Hosting"] = [],
         ["LogBroker.Cli"] = ["LogBroker.Client", "LogBroker.Storage", "LogBroker.Protocol"],
     };
 
@@ -46,7 +47,8 @@ public sealed class LayeringTests
         ["LogBroker.Client.Extensions"] =
         [
             "Microsoft.Extensions.Configuration.Abstractions", "Microsoft.Extensions.DependencyInjection.Abstractions",
-            "Microsoft.Extensions.Diagnostics.HealthChecks", "Microsoft.Extensions.Options",
+            "Microsoft.Extensions.Diagnostics.HealthChecks", "Microsoft.Extensions.Hosting.Abstractions", "Microsoft.Extensions.Options",
+            "OpenTelemetry.Api.ProviderBuilderExtensions",
         ],
     };
 
