@@ -69,7 +69,10 @@ public readonly struct ConsumedRecord
         OwnBytes(Key),
         OwnBytes(Value),
         default,
-        [.. Headers.Select(h => h with { Value = OwnBytes(h.Value) })]);
+        CopyHeaders());
+
+    internal RecordHeader[] CopyHeaders() =>
+        Headers is { Count: > 0 } all ? [.. all.Select(h => h with { Value = OwnBytes(h.Value) })] : [];
 
     // A bare `null` would become empty memory: arrays convert to memory, and so does a null one.
     private static ReadOnlyMemory<byte>? OwnBytes(ReadOnlyMemory<byte>? bytes) =>

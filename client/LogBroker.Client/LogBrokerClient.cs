@@ -65,7 +65,7 @@ public sealed partial class LogBrokerClient : IAsyncDisposable
 
     /// <summary>
     /// Makes a producer of keys and values for one topic. Without serializers the defaults of <see cref="Serde"/> apply to byte[],
-    /// ReadOnlyMemory, string, int, long and <see cref="Nothing"/>. For other types pass one, such as <see cref="Serde.Json"/>.
+    /// ReadOnlyMemory, string, int, long and <see cref="Nothing"/>. For other types pass one, such as <c>Serde.Json</c>.
     /// </summary>
     /// <exception cref="ArgumentException">An option is out of its range.</exception>
     /// <exception cref="NotSupportedException">A serializer is missing and there is no default for its type.</exception>

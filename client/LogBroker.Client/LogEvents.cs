@@ -1,8 +1,11 @@
+using LogBroker.Protocol;
 using Microsoft.Extensions.Logging;
 
 namespace LogBroker.Client;
 
-/// <summary>Every line that the client logs. Event ids are stable: 1xx calls, 2xx producer, 3xx reader, 4xx consumer.</summary>
+/// <summary>
+/// Every line that the client logs. Event ids are stable: 1xx calls, 2xx producer, 3xx reader, 4xx consumer, 5xx TLS, 6xx handler.
+/// </summary>
 internal static partial class LogEvents
 {
     [LoggerMessage(100, LogLevel.Debug, "attempt {Attempt} failed, trying again in {WaitMs} ms: {Message}")]
@@ -100,4 +103,28 @@ internal static partial class LogEvents
 
     [LoggerMessage(500, LogLevel.Warning, "The last good certificates stay in use: {Reason}")]
     public static partial void TlsFilesKept(ILogger log, string reason);
+
+    [LoggerMessage(600, LogLevel.Warning,
+        "group {Group}: attempt {Attempt} at offset {Offset} of {Partition} failed, trying again in {WaitSeconds:0.###} s")]
+    public static partial void AttemptFailed(
+        ILogger log, Exception exception, string group, int attempt, TopicPartition partition, long offset, double waitSeconds);
+
+    [LoggerMessage(601, LogLevel.Warning,
+        "group {Group}: the handler has worked on offset {Offset} of {Partition} for {Timeout}; its token is cancelled")]
+    public static partial void AttemptTimedOut(ILogger log, string group, TopicPartition partition, long offset, TimeSpan timeout);
+
+    [LoggerMessage(602, LogLevel.Error, "group {Group}: offset {Offset} of {Partition} went to {Topic} after {Attempts} attempts")]
+    public static partial void DeadLetterWritten(
+        ILogger log, Exception exception, string group, TopicPartition partition, long offset, string topic, int attempts);
+
+    [LoggerMessage(603, LogLevel.Error,
+        "group {Group}: offset {Offset} of {Partition} could not be written to {Topic} and is not committed, "
+        + "trying again in {WaitSeconds:0.###} s: {Message}")]
+    public static partial void DeadLetterFailed(
+        ILogger log, string group, TopicPartition partition, long offset, string topic, double waitSeconds, string message);
+
+    [LoggerMessage(604, LogLevel.Warning,
+        "group {Group}: {Calls} calls of the handler did not end within {Seconds} s after their token was cancelled; "
+        + "their records come again, perhaps while they still run")]
+    public static partial void HandlersLeftBehind(ILogger log, string group, int calls, double seconds);
 }

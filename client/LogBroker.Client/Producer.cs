@@ -10,14 +10,16 @@ namespace LogBroker.Client;
 /// Nothing was written when a call fails, unless the failure is an <see cref="OutcomeUnknownException"/>.
 /// <see cref="ProducerOptions.BufferBytes"/> bounds the memory: when it is full, calls wait.
 /// </remarks>
-public sealed class Producer : IAsyncDisposable
+public sealed class Producer : IProducer, IAsyncDisposable
 {
+    private readonly LogBrokerClient _client;
     private readonly ProducerCore _core;
 
     internal Producer(LogBrokerClient client, ProducerOptions options)
     {
         options.Validate();
         Options = options;
+        _client = client;
         _core = new ProducerCore(client, options);
     }
 
@@ -26,6 +28,33 @@ public sealed class Producer : IAsyncDisposable
 
     /// <summary>The memory held by records that are not yet acknowledged.</summary>
     public long BufferedBytes => _core.BufferedBytes;
+
+    private bool IsTraced => Telemetry.Source.HasListeners() && Options.PropagateTraceContext;
+
+    /// <summary>
+    /// A view that writes keys and values to one topic. Views share this producer's buffer and connections, and cost next to nothing. They
+    /// need not be disposed of. Without serializers the defaults of <see cref="Serde"/> apply.
+    /// </summary>
+    /// <exception cref="NotSupportedException">A serializer is missing and there is no default for its type.</exception>
+    /// <exception cref="LogBrokerException">The topic name is not well-formed.</exception>
+    public Producer<TKey, TValue> For<TKey, TValue>(
+        string topic, ISerializer<TKey>? keySerializer = null, ISerializer<TValue>? valueSerializer = null)
+    {
+        Check.Topic(topic);
+        return new(this, topic, keySerializer ?? Serde.Default<TKey>(), valueSerializer ?? Serde.Default<TValue>(), isView: true);
+    }
+
+    /// <summary>As <see cref="LogBrokerClient.OpenTable"/>, but it writes through this producer and need not be disposed of.</summary>
+    /// <exception cref="InvalidOperationException">Its partitioner is not the one by which tables find keys.</exception>
+    public Table<TKey, TValue> OpenTable<TKey, TValue>(
+        string topic, ISerde<TKey>? keys = null, ISerde<TValue>? values = null, TableReadOptions? options = null)
+    {
+        Check.Topic(topic);
+        return Options.Partitioner is KeyPartitioner
+            ? new(_client, topic, keys ?? Serde.Default<TKey>(), values ?? Serde.Default<TValue>(), options ?? new TableReadOptions(), this)
+            : throw new InvalidOperationException(
+                $"Partitioner is {Options.Partitioner.GetType().Name}, so table {topic} would not find its keys; open it with the client");
+    }
 
     /// <summary>
     /// Writes a record and waits for its acknowledgement. Await the result once, as with every <see cref="ValueTask"/>.
@@ -38,7 +67,9 @@ public sealed class Producer : IAsyncDisposable
     /// <exception cref="OutcomeUnknownException">It may have been written.</exception>
     /// <exception cref="ObjectDisposedException">The producer was disposed of.</exception>
     public ValueTask<ProduceReceipt> ProduceAsync(string topic, ProducerRecord record, CancellationToken cancellationToken = default) =>
-        _core.ProduceAsync(topic, record, cancellationToken);
+        IsTraced
+            ? _core.ProduceAsync(topic, TraceHeaders.AddTo(record), cancellationToken)
+            : _core.ProduceAsync(topic, record, cancellationToken);
 
     /// <summary>
     /// Takes a record and waits only until there is memory for it and, for the first record of a topic, its metadata. If the record fails
@@ -49,7 +80,9 @@ public sealed class Producer : IAsyncDisposable
     /// </exception>
     /// <exception cref="ObjectDisposedException">The producer was disposed of.</exception>
     public ValueTask EnqueueAsync(string topic, ProducerRecord record, CancellationToken cancellationToken = default) =>
-        _core.EnqueueAsync(topic, record, null, null, cancellationToken);
+        IsTraced
+            ? _core.EnqueueAsync(topic, TraceHeaders.AddTo(record), null, null, cancellationToken)
+            : _core.EnqueueAsync(topic, record, null, null, cancellationToken);
 
     /// <summary>
     /// As the other overload, with a callback for the result. <see cref="FlushAsync"/> then does not throw for this record.
@@ -62,7 +95,9 @@ public sealed class Producer : IAsyncDisposable
         CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(onDelivered);
-        return _core.EnqueueAsync(topic, record, onDelivered, state, cancellationToken);
+        return IsTraced
+            ? _core.EnqueueAsync(topic, TraceHeaders.AddTo(record), onDelivered, state, cancellationToken)
+            : _core.EnqueueAsync(topic, record, onDelivered, state, cancellationToken);
     }
 
     /// <summary>Sends everything now and waits until each record taken before is acknowledged or has failed.</summary>

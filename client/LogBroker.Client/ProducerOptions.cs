@@ -66,6 +66,12 @@ public sealed record ProducerOptions
     /// </summary>
     public IPartitioner Partitioner { get; init; } = KeyPartitioner.Instance;
 
+    /// <summary>
+    /// True, the default: while somebody listens to the client's spans, a record that is produced within a span gets the headers
+    /// <c>traceparent</c> and <c>tracestate</c>, unless it has them. A handler continues that trace.
+    /// </summary>
+    public bool PropagateTraceContext { get; init; } = true;
+
     /// <summary>Checks all ranges.</summary>
     /// <exception cref="ArgumentException">An option is out of its range; the message names it, the value and the range.</exception>
     public void Validate()

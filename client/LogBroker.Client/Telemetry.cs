@@ -22,14 +22,22 @@ internal static class Telemetry
     public static readonly Counter<long> ConsumedMessages = Meter.CreateCounter<long>(
         "messaging.client.consumed.messages", "{message}", "Records that were handed to a reader.");
 
+    private static readonly InstrumentAdvice<double> SecondsBuckets = new()
+    {
+        HistogramBucketBoundaries = [.005, .01, .025, .05, .075, .1, .25, .5, .75, 1, 2.5, 5, 7.5, 10],
+    };
+
     public static readonly Histogram<double> OperationSeconds = Meter.CreateHistogram(
         "messaging.client.operation.duration",
         "s",
         "Time from sending a batch to its acknowledgement, and of a fetch.",
-        advice: new InstrumentAdvice<double>
-        {
-            HistogramBucketBoundaries = [.005, .01, .025, .05, .075, .1, .25, .5, .75, 1, 2.5, 5, 7.5, 10],
-        });
+        advice: SecondsBuckets);
+
+    public static readonly Histogram<double> ProcessSeconds = Meter.CreateHistogram(
+        "messaging.process.duration", "s", "Time of one attempt of a handler at a record.", advice: SecondsBuckets);
+
+    public static readonly Counter<long> DeadLetters = Meter.CreateCounter<long>(
+        "logbroker.client.dead_letters", "{message}", "Records that a handler gave up on and wrote to a dead-letter topic.");
 
     public static readonly Counter<long> BatchesResent = Meter.CreateCounter<long>(
         "logbroker.client.batches.resent", "{batch}", "Batches that were sent once more.");

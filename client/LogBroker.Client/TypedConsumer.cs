@@ -6,7 +6,7 @@ namespace LogBroker.Client;
 /// A <see cref="Consumer"/> with deserialized keys and values; what is said there holds here. A record that cannot be deserialized throws,
 /// with its offset, and stays unproven.
 /// </summary>
-public sealed class Consumer<TKey, TValue> : IAsyncDisposable
+public sealed class Consumer<TKey, TValue> : IConsumer<TKey, TValue>, IAsyncDisposable
 {
     private readonly IDeserializer<TKey> _keys;
     private readonly IDeserializer<TValue> _values;

@@ -7,13 +7,15 @@ namespace LogBroker.Client;
 /// A <see cref="Producer"/> of keys and values for one topic; what is said there holds here. Serializers run on the caller's thread, and
 /// their exceptions reach the caller.
 /// </summary>
-public sealed class Producer<TKey, TValue> : IAsyncDisposable
+public sealed class Producer<TKey, TValue> : IProducer<TKey, TValue>, IAsyncDisposable
 {
     private readonly ISerializer<TKey> _keys;
     private readonly ISerializer<TValue> _values;
+    private readonly bool _isView;
 
-    internal Producer(Producer producer, string topic, ISerializer<TKey> keys, ISerializer<TValue> values)
+    internal Producer(Producer producer, string topic, ISerializer<TKey> keys, ISerializer<TValue> values, bool isView = false)
     {
+        _isView = isView;
         Untyped = producer;
         Topic = topic;
         _keys = keys;
@@ -23,7 +25,7 @@ public sealed class Producer<TKey, TValue> : IAsyncDisposable
     /// <summary>The topic.</summary>
     public string Topic { get; }
 
-    /// <summary>The producer of bytes that it uses; disposed of together with this one.</summary>
+    /// <summary>The producer of bytes that it uses; disposed of together with this one, unless this is a view of it.</summary>
     public Producer Untyped { get; }
 
     /// <summary>Writes a record and waits for its acknowledgement; see <see cref="Producer.ProduceAsync"/>.</summary>
@@ -69,11 +71,14 @@ public sealed class Producer<TKey, TValue> : IAsyncDisposable
         }
     }
 
-    /// <summary>Waits until everything is acknowledged or has failed; see <see cref="Producer.FlushAsync"/>.</summary>
+    /// <summary>
+    /// Waits until everything is acknowledged or has failed; see <see cref="Producer.FlushAsync"/>. A view flushes the whole producer, and
+    /// throws for the records of other views too.
+    /// </summary>
     public Task FlushAsync(CancellationToken cancellationToken = default) => Untyped.FlushAsync(cancellationToken);
 
-    /// <summary>Flushes and closes; see <see cref="Producer.DisposeAsync"/>.</summary>
-    public ValueTask DisposeAsync() => Untyped.DisposeAsync();
+    /// <summary>Flushes and closes; see <see cref="Producer.DisposeAsync"/>. A view does nothing.</summary>
+    public ValueTask DisposeAsync() => _isView ? ValueTask.CompletedTask : Untyped.DisposeAsync();
 
     private static async ValueTask FinishAsync(ValueTask enqueued, SerializedRecord bytes)
     {

@@ -49,6 +49,17 @@ internal static partial class ReadmeSnippets
         // end
     }
 
+    public static async Task ViewsAsync(LogBrokerClient client)
+    {
+        // snippet
+        await using Producer producer = client.CreateProducer();
+        Producer<string, Order> orders = producer.For<string, Order>("orders", valueSerializer: Serde.Json<Order>());
+        Producer<string, long> visits = producer.For<string, long>("visits");
+        await orders.ProduceAsync("customer-7", new Order(2, "coffee"));
+        await visits.ProduceAsync("customer-7", 12);
+        // end
+    }
+
     public static async Task JsonAsync(LogBrokerClient client)
     {
         // snippet
@@ -131,6 +142,17 @@ internal static partial class ReadmeSnippets
 
         await plan.ApplyAsync();
 
+        // end
+    }
+
+    public static async Task HandleAsync(LogBrokerClient client, CancellationToken cancellationToken)
+    {
+        // snippet
+        await client.HandleAsync<string, string>(
+            new ConsumerOptions { GroupId = "billing", Topics = ["orders"] },
+            (record, stop) => Console.Out.WriteLineAsync($"{record.Key}: {record.Value}".AsMemory(), stop),
+            new HandlerOptions { Concurrency = 16, Attempts = 3 },
+            cancellationToken: cancellationToken);
         // end
     }
 

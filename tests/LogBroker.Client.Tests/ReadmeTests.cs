@@ -28,6 +28,23 @@ public sealed class ReadmeTests
     }
 
     [Fact]
+    public async Task TheSnippetsOfViewsAndHandlersDoWhatTheySay()
+    {
+        await using FakeBroker broker = await FakeBroker.StartAsync(("orders", 1), ("visits", 1));
+        await using LogBrokerClient client = Clients.Of(broker);
+        await ReadmeSnippets.ViewsAsync(client);
+        Record<string, string> order = await client.ReadAsync<string, string>("orders", Position.Start, Position.End).SingleAsync();
+        Assert.Equal("""{"count":2,"what":"coffee"}""", order.Value);
+        Assert.Equal(12, (await client.ReadAsync<string, long>("visits", Position.Start, Position.End).SingleAsync()).Value);
+
+        using var stop = new CancellationTokenSource();
+        Task handling = ReadmeSnippets.HandleAsync(client, stop.Token);
+        await Wait.UntilAsync(() => broker.Groups.CommittedOf("billing", "orders") == 1);
+        await stop.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => handling);
+    }
+
+    [Fact]
     public async Task TheSnippetsOfGroupsAndTablesDoWhatTheySay()
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("orders", 2));

@@ -34,6 +34,13 @@ internal sealed class HeldPartition(PartitionKey key)
     /// <summary>The leader epoch of the record before it; -1 when it is not known.</summary>
     public int ProvenEpoch { get; set; } = -1;
 
+    /// <summary>The records that a handler works on after later ones were requested; null without a handler.</summary>
+    public PartitionWork? Work { get; set; }
+
+    /// <summary>What may be committed: all that is proven, but nothing past a record that a handler has not finished.</summary>
+    public PendingCommit Committable =>
+        Work?.FirstPending is { } pending && pending < Proven ? new(this, pending, -1) : new(this, Proven, ProvenEpoch);
+
     /// <summary>What the group has stored; -1 for nothing.</summary>
     public long Committed { get; set; } = -1;
 

@@ -297,8 +297,8 @@ internal sealed class Holdings
         {
             return
             [
-                .. (some ?? _held.Values).Where(static h => !h.IsLost && h.Proven >= 0 && h.Proven != h.Committed)
-                    .Select(static h => new PendingCommit(h, h.Proven, h.ProvenEpoch)),
+                .. (some ?? _held.Values).Where(static h => !h.IsLost).Select(static h => h.Committable)
+                    .Where(static c => c.Offset >= 0 && c.Offset != c.Held.Committed),
             ];
         }
     }

@@ -20,6 +20,9 @@ internal sealed class RecordPump(ConsumerCore core)
 
     public ConsumedRecord Current => _walk.Current;
 
+    /// <summary>The partition of <see cref="Current"/>.</summary>
+    public HeldPartition CurrentPartition => _walk.Cursor.Held!;
+
     /// <summary>True while it walks over bytes that were fetched.</summary>
     public bool HasPart => _walk.Part is not null;
 

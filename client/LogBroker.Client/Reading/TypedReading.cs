@@ -30,7 +30,7 @@ internal static class TypedReading
                 record.Timestamp,
                 keys.Deserialize(record.Key.GetValueOrDefault().Span, record.Key is null),
                 values.Deserialize(record.Value.GetValueOrDefault().Span, record.Value is null),
-                record.Copy().Headers);
+                record.CopyHeaders());
         }
         catch (Exception e) when (e is not OperationCanceledException)
         {

@@ -1,3 +1,5 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 
 namespace LogBroker.Client;
@@ -5,6 +7,8 @@ namespace LogBroker.Client;
 /// <summary>The formats that come with the client. All are thread-safe.</summary>
 public static class Serde
 {
+    private const string NeedsReflection = "JSON by reflection is not safe for trimming or AOT; pass a JsonTypeInfo<T> instead.";
+
     /// <summary>Bytes without conversion; null stays null. Reading copies them.</summary>
     public static ISerde<byte[]?> Bytes { get; } = new BytesSerde();
 
@@ -26,9 +30,19 @@ public static class Serde
     /// <summary>JSON through the source generator, which makes it trim- and AOT-clean. A null reference is a null value.</summary>
     public static ISerde<T?> Json<T>(JsonTypeInfo<T> typeInfo) => new JsonSerde<T>(typeInfo);
 
-    /// <summary>The default format of byte[], ReadOnlyMemory, string, int, long and <see cref="Nothing"/>.</summary>
-    /// <exception cref="NotSupportedException">There is no such default for the type.</exception>
-    internal static ISerde<T> Default<T>()
+    /// <summary>JSON by reflection. A null reference is a null value: where there are tombstones, make the type nullable.</summary>
+    /// <param name="options">Null for those of ASP.NET Core: names are written in camel case and read in any case.</param>
+    [RequiresUnreferencedCode(NeedsReflection)]
+    [RequiresDynamicCode(NeedsReflection)]
+    public static ISerde<T> Json<T>(JsonSerializerOptions? options = null)
+    {
+        options ??= JsonSerializerOptions.Web;
+        options.MakeReadOnly(populateMissingResolver: true);
+        return new JsonSerde<T>((JsonTypeInfo<T>)options.GetTypeInfo(typeof(T)))!;
+    }
+
+    /// <summary>The default format of byte[], ReadOnlyMemory, string, int, long and <see cref="Nothing"/>; null for other types.</summary>
+    public static ISerde<T>? Find<T>()
     {
         object? serde = typeof(T) == typeof(byte[]) ? Bytes
             : typeof(T) == typeof(ReadOnlyMemory<byte>) ? Memory
@@ -37,9 +51,13 @@ public static class Serde
             : typeof(T) == typeof(long) ? Int64
             : typeof(T) == typeof(Nothing) ? Null
             : null;
-        return serde as ISerde<T> ?? throw new NotSupportedException(
-            $"there is no default serializer for {typeof(T)}; pass one, for example Serde.Json(MyJsonContext.Default.{typeof(T).Name})");
+        return serde as ISerde<T>;
     }
+
+    /// <exception cref="NotSupportedException">There is no default for the type.</exception>
+    internal static ISerde<T> Default<T>() => Find<T>() ?? throw new NotSupportedException(
+        $"there is no default serializer for {typeof(T)}; pass one, for example Serde.Json<{typeof(T).Name}>() "
+        + $"or Serde.Json(MyJsonContext.Default.{typeof(T).Name})");
 }
 
 /// <summary>The type of an absent key or value. It has one value.</summary>

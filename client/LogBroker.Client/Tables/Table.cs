@@ -14,7 +14,7 @@ namespace LogBroker.Client;
 /// The partition of a key is that of <see cref="KeyPartitioner"/> and of Kafka's clients. <see cref="GetAsync"/> does not find records that
 /// were written with another partitioner.
 /// </remarks>
-public sealed class Table<TKey, TValue> : IAsyncDisposable
+public sealed class Table<TKey, TValue> : ITable<TKey, TValue>, IAsyncDisposable
 {
     private readonly TableCalls _calls;
     private readonly ISerde<TKey> _keys;
@@ -22,7 +22,8 @@ public sealed class Table<TKey, TValue> : IAsyncDisposable
     private readonly TableReadOptions _options;
     private readonly Lazy<Producer<TKey, TValue>> _producer;
 
-    internal Table(LogBrokerClient client, string topic, ISerde<TKey> keys, ISerde<TValue> values, TableReadOptions options)
+    internal Table(
+        LogBrokerClient client, string topic, ISerde<TKey> keys, ISerde<TValue> values, TableReadOptions options, Producer? shared = null)
     {
         options.Validate();
         Topic = topic;
@@ -30,7 +31,7 @@ public sealed class Table<TKey, TValue> : IAsyncDisposable
         _keys = keys;
         _values = values;
         _options = options;
-        _producer = new Lazy<Producer<TKey, TValue>>(() => client.CreateProducer<TKey, TValue>(topic, keys, values));
+        _producer = new(() => shared?.For<TKey, TValue>(topic, keys, values) ?? client.CreateProducer<TKey, TValue>(topic, keys, values));
     }
 
     /// <summary>The topic.</summary>

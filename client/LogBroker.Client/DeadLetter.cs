@@ -1,0 +1,84 @@
+using System.Globalization;
+using System.Text;
+using LogBroker.Protocol;
+
+namespace LogBroker.Client;
+
+/// <summary>
+/// Where a record of a dead-letter topic came from, and why it is there. The record keeps its key, value and headers; this is in further
+/// headers, as text, with names that begin with <c>dead-letter.</c>.
+/// </summary>
+/// <param name="Topic">The topic that it was read from.</param>
+/// <param name="Partition">Its partition there.</param>
+/// <param name="Offset">Its offset there.</param>
+/// <param name="Timestamp">Its time there.</param>
+/// <param name="Group">The group whose handler gave up.</param>
+/// <param name="Attempts">How often the handler was called; 0 when the record could not be deserialized.</param>
+/// <param name="ErrorType">The full name of the type of the last exception.</param>
+/// <param name="Reason">Its message, cut after 1,000 characters.</param>
+/// <param name="Details">All of it, with inner exceptions and stack traces, cut after 8,000 characters.</param>
+public sealed record DeadLetter(
+    string Topic,
+    int Partition,
+    long Offset,
+    DateTimeOffset Timestamp,
+    string Group,
+    int Attempts,
+    string ErrorType,
+    string Reason,
+    string Details)
+{
+    private const string Prefix = "dead-letter.";
+
+    /// <summary>Reads it from the headers of a record; null when that is no dead letter.</summary>
+    public static DeadLetter? From(IReadOnlyList<RecordHeader> headers)
+    {
+        ArgumentNullException.ThrowIfNull(headers);
+        CultureInfo plain = CultureInfo.InvariantCulture;
+        return Text("topic") is { Length: > 0 } topic
+            && int.TryParse(Text("partition"), plain, out int partition)
+            && long.TryParse(Text("offset"), plain, out long offset)
+            && DateTimeOffset.TryParse(Text("timestamp"), plain, out DateTimeOffset time)
+            && int.TryParse(Text("attempts"), plain, out int attempts)
+                ? new(topic, partition, offset, time, Text("group"), attempts, Text("error-type"), Text("reason"), Text("details"))
+                : null;
+
+        string Text(string name) =>
+            Encoding.UTF8.GetString(headers.LastOrDefault(h => h.Key == Prefix + name).Value.GetValueOrDefault().Span);
+    }
+
+    internal static DeadLetter Of(in ConsumedRecord record, string group, int attempts, Exception error) => new(
+        record.Topic,
+        record.Partition,
+        record.Offset,
+        record.Timestamp,
+        group,
+        attempts,
+        error.GetType().ToString(),
+        Cut(error.Message, 1_000),
+        Cut(error.ToString(), 8_000));
+
+    /// <summary>The record's headers with these. Those of an earlier failure are replaced, so that they do not pile up.</summary>
+    internal RecordHeader[] AddTo(IReadOnlyList<RecordHeader> original)
+    {
+        CultureInfo plain = CultureInfo.InvariantCulture;
+        RecordHeader[] own =
+        [
+            Header("topic", Topic),
+            Header("partition", Partition.ToString(plain)),
+            Header("offset", Offset.ToString(plain)),
+            Header("timestamp", Timestamp.ToString("O", plain)),
+            Header("group", Group),
+            Header("attempts", Attempts.ToString(plain)),
+            Header("error-type", ErrorType),
+            Header("reason", Reason),
+            Header("details", Details),
+        ];
+        IEnumerable<RecordHeader> kept = original.Where(static h => !h.Key.StartsWith(Prefix, StringComparison.Ordinal));
+        return [.. kept.Take(Limits.HeadersPerRecordMax - own.Length), .. own];
+    }
+
+    private static RecordHeader Header(string name, string text) => new(Prefix + name, Encoding.UTF8.GetBytes(text));
+
+    private static string Cut(string text, int charsMax) => text.Length > charsMax ? text[..charsMax] : text;
+}

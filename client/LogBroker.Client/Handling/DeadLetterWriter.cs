@@ -1,0 +1,67 @@
+using System.Collections.Concurrent;
+using System.Globalization;
+using LogBroker.Protocol;
+
+namespace LogBroker.Client;
+
+/// <summary>Writes dead letters, and creates their topic when the first one needs it. Thread-safe.</summary>
+internal sealed class DeadLetterWriter(LogBrokerClient client) : IAsyncDisposable
+{
+    /// <summary>Short, because a stop waits for it. A write that fails is repeated by the caller.</summary>
+    private static readonly ProducerOptions Options = new() { DeliveryTimeout = TimeSpan.FromSeconds(10) };
+
+    private readonly Lazy<Producer> _producer = new(() => client.CreateProducer(Options));
+    private readonly ConcurrentDictionary<string, Lazy<Task>> _topics = new(StringComparer.Ordinal);
+
+    /// <summary>Completes when the broker has acknowledged it.</summary>
+    /// <exception cref="LogBrokerException">It is not known to be written.</exception>
+    public async Task WriteAsync(string topic, ConsumedRecord record, DeadLetter letter, CancellationToken cancellation)
+    {
+        Lazy<Task> ensured = _topics.GetOrAdd(topic, name => new Lazy<Task>(() => EnsureAsync(name)));
+        try
+        {
+            await ensured.Value.WaitAsync(cancellation).ConfigureAwait(false);
+            var dead = new ProducerRecord(record.Key, record.Value) { Headers = letter.AddTo(record.Headers) };
+            await _producer.Value.ProduceAsync(topic, dead, cancellation).ConfigureAwait(false);
+        }
+        catch (LogBrokerException)
+        {
+            // The topic may have been deleted since.
+            _topics.TryRemove(KeyValuePair.Create(topic, ensured));
+            throw;
+        }
+    }
+
+    public ValueTask DisposeAsync() => _producer.IsValueCreated ? _producer.Value.DisposeAsync() : ValueTask.CompletedTask;
+
+    /// <summary>A dead letter is larger than its record, so its topic takes the largest records that the broker's settings allow.</summary>
+    private async Task EnsureAsync(string topic)
+    {
+        for (int bytesMax = Limits.BatchBytesMax; ; bytesMax /= 2)
+        {
+            try
+            {
+                await client.Topics.EnsureAsync(topic, spec => Describe(spec, bytesMax)).ConfigureAwait(false);
+                return;
+            }
+            catch (LogBrokerException e) when (e.Reason == ErrorCode.InvalidConfig && bytesMax > Limits.SegmentBytesMin / 2)
+            {
+                // The broker's segments or requests are smaller.
+            }
+            catch (LogBrokerException e) when (e.Reason == ErrorCode.NotAuthorized)
+            {
+                // The right to write may be all that it has, and is enough for a topic that exists.
+                return;
+            }
+        }
+    }
+
+    private static void Describe(TopicSpec spec, int bytesMax)
+    {
+        spec.Partitions = 1;
+        spec.Config["cleanup.policy"] = "delete";
+        spec.Config["durability"] = "fsync";
+        spec.Config["retention.ms"] = "-1";
+        spec.Config["max.message.bytes"] = bytesMax.ToString(CultureInfo.InvariantCulture);
+    }
+}

@@ -1,0 +1,80 @@
+using LogBroker.Protocol;
+
+namespace LogBroker.Client;
+
+/// <summary>Why an attempt failed.</summary>
+/// <param name="Error">What was thrown.</param>
+/// <param name="IsUnreadable">True when a deserializer threw it, so that the handler was not called.</param>
+internal sealed record AttemptFailure(Exception Error, bool IsUnreadable);
+
+/// <summary>One attempt at a record, whatever its types are.</summary>
+internal interface IHandlerCall
+{
+    /// <summary>Null when the record was handled. Never throws.</summary>
+    Task<AttemptFailure?> TryAsync(ConsumedRecord record, int attempt, CancellationToken abort);
+}
+
+/// <summary>
+/// Calls the application's handler, in a span and with a time limit. The record is deserialized for each attempt, so that none sees what an
+/// earlier one has changed.
+/// </summary>
+internal sealed class HandlerCall<TKey, TValue>(
+    BrokerCalls calls,
+    string group,
+    HandlerOptions options,
+    IDeserializer<TKey> keys,
+    IDeserializer<TValue> values,
+    Func<Record<TKey, TValue>, CancellationToken, Task> handler) : IHandlerCall
+{
+    public async Task<AttemptFailure?> TryAsync(ConsumedRecord record, int attempt, CancellationToken abort)
+    {
+        var span = ProcessSpan.Start(calls, group, record, attempt);
+        AttemptFailure? failure = Deserialize(record, out Record<TKey, TValue> typed)
+            ?? await CallAsync(typed, abort).ConfigureAwait(false);
+        span?.End(failure?.Error);
+        return failure;
+    }
+
+    private AttemptFailure? Deserialize(in ConsumedRecord record, out Record<TKey, TValue> typed)
+    {
+        try
+        {
+            typed = TypedReading.Deserialize(record, keys, values);
+            return null;
+        }
+        catch (Exception e)
+        {
+            typed = default;
+            return new AttemptFailure(e is LogBrokerException { InnerException: { } cause } ? cause : e, IsUnreadable: true);
+        }
+    }
+
+    private async Task<AttemptFailure?> CallAsync(Record<TKey, TValue> record, CancellationToken abort)
+    {
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(abort);
+        using ITimer timer = calls.Options.TimeProvider.CreateTimer(
+            _ => TimeOut(record, either), null, options.AttemptTimeout, Timeout.InfiniteTimeSpan);
+        try
+        {
+            await handler(record, either.Token).ConfigureAwait(false);
+            return null;
+        }
+        catch (OperationCanceledException e) when (either.IsCancellationRequested && !abort.IsCancellationRequested)
+        {
+            var late = new TimeoutException($"the handler took longer than {nameof(options.AttemptTimeout)} = {options.AttemptTimeout}", e);
+            return new AttemptFailure(late, IsUnreadable: false);
+        }
+        catch (Exception e)
+        {
+            return new AttemptFailure(e, IsUnreadable: false);
+        }
+    }
+
+    private void TimeOut(Record<TKey, TValue> record, CancellationTokenSource call)
+    {
+        // Nothing else tells of a handler that hangs and ignores its token.
+        var partition = new TopicPartition(record.Topic, record.Partition);
+        LogEvents.AttemptTimedOut(calls.Log, group, partition, record.Offset, options.AttemptTimeout);
+        _ = call.CancelAsync();
+    }
+}

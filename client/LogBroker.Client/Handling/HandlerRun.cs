@@ -1,0 +1,177 @@
+using System.Diagnostics;
+using System.Runtime.ExceptionServices;
+
+namespace LogBroker.Client;
+
+/// <summary>
+/// A member of a group that hands its records to a handler. One loop reads and sorts them into lanes; each lane is a task that handles its
+/// records in order. The consumer commits as always, but never past <see cref="PartitionWork.FirstPending"/>.
+/// </summary>
+internal sealed class HandlerRun
+{
+    private readonly HandlerOptions _options;
+    private readonly Consumer _consumer;
+    private readonly DeadLetterWriter _deadLetters;
+    private readonly RecordAttempts _attempts;
+    private readonly PendingRoom _room;
+    private readonly Lock _lock = new();
+    private readonly HashSet<PartitionWork> _partitions = [];
+
+    /// <summary>Fires when a lane has failed. Not disposed of, because a lane may outlive the run.</summary>
+    private readonly CancellationTokenSource _failed = new();
+    private Exception? _fault;
+
+    public HandlerRun(LogBrokerClient client, ConsumerOptions consumer, HandlerOptions options, IHandlerCall call)
+    {
+        _options = options;
+        _room = new PendingRoom(options);
+        _deadLetters = new DeadLetterWriter(client);
+        _attempts = new RecordAttempts(client.Calls, consumer.GroupId, options, call, _deadLetters);
+        _consumer = client.CreateConsumer(consumer with
+        {
+            OnRevoking = CloseBefore(consumer.OnRevoking, options.DrainTimeout),
+            OnLost = CloseBefore(consumer.OnLost, TimeSpan.Zero),
+        });
+    }
+
+    private ConsumerCore Core => _consumer.Core;
+
+    public async Task RunAsync(CancellationToken cancellation)
+    {
+        // The caller's span is no parent of what is handled from now on.
+        Activity.Current = null;
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation, _failed.Token);
+
+        // At once, so that no record is begun while the loop is ending.
+        using CancellationTokenRegistration closing = stop.Token.Register(() => _ = CloseAllAsync());
+        try
+        {
+            await Task.Run(() => ReadAsync(stop.Token), CancellationToken.None).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (stop.IsCancellationRequested)
+        {
+            if (_fault is { } fault)
+            {
+                ExceptionDispatchInfo.Throw(fault);
+            }
+
+            cancellation.ThrowIfCancellationRequested();
+        }
+        finally
+        {
+            await CloseAllAsync().ConfigureAwait(false);
+            await Task.WhenAll(_consumer.DisposeAsync().AsTask(), _deadLetters.DisposeAsync().AsTask()).ConfigureAwait(false);
+        }
+    }
+
+    private async Task ReadAsync(CancellationToken stop)
+    {
+        // One enumeration for the whole run: the end of one would bring back records that are pending.
+        IAsyncEnumerator<ConsumedRecord> records = _consumer.ConsumeAsync(stop).GetAsyncEnumerator(CancellationToken.None);
+        await using (records.ConfigureAwait(false))
+        {
+            while (true)
+            {
+                try
+                {
+                    await WaitForRoomAsync(stop).ConfigureAwait(false);
+                    await records.MoveNextAsync().ConfigureAwait(false);
+                    Dispatch(Core.Pump.CurrentPartition, records.Current);
+                }
+                catch (PollIntervalExceededException)
+                {
+                    // The whole process stood still. The next request joins again.
+                }
+            }
+        }
+    }
+
+    private async ValueTask WaitForRoomAsync(CancellationToken stop)
+    {
+        ValueTask room = _room.WaitAsync(stop);
+        if (!room.IsCompletedSuccessfully)
+        {
+            // The wait counts as a request: it neither uses up the poll interval nor holds up a rebalance.
+            await Core.AskedAsync(stop).ConfigureAwait(false);
+        }
+
+        await room.ConfigureAwait(false);
+    }
+
+    /// <summary>Makes a record pending. That must happen before the next request, which would let its offset be committed.</summary>
+    private void Dispatch(HeldPartition held, in ConsumedRecord record)
+    {
+        if (held.Work is not { } work)
+        {
+            held.Work = work = new PartitionWork(held, _room);
+            lock (_lock)
+            {
+                _partitions.Add(work);
+            }
+        }
+
+        var pending = new PendingRecord(record, _options.Order);
+        if (work.Add(pending))
+        {
+            ThreadPool.QueueUserWorkItem(
+                static s => _ = s.Run.RunLaneAsync(s.Work, s.First), (Run: this, Work: work, First: pending), preferLocal: false);
+        }
+    }
+
+    private async Task RunLaneAsync(PartitionWork work, PendingRecord pending)
+    {
+        try
+        {
+            while (await _attempts.FinishAsync(work, pending).ConfigureAwait(false) && pending.Next is { } next)
+            {
+                // Whoever still knows the first record of a busy lane must not keep all later ones alive.
+                pending.Next = null;
+                pending = next;
+            }
+        }
+        catch (Exception) when (work.Closing.IsCancellationRequested)
+        {
+            work.CutBefore(pending);
+        }
+        catch (Exception e)
+        {
+            work.CutBefore(pending);
+            Interlocked.CompareExchange(ref _fault, e, null);
+            await _failed.CancelAsync().ConfigureAwait(false);
+        }
+    }
+
+    private RebalanceCallback CloseBefore(RebalanceCallback? callback, TimeSpan patience) => async (consumer, partitions, hurry) =>
+    {
+        await CloseAsync(static w => w.Held.IsGivenUp || w.Held.IsLost, patience, hurry).ConfigureAwait(false);
+        if (callback is not null)
+        {
+            await callback(consumer, partitions, hurry).ConfigureAwait(false);
+        }
+    };
+
+    private Task CloseAllAsync() => CloseAsync(static _ => true, _options.DrainTimeout, CancellationToken.None);
+
+    private async Task CloseAsync(Func<PartitionWork, bool> goes, TimeSpan patience, CancellationToken hurry)
+    {
+        PartitionWork[] going;
+        lock (_lock)
+        {
+            going = [.. _partitions.Where(goes)];
+        }
+
+        TimeProvider clock = Core.Calls.Options.TimeProvider;
+        int[] running = await Task.WhenAll(going.Select(w => w.CloseAsync(patience, clock, hurry))).ConfigureAwait(false);
+        int calls;
+        lock (_lock)
+        {
+            // Of two that close a partition, the first tells of it.
+            calls = running.Where((_, i) => _partitions.Remove(going[i])).Sum();
+        }
+
+        if (calls > 0)
+        {
+            LogEvents.HandlersLeftBehind(Core.Calls.Log, Core.Options.GroupId, calls, PartitionWork.EndingMax.TotalSeconds);
+        }
+    }
+}

@@ -1,0 +1,42 @@
+namespace LogBroker.Client;
+
+/// <summary>A record that is read and not done, with memory of its own.</summary>
+internal sealed class PendingRecord
+{
+    public PendingRecord(in ConsumedRecord record, HandlingOrder order)
+    {
+        Record = record.Copy();
+        Place = new LinkedListNode<PendingRecord>(this);
+        Lane = order == HandlingOrder.None ? null : new LaneKey(order == HandlingOrder.Key ? Record.Key.GetValueOrDefault() : default);
+        Bytes = (Record.Key?.Length ?? 0) + (Record.Value?.Length ?? 0)
+            + Record.Headers.Sum(static h => h.Key.Length + (h.Value?.Length ?? 0));
+    }
+
+    public ConsumedRecord Record { get; }
+
+    public long Offset => Record.Offset;
+
+    public long Bytes { get; }
+
+    /// <summary>What it shares with the records that it must follow; null when it follows none.</summary>
+    public LaneKey? Lane { get; }
+
+    /// <summary>Its place among the pending records of its partition.</summary>
+    public LinkedListNode<PendingRecord> Place { get; }
+
+    /// <summary>The record that waits for this one.</summary>
+    public PendingRecord? Next { get; set; }
+}
+
+/// <summary>Names the records of a partition that are handled one after the other. Equal when the bytes are.</summary>
+internal readonly record struct LaneKey(ReadOnlyMemory<byte> Bytes)
+{
+    public bool Equals(LaneKey other) => Bytes.Span.SequenceEqual(other.Bytes.Span);
+
+    public override int GetHashCode()
+    {
+        var hash = new HashCode();
+        hash.AddBytes(Bytes.Span);
+        return hash.ToHashCode();
+    }
+}

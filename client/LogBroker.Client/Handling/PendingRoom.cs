@@ -1,0 +1,27 @@
+namespace LogBroker.Client;
+
+/// <summary>Bounds the records that are read and not done, by number and by bytes. Thread-safe.</summary>
+internal sealed class PendingRoom(HandlerOptions options)
+{
+    private readonly PrefetchBudget _records = new(options.PendingRecordsMax);
+    private readonly PrefetchBudget _bytes = new(options.PendingBytesMax);
+
+    /// <summary>Waits until there is room for one more record, whatever its size. For the one caller of <see cref="Take"/>.</summary>
+    public async ValueTask WaitAsync(CancellationToken cancellation)
+    {
+        await _records.WaitAsync(cancellation).ConfigureAwait(false);
+        await _bytes.WaitAsync(cancellation).ConfigureAwait(false);
+    }
+
+    public void Take(long bytes)
+    {
+        _records.Add(1);
+        _bytes.Add(bytes);
+    }
+
+    public void Free(long bytes)
+    {
+        _bytes.Remove(bytes);
+        _records.Remove(1);
+    }
+}

@@ -1,0 +1,54 @@
+using System.Diagnostics;
+
+namespace LogBroker.Client;
+
+/// <summary>The telemetry of one attempt at a record: its duration, and a span in the trace of the record's producer.</summary>
+internal sealed class ProcessSpan
+{
+    private readonly BrokerCalls _calls;
+    private readonly long _begin;
+    private TagList _tags;
+    private Activity? _span;
+
+    private ProcessSpan(BrokerCalls calls, TagList tags)
+    {
+        _calls = calls;
+        _tags = tags;
+        _begin = calls.Options.TimeProvider.GetTimestamp();
+    }
+
+    /// <summary>Null when nobody listens.</summary>
+    public static ProcessSpan? Start(BrokerCalls calls, string group, in ConsumedRecord record, int attempt)
+    {
+        if (!Telemetry.Source.HasListeners() && !Telemetry.ProcessSeconds.Enabled)
+        {
+            return null;
+        }
+
+        var process = new ProcessSpan(calls, Telemetry.GroupTags("process", "process", group, record.Topic, record.Partition, null));
+        Telemetry.Report(calls.Log, (Process: process, Record: record, Attempt: attempt), static s => s.Process.Begin(s.Record, s.Attempt));
+        return process;
+    }
+
+    public void End(Exception? error)
+    {
+        if (error is not null)
+        {
+            string type = error.GetType().ToString();
+            _tags.Add("error.type", type);
+            _span?.SetTag("error.type", type).SetStatus(ActivityStatusCode.Error, error.Message);
+        }
+
+        Telemetry.Report(_calls.Log, this, static p => p._span?.Dispose());
+        Telemetry.Report(_calls.Log, this, static p => Telemetry.ProcessSeconds.Record(
+            p._calls.Options.TimeProvider.GetElapsedTime(p._begin).TotalSeconds, p._tags));
+    }
+
+    private void Begin(in ConsumedRecord record, int attempt)
+    {
+        _span = Telemetry.Source.StartActivity("process " + record.Topic, ActivityKind.Consumer, TraceHeaders.Read(record.Headers), _tags);
+        _span?.SetTag("messaging.client.id", _calls.Options.ClientId)
+            .SetTag("messaging.logbroker.offset", record.Offset)
+            .SetTag("messaging.logbroker.attempt", attempt);
+    }
+}

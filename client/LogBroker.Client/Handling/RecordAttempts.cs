@@ -1,0 +1,95 @@
+using LogBroker.Protocol;
+
+namespace LogBroker.Client;
+
+/// <summary>
+/// Brings a record to its end: attempts with waits between them, and at last the dead letter. A record that waits takes none of the
+/// <see cref="HandlerOptions.Concurrency"/> places, so other keys go on. Thread-safe.
+/// </summary>
+internal sealed class RecordAttempts(
+    BrokerCalls calls, string group, HandlerOptions options, IHandlerCall call, DeadLetterWriter deadLetters)
+{
+    private readonly SemaphoreSlim _places = new(options.Concurrency);
+    private readonly RetryPolicy _retry = new(options.RetryBackoff, options.RetryBackoffMax, Random.Shared.NextDouble);
+
+    /// <summary>True when the record is done; false when it is left to the next owner of the partition.</summary>
+    /// <exception cref="OperationCanceledException">The partition goes, and the record is not done.</exception>
+    public async Task<bool> FinishAsync(PartitionWork work, PendingRecord pending)
+    {
+        for (int attempt = 1; ; attempt += attempt < int.MaxValue ? 1 : 0)
+        {
+            AttemptFailure? failure;
+            await _places.WaitAsync(work.Aborted).ConfigureAwait(false);
+            try
+            {
+                if (!work.TryBegin(pending))
+                {
+                    return false;
+                }
+
+                failure = await call.TryAsync(pending.Record, attempt, work.Aborted).ConfigureAwait(false);
+                work.End(pending, isDone: failure is null);
+            }
+            finally
+            {
+                _places.Release();
+            }
+
+            if (failure is null)
+            {
+                return true;
+            }
+
+            // What fails during a stop may fail because of it: that makes no dead letter.
+            work.Closing.ThrowIfCancellationRequested();
+            if (options.OnFailure == FailurePolicy.DeadLetter && IsFinal(failure, attempt))
+            {
+                var letter = DeadLetter.Of(pending.Record, group, failure.IsUnreadable ? 0 : attempt, failure.Error);
+                return await WriteDeadLetterAsync(work, pending, letter, failure.Error).ConfigureAwait(false);
+            }
+
+            TimeSpan wait = _retry.Wait(attempt);
+            LogEvents.AttemptFailed(calls.Log, failure.Error, group, attempt, work.Held.Id, pending.Offset, wait.TotalSeconds);
+            await Task.Delay(wait, calls.Options.TimeProvider, work.Closing).ConfigureAwait(false);
+        }
+    }
+
+    private bool IsFinal(AttemptFailure failure, int attempt) =>
+        failure.IsUnreadable || attempt >= options.Attempts || options.IsRetriable?.Invoke(failure.Error) == false;
+
+    private async Task<bool> WriteDeadLetterAsync(PartitionWork work, PendingRecord pending, DeadLetter letter, Exception error)
+    {
+        string topic = options.DeadLetterTopicOf(letter.Topic);
+        for (int attempt = 1; work.TryBegin(pending); attempt++)
+        {
+            bool isWritten = false;
+            TimeSpan wait = _retry.Wait(attempt);
+            try
+            {
+                await deadLetters.WriteAsync(topic, pending.Record, letter, work.Aborted).ConfigureAwait(false);
+                isWritten = true;
+                Report(work.Held.Id, topic, letter, error);
+                return true;
+            }
+            catch (LogBrokerException e)
+            {
+                LogEvents.DeadLetterFailed(calls.Log, group, work.Held.Id, pending.Offset, topic, wait.TotalSeconds, e.Message);
+            }
+            finally
+            {
+                work.End(pending, isWritten);
+            }
+
+            await Task.Delay(wait, calls.Options.TimeProvider, work.Closing).ConfigureAwait(false);
+        }
+
+        return false;
+    }
+
+    private void Report(TopicPartition partition, string topic, DeadLetter letter, Exception error)
+    {
+        LogEvents.DeadLetterWritten(calls.Log, error, group, partition, letter.Offset, topic, letter.Attempts);
+        Telemetry.Report(calls.Log, letter, static l => Telemetry.DeadLetters.Add(
+            1, Telemetry.GroupTags("process", "process", l.Group, l.Topic, l.Partition, null, l.ErrorType)));
+    }
+}

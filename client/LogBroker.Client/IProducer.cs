@@ -1,0 +1,44 @@
+using LogBroker.Protocol;
+
+namespace LogBroker.Client;
+
+/// <summary>What application code needs of a <see cref="Producer"/>. Whoever made the producer disposes of it.</summary>
+public interface IProducer
+{
+    /// <inheritdoc cref="Producer.ProduceAsync"/>
+    ValueTask<ProduceReceipt> ProduceAsync(string topic, ProducerRecord record, CancellationToken cancellationToken = default);
+
+    /// <inheritdoc cref="Producer.EnqueueAsync(string, ProducerRecord, CancellationToken)"/>
+    ValueTask EnqueueAsync(string topic, ProducerRecord record, CancellationToken cancellationToken = default);
+
+    /// <inheritdoc cref="Producer.FlushAsync"/>
+    Task FlushAsync(CancellationToken cancellationToken = default);
+}
+
+/// <summary>What application code needs of a <see cref="Producer{TKey, TValue}"/>.</summary>
+public interface IProducer<in TKey, in TValue>
+{
+    /// <inheritdoc cref="Producer{TKey, TValue}.Topic"/>
+    string Topic { get; }
+
+    /// <inheritdoc cref="Producer{TKey, TValue}.ProduceAsync"/>
+    ValueTask<ProduceReceipt> ProduceAsync(
+        TKey key,
+        TValue value,
+        int? partition = null,
+        DateTimeOffset? timestamp = null,
+        IReadOnlyList<RecordHeader>? headers = null,
+        CancellationToken cancellationToken = default);
+
+    /// <inheritdoc cref="Producer{TKey, TValue}.EnqueueAsync"/>
+    ValueTask EnqueueAsync(
+        TKey key,
+        TValue value,
+        int? partition = null,
+        DateTimeOffset? timestamp = null,
+        IReadOnlyList<RecordHeader>? headers = null,
+        CancellationToken cancellationToken = default);
+
+    /// <inheritdoc cref="Producer{TKey, TValue}.FlushAsync"/>
+    Task FlushAsync(CancellationToken cancellationToken = default);
+}
