@@ -13,6 +13,7 @@ public static class LogBrokerRegistration
     /// Registers one <see cref="LogBrokerClient"/> for the whole application. It is made when first requested, and disposed of with the
     /// container (by <c>DisposeAsync</c>). It uses the application's <see cref="ILoggerFactory"/> and <see cref="TimeProvider"/>. Settings
     /// are checked when a host starts, or when the client is made; an <see cref="OptionsValidationException"/> names what is wrong.
+    /// <para>It also registers one <see cref="Producer"/>, as itself and as <see cref="IProducer"/>, which is flushed at the end.</para>
     /// </summary>
     /// <param name="services">The collection.</param>
     /// <param name="configuration">The section with the settings; see <see cref="LogBrokerSettings"/>.</param>
@@ -23,8 +24,7 @@ public static class LogBrokerRegistration
         ArgumentNullException.ThrowIfNull(services);
         ArgumentNullException.ThrowIfNull(configuration);
         AddSettings(services, Options.DefaultName, configuration, configure);
-        services.TryAddSingleton(static provider => Make(provider, Options.DefaultName));
-        return services;
+        return AddClient(services);
     }
 
     /// <summary>As the other overload, without configuration.</summary>
@@ -33,8 +33,7 @@ public static class LogBrokerRegistration
         ArgumentNullException.ThrowIfNull(services);
         ArgumentNullException.ThrowIfNull(configure);
         AddSettings(services, Options.DefaultName, null, configure);
-        services.TryAddSingleton(static provider => Make(provider, Options.DefaultName));
-        return services;
+        return AddClient(services);
     }
 
     /// <summary>
@@ -52,8 +51,21 @@ public static class LogBrokerRegistration
         ArgumentException.ThrowIfNullOrEmpty(key);
         AddSettings(services, key, configuration, configure);
         services.TryAddKeyedSingleton(key, static (provider, name) => Make(provider, (string)name!));
+        services.TryAddKeyedSingleton(key, static (provider, name) => MakeProducer(new ClusterServices(provider, (string)name!)));
+        services.TryAddKeyedSingleton<IProducer>(key, static (provider, name) => provider.GetRequiredKeyedService<Producer>(name));
         return services;
     }
+
+    private static IServiceCollection AddClient(IServiceCollection services)
+    {
+        services.TryAddSingleton(static provider => Make(provider, Options.DefaultName));
+        services.TryAddSingleton(static provider => MakeProducer(new ClusterServices(provider, null)));
+        services.TryAddSingleton<IProducer>(static provider => provider.GetRequiredService<Producer>());
+        return services;
+    }
+
+    private static Producer MakeProducer(ClusterServices cluster) =>
+        cluster.Client.CreateProducer(cluster.Settings.Producers.TryGetValue("Default", out ProducerOptions? options) ? options : null);
 
     private static void AddSettings(
         IServiceCollection services, string name, IConfiguration? configuration, Action<LogBrokerSettings>? configure)

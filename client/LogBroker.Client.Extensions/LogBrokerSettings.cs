@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Microsoft.Extensions.Logging;
 
 namespace LogBroker.Client.Extensions;
@@ -56,7 +57,19 @@ public sealed class LogBrokerSettings
     public IDictionary<string, ConsumerOptions> Consumers { get; } =
         new Dictionary<string, ConsumerOptions>(StringComparer.OrdinalIgnoreCase);
 
-    /// <summary>Options of producers by name, for <see cref="LogBrokerClient.CreateProducer(ProducerOptions?)"/>.</summary>
+    /// <summary>Options of handlers by the name of their group, for <see cref="LogBrokerHandlers.AddLogBrokerHandler"/>.</summary>
+    public IDictionary<string, HandlerOptions> Handlers { get; } = new Dictionary<string, HandlerOptions>(StringComparer.OrdinalIgnoreCase);
+
+    /// <summary>
+    /// How registered producers, tables, consumers and handlers write and read JSON. Default: as ASP.NET Core does. A trimmed or native
+    /// program adds its <c>JsonSerializerContext</c> to <see cref="JsonSerializerOptions.TypeInfoResolverChain"/>.
+    /// </summary>
+    public JsonSerializerOptions Json { get; } = new(JsonSerializerDefaults.Web);
+
+    /// <summary>
+    /// Options of producers by name, for <see cref="LogBrokerClient.CreateProducer(ProducerOptions?)"/>. Those named <c>Default</c> are for
+    /// the application's one <see cref="Producer"/>.
+    /// </summary>
     public IDictionary<string, ProducerOptions> Producers { get; } =
         new Dictionary<string, ProducerOptions>(StringComparer.OrdinalIgnoreCase);
 

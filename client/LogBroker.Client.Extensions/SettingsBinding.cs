@@ -36,6 +36,23 @@ internal static class SettingsBinding
         [nameof(ProducerOptions.Compression)] = static (ref o, e) => o = o with { Compression = SettingValue.Choice<Compression>(e) },
         [nameof(ProducerOptions.CompressionLevel)] = static (ref o, e) =>
             o = o with { CompressionLevel = SettingValue.IsNone(e) ? null : SettingValue.Number<int>(e) },
+        [nameof(ProducerOptions.PropagateTraceContext)] = static (ref o, e) => o = o with { PropagateTraceContext = SettingValue.Truth(e) },
+    };
+
+    private static readonly Dictionary<string, Setter<HandlerOptions>> Handler = new(StringComparer.OrdinalIgnoreCase)
+    {
+        [nameof(HandlerOptions.Concurrency)] = static (ref o, e) => o = o with { Concurrency = SettingValue.Number<int>(e) },
+        [nameof(HandlerOptions.Order)] = static (ref o, e) => o = o with { Order = SettingValue.Choice<HandlingOrder>(e) },
+        [nameof(HandlerOptions.Attempts)] = static (ref o, e) => o = o with { Attempts = SettingValue.Number<int>(e) },
+        [nameof(HandlerOptions.RetryBackoff)] = static (ref o, e) => o = o with { RetryBackoff = SettingValue.Time(e) },
+        [nameof(HandlerOptions.RetryBackoffMax)] = static (ref o, e) => o = o with { RetryBackoffMax = SettingValue.Time(e) },
+        [nameof(HandlerOptions.OnFailure)] = static (ref o, e) => o = o with { OnFailure = SettingValue.Choice<FailurePolicy>(e) },
+        [nameof(HandlerOptions.DeadLetterTopic)] = static (ref o, e) =>
+            o = o with { DeadLetterTopic = SettingValue.IsNone(e) ? null : SettingValue.Text(e) },
+        [nameof(HandlerOptions.AttemptTimeout)] = static (ref o, e) => o = o with { AttemptTimeout = SettingValue.Time(e) },
+        [nameof(HandlerOptions.DrainTimeout)] = static (ref o, e) => o = o with { DrainTimeout = SettingValue.Time(e) },
+        [nameof(HandlerOptions.PendingRecordsMax)] = static (ref o, e) => o = o with { PendingRecordsMax = SettingValue.Number<int>(e) },
+        [nameof(HandlerOptions.PendingBytesMax)] = static (ref o, e) => o = o with { PendingBytesMax = SettingValue.Number<long>(e) },
     };
 
     private static readonly Dictionary<string, Setter<ReadOptions>> Read = new(StringComparer.OrdinalIgnoreCase)
@@ -85,6 +102,7 @@ internal static class SettingsBinding
         [nameof(LogBrokerSettings.Consumers)] = static (ref s, e) =>
             BindNamed(e, s.Consumers, Consumer, static name => new ConsumerOptions { GroupId = name }),
         [nameof(LogBrokerSettings.Producers)] = static (ref s, e) => BindNamed(e, s.Producers, Producer, static _ => new ProducerOptions()),
+        [nameof(LogBrokerSettings.Handlers)] = static (ref s, e) => BindNamed(e, s.Handlers, Handler, static _ => new HandlerOptions()),
         [nameof(LogBrokerSettings.Health)] = static (ref s, e) => Bind(e, s.Health, Health),
     };
 
@@ -134,6 +152,11 @@ internal sealed class SettingsValidation : IValidateOptions<LogBrokerSettings>
         foreach ((string producer, ProducerOptions chosen) in options.Producers)
         {
             Judge($"{nameof(options.Producers)}:{producer}: ", chosen.Validate);
+        }
+
+        foreach ((string handler, HandlerOptions chosen) in options.Handlers)
+        {
+            Judge($"{nameof(options.Handlers)}:{handler}: ", chosen.Validate);
         }
 
         Judge($"{nameof(options.Health)}: ", options.Health.Validate);

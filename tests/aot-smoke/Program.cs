@@ -23,9 +23,12 @@ catch (Exception e)
     return 1;
 }
 
-internal static class Smoke
+internal static partial class Smoke
 {
     private const int OrdersMax = 500;
+
+    // What needs more than LogBroker.Client is in Hosted.cs, which the package tests leave out.
+    static partial void StartHosted(string servers, CancellationToken cancellationToken, ref Task hosted);
 
     internal static async Task RunAsync(string servers, CancellationToken cancellationToken)
     {
@@ -80,6 +83,9 @@ internal static class Smoke
         }
 
         await client.Topics.DeleteAsync(topic, cancellationToken: cancellationToken);
+        var hosted = Task.CompletedTask;
+        StartHosted(servers, cancellationToken, ref hosted);
+        await hosted;
     }
 
     private static void Require(bool condition, string expected)

@@ -1,0 +1,28 @@
+using Microsoft.Extensions.Hosting;
+
+namespace LogBroker.Client.Extensions;
+
+/// <summary>Runs one handler for as long as the host does.</summary>
+internal sealed class HandlerService(HandlerSetup setup, Func<CancellationToken, Task> run, IHostApplicationLifetime? lifetime)
+    : BackgroundService
+{
+    public override async Task StartAsync(CancellationToken cancellationToken)
+    {
+        await setup.TryOutAsync().ConfigureAwait(false);
+        await base.StartAsync(cancellationToken).ConfigureAwait(false);
+    }
+
+    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    {
+        // A host stops its services one after the other. All handlers begin to finish at once, so that their times do not add up.
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(stoppingToken, lifetime?.ApplicationStopping ?? default);
+        try
+        {
+            await run(stop.Token).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (stop.IsCancellationRequested)
+        {
+            // Stopped.
+        }
+    }
+}

@@ -1,0 +1,56 @@
+using System.Diagnostics.CodeAnalysis;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Hosting;
+
+namespace LogBroker.Client.Extensions;
+
+/// <summary>Registers handlers of records.</summary>
+public static class LogBrokerHandlers
+{
+    /// <summary>
+    /// Runs a handler for the records of a topic while the host runs, with the retries, dead letters and parallel work of
+    /// <see cref="LogBrokerClient.HandleAsync"/>. Its options are those that <see cref="LogBrokerSettings.Handlers"/> and
+    /// <see cref="LogBrokerSettings.Consumers"/> have under the name of the group. When reading fails for good, the host stops.
+    /// </summary>
+    /// <typeparam name="THandler">An <see cref="IRecordHandler{TKey, TValue}"/>. It is scoped, unless it is registered already.</typeparam>
+    /// <param name="services">The collection.</param>
+    /// <param name="topic">The topic; it need not exist yet.</param>
+    /// <param name="group">The consumer group. The instances of an application share the partitions.</param>
+    /// <param name="configure">Changes the options, as in <c>o =&gt; o with { Attempts = 3 }</c>; null for no change.</param>
+    /// <param name="serviceKey">The key of the client; null for the client without a key.</param>
+    /// <exception cref="InvalidOperationException">The group has a handler for this topic already.</exception>
+    public static IServiceCollection AddLogBrokerHandler<
+        [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] THandler>(
+        this IServiceCollection services,
+        string topic,
+        string group,
+        Func<HandlerOptions, HandlerOptions>? configure = null,
+        string? serviceKey = null)
+        where THandler : class, IRecordHandler
+    {
+        ArgumentNullException.ThrowIfNull(services);
+        new ConsumerOptions { GroupId = group, Topics = [topic] }.Validate();
+        var subscription = new Subscription(serviceKey, topic, group);
+        if (services.Any(s => !s.IsKeyedService && subscription.Equals(s.ImplementationInstance)))
+        {
+            throw new InvalidOperationException(
+                $"group {group} has a handler for topic {topic} already, so each would get only some of the records; "
+                + $"give {typeof(THandler).Name} a group of its own");
+        }
+
+        services.AddSingleton(subscription);
+        services.TryAddScoped<THandler>();
+        ClusterServices.NameTopic(services, serviceKey, group, topic);
+        return services.AddSingleton<IHostedService>(provider =>
+        {
+            var cluster = new ClusterServices(provider, serviceKey);
+            HandlerOptions options = cluster.Settings.Handlers.TryGetValue(group, out HandlerOptions? known) ? known : new HandlerOptions();
+            options = configure?.Invoke(options) ?? options;
+            var setup = new HandlerSetup(cluster, typeof(THandler), cluster.ConsumerOf(topic, group), options);
+            return new HandlerService(setup, THandler.Prepare(setup), provider.GetService<IHostApplicationLifetime>());
+        });
+    }
+
+    private sealed record Subscription(string? Cluster, string Topic, string Group);
+}

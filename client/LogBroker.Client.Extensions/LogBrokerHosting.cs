@@ -1,0 +1,67 @@
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using OpenTelemetry.Metrics;
+using OpenTelemetry.Trace;
+
+namespace LogBroker.Client.Extensions;
+
+/// <summary>Registers a client by the name of its connection string, as Aspire's integrations do. It needs no Aspire.</summary>
+public static class LogBrokerHosting
+{
+    private const string Section = "LogBrokerClient";
+    private const string TelemetryName = "LogBroker.Client";
+
+    /// <summary>
+    /// Registers what <c>AddLogBroker</c> does, for the servers in <c>ConnectionStrings:NAME</c>. Other settings come from the section
+    /// <c>LogBrokerClient:NAME</c>. It adds the health check, and the client's spans and metrics if the application uses OpenTelemetry.
+    /// </summary>
+    /// <param name="builder">The application.</param>
+    /// <param name="connectionName">The name of the connection string; with Aspire that of the resource.</param>
+    /// <param name="configure">Changes what the configuration says; null for nothing.</param>
+    public static IHostApplicationBuilder AddLogBrokerClient(
+        this IHostApplicationBuilder builder, string connectionName, Action<LogBrokerSettings>? configure = null)
+    {
+        ArgumentNullException.ThrowIfNull(builder);
+        ArgumentException.ThrowIfNullOrEmpty(connectionName);
+        builder.Services.AddLogBroker(settings => Bind(builder.Configuration, connectionName, settings, configure));
+        return Observe(builder, null);
+    }
+
+    /// <summary>As <see cref="AddLogBrokerClient"/>, for one of several clusters. The name is also the key of its services.</summary>
+    public static IHostApplicationBuilder AddKeyedLogBrokerClient(
+        this IHostApplicationBuilder builder, string name, Action<LogBrokerSettings>? configure = null)
+    {
+        ArgumentNullException.ThrowIfNull(builder);
+        builder.Services.AddKeyedLogBroker(name, null, settings => Bind(builder.Configuration, name, settings, configure));
+        return Observe(builder, name);
+    }
+
+    private static void Bind(IConfiguration configuration, string name, LogBrokerSettings settings, Action<LogBrokerSettings>? configure)
+    {
+        // No default: a misspelt name must not lead to some broker on this machine.
+        settings.Servers = string.Empty;
+        SettingsBinding.Bind(configuration.GetSection($"{Section}:{name}"), settings);
+        IConfigurationSection connection = configuration.GetSection("ConnectionStrings:" + name);
+        settings.Servers = connection.Value ?? settings.Servers;
+        configure?.Invoke(settings);
+        if (string.IsNullOrWhiteSpace(settings.Servers))
+        {
+            throw SettingValue.Refused(
+                connection, "is missing; set it to HOST:PORT, or give this project WithReference(…) in the Aspire AppHost");
+        }
+    }
+
+    private static IHostApplicationBuilder Observe(IHostApplicationBuilder builder, string? key)
+    {
+        // A second health check of the same name would be refused.
+        if (builder.Properties.TryAdd($"{Section}:{key}", true))
+        {
+            builder.Services.AddHealthChecks().AddLogBroker(serviceKey: key);
+            builder.Services.ConfigureOpenTelemetryTracerProvider(static tracing => tracing.AddSource(TelemetryName));
+            builder.Services.ConfigureOpenTelemetryMeterProvider(static metrics => metrics.AddMeter(TelemetryName));
+        }
+
+        return builder;
+    }
+}

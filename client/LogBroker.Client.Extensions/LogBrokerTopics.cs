@@ -1,0 +1,85 @@
+using Microsoft.Extensions.DependencyInjection;
+
+namespace LogBroker.Client.Extensions;
+
+/// <summary>
+/// Registers producers, tables and consumers of single topics, as singletons. Each can be injected by its interface. Where several have the
+/// same types, <c>[FromKeyedServices("topic")]</c> chooses one. The format of a type is the registered <see cref="ISerde{T}"/>, else the
+/// default of <see cref="Serde"/>, else JSON by <see cref="LogBrokerSettings.Json"/>.
+/// </summary>
+public static class LogBrokerTopics
+{
+    /// <summary>Registers an <see cref="IProducer{TKey, TValue}"/>: a view of the application's one <see cref="Producer"/>.</summary>
+    /// <param name="services">The collection.</param>
+    /// <param name="topic">The topic.</param>
+    /// <param name="serviceKey">The key of the client; null for the client without a key.</param>
+    public static IServiceCollection AddLogBrokerProducer<TKey, TValue>(
+        this IServiceCollection services, string topic, string? serviceKey = null) =>
+        Add<IProducer<TKey, TValue>>(
+            services, new Source(topic, serviceKey), c => c.Producer.For<TKey, TValue>(topic, c.SerdeOf<TKey>(), c.SerdeOf<TValue>()));
+
+    /// <summary>Registers an <see cref="ITable{TKey, TValue}"/> that writes through the application's one <see cref="Producer"/>.</summary>
+    /// <param name="services">The collection.</param>
+    /// <param name="topic">A compacted topic.</param>
+    /// <param name="options">How it is read unless a call says otherwise.</param>
+    /// <param name="serviceKey">The key of the client; null for the client without a key.</param>
+    public static IServiceCollection AddLogBrokerTable<TKey, TValue>(
+        this IServiceCollection services, string topic, TableReadOptions? options = null, string? serviceKey = null) =>
+        Add<ITable<TKey, TValue>>(
+            services, new Source(topic, serviceKey), c => c.Producer.OpenTable(topic, c.SerdeOf<TKey>(), c.SerdeOf<TValue>(), options));
+
+    /// <summary>
+    /// Registers an <see cref="IConsumer{TKey, TValue}"/>, for a loop of your own. Its options are those that
+    /// <see cref="LogBrokerSettings.Consumers"/> has under the name of the group. It leaves the group when the container is disposed of.
+    /// </summary>
+    /// <param name="services">The collection.</param>
+    /// <param name="topic">The topic.</param>
+    /// <param name="group">The consumer group.</param>
+    /// <param name="serviceKey">The key of the client; null for the client without a key.</param>
+    public static IServiceCollection AddLogBrokerConsumer<TKey, TValue>(
+        this IServiceCollection services, string topic, string group, string? serviceKey = null)
+    {
+        new ConsumerOptions { GroupId = group, Topics = [topic] }.Validate();
+        ClusterServices.NameTopic(services, serviceKey, group, topic);
+        return Add<IConsumer<TKey, TValue>>(
+            services,
+            new Source(topic, serviceKey, group),
+            c => c.Client.CreateConsumer<TKey, TValue>(c.ConsumerOf(topic, group), c.SerdeOf<TKey>(), c.SerdeOf<TValue>()));
+    }
+
+    private static IServiceCollection Add<TService>(IServiceCollection services, Source source, Func<ClusterServices, TService> make)
+        where TService : class
+    {
+        ArgumentNullException.ThrowIfNull(services);
+        ArgumentException.ThrowIfNullOrEmpty(source.Topic, "topic");
+        Source? known = services.Where(static s => !s.IsKeyedService).Select(static s => s.ImplementationInstance)
+            .OfType<Registered<TService>>().Select(static r => r.Source).FirstOrDefault(s => s.Topic == source.Topic);
+        if (known is not null)
+        {
+            return known == source ? services : throw new InvalidOperationException(
+                $"an {NameOf(typeof(TService))} for topic {source.Topic} is registered already, with another group or cluster; "
+                + "make the second one with the LogBrokerClient");
+        }
+
+        services.AddSingleton(new Registered<TService>(source));
+        services.AddKeyedSingleton(source.Topic, (provider, _) => make(new ClusterServices(provider, source.Cluster)));
+        return services.AddSingleton(static provider => TheOnly<TService>(provider));
+    }
+
+    /// <summary>The container would take the last one, and records would go to the wrong topic without a word.</summary>
+    private static TService TheOnly<TService>(IServiceProvider provider)
+        where TService : class
+    {
+        string[] topics = [.. provider.GetServices<Registered<TService>>().Select(static r => r.Source.Topic)];
+        return topics is [var only] ? provider.GetRequiredKeyedService<TService>(only) : throw new InvalidOperationException(
+            $"an {NameOf(typeof(TService))} is registered for each of the topics {string.Join(", ", topics)}; "
+            + $"choose one with [FromKeyedServices(\"{topics[0]}\")]");
+    }
+
+    private static string NameOf(Type service) =>
+        $"{service.Name.Split('`')[0]}<{string.Join(", ", service.GenericTypeArguments.Select(static t => t.Name))}>";
+
+    private sealed record Source(string Topic, string? Cluster, string? Group = null);
+
+    private sealed record Registered<TService>(Source Source);
+}
