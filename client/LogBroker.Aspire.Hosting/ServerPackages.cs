@@ -1,0 +1,66 @@
+using System.Diagnostics;
+using System.Reflection;
+
+namespace LogBroker.Aspire.Hosting;
+
+/// <summary>Runs the server from its package, by <c>dotnet tool exec</c>. One for each AppHost.</summary>
+/// <remarks>Aspire's DotnetToolResource runs the same command. It is experimental, so it cannot be the base of a public type.</remarks>
+internal sealed class ServerPackages
+{
+    private readonly SemaphoreSlim _turn = new(1, 1);
+    private readonly HashSet<string> _fetched = new(StringComparer.Ordinal);
+
+    private static string OwnVersion =>
+        typeof(ServerPackages).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()!.InformationalVersion.Split('+')[0];
+
+    /// <summary>The arguments of <c>dotnet</c>. Those that follow them go to the server.</summary>
+    public static string[] ArgumentsOf(LogBrokerResource broker)
+    {
+        string[] source = broker.ServerSource is { } only ? ["--source", only] : [];
+        return ["tool", "exec", "logbrokerd", "--version", broker.ServerVersion ?? OwnVersion, "--yes", .. source, "--"];
+    }
+
+    /// <summary>
+    /// Brings the package into NuGet's cache, for one broker at a time: of two commands that fetch it at once, one fails. When it cannot be
+    /// had, the broker's own start says why.
+    /// </summary>
+    public async Task FetchAsync(LogBrokerResource broker, CancellationToken cancellation)
+    {
+        await _turn.WaitAsync(cancellation).ConfigureAwait(false);
+        try
+        {
+            string version = broker.ServerVersion ?? OwnVersion;
+            if (!_fetched.Contains(version) && await TryOutAsync(broker, cancellation).ConfigureAwait(false))
+            {
+                _fetched.Add(version);
+            }
+        }
+        finally
+        {
+            _turn.Release();
+        }
+    }
+
+    private static async Task<bool> TryOutAsync(LogBrokerResource broker, CancellationToken cancellation)
+    {
+        var start = new ProcessStartInfo(broker.Command, [.. ArgumentsOf(broker), "--help"])
+        {
+            WorkingDirectory = broker.WorkingDirectory,
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+        };
+        using Process process = Process.Start(start)!;
+        process.BeginOutputReadLine();
+        process.BeginErrorReadLine();
+        try
+        {
+            await process.WaitForExitAsync(cancellation).ConfigureAwait(false);
+            return process.ExitCode == 0;
+        }
+        catch (OperationCanceledException)
+        {
+            process.Kill(entireProcessTree: true);
+            throw;
+        }
+    }
+}

@@ -1,0 +1,39 @@
+#!/usr/bin/env bash
+# A real Aspire AppHost: it starts brokers from the server's package and the order service beside them. Prints PASS and FAIL lines.
+# usage: tests/aspire/run.sh [DIRECTORY]     with the package logbrokerd in it; without one, the server is packed first
+set -euo pipefail
+root=$(cd "$(dirname "$0")/../.." && pwd)
+# shellcheck source=tests/leash.bash
+source "$root/tests/leash.bash"
+hold_on_leash
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
+trap 'exit 130' INT TERM
+
+fail() { echo "FAIL aspire: $*"; exit 1; }
+quietly() { "$@" > "$work/log" 2>&1 || { tail -n 20 "$work/log"; fail "$*"; }; }
+
+# With NO_BUILD the solution is built already.
+dependencies=()
+[ -z "${NO_BUILD:-}" ] || dependencies=(-p:BuildProjectReferences=false)
+feed=$(realpath "${1:-$work/feed}")
+[ $# -gt 0 ] || quietly dotnet pack "$root/broker/LogBroker.Server" -c Release -o "$feed" ${NO_BUILD:+--no-build}
+package=$(find "$feed" -maxdepth 1 -name 'logbrokerd.[0-9]*.nupkg' | sort -V | tail -n 1)
+[ -n "$package" ] || fail "$feed has no package logbrokerd"
+version=$(basename "$package" .nupkg)
+quietly dotnet build "$root/tests/aspire" -c Release -p:RunAnalyzers=false "${dependencies[@]}"
+
+# Nothing here asks the network, or a container engine of the machine, and our package stays out of its NuGet cache.
+export TMPDIR=$work DOTNET_CLI_HOME=$work DOCKER_HOST=unix://$work/none CONTAINER_HOST=unix://$work/none
+export NUGET_PACKAGES=$work/packages
+export ASPIRE_VERSION_CHECK_DISABLED=true DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1 DOTNET_GENERATE_ASPNET_CERTIFICATE=false
+export DOTNET_CLI_WORKLOAD_UPDATE_NOTIFY_DISABLE=true DOTNET_ADD_GLOBAL_TOOLS_TO_PATH=false
+timeout 400 "$root/tests/aspire/bin/Release/net10.0/aspire-smoke" "$feed" "${version#logbrokerd.}" "$work/data" \
+  || fail "exit code $? of the AppHost"
+
+for ((round = 0; round < 300; round++)); do
+  # The brackets keep grep from finding itself.
+  grep -qs "$work/packages/[l]ogbrokerd" /proc/[0-9]*/cmdline || { echo "PASS aspire: the brokers ended with the AppHost"; exit; }
+  sleep 0.1
+done
+fail "a broker still runs 30 s after its AppHost"
