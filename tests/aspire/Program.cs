@@ -28,9 +28,11 @@ builder.Configuration["ASPIRE_DASHBOARD_OTLP_HTTP_ENDPOINT_URL"] = collector.Url
 builder.Services.AddLogging(logs => logs.SetMinimumLevel(LogLevel.Warning).AddFilter("Microsoft.Extensions.Diagnostics", LogLevel.None));
 var log = builder.AddLogBroker("log").WithServerPackage(version, feed)
     .WithDataDirectory(data).WithSetting("Telemetry:OtlpInterval", "500ms");
-var audit = builder.AddLogBroker("audit").WithServerPackage(version, feed);
+builder.AddLogBroker("audit").WithServerPackage(version, feed);
+object? kafka = null;
 var orders = builder.AddProject<Projects.OrderService>("orders", launchProfileName: null)
-    .WithHttpEndpoint().WithHttpHealthCheck("/health").WithReference(log).WaitFor(log);
+    .WithHttpEndpoint().WithHttpHealthCheck("/health").WithReference(log).WaitFor(log)
+    .WithEnvironment(context => { kafka = context.EnvironmentVariables["LOG_KAFKASERVERS"]; });
 
 await using var app = builder.Build();
 using var deadline = new CancellationTokenSource(TimeSpan.FromMinutes(5));
@@ -49,11 +51,16 @@ try
     await Wait.UntilAsync(async () => (await http.GetStringAsync(order)).Contains("paid", StringComparison.Ordinal));
     Console.WriteLine("PASS aspire: the order service found its broker by name, and billed an order");
 
-    await ConnectAsync(audit.Resource.KafkaServersExpression);
+    await ConnectAsync((IValueProvider)kafka!);
     await metricsCame.Task.WaitAsync(deadline.Token);
     Console.WriteLine("PASS aspire: the Kafka port is open, and the broker's metrics came by OTLP");
 
-    await app.ResourceCommands.ExecuteCommandAsync("log", KnownResourceCommands.RestartCommand, deadline.Token);
+    var restart = await app.ResourceCommands.ExecuteCommandAsync("log", KnownResourceCommands.RestartCommand, deadline.Token);
+    if (!restart.Success)
+    {
+        throw new InvalidOperationException("the broker was not restarted");
+    }
+
     await HealthyAsync("log");
     await Wait.UntilAsync(async () => (await http.GetAsync(order)).IsSuccessStatusCode);
     Console.WriteLine("PASS aspire: after a restart of the broker the order is still there");
@@ -81,7 +88,7 @@ async Task HealthyAsync(string name)
     }
 }
 
-async Task ConnectAsync(ReferenceExpression address)
+async Task ConnectAsync(IValueProvider address)
 {
     using var socket = new TcpClient();
     await socket.ConnectAsync(System.Net.IPEndPoint.Parse((await address.GetValueAsync(deadline.Token))!), deadline.Token);

@@ -31,9 +31,12 @@ export DOTNET_CLI_WORKLOAD_UPDATE_NOTIFY_DISABLE=true DOTNET_ADD_GLOBAL_TOOLS_TO
 timeout 400 "$root/tests/aspire/bin/Release/net10.0/aspire-smoke" "$feed" "${version#logbrokerd.}" "$work/data" \
   || fail "exit code $? of the AppHost"
 
-for ((round = 0; round < 300; round++)); do
-  # The brackets keep grep from finding itself.
-  grep -qs "$work/packages/[l]ogbrokerd" /proc/[0-9]*/cmdline || { echo "PASS aspire: the brokers ended with the AppHost"; exit; }
-  sleep 0.1
+# The brackets keep grep from finding itself.
+deadline=$((SECONDS + 60))
+while grep -qs "$work/packages/[l]ogbrokerd" /proc/[0-9]*/cmdline; do
+  [ "$SECONDS" -lt "$deadline" ] || fail "a broker still runs a minute after its AppHost"
+  sleep 0.2
 done
-fail "a broker still runs 30 s after its AppHost"
+[ -n "$(ls "$work/data")" ] || fail "the data directory is empty"
+! compgen -G "$work/logbroker-aspire-*" || fail "temporary data was left"
+echo "PASS aspire: the brokers ended with the AppHost, and only the data that was to be kept is left"

@@ -8,7 +8,6 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
-using OpenTelemetry;
 using OpenTelemetry.Trace;
 
 namespace LogBroker.Testing.Tests.Handling;
@@ -46,6 +45,7 @@ public sealed class HostedHandlerTests(HandlerBroker broker)
     {
         string topic = await broker.TopicAsync(1);
         HostApplicationBuilder builder = Builder();
+        builder.Services.AddOpenTelemetry().WithTracing();
         var calls = new ConcurrentQueue<Billing>();
         builder.Services.AddSingleton(calls).AddLogBrokerProducer<string, Order>(topic).AddLogBrokerHandler<Billing>(topic, topic);
         using IHost host = builder.Build();
@@ -53,7 +53,7 @@ public sealed class HostedHandlerTests(HandlerBroker broker)
         using var request = new Activity("request") { ActivityTraceFlags = ActivityTraceFlags.Recorded, TraceStateString = "a=1" };
         request.Start();
         await orders.ProduceAsync("a", new Order(1));
-        using TracerProvider tracing = Sdk.CreateTracerProviderBuilder().AddSource("LogBroker.Client").Build();
+        host.Services.GetRequiredService<TracerProvider>();    // from here on somebody listens
         await orders.ProduceAsync("a", new Order(2));
         await orders.ProduceAsync("a", new Order(3), headers: [new("traceparent", "nonsense"u8.ToArray())]);
         await using (var quiet = broker.Client.CreateProducer(new ProducerOptions { PropagateTraceContext = false }))
