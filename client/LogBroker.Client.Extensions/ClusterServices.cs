@@ -32,9 +32,9 @@ internal sealed class ClusterServices(IServiceProvider provider, string? key)
         });
 
     /// <summary>The settings of a group, for one topic.</summary>
-    public ConsumerOptions ConsumerOf(string topic, string group) =>
-        (Settings.Consumers.TryGetValue(group, out ConsumerOptions? known) ? known : new ConsumerOptions { GroupId = group })
-            with { Topics = [topic], TopicRegex = null };
+    public ConsumerOptions ConsumerOf(string topic, string group) => Settings.Consumers.TryGetValue(group, out ConsumerOptions? known)
+        ? known with { Topics = [topic], TopicRegex = null }
+        : new ConsumerOptions { GroupId = group, Topics = [topic] };
 
     /// <summary>The format of a type: a registered one, else the client's default, else JSON.</summary>
     public ISerde<T> SerdeOf<T>() => provider.GetService<ISerde<T>>() ?? Serde.Find<T>() ?? Json<T>(Settings.Json);

@@ -59,7 +59,7 @@ public sealed record HandlerOptions
     /// </summary>
     public string? DeadLetterTopic { get; init; }
 
-    /// <summary>After this time the token of a call is cancelled, and the attempt has failed. Default 5 min; 1 ms to 1 day.</summary>
+    /// <summary>After this time the token of a call is cancelled; if it throws then, it has failed. Default 5 min; 1 ms to 1 day.</summary>
     public TimeSpan AttemptTimeout { get; init; } = TimeSpan.FromMinutes(5);
 
     /// <summary>

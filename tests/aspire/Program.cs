@@ -20,7 +20,7 @@ var collecting = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
 collecting.WebHost.UseKestrelCore().UseUrls("http://127.0.0.1:0");
 collecting.Services.AddRoutingCore();
 await using var collector = collecting.Build();
-collector.MapPost("/v1/metrics", _ => Task.FromResult(metricsCame.TrySetResult()));
+collector.MapPost("/v1/metrics", () => { metricsCame.TrySetResult(); });
 await collector.StartAsync();
 
 var builder = DistributedApplication.CreateBuilder(new DistributedApplicationOptions { Args = [], DisableDashboard = true });

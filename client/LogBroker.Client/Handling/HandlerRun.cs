@@ -43,7 +43,8 @@ internal sealed class HandlerRun
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation, _failed.Token);
 
         // At once, so that no record is begun while the loop is ending.
-        using CancellationTokenRegistration closing = stop.Token.Register(() => _ = CloseAllAsync());
+        Task closing = Task.CompletedTask;
+        CancellationTokenRegistration onStop = stop.Token.Register(() => closing = CloseAllAsync());
         try
         {
             await Task.Run(() => ReadAsync(stop.Token), CancellationToken.None).ConfigureAwait(false);
@@ -59,7 +60,8 @@ internal sealed class HandlerRun
         }
         finally
         {
-            await CloseAllAsync().ConfigureAwait(false);
+            await onStop.DisposeAsync().ConfigureAwait(false);
+            await Task.WhenAll(closing, CloseAllAsync()).ConfigureAwait(false);
             await Task.WhenAll(_consumer.DisposeAsync().AsTask(), _deadLetters.DisposeAsync().AsTask()).ConfigureAwait(false);
         }
     }
