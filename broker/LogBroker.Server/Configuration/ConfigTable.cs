@@ -74,6 +74,11 @@ internal static class ConfigTable
         "The directory of all data. It is created at the first start if its parent exists. Only one process can use it.")
     { ShortFlag = "--data-dir" };
 
+    public static readonly ConfigKey Disk = new("Storage:Disk", ConfigType.Choice, "auto",
+        "How files are used. auto: by system calls on Linux, and by the portable calls of .NET on Windows and macOS. portable: by the "
+        + "calls of .NET on Linux too, to test them. The portable disk is for development only.")
+    { Choices = ["auto", "portable"] };
+
     public static readonly ConfigKey SegmentBytes = Topic("Storage:SegmentBytes", ConfigType.Bytes, "segment.bytes");
     public static readonly ConfigKey SegmentAge = Topic("Storage:SegmentAge", ConfigType.Duration, "segment.ms");
     public static readonly ConfigKey IndexIntervalBytes = Topic("Storage:IndexIntervalBytes", ConfigType.Bytes, "index.interval.bytes");
@@ -274,7 +279,7 @@ internal static class ConfigTable
         ListenGrpc, ListenKafka, ListenHttp, ListenPeer, ListenInsecure,
         ClusterPeers, ClusterPeerSecretFile, SecurityKeys.PeerTls,
         .. SecurityKeys.Sections,
-        DataDirectory, SegmentBytes, SegmentAge, IndexIntervalBytes, DiskHeadroom, DiskLowWatermark, FailureBackoff,
+        DataDirectory, Disk, SegmentBytes, SegmentAge, IndexIntervalBytes, DiskHeadroom, DiskLowWatermark, FailureBackoff,
         RetentionCheckInterval, ClockJumpHold, CleanerInterval, CleanerMemory, CleanerRate, PartitionLoops,
         TopicPartitions, TopicRetentionTime, TopicRetentionBytes, TopicCleanupPolicy, TopicDeleteRetention, TopicMinDirtyRatio,
         TopicMinCompactionLag, TopicMaxCompactionLag, TopicTableTtl, TopicMaxBatchBytes, TopicTimestampType, TopicDurability,
