@@ -8,6 +8,10 @@ internal static partial class BrokerLog
     [LoggerMessage(3000, LogLevel.Information, "Data directory {Path}: cluster {Cluster}, node {Node}, clean shutdown {WasClean}")]
     public static partial void Opened(ILogger log, string path, string cluster, int node, bool wasClean);
 
+    [LoggerMessage(3036, LogLevel.Warning,
+        "The last process did not stop in order: it was killed, or the machine went down. The ends of the logs are checked")]
+    public static partial void UncleanStop(ILogger log);
+
     [LoggerMessage(3001, LogLevel.Warning,
         "The state store was lost: votes, log starts and producer snapshots are rebuilt from the segments; this lone node goes on in higher epochs")]
     public static partial void StateLost(ILogger log);
@@ -44,7 +48,7 @@ internal static partial class BrokerLog
     [LoggerMessage(3011, LogLevel.Warning, "Stopping without waiting for all answers: what is unanswered has an unknown outcome")]
     public static partial void NotDrained(ILogger log);
 
-    [LoggerMessage(3012, LogLevel.Information, "Stopped")]
+    [LoggerMessage(3012, LogLevel.Debug, "Stopped")]
     public static partial void Stopped(ILogger log);
 
     [LoggerMessage(3013, LogLevel.Information, "Leftover files of deleted topic {Topic} ({Id}) removed")]
@@ -142,8 +146,11 @@ internal static partial class BrokerLog
         "The clock went forward by {Seconds} s: nothing is deleted by that time unless it stays so for {HeldSeconds} s")]
     public static partial void ClockJumped(ILogger log, long seconds, long heldSeconds);
 
-    [LoggerMessage(3050, LogLevel.Information, "Coordinating {Groups} groups of partition {Partition}, out of {Records} records")]
+    [LoggerMessage(3050, LogLevel.Debug, "Coordinating {Groups} groups of partition {Partition}, out of {Records} records")]
     public static partial void GroupsLoaded(ILogger log, string partition, int groups, int records);
+
+    [LoggerMessage(3053, LogLevel.Information, "Took over {Groups} consumer groups, from {Partitions} partitions of __consumer_offsets")]
+    public static partial void GroupsTakenOver(ILogger log, int groups, int partitions);
 
     [LoggerMessage(3051, LogLevel.Error, "The groups of partition {Partition} cannot be read, and are not coordinated: {Reason}")]
     public static partial void GroupsUnreadable(ILogger log, string partition, string reason);

@@ -99,7 +99,13 @@ internal sealed class BrokerStart
         BrokerSettings settings = around.Settings;
         ILogger log = around.Loggers.CreateLogger("LogBroker.Cluster");
         MetaFile meta = directory.Meta;
-        BrokerLog.Opened(log, directory.Path, meta.ClusterId.ToString(), meta.NodeId.Value, directory.WasCleanShutdown);
+        string cluster = meta.IsFormed || meta.IsLoneVoter ? meta.ClusterId.ToString() : "not formed yet";
+        BrokerLog.Opened(log, directory.Path, cluster, meta.NodeId.Value, directory.WasCleanShutdown);
+        if (!directory.WasCleanShutdown)
+        {
+            BrokerLog.UncleanStop(log);
+        }
+
         IStateStore? ownedState = null;
         if (around.State is null)
         {

@@ -93,6 +93,24 @@ public sealed class DialerTests
     }
 
     [Fact]
+    public async Task A_peer_that_cannot_be_reached_is_one_warning_for_each_outage()
+    {
+        var nodes = TestNode.Nodes(2);
+        await using var one = await TestNode.StartAsync(nodes, 1, s => s with { LogPeriod = TimeSpan.Zero });
+        await one.Log.WaitAsync(1062); // the second attempt
+        Assert.Equal([1055], one.Log.Warnings);
+        int attempts;
+        await using (await TestNode.StartAsync(nodes, 2))
+        {
+            await one.Log.WaitAsync(1063);
+            attempts = one.Log.Of(1062).Count();
+        }
+
+        await Wait.UntilAsync(() => one.Log.Of(1062).Count() > attempts);
+        Assert.Equal([1055, 1055], one.Log.Warnings);
+    }
+
+    [Fact]
     public async Task Nonsense_on_a_dialed_link_cuts_it_and_is_said_once()
     {
         var nodes = TestNode.Nodes(2);

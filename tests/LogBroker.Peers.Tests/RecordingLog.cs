@@ -6,13 +6,15 @@ namespace LogBroker.Peers.Tests;
 /// <summary>Keeps log lines for tests. Thread-safe.</summary>
 internal sealed class RecordingLog : ILoggerFactory, ILogger
 {
-    private readonly ConcurrentQueue<(int Id, string Line)> _lines = new();
+    private readonly ConcurrentQueue<(int Id, LogLevel Level, string Line)> _lines = new();
 
     private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     public IEnumerable<string> Of(int eventId) => _lines.Where(l => l.Id == eventId).Select(l => l.Line);
 
     public IEnumerable<string> All => _lines.Select(l => l.Line);
+
+    public IEnumerable<int> Warnings => _lines.Where(l => l.Level >= LogLevel.Warning).Select(l => l.Id);
 
     /// <summary>The first line of an event, waiting for it.</summary>
     public async Task<string> WaitAsync(int eventId)
@@ -39,7 +41,7 @@ internal sealed class RecordingLog : ILoggerFactory, ILogger
     public IDisposable? BeginScope<TState>(TState state)
         where TState : notnull => null;
 
-    public bool IsEnabled(LogLevel logLevel) => logLevel >= LogLevel.Information;
+    public bool IsEnabled(LogLevel logLevel) => logLevel >= LogLevel.Debug;
 
     public void Log<TState>(
         LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
@@ -49,7 +51,7 @@ internal sealed class RecordingLog : ILoggerFactory, ILogger
             return;
         }
 
-        _lines.Enqueue((eventId.Id, formatter(state, exception)));
+        _lines.Enqueue((eventId.Id, logLevel, formatter(state, exception)));
         Interlocked.Exchange(ref _changed, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
     }
 

@@ -22,6 +22,7 @@ internal sealed class GroupCoordinator : IReplicaCompanion
     private readonly ServedGroups _groups;
     private readonly GroupWriter _writer;
     private readonly ClassicMembers _classic;
+    private readonly TakeoverLine _takeovers;
 
     // Read by other threads.
     private long _seenUpTo = -1;
@@ -30,8 +31,10 @@ internal sealed class GroupCoordinator : IReplicaCompanion
     // Owned by the poll.
     private long _loadNotBeforeMs;
 
-    public GroupCoordinator(ReplicaEnvironment env, PartitionReplica replica, Func<GroupTopics?> topics, Func<TopicId, bool> isDeleted)
+    public GroupCoordinator(
+        ReplicaEnvironment env, PartitionReplica replica, Func<GroupTopics?> topics, Func<TopicId, bool> isDeleted, TakeoverLine takeovers)
     {
+        _takeovers = takeovers;
         _env = env;
         _replica = replica;
         _view = new GroupView(env, replica);
@@ -236,7 +239,9 @@ internal sealed class GroupCoordinator : IReplicaCompanion
         if (count > 0)
         {
             BrokerLog.GroupsLoaded(_env.Log, _replica.Name.ToString(), _groups.All.Count, count);
+            _takeovers.Add(_groups.All.Count, _env.RunningMs);
         }
+
         _groups.Stage = CoordinatorStage.Serving;
         _groups.WakeAtMs = long.MaxValue;
         Members.BeginTimes();

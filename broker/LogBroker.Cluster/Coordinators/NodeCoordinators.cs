@@ -11,6 +11,7 @@ internal sealed class NodeCoordinators(ReplicaEnvironment env, ClusterView clust
 {
     private const int CareMs = 1_000;
 
+    private readonly TakeoverLine _takeovers = new(env.Log);
     private KnownTopics _topics = new(HostedTopics.None, [], GroupTopics.Empty);
     private bool _areTopicsKnown;
 
@@ -28,7 +29,7 @@ internal sealed class NodeCoordinators(ReplicaEnvironment env, ClusterView clust
     {
         if (replica.Topic.Name == OffsetsTopic.Name)
         {
-            replica.Companion = new GroupCoordinator(env, replica, Topics, cluster.IsDeleted);
+            replica.Companion = new GroupCoordinator(env, replica, Topics, cluster.IsDeleted, _takeovers);
         }
     }
 
@@ -57,6 +58,7 @@ internal sealed class NodeCoordinators(ReplicaEnvironment env, ClusterView clust
         bool isOther = topics is not null && !ReferenceEquals(topics, _topicsTold);
         _topicsTold = topics ?? _topicsTold;
         long nowMs = env.RunningMs;
+        _takeovers.Tick(nowMs);
         bool cares = nowMs - _caredMs >= CareMs;
         _caredMs = cares ? nowMs : _caredMs;
         bool expires = nowMs - _expiredMs >= env.Settings.Groups.OffsetsCheckMs;

@@ -15,6 +15,9 @@ internal sealed class PeerClient(
 {
     private TimeSpan _backoff = TimeSpan.Zero;
 
+    /// <summary>When the first attempt since the last link came to nothing; null while none has.</summary>
+    private long? _unreachableAt;
+
     /// <summary>Dials until the token fires.</summary>
     public async Task RunAsync(CancellationToken stop)
     {
@@ -76,7 +79,7 @@ internal sealed class PeerClient(
             return;
         }
 
-        PeerLog.Dialed(log, node.Node.Value, node.Address);
+        SayUp();
         long upAt = settings.Time.GetTimestamp();
         var end = await link.RunAsync(call.ResponseStream, call.RequestStream);
         if (stop.IsCancellationRequested)
@@ -102,6 +105,16 @@ internal sealed class PeerClient(
         return board.Up(node, LinkSide.Dialed, facts);
     }
 
+    private void SayUp()
+    {
+        PeerLog.Dialed(log, node.Node.Value, node.Address);
+        if (_unreachableAt is { } since)
+        {
+            PeerLog.Reached(log, node.Node.Value, node.Address, settings.Time.GetElapsedTime(since).TotalSeconds);
+            _unreachableAt = null;
+        }
+    }
+
     private void SayWhyNot(Exception e)
     {
         if (PeerNonsense.In(e) is { } what)
@@ -125,9 +138,14 @@ internal sealed class PeerClient(
                 PeerLog.DialRefused(log, node.Node.Value, node.Address, PeerLog.Plain(untrusted.Message), more);
             }
         }
-        else if (node.Unreachable.TryTake(out long more))
+        else if (_unreachableAt is null)
         {
-            PeerLog.Unreachable(log, node.Node.Value, node.Address, PeerLog.Plain(WhyUnreachable(e)), more);
+            _unreachableAt = settings.Time.GetTimestamp();
+            PeerLog.Unreachable(log, node.Node.Value, node.Address, PeerLog.Plain(WhyUnreachable(e)));
+        }
+        else
+        {
+            PeerLog.StillUnreachable(log, node.Node.Value, node.Address, PeerLog.Plain(WhyUnreachable(e)));
         }
     }
 

@@ -32,13 +32,18 @@ internal static partial class PeerLog
     [LoggerMessage(1053, LogLevel.Information, "Link {Direction} node {Node} is down: {Why}")]
     public static partial void Down(ILogger logger, string direction, int node, string why);
 
-    [LoggerMessage(1054, LogLevel.Warning,
+    [LoggerMessage(1054, LogLevel.Information,
         "Link {Direction} node {Node} is down and its process is gone, {Address} refuses connections: {Why}")]
     public static partial void Gone(ILogger logger, string direction, int node, string address, string why);
 
-    [LoggerMessage(1055, LogLevel.Information,
-        "Node {Node} at {Address} cannot be reached: {Why} ({Suppressed} more attempts since the last such line)")]
-    public static partial void Unreachable(ILogger logger, int node, string address, string why, long suppressed);
+    [LoggerMessage(1055, LogLevel.Warning, "Node {Node} at {Address} cannot be reached: {Why}. It is dialed until it answers")]
+    public static partial void Unreachable(ILogger logger, int node, string address, string why);
+
+    [LoggerMessage(1062, LogLevel.Debug, "Node {Node} at {Address} still cannot be reached: {Why}")]
+    public static partial void StillUnreachable(ILogger logger, int node, string address, string why);
+
+    [LoggerMessage(1063, LogLevel.Information, "Node {Node} at {Address} is reached again, after {Seconds:F1} s")]
+    public static partial void Reached(ILogger logger, int node, string address, double seconds);
 
     [LoggerMessage(1056, LogLevel.Warning,
         "Node {Node} at {Address}: no link, {Why} ({Suppressed} more attempts since the last such line)")]

@@ -25,9 +25,6 @@ internal sealed class PeerNode(ClusterNode node, PeerTransportSettings settings)
     /// <summary>Lines about refused attempts of either side.</summary>
     public PeriodicLine Refused { get; } = new(settings.LogPeriod, settings.Time);
 
-    /// <summary>Lines about attempts that came to nothing.</summary>
-    public PeriodicLine Unreachable { get; } = new(settings.LogPeriod, settings.Time);
-
     /// <summary>Lines about nonsense.</summary>
     public PeriodicLine Nonsense { get; } = new(settings.LogPeriod, settings.Time);
 
