@@ -7,9 +7,11 @@ internal sealed record MetricsPage(IReadOnlyList<(string Name, string Labels, do
 {
     private static readonly HttpClient Http = new();
 
-    public static async Task<MetricsPage> ReadAsync(ServerProcess server, string path)
+    public static async Task<MetricsPage> ReadAsync(ServerProcess server, string path) =>
+        Parse(await Http.GetStringAsync(server.HttpUri(path)));
+
+    public static MetricsPage Parse(string text)
     {
-        string text = await Http.GetStringAsync(server.HttpUri(path));
         var samples = new List<(string, string, double)>();
         foreach (string line in text.Split('\n', StringSplitOptions.RemoveEmptyEntries).Where(line => line[0] != '#'))
         {

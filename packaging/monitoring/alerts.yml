@@ -1,0 +1,223 @@
+# Alert rules for Prometheus. Each cluster is one job; docs/monitoring.md has the scrape configuration.
+groups:
+  - name: logbroker
+    rules:
+      - alert: LogBrokerNodeDown
+        expr: up == 0 and on (job, instance) last_over_time(logbroker_build_info[7d])
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.instance }} does not answer Prometheus."
+          description: >-
+            Start the node; the last line of its log says why it ended. After exit code 74, check the disk first. If it runs, check the
+            network and the credentials of the scrape.
+
+      - alert: LogBrokerNoController
+        expr: max by (job) (logbroker_controller_active) == 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "No node of {{ $labels.job }} leads the metadata."
+          description: >-
+            Topics cannot be created or changed. Run "logbroker cluster health" and start the missing nodes: a majority must be up.
+
+      - alert: LogBrokerPartitionsWithoutLeader
+        expr: max by (job) (logbroker_leaderless_partitions) > 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $value }} partitions of {{ $labels.job }} have no leader."
+          description: >-
+            They take and serve no records; nothing is lost. Run "logbroker cluster health" and start the missing nodes.
+
+      - alert: LogBrokerPartitionsUnderReplicated
+        expr: sum by (job) (logbroker_under_replicated_partitions) > 0
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $value }} partitions of {{ $labels.job }} have a replica that is not in sync."
+          description: >-
+            One more failure may stop them. "logbroker cluster partitions --under-replicated" names them. Restart no other node until
+            they are in sync.
+
+      - alert: LogBrokerPeerSilent
+        expr: min by (job, peer) (logbroker_peer_heard) == 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Node {{ $labels.peer }} of {{ $labels.job }} is not heard by another node."
+          description: >-
+            Start it if it is down. Else read events 1055 to 1057 in the logs of the others: they name the address, certificate or secret
+            that is wrong.
+
+      - alert: LogBrokerReplicaBehind
+        expr: max by (job, peer) (logbroker_replication_lag_seconds and logbroker_peer_heard == 1) > 60
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Node {{ $labels.peer }} of {{ $labels.job }} is {{ $value }} s behind."
+          description: >-
+            After a restart or a lost disk, let it catch up. Else compare its fsync times and its network with those of the other nodes.
+
+      - alert: LogBrokerLeadersUnsteady
+        expr: sum by (job) (increase(logbroker_leader_elections_total[5m])) > 0
+        for: 30m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The leaders of {{ $labels.job }} have kept changing for half an hour."
+          description: >-
+            Unless topics are created or nodes restarted all the time, a node stalls. Look for slow fsyncs, a CPU limit, or a network
+            that drops packets.
+
+      - alert: LogBrokerPeerNonsense
+        expr: increase(logbroker_peer_nonsense_total[15m]) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} ignored messages of another node that cannot be right."
+          description: >-
+            Events 3025 and 3028 in its log name that node. Check its version, and whether its data directory was replaced by a copy.
+
+      - alert: LogBrokerPartitionQuarantined
+        expr: logbroker_quarantined_partitions > 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.instance }} has {{ $value }} damaged partitions that serve nothing."
+          description: >-
+            Events 2000 and 3004 in its log name file and byte. Check the disk, then follow "Damaged data" in docs/operations.md.
+
+      - alert: LogBrokerDamageFound
+        expr: increase(logbroker_corrupt_batches_total[1h]) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} found damaged records on its disk."
+          description: >-
+            A node of a cluster copies them anew by itself. Check the disk (dmesg, SMART), and replace it if this comes again.
+
+      - alert: LogBrokerDiskFull
+        expr: logbroker_disk_full > 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "The disk of {{ $labels.instance }} is full, and producers are refused."
+          description: >-
+            Enlarge the disk, shorten retention.ms or retention.bytes of a topic, or run "logbroker topic trim". No restart is needed.
+
+      - alert: LogBrokerDiskLow
+        expr: logbroker_disk_free_bytes / logbroker_disk_total_bytes < 0.1
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Less than a tenth of the disk of {{ $labels.instance }} is free."
+          description: >-
+            Enlarge the disk, or shorten retention.ms or retention.bytes of the largest topics.
+
+      - alert: LogBrokerDiskFillsUp
+        expr: >-
+          predict_linear(logbroker_disk_free_bytes[1h], 4 * 3600) < 0 and logbroker_disk_free_bytes / logbroker_disk_total_bytes < 0.4
+        for: 30m
+        labels:
+          severity: warning
+        annotations:
+          summary: "At this rate the disk of {{ $labels.instance }} is full within four hours."
+          description: >-
+            Find the topic that grows on the dashboard, and give it a retention.bytes or more disk.
+
+      - alert: LogBrokerFsyncSlow
+        expr: histogram_quantile(0.99, sum by (job, instance, le) (rate(logbroker_fsync_duration_seconds_bucket[5m]))) > 0.5
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "One in a hundred fsyncs on {{ $labels.instance }} takes more than half a second."
+          description: >-
+            Producers wait that long. Look for other users of the disk, or a volume at its limit of IOPS. "logbroker cluster drain N"
+            moves the leaders away meanwhile.
+
+      - alert: LogBrokerCompactionBehind
+        expr: logbroker_cleaner_lag_seconds > 6 * 3600
+        for: 30m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Records on {{ $labels.instance }} have waited for compaction for more than six hours."
+          description: >-
+            Raise Storage:CleanerBytesPerSecond or Storage:CleanerMemory. Event 3063 in the log means that compaction lacks room on the
+            disk.
+
+      - alert: LogBrokerProducersRefused
+        expr: sum by (job, reason) (rate(logbroker_produce_refusals_total{reason!~"OffsetMismatch|KeyVersionMismatch"}[5m])) > 1
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.job }} keeps refusing batches: {{ $labels.reason }}."
+          description: >-
+            docs/errors.md says what the reason means. Busy: the disk or the followers are slower than the producers.
+
+      - alert: LogBrokerGroupBehind
+        expr: >-
+          max by (job, group) (logbroker_consumer_group_lag_seconds) > 300 and on (job, group) logbroker_consumer_group_members > 0
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Group {{ $labels.group }} is more than five minutes behind."
+          description: >-
+            "logbroker group describe {{ $labels.group }}" shows the partitions and who holds them. Mend the member that is stuck, or add
+            members.
+
+      - alert: LogBrokerGroupAbandoned
+        expr: >-
+          max by (job, group) (logbroker_consumer_group_lag_max) > 0 and on (job, group) logbroker_consumer_group_members == 0 and on
+          (job, group) max_over_time(logbroker_consumer_group_members[1d]) > 0
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Group {{ $labels.group }} has lost all members, and records wait for it."
+          description: >-
+            Start its consumers. If nobody needs it any more, run "logbroker group delete {{ $labels.group }}".
+
+      - alert: LogBrokerGroupLagUnknown
+        expr: max by (job, group) (logbroker_consumer_group_members) > 0 unless on (job, group) logbroker_consumer_group_lag_max
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The lag of group {{ $labels.group }} is not known."
+          description: >-
+            A leader of its partitions does not answer, or its topics do not exist. Run "logbroker cluster health" and "logbroker group
+            describe {{ $labels.group }}".
+
+      - alert: LogBrokerGroupRebalancing
+        expr: sum by (job, group) (increase(logbroker_consumer_group_rebalances_total[5m])) > 2
+        for: 20m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Group {{ $labels.group }} keeps rebalancing."
+          description: >-
+            A member crashes again and again, or misses its session timeout. Read the logs of its consumers.
+
+      - alert: LogBrokerCertificateExpires
+        expr: logbroker_certificate_expiry_timestamp_seconds - time() < 14 * 86400
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The certificate of {{ $labels.instance }} or of its authority expires within two weeks."
+          description: >-
+            Put new files in place of the old ones, as docs/security.md says. The node takes them without a restart.
