@@ -25,7 +25,7 @@ internal sealed class BenchLog : IDisposable, IFlushListener
 
     public BenchLog(TopicConfig config)
     {
-        var disk = new OsDisk();
+        IDisk disk = HostSystem.Disk;
         LogEnvironment environment = _environment = new LogEnvironment(
             disk, _state, new RecordedFailure(), new DiskSpaceGuard(disk, _directory), _metrics, TimeProvider.System);
         Log = PartitionLog.Open(environment, Id, _directory, config, new LogOpenOptions(0)).Log!;

@@ -140,7 +140,7 @@ public sealed class Broker : IBroker, IAsyncDisposable
         IProgress<RecoveryProgress>? progress = null,
         CancellationToken cancellation = default) =>
         await BrokerStart.Open(
-            new BrokerSurroundings(settings, new OsDisk(), null, time, loggers, fatal, peers), isPumped: false, progress, cancellation);
+            new BrokerSurroundings(settings, HostSystem.Disk, null, time, loggers, fatal, peers), isPumped: false, progress, cancellation);
 
     /// <summary>As the other, on any disk and state store; the store stays the caller's.</summary>
     public static async Task<Result<Broker>> OpenAsync(

@@ -29,6 +29,11 @@ internal static partial class Log
         + "are used; connections leave {Reserve} free")]
     public static partial void Descriptors(ILogger logger, long limit, int files, long reserve);
 
+    [LoggerMessage(1017, LogLevel.Warning,
+        "The portable disk is in use on {Platform}: it is for development, and a power cut may lose acknowledged records. Production "
+        + "needs Linux and Storage:Disk=auto")]
+    public static partial void Portable(ILogger logger, string platform);
+
     [LoggerMessage(1012, LogLevel.Warning,
         "The process may have {Limit} file descriptors (RLIMIT_NOFILE), of which {Reserve} are kept for files: not enough for the "
         + "{Connections} connections of Limits:MaxConnections. Connections beyond are closed at once")]

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Runtime.InteropServices;
 using Grpc.HealthCheck;
 using LogBroker.Cluster;
 using LogBroker.Protocol;
@@ -25,9 +26,13 @@ internal static class ServerNode
 
     private const int OpenFilesMost = 65_536;
 
+    // Where the limit is not asked for. macOS gives a process of .NET 10,240 descriptors.
+    private const int OpenFilesPortable = 2_048;
+
     /// <summary>Runs until a signal; the exit code.</summary>
     public static async Task<int> RunAsync(BrokerOptions options)
     {
+        ChooseSystem(options);
         using var signals = new StopSignals();
         using var loggers = ServerLogging.Create(options.Config);
         var log = loggers.CreateLogger("LogBroker.Server");
@@ -97,6 +102,12 @@ internal static class ServerNode
         return ServerExit.Ok;
     }
 
+    private static void ChooseSystem(BrokerOptions options)
+    {
+        HostSystem.Choose(isPortable: options.Config.Text(ConfigTable.Disk) == HostSystem.Portable);
+        DescriptorBudget.AsksSystem = HostSystem.CallsLinux;
+    }
+
     private static async Task<string?> OpenDoorsAsync(BrokerOptions options, Broker broker, GrpcServer grpc, KafkaDoor kafka) =>
         await BindAsync(() => grpc.StartAsync(), options, ConfigTable.ListenGrpc) ?? await kafka.OpenAsync(broker);
 
@@ -135,7 +146,13 @@ internal static class ServerNode
             Log.Beaten(log, now.Key.Name, now.Text, now.Place, beaten.Text, beaten.Place);
         }
 
-        return SayDescriptors(options, log);
+        if (HostSystem.CallsLinux)
+        {
+            return SayDescriptors(options, log);
+        }
+
+        Log.Portable(log, RuntimeInformation.RuntimeIdentifier);
+        return null;
     }
 
     private static async Task UntilStoppedAsync(BrokerOptions options, ILogger log, StopSignals signals)
@@ -148,7 +165,9 @@ internal static class ServerNode
     }
 
     /// <summary>Half of the descriptors that .NET leaves, which goes on loading assemblies when the partitions are open.</summary>
-    private static int OpenFilesMax => (int)Math.Clamp((DescriptorBudget.Ordinary.Limit - DescriptorsMin) / 2, 8, OpenFilesMost);
+    private static int OpenFilesMax => HostSystem.CallsLinux
+        ? (int)Math.Clamp((DescriptorBudget.Ordinary.Limit - DescriptorsMin) / 2, 8, OpenFilesMost)
+        : OpenFilesPortable;
 
     /// <summary>Too few are what keeps it from starting, else null.</summary>
     private static string? SayDescriptors(BrokerOptions options, ILogger log)
@@ -205,9 +224,7 @@ internal static class ServerNode
         catch (DllNotFoundException)
         {
             // Another start on the same machine finds no library either: the code that is not restarted.
-            return new BrokerError(
-                ErrorCode.InvalidConfig,
-                "librocksdb.so, which belongs beside logbrokerd, is missing or does not fit this system: it needs Linux with glibc 2.34 or newer");
+            return new BrokerError(ErrorCode.InvalidConfig, RocksLibrary.Missing);
         }
         catch (DiskException e)
         {

@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using LogBroker.Storage;
 
 namespace LogBroker.Server;
 
@@ -6,7 +7,7 @@ namespace LogBroker.Server;
 /// SIGTERM, SIGINT (Ctrl-C), SIGQUIT and SIGHUP (a closed terminal; under nohup it stays ignored) ask for a stop; the second one ends the
 /// process at once, without clean-up: what was acknowledged is on the disk anyway. Thread-safe.
 /// </summary>
-internal sealed partial class StopSignals : IDisposable
+internal sealed class StopSignals : IDisposable
 {
     private readonly CancellationTokenSource _asked = new();
     private readonly List<PosixSignalRegistration> _registrations = [];
@@ -50,13 +51,10 @@ internal sealed partial class StopSignals : IDisposable
         };
         if (Interlocked.Increment(ref _count) > 1)
         {
-            ExitNow(128 + number);
+            HostSystem.ExitNow(128 + number);
         }
 
         Name = context.Signal.ToString();
         _asked.Cancel();
     }
-
-    [LibraryImport("libc", EntryPoint = "_exit")]
-    private static partial void ExitNow(int code);
 }

@@ -130,7 +130,8 @@ public sealed partial class DataDirectory
             {
                 return;
             }
-            catch (DiskFailedException e) when (e.Errno is Posix.Einval or Posix.Erofs or Posix.Enosys or Posix.Eopnotsupp)
+            catch (DiskFailedException e)
+                when (e.Errno is LinuxErrno.Einval or LinuxErrno.Erofs or LinuxErrno.Enosys or LinuxErrno.Eopnotsupp)
             {
                 // The next one up may be of another file system.
             }

@@ -385,7 +385,7 @@ public sealed partial class DataDirectory : IDisposable
         {
             _disk.DeleteDirectory(path);
         }
-        catch (DiskFailedException e) when (e.Errno == Posix.Enotempty)
+        catch (DiskFailedException e) when (e.Errno == LinuxErrno.Enotempty)
         {
             // What the volume has in it keeps it.
         }

@@ -22,8 +22,9 @@ public readonly record struct DiskEntry(string Name, bool IsDirectory);
 public readonly record struct DiskSpace(long FreeBytes, long TotalBytes);
 
 /// <summary>
-/// Every access of the broker to files. There are two implementations: the operating system's (<see cref="OsDisk"/>), and a simulated one
-/// that forgets, tears and fails on demand. One suite of tests holds both to this contract. Thread-safe.
+/// Every access of the broker to files. It is implemented for Linux (<see cref="OsDisk"/>), for all systems
+/// (<see cref="PortableDisk"/>), and by a simulation that forgets, tears and fails on demand. One suite of tests holds all of them to this
+/// contract. Thread-safe.
 /// </summary>
 /// <remarks>
 /// Nothing is durable until it is synced: bytes and length by <see cref="IDiskFile.SyncData"/> of the file; the name of a file or
@@ -112,7 +113,7 @@ public interface IDiskFile : IDisposable
     /// <summary>Writes all parts one after the other, in one system call where possible. Failures as for one part.</summary>
     void Write(long at, ReadOnlySpan<ReadOnlyMemory<byte>> parts);
 
-    /// <summary>Cuts the file, or lengthens it with zeros that take no room.</summary>
+    /// <summary>Cuts the file, or lengthens it with zeros that take no room. Those may be gone when it is opened again.</summary>
     void SetLength(long length);
 
     /// <summary>Makes bytes and length durable (fdatasync). A failure means that they may be lost for good: never retry.</summary>

@@ -23,6 +23,6 @@ public sealed class ProcessExit : IFatalFailure
             + "Restarting at once will not help: check the disk first.";
         Console.Error.WriteLine(line.ReplaceLineEndings(" "));
         Console.Error.Flush();
-        Posix.ExitNow(ExitCode);
+        HostSystem.ExitNow(ExitCode);
     }
 }

@@ -78,7 +78,8 @@ internal sealed class OpenFiles(IDisk disk, IFatalFailure fatal, int filesMax)
         {
             file.Dispose();
             disk.DeleteFile(file.Path);
-            throw new DiskBusyException("open", file.Path, Posix.Emfile, OsDisk.Text(Posix.Emfile));
+            string reason = HostSystem.CallsLinux ? OsDisk.Text(LinuxErrno.Emfile) : "too many open files";
+            throw new DiskBusyException("open", file.Path, LinuxErrno.Emfile, reason);
         }
     }
 

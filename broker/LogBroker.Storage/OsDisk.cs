@@ -1,11 +1,13 @@
 using System.Runtime.InteropServices;
+using System.Runtime.Versioning;
 
 namespace LogBroker.Storage;
 
 /// <summary>
-/// Files of the operating system. Errors of writes and syncs are read from errno at the call and become exceptions; nothing is
+/// Files by the system calls of Linux. Errors of writes and syncs are read from errno at the call and become exceptions; nothing is
 /// retried but calls that a signal interrupted before they did anything. Stateless and thread-safe.
 /// </summary>
+[SupportedOSPlatform("linux")]
 public sealed class OsDisk : IDisk
 {
     private const int ModeFile = 0b110_100_000;
@@ -55,7 +57,7 @@ public sealed class OsDisk : IDisk
         if (Posix.MkDir(path, ModeDirectory) != 0)
         {
             int errno = Marshal.GetLastPInvokeError();
-            if (errno != Posix.Eexist)
+            if (errno != LinuxErrno.Eexist)
             {
                 throw Failure("mkdir", path, errno);
             }
@@ -71,7 +73,7 @@ public sealed class OsDisk : IDisk
         if (Posix.Unlink(path) != 0)
         {
             int errno = Marshal.GetLastPInvokeError();
-            if (errno != Posix.Enoent)
+            if (errno != LinuxErrno.Enoent)
             {
                 throw Failure("unlink", path, errno);
             }
@@ -119,14 +121,14 @@ public sealed class OsDisk : IDisk
 
         int errno = Marshal.GetLastPInvokeError();
         _ = Posix.Close(handle);
-        return errno == Posix.Eagain ? null : throw Failure("flock", path, errno);
+        return errno == LinuxErrno.Eagain ? null : throw Failure("flock", path, errno);
     }
 
     /// <summary>What an errno means for whoever changes the disk.</summary>
     internal static DiskException Failure(string operation, string path, int errno) => errno switch
     {
-        Posix.Enospc or Posix.Edquot => new DiskFullException(operation, path, errno),
-        Posix.Emfile or Posix.Enfile or Posix.Enomem => new DiskBusyException(operation, path, errno, Text(errno)),
+        LinuxErrno.Enospc or LinuxErrno.Edquot => new DiskFullException(operation, path, errno),
+        LinuxErrno.Emfile or LinuxErrno.Enfile or LinuxErrno.Enomem => new DiskBusyException(operation, path, errno, Text(errno)),
         _ => new DiskFailedException(operation, path, errno, Text(errno)),
     };
 
@@ -134,7 +136,7 @@ public sealed class OsDisk : IDisk
     internal static DiskFailedException SyncFailure(string operation, string path, int errno) =>
         new(operation, path, errno, Text(errno));
 
-    internal static string Text(int errno) => errno == Posix.Emfile
+    internal static string Text(int errno) => errno == LinuxErrno.Emfile
         ? $"too many open files, the process may have {Posix.DescriptorsMax} (RLIMIT_NOFILE: ulimit -n, or LimitNOFILE of its unit)"
         : Marshal.GetPInvokeErrorMessage(errno);
 
@@ -149,7 +151,7 @@ public sealed class OsDisk : IDisk
             }
 
             int errno = Marshal.GetLastPInvokeError();
-            if (errno != Posix.Eintr)
+            if (errno != LinuxErrno.Eintr)
             {
                 throw Failure(operation, path, errno);
             }

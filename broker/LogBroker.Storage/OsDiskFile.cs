@@ -1,9 +1,11 @@
 using System.Buffers;
 using System.Runtime.InteropServices;
+using System.Runtime.Versioning;
 
 namespace LogBroker.Storage;
 
 /// <summary>An open file descriptor. Short writes are completed here; a failed sync is thrown, never repeated.</summary>
+[SupportedOSPlatform("linux")]
 internal sealed unsafe class OsDiskFile(string path, int handle) : IDiskFile
 {
     /// <summary>Parts up to this many bytes in sum are cheaper to copy together than to pin one by one.</summary>
@@ -43,7 +45,7 @@ internal sealed unsafe class OsDiskFile(string path, int handle) : IDiskFile
                 if (count < 0)
                 {
                     int errno = Marshal.GetLastPInvokeError();
-                    if (errno == Posix.Eintr)
+                    if (errno == LinuxErrno.Eintr)
                     {
                         continue;
                     }
@@ -72,12 +74,12 @@ internal sealed unsafe class OsDiskFile(string path, int handle) : IDiskFile
             }
 
             int errno = count == 0 ? 0 : Marshal.GetLastPInvokeError();
-            if (errno == Posix.Eio)
+            if (errno == LinuxErrno.Eio)
             {
                 throw ReadFailure("sendfile", errno);
             }
 
-            if (errno != Posix.Eintr)
+            if (errno != LinuxErrno.Eintr)
             {
                 break; // the socket is full or has ended, or the file has: who goes on by reading and sending is told
             }
@@ -97,7 +99,7 @@ internal sealed unsafe class OsDiskFile(string path, int handle) : IDiskFile
                 if (count < 0)
                 {
                     int errno = Marshal.GetLastPInvokeError();
-                    if (errno == Posix.Eintr)
+                    if (errno == LinuxErrno.Eintr)
                     {
                         continue;
                     }
@@ -143,7 +145,7 @@ internal sealed unsafe class OsDiskFile(string path, int handle) : IDiskFile
         while (Posix.FTruncate(_handle, length) != 0)
         {
             int errno = Marshal.GetLastPInvokeError();
-            if (errno != Posix.Eintr)
+            if (errno != LinuxErrno.Eintr)
             {
                 throw OsDisk.Failure("ftruncate", Path, errno);
             }
@@ -177,8 +179,8 @@ internal sealed unsafe class OsDiskFile(string path, int handle) : IDiskFile
         int errno = Marshal.GetLastPInvokeError();
         return errno switch
         {
-            Posix.Enxio => -1,
-            Posix.Einval => from < Length ? from : -1,
+            LinuxErrno.Enxio => -1,
+            LinuxErrno.Einval => from < Length ? from : -1,
             _ => throw ReadFailure("lseek", errno),
         };
     }
@@ -198,7 +200,7 @@ internal sealed unsafe class OsDiskFile(string path, int handle) : IDiskFile
         {
             if (Posix.PReadV2(_handle, &vector, 1, next, Posix.ReadNoWait) < 0)
             {
-                return Marshal.GetLastPInvokeError() == Posix.Eagain ? false : null;
+                return Marshal.GetLastPInvokeError() == LinuxErrno.Eagain ? false : null;
             }
         }
 
@@ -251,7 +253,7 @@ internal sealed unsafe class OsDiskFile(string path, int handle) : IDiskFile
             while ((written = Posix.PWriteV(_handle, vectors, parts.Length, at)) < 0)
             {
                 int errno = Marshal.GetLastPInvokeError();
-                if (errno != Posix.Eintr)
+                if (errno != LinuxErrno.Eintr)
                 {
                     throw OsDisk.Failure("pwritev", Path, errno);
                 }

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Runtime.InteropServices;
+using System.Runtime.Versioning;
 
 namespace LogBroker.Storage;
 
@@ -8,6 +9,7 @@ namespace LogBroker.Storage;
 /// by sendfile: the kernel then reads ahead in large pieces and copies nothing. With posix_fadvise it loads page by page, which takes twice
 /// the CPU time.
 /// </summary>
+[SupportedOSPlatform("linux")]
 internal static unsafe class PageLoader
 {
     private const int ThreadsCount = 2;

@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using System.Runtime.Versioning;
 
 namespace LogBroker.Storage;
 
@@ -6,6 +7,7 @@ namespace LogBroker.Storage;
 /// The system calls of <see cref="OsDisk"/>, called directly because .NET's own wrappers hide a failed sync. Each returns -1 and
 /// leaves errno, which must be read at once. Linux with glibc, x64 and arm64.
 /// </summary>
+[SupportedOSPlatform("linux")]
 internal static unsafe partial class Posix
 {
     public const int OpenReadOnly = 0;
@@ -13,23 +15,6 @@ internal static unsafe partial class Posix
     public const int OpenCreate = 0x40;
     public const int OpenExclusive = 0x80;
     public const int OpenCloseOnExec = 0x80000;
-
-    public const int Enoent = 2;
-    public const int Eintr = 4;
-    public const int Eio = 5;
-    public const int Enxio = 6;
-    public const int Eagain = 11;
-    public const int Enomem = 12;
-    public const int Eexist = 17;
-    public const int Einval = 22;
-    public const int Enfile = 23;
-    public const int Emfile = 24;
-    public const int Enospc = 28;
-    public const int Erofs = 30;
-    public const int Enosys = 38;
-    public const int Enotempty = 39;
-    public const int Eopnotsupp = 95;
-    public const int Edquot = 122;
 
     public const int SeekEnd = 2;
     public const int SeekData = 3;

@@ -20,7 +20,7 @@ internal static class StateRoom
     /// <exception cref="DiskFullException">There is too little.</exception>
     public static ulong Require(string directory)
     {
-        var disk = new OsDisk();
+        IDisk disk = HostSystem.Disk;
         string at = disk.DirectoryExists(directory) ? directory : Path.GetDirectoryName(Path.GetFullPath(directory))!;
         if (!disk.DirectoryExists(at))
         {
@@ -38,13 +38,13 @@ internal static class StateRoom
 
         return space.FreeBytes >= needed
             ? (ulong)Math.Clamp(space.TotalBytes / DiskPerLog, LogBytesMin, LogBytesMax)
-            : throw new DiskFullException($"open (with {space.FreeBytes} bytes free, {needed} needed)", directory, Posix.Enospc);
+            : throw new DiskFullException($"open (with {space.FreeBytes} bytes free, {needed} needed)", directory, LinuxErrno.Enospc);
     }
 
     /// <summary>
     /// Frees the blocks after the ends of files that a killed process had reserved. Setting a file to its own length does that.
     /// </summary>
-    private static void GiveBackWhatWasTaken(OsDisk disk, string[] paths)
+    private static void GiveBackWhatWasTaken(IDisk disk, string[] paths)
     {
         foreach (string path in paths)
         {

@@ -25,7 +25,7 @@ internal sealed class SyncedMark : IDisposable
     private const string ManifestPrefix = "MANIFEST-";
 
     private readonly Lock _gate = new();
-    private readonly OsDisk _disk = new();
+    private readonly IDisk _disk = HostSystem.Disk;
     private readonly string _directory;
     private readonly IDiskFile _file;
     private IDiskFile? _manifest;
@@ -48,7 +48,7 @@ internal sealed class SyncedMark : IDisposable
     /// <summary>The content of the file in a directory; null when there is none, or it is damaged.</summary>
     public static Content? Load(string directory)
     {
-        var disk = new OsDisk();
+        IDisk disk = HostSystem.Disk;
         string path = directory + "/" + FileName;
         if (!disk.FileExists(path))
         {
@@ -76,7 +76,7 @@ internal sealed class SyncedMark : IDisposable
     /// </summary>
     public static string? FaultOfManifest(string directory, Content promised)
     {
-        var disk = new OsDisk();
+        IDisk disk = HostSystem.Disk;
         if (NumberOfManifest(disk, directory) is not { } number)
         {
             return $"{CurrentName} is missing or names no {ManifestPrefix}";
@@ -107,7 +107,7 @@ internal sealed class SyncedMark : IDisposable
     /// <summary>Starts the file for an open store that has a batch of this number; durable when it returns.</summary>
     public static SyncedMark Begin(string directory, long batch)
     {
-        var disk = new OsDisk();
+        IDisk disk = HostSystem.Disk;
         string path = directory + "/" + FileName;
         IDiskFile file = disk.Open(path, disk.FileExists(path) ? DiskAccess.ReadWrite : DiskAccess.CreateNew);
         var mark = new SyncedMark(directory, file, batch);
@@ -206,7 +206,7 @@ internal sealed class SyncedMark : IDisposable
     }
 
     /// <summary>Number of the MANIFEST that CURRENT names, or null.</summary>
-    private static long? NumberOfManifest(OsDisk disk, string directory)
+    private static long? NumberOfManifest(IDisk disk, string directory)
     {
         string path = directory + "/" + CurrentName;
         if (!disk.FileExists(path))

@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using System.Runtime.Versioning;
 
 namespace LogBroker.Cli;
 
@@ -77,9 +78,11 @@ internal sealed partial class StandardStream : Stream
     }
 
     /// <inheritdoc/>
+    [UnsupportedOSPlatform("windows")]
     public override void Write(byte[] buffer, int offset, int count) => Write(buffer.AsSpan(offset, count));
 
     /// <inheritdoc/>
+    [UnsupportedOSPlatform("windows")]
     public override void Write(ReadOnlySpan<byte> buffer)
     {
         while (!buffer.IsEmpty)
@@ -122,9 +125,11 @@ internal sealed partial class StandardStream : Stream
     /// <inheritdoc/>
     public override void SetLength(long value) => throw new NotSupportedException();
 
+    [UnsupportedOSPlatform("windows")]
     [LibraryImport("libc", EntryPoint = "write", SetLastError = true)]
     private static partial nint WriteNative(int descriptor, ReadOnlySpan<byte> bytes, nuint count);
 
+    [UnsupportedOSPlatform("windows")]
     [LibraryImport("libc", EntryPoint = "poll", SetLastError = true)]
     private static partial int PollNative(ref PollDescriptor descriptors, nuint count, int timeoutMs);
 

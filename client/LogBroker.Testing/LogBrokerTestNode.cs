@@ -171,7 +171,7 @@ public sealed class LogBrokerTestNode
     {
         _failure = null;
         _ended = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        _disk = new NodeDisk(_memory is null ? new OsDisk() : _memory) { IsFull = _isDiskFull };
+        _disk = new NodeDisk(_memory ?? (_options.IsPortable ? new PortableDisk() : HostSystem.Disk)) { IsFull = _isDiskFull };
         _state = new NodeState(_memoryState is null ? OpenState() : _memoryState);
         var settings = new EmbeddedNodeSettings
         {

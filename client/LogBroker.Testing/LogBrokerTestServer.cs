@@ -24,6 +24,11 @@ public sealed class LogBrokerTestServer : IAsyncDisposable
         _options = options;
         _directory = options.InMemory ? null : Directory.CreateTempSubdirectory("logbroker-test-").FullName;
         _ports = new HeldPorts((options.ServesKafka ? 3 : 2) * options.Nodes);
+        if (options.IsPortable)
+        {
+            _ports.Dispose(); // Windows and macOS let no server listen on a port that is held
+        }
+
         string peers = options.Nodes == 1
             ? ""
             : string.Join(',', _ports.Numbers.Take(options.Nodes).Select((port, i) => $"{i + 1}@127.0.0.1:{port}"));

@@ -1,3 +1,5 @@
+using LogBroker.Server;
+using LogBroker.Storage;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -35,4 +37,9 @@ public sealed record LogBrokerTestServerOptions
 
     /// <summary>How long the start may take. Default 30 seconds.</summary>
     public TimeSpan StartTimeout { get; init; } = TimeSpan.FromSeconds(30);
+
+    /// <summary>True on Windows and macOS, and where the configuration asks for the ways of those.</summary>
+    internal bool IsPortable => !HostSystem.CallsLinux || Configuration.Any(setting =>
+        string.Equals(setting.Key, ConfigTable.Disk.Name, StringComparison.OrdinalIgnoreCase)
+        && string.Equals(setting.Value, HostSystem.Portable, StringComparison.OrdinalIgnoreCase));
 }

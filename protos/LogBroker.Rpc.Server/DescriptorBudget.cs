@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
+using System.Runtime.Versioning;
 
 namespace LogBroker.Rpc.Server;
 
@@ -30,6 +31,9 @@ public sealed partial class DescriptorBudget
     /// <summary>For the few connections of peers and probes, which clients may not shut out: half of that is kept free.</summary>
     public static DescriptorBudget Preferred { get; } = new(2);
 
+    /// <summary>False keeps the process from asking Linux for its limit: connections then have none, as on other systems.</summary>
+    public static bool AsksSystem { get; set; } = true;
+
     /// <summary>How many descriptors the process may have now; <see cref="long.MaxValue"/> when nobody says.</summary>
     public long Limit => _limit();
 
@@ -45,8 +49,9 @@ public sealed partial class DescriptorBudget
 
     private long ReserveOf(long limit) => Math.Min(limit / 2, Math.Clamp(limit / 8, ReserveMin, ReserveMax)) / _divisor;
 
-    private static long AskLimit() =>
-        OperatingSystem.IsLinux() && GetLimit(LimitOfFiles, out var limit) == 0 ? (long)Math.Min(limit.Soft, long.MaxValue) : long.MaxValue;
+    private static long AskLimit() => OperatingSystem.IsLinux() && AsksSystem && GetLimit(LimitOfFiles, out var limit) == 0
+        ? (long)Math.Min(limit.Soft, long.MaxValue)
+        : long.MaxValue;
 
     [StructLayout(LayoutKind.Sequential)]
     private struct ResourceLimit
@@ -55,6 +60,7 @@ public sealed partial class DescriptorBudget
         public ulong Hard;
     }
 
+    [SupportedOSPlatform("linux")]
     [LibraryImport("libc", EntryPoint = "getrlimit")]
     private static partial int GetLimit(int resource, out ResourceLimit limit);
 }

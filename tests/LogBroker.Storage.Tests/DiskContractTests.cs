@@ -124,6 +124,30 @@ public abstract class DiskContractTests : IDisposable
     }
 
     [Fact]
+    public void An_open_file_is_renamed_over_another_and_both_go_on()
+    {
+        using IDiskFile old = Disk.Open(Root + "/a", DiskAccess.CreateNew);
+        using IDiskFile next = Disk.Open(Root + "/b", DiskAccess.CreateNew);
+        old.Write(0, "old"u8);
+        Disk.Rename(Root + "/b", Root + "/a");
+        next.Write(0, "newer"u8);
+        using IDiskFile named = Disk.Open(Root + "/a", DiskAccess.ReadOnly);
+        Assert.Equal((3, 5), (old.Read(0, new byte[10]), named.Read(0, new byte[10])));
+        Assert.Equal([new("a", false)], Disk.List(Root));
+    }
+
+    [Fact]
+    public void A_directory_with_an_open_file_is_renamed()
+    {
+        Disk.CreateDirectory(Root + "/d");
+        Disk.CreateDirectory(Root + "/d/0");
+        using IDiskFile file = Disk.Open(Root + "/d/0/a", DiskAccess.CreateNew);
+        Disk.Rename(Root + "/d", Root + "/e");
+        Assert.Equal([new("e", true)], Disk.List(Root));
+        Assert.True(Disk.FileExists(Root + "/e/0/a"));
+    }
+
+    [Fact]
     public void A_lock_excludes_until_it_is_given_back()
     {
         IDisposable? first = Disk.TryLock(Root + "/LOCK");
@@ -161,9 +185,9 @@ public abstract class DiskContractTests : IDisposable
     public virtual void Dispose() => GC.SuppressFinalize(this);
 }
 
-public sealed class OsDiskContractTests : DiskContractTests
+public abstract class RealDiskContractTests(IDisk disk) : DiskContractTests
 {
-    protected override IDisk Disk { get; } = new OsDisk();
+    protected override IDisk Disk => disk;
 
     protected override string Root { get; } = Directory.CreateTempSubdirectory("logbroker-disk-").FullName;
 
@@ -171,6 +195,25 @@ public sealed class OsDiskContractTests : DiskContractTests
     {
         Directory.Delete(Root, recursive: true);
         base.Dispose();
+        GC.SuppressFinalize(this);
+    }
+}
+
+public sealed class OsDiskContractTests() : RealDiskContractTests(new OsDisk());
+
+public sealed class PortableDiskContractTests() : RealDiskContractTests(new PortableDisk());
+
+/// <summary>The portable disk as on Windows, with every file taken to be open.</summary>
+public sealed class StrictWindowsDiskContractTests() : RealDiskContractTests(new PortableDisk(new WindowsNames(Move)))
+{
+    internal static void Move(string from, string to)
+    {
+        if (Directory.Exists(from) || File.Exists(to))
+        {
+            throw new UnauthorizedAccessException("access is denied");
+        }
+
+        File.Move(from, to);
     }
 }
 

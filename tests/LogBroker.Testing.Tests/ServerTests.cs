@@ -60,6 +60,25 @@ public sealed class ServerTests
         Assert.Equal(["0", "1", "2", "3"], await ReadAsync(client, "t"));
     }
 
+    [Fact]
+    public async Task With_the_disk_and_the_ports_of_Windows_and_macOS_a_killed_node_comes_back()
+    {
+        var portable = new Dictionary<string, string> { ["storage:disk"] = "Portable" };
+        await using LogBrokerTestServer broker = await StartAsync(new() { InMemory = false, Configuration = portable });
+        await using LogBrokerClient client = broker.CreateClient();
+        await CreateAsync(client, "t");
+        await using Producer producer = client.CreateProducer();
+        await ProduceAsync(producer, "t", "kept");
+
+        // The disk of Linux would have given it the length of a whole segment.
+        string segment = Directory.GetFiles(broker.DirectoryPath!, "*.log", SearchOption.AllDirectories).Single(f => f.Contains("/t~"));
+        Assert.InRange(new FileInfo(segment).Length, 1, 1_000);
+        await broker.Nodes[0].KillAsync();
+        await broker.Nodes[0].StartAsync(Cancellation);
+
+        Assert.Equal(["kept"], await ReadAsync(client, "t"));
+    }
+
     /// <summary>Each kill left a dead broker behind: its meters were not disposed, and the runtime keeps such a one for ever.</summary>
     [Fact]
     public async Task Nothing_measures_a_node_that_was_killed()

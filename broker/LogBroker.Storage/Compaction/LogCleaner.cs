@@ -29,7 +29,17 @@ public sealed class LogCleaner(LogEnvironment env, long mapBytes)
     /// <summary>
     /// Gives the calling thread a low priority, which the disk's scheduler respects. .NET's own priorities do nothing on Linux.
     /// </summary>
-    public static void LowerThisThread() => _ = Posix.SetPriority(which: 0, who: 0, Niceness);
+    public static void LowerThisThread()
+    {
+        if (HostSystem.CallsLinux)
+        {
+            _ = Posix.SetPriority(which: 0, who: 0, Niceness);
+        }
+        else
+        {
+            Thread.CurrentThread.Priority = ThreadPriority.BelowNormal;
+        }
+    }
 
     /// <summary>
     /// Carries out a plan up to the temporary files, and releases its segments. Null when there is no result. Otherwise call

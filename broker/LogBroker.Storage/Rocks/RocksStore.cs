@@ -142,7 +142,7 @@ internal sealed class RocksStore : IDisposable
 
     private void NoteDamage()
     {
-        var disk = new OsDisk();
+        IDisk disk = HostSystem.Disk;
         string path = Path.Combine(_directory, DamagedName);
         try
         {

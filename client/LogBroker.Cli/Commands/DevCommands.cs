@@ -24,16 +24,8 @@ internal static class DevCommands
         "--dir", "-d", "DIR", "Where its data, logs and state are; default: logbroker-dev below XDG_STATE_HOME or ~/.local/state.");
 
     /// <summary>What <see cref="DirectoryOption"/> says, in full.</summary>
-    /// <exception cref="CliException">This system has no /proc.</exception>
-    internal static string DirectoryOf(CommandContext context, Option<string?> option)
-    {
-        if (!OperatingSystem.IsLinux())
-        {
-            throw CliException.Usage("a local cluster needs Linux, as the broker does");
-        }
-
-        return Path.GetFullPath(context.Arguments.GetValue(option) ?? DevCluster.DefaultDirectory(context.Host.Environment));
-    }
+    internal static string DirectoryOf(CommandContext context, Option<string?> option) =>
+        Path.GetFullPath(context.Arguments.GetValue(option) ?? DevCluster.DefaultDirectory(context.Host.Environment));
 
     private static CliCommand Status()
     {

@@ -78,7 +78,7 @@ internal static class StorageDumpCommand
         long count = 0;
         foreach ((StoragePlace place, string file) in files)
         {
-            foreach (DumpedBatch dumped in LogVerifier.Dump(new OsDisk(), file))
+            foreach (DumpedBatch dumped in LogVerifier.Dump(HostSystem.Disk, file))
             {
                 ct.ThrowIfCancellationRequested();
                 if (range.Holds(dumped.Batch) && count < range.CountMax)
@@ -99,7 +99,7 @@ internal static class StorageDumpCommand
     {
         foreach ((StoragePlace place, string file) in files)
         {
-            foreach (DumpedBatch dumped in LogVerifier.Dump(new OsDisk(), file))
+            foreach (DumpedBatch dumped in LogVerifier.Dump(HostSystem.Disk, file))
             {
                 ct.ThrowIfCancellationRequested();
                 if (!range.Holds(dumped.Batch) || dumped.Batch.IsControl || sink.Count >= range.CountMax)

@@ -50,7 +50,7 @@ internal sealed class StorageFilter
         }
 
         string directory = path.Length > 1 ? path.TrimEnd('/') : path;
-        StoragePlace[] all = [.. LogVerifier.PartitionsUnder(new OsDisk(), directory).Select(StoragePlace.Of)];
+        StoragePlace[] all = [.. LogVerifier.PartitionsUnder(HostSystem.Disk, directory).Select(StoragePlace.Of)];
         if (all.Length == 0)
         {
             throw new CliException(

@@ -19,7 +19,7 @@ internal sealed class StorageWalk(CommandContext context)
     /// <summary>Each segment, when it has been checked.</summary>
     public IEnumerable<(StoragePlace Place, SegmentReport Segment)> Over(StoragePlace[] places, CancellationToken ct)
     {
-        var disk = new OsDisk();
+        IDisk disk = HostSystem.Disk;
         long bytesInAll = places.Sum(p => new DirectoryInfo(p.Directory).EnumerateFiles("*.log").Sum(f => f.Length));
         using ProgressLine? progress = ProgressLine.Start(
             context,

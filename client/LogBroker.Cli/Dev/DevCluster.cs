@@ -34,6 +34,7 @@ internal sealed class DevCluster : IDisposable
     public static string DefaultDirectory(Func<string, string?> environment)
     {
         string state = environment("XDG_STATE_HOME") is { Length: > 0 } xdg ? xdg
+            : OperatingSystem.IsWindows() && environment("LOCALAPPDATA") is { Length: > 0 } local ? local
             : Path.Combine(environment("HOME") ?? Path.GetTempPath(), ".local", "state");
         return Path.Combine(state, "logbroker-dev");
     }
@@ -42,7 +43,11 @@ internal sealed class DevCluster : IDisposable
     /// <exception cref="CliException">Another command has it.</exception>
     public static DevCluster OpenOrCreate(string directory, Func<DevState> create)
     {
-        if (!OperatingSystem.IsWindows())
+        if (OperatingSystem.IsWindows())
+        {
+            Directory.CreateDirectory(directory);
+        }
+        else
         {
             Directory.CreateDirectory(directory, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
         }
@@ -165,6 +170,11 @@ internal sealed class DevCluster : IDisposable
 
         File.Delete(SecretFile(Root));
         File.Delete(DevState.PathIn(Root));
+        if (OperatingSystem.IsWindows())
+        {
+            _lock.Dispose(); // a locked file cannot be deleted there
+        }
+
         File.Delete(LockFile(Root));
         if (!Directory.EnumerateFileSystemEntries(Root).Any())
         {
@@ -176,7 +186,24 @@ internal sealed class DevCluster : IDisposable
     public static IReadOnlyList<string> LastLines(string directory, int nodeId, int count)
     {
         string log = LogFile(directory, nodeId);
-        return File.Exists(log) ? [.. File.ReadLines(log).TakeLast(count)] : [];
+        if (!File.Exists(log))
+        {
+            return [];
+        }
+
+        // Windows refuses a reader who does not allow the node to go on writing.
+        using var reader = new StreamReader(new FileStream(log, FileMode.Open, FileAccess.Read, FileShare.ReadWrite));
+        var lines = new Queue<string>();
+        while (reader.ReadLine() is { } line)
+        {
+            lines.Enqueue(line);
+            if (lines.Count > count)
+            {
+                lines.Dequeue();
+            }
+        }
+
+        return [.. lines];
     }
 
     /// <inheritdoc/>

@@ -1,6 +1,8 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Runtime.InteropServices;
+using System.Runtime.Versioning;
+using LogBroker.Storage;
 
 namespace LogBroker.Cli;
 
@@ -19,7 +21,8 @@ internal enum ProcessCondition
 
 /// <summary>
 /// A process that can be told from any other. Process ids are used again, so the time of its start and the boot of the machine are stored
-/// too. A signal goes to exactly this process or to none. Linux only. Immutable.
+/// too. A signal goes to exactly this process or to none. Elsewhere than on Linux the work is that of
+/// <see cref="PortableProcess"/>. Immutable.
 /// </summary>
 /// <param name="ProcessId">Its number.</param>
 /// <param name="StartTicks">When it started, in clock ticks since the machine did: field 22 of /proc/PID/stat.</param>
@@ -47,6 +50,11 @@ internal sealed partial record DevProcess(int ProcessId, long StartTicks, string
     /// </summary>
     public static DevProcess Start(string logFile, string directory, IReadOnlyList<string> command)
     {
+        if (!HostSystem.CallsLinux)
+        {
+            return PortableProcess.Start(logFile, directory, command);
+        }
+
         // The shell and setsid replace themselves: the number stays that of the process made here.
         var start = new ProcessStartInfo("/bin/sh", ["-c", "exec setsid \"$@\" >>\"$0\" 2>&1 </dev/null", logFile, .. command])
         {
@@ -64,14 +72,17 @@ internal sealed partial record DevProcess(int ProcessId, long StartTicks, string
         Read(processId) is { } stat ? new DevProcess(processId, stat.StartTicks, CurrentBootId()) : null;
 
     /// <summary>What it is doing.</summary>
-    public ProcessCondition Condition => Read(ProcessId) is not { } stat || stat.StartTicks != StartTicks || BootId != CurrentBootId()
-        ? ProcessCondition.Gone
+    public ProcessCondition Condition => !IsOfLinux ? PortableProcess.ConditionOf(this)
+        : Read(ProcessId) is not { } stat || stat.StartTicks != StartTicks || BootId != CurrentBootId() ? ProcessCondition.Gone
         : stat.State switch
         {
             'Z' or 'X' when !HasOtherThreads => ProcessCondition.Gone,
             'T' => ProcessCondition.Paused,
             _ => ProcessCondition.Running,
         };
+
+    [SupportedOSPlatformGuard("linux")]
+    private bool IsOfLinux => OperatingSystem.IsLinux() && BootId != PortableProcess.NoBootId;
 
     // A killed process is a zombie while a thread of it still waits for the disk, with all that it holds.
     private bool HasOtherThreads
@@ -92,6 +103,11 @@ internal sealed partial record DevProcess(int ProcessId, long StartTicks, string
     /// <summary>Sends a signal; false when the process is gone.</summary>
     public bool Signal(int signal)
     {
+        if (!IsOfLinux)
+        {
+            return PortableProcess.Signal(this, signal);
+        }
+
         // A handle taken before the look at /proc cannot come to mean another process after it.
         int handle = (int)SystemCall(PidfdOpen, ProcessId, 0, 0, 0);
         try
@@ -162,12 +178,15 @@ internal sealed partial record DevProcess(int ProcessId, long StartTicks, string
         }
     }
 
+    [SupportedOSPlatform("linux")]
     [LibraryImport("libc", EntryPoint = "syscall", SetLastError = true)]
     private static partial nint SystemCall(nint number, nint first, nint second, nint third, nint fourth);
 
+    [SupportedOSPlatform("linux")]
     [LibraryImport("libc", EntryPoint = "kill", SetLastError = true)]
     private static partial int KillNative(int processId, int signal);
 
+    [SupportedOSPlatform("linux")]
     [LibraryImport("libc", EntryPoint = "close")]
     private static partial int CloseNative(int descriptor);
 }

@@ -8,7 +8,16 @@ public sealed class KillUnderLoadTests
     private static readonly int RoundsCount = TestEffort.Seeds(4);
 
     [Fact]
-    public async Task Fault1_every_acknowledged_record_survives_kill_9_exactly_once_in_order_and_the_others_come_at_most_once()
+    public Task Fault1_every_acknowledged_record_survives_kill_9_exactly_once_in_order_and_the_others_come_at_most_once() =>
+        KillAsync("auto");
+
+    [HeavyFact]
+    public Task Fault1_the_same_on_the_portable_disk() => KillAsync("portable");
+
+    [HeavyFact]
+    public Task Fault1_each_disk_recovers_what_the_other_was_killed_over() => KillAsync("portable", "auto");
+
+    private static async Task KillAsync(params string[] disksInTurn)
     {
         using var directory = new TestDirectory();
         string data = directory.File("data");
@@ -16,7 +25,7 @@ public sealed class KillUnderLoadTests
         var writers = new PartitionWriter[PartitionsCount];
         for (int round = 0; round < RoundsCount; round++)
         {
-            await using var server = await ServerProcess.StartAsync(data);
+            await using var server = await ServerProcess.StartAsync(data, ["--storage:disk", disksInTurn[round % disksInTurn.Length]]);
             await using var client = new TestClient(server);
             if (round == 0)
             {
@@ -40,7 +49,7 @@ public sealed class KillUnderLoadTests
             await Task.WhenAll(running);
         }
 
-        await using var last = await ServerProcess.StartAsync(data);
+        await using var last = await ServerProcess.StartAsync(data, ["--storage:disk", disksInTurn[0]]);
         await using var reader = new TestClient(last);
         foreach (var writer in writers)
         {

@@ -1,0 +1,40 @@
+using System.Runtime.Versioning;
+
+namespace LogBroker.Storage;
+
+/// <summary>
+/// How this process talks to its operating system: by system calls of Linux, or by the calls of .NET alone. Windows and macOS always get
+/// the second way; on Linux a setting chooses it, so that it can be tested there. Thread-safe.
+/// </summary>
+public static class HostSystem
+{
+    /// <summary>The value of the setting <c>Storage:Disk</c> that chooses the calls of .NET.</summary>
+    public const string Portable = "portable";
+
+    /// <summary>That setting in the environment. It counts also in programs that read no configuration: tests and the command line.</summary>
+    private const string Variable = "LOGBROKER__Storage__Disk";
+
+    private static volatile bool _isPortable =
+        string.Equals(Environment.GetEnvironmentVariable(Variable), Portable, StringComparison.OrdinalIgnoreCase);
+
+    /// <summary>True when system calls of Linux may be made.</summary>
+    [SupportedOSPlatformGuard("linux")]
+    public static bool CallsLinux => OperatingSystem.IsLinux() && !_isPortable;
+
+    /// <summary>The files of this machine.</summary>
+    public static IDisk Disk => CallsLinux ? new OsDisk() : new PortableDisk();
+
+    /// <summary>Takes the place of what the environment says. Call it before a file is opened.</summary>
+    public static void Choose(bool isPortable) => _isPortable = isPortable;
+
+    /// <summary>Ends the process with as little clean-up as the system allows.</summary>
+    public static void ExitNow(int code)
+    {
+        if (CallsLinux)
+        {
+            Posix.ExitNow(code);
+        }
+
+        Environment.Exit(code);
+    }
+}

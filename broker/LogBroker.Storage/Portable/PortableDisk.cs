@@ -1,0 +1,182 @@
+using Microsoft.Win32.SafeHandles;
+
+namespace LogBroker.Storage;
+
+/// <summary>
+/// Files by the calls of .NET alone, for development on Windows and macOS. What is written survives the end of the process, and a sync is
+/// the strongest that .NET has. Names are synced on Windows only: elsewhere .NET cannot open a directory. Stateless and thread-safe.
+/// </summary>
+public sealed class PortableDisk : IDisk
+{
+    /// <summary>On Windows a file that is open can be renamed and deleted only where everybody who opened it allows that.</summary>
+    private const FileShare Shared = FileShare.ReadWrite | FileShare.Delete;
+
+    /// <summary>FILE_FLAG_BACKUP_SEMANTICS, with which Windows opens a directory.</summary>
+    private const FileOptions OfDirectory = (FileOptions)0x0200_0000;
+
+    private const UnixFileMode DirectoryMode =
+        UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute | UnixFileMode.GroupRead | UnixFileMode.GroupExecute;
+
+    private readonly WindowsNames? _windows;
+
+    /// <summary>The disk of this machine.</summary>
+    public PortableDisk()
+        : this(OperatingSystem.IsWindows() ? new WindowsNames(Move) : null)
+    {
+    }
+
+    /// <summary>With the ways of Windows to rename and delete, on whatever system.</summary>
+    internal PortableDisk(WindowsNames? windows) => _windows = windows;
+
+    /// <inheritdoc/>
+    public IDiskFile Open(string path, DiskAccess access) => Change("open", path, at => new PortableFile(path, File.OpenHandle(
+        at,
+        access == DiskAccess.CreateNew ? FileMode.CreateNew : FileMode.Open,
+        access == DiskAccess.ReadOnly ? FileAccess.Read : FileAccess.ReadWrite,
+        Shared)));
+
+    /// <inheritdoc/>
+    public bool FileExists(string path) => File.Exists(OfSystem(path));
+
+    /// <inheritdoc/>
+    public bool DirectoryExists(string path) => Directory.Exists(OfSystem(path));
+
+    /// <inheritdoc/>
+    public IReadOnlyList<DiskEntry> List(string directory)
+    {
+        try
+        {
+            return
+            [
+                .. new DirectoryInfo(OfSystem(directory)).EnumerateFileSystemInfos()
+                    .Where(entry => !WindowsNames.IsAside(entry.Name))
+                    .Select(entry => new DiskEntry(entry.Name, entry is DirectoryInfo))
+                    .OrderBy(entry => entry.Name, StringComparer.Ordinal),
+            ];
+        }
+        catch (Exception e) when (PortableErrors.IsOfDisk(e))
+        {
+            throw PortableErrors.ReadFailure("readdir", directory, e);
+        }
+    }
+
+    /// <inheritdoc/>
+    public void CreateDirectory(string path) => Change(
+        "mkdir", path, at => OperatingSystem.IsWindows() ? Directory.CreateDirectory(at) : Directory.CreateDirectory(at, DirectoryMode));
+
+    /// <inheritdoc/>
+    public void DeleteDirectory(string path) => Change("rmdir", path, at => Directory.Delete(at));
+
+    /// <inheritdoc/>
+    public void DeleteFile(string path)
+    {
+        if (FileExists(path))
+        {
+            Change("unlink", path, _windows is null ? File.Delete : _windows.Delete);
+        }
+    }
+
+    /// <inheritdoc/>
+    public void Rename(string from, string to)
+    {
+        Action<string, string> rename = _windows is null ? Move : _windows.Rename;
+        Change("rename", from, at => rename(at, OfSystem(to)));
+    }
+
+    /// <inheritdoc/>
+    public void SyncDirectory(string path)
+    {
+        if (!OperatingSystem.IsWindows())
+        {
+            return;
+        }
+
+        try
+        {
+            using SafeFileHandle directory = File.OpenHandle(OfSystem(path), FileMode.Open, FileAccess.Write, Shared, OfDirectory);
+            PortableFile.Flush(directory);
+        }
+        catch (Exception e) when (PortableErrors.IsOfDisk(e))
+        {
+            // Directories of others and those of network shares cannot be flushed. A disk that fails says so at the next sync of a file.
+        }
+    }
+
+    /// <inheritdoc/>
+    public DiskSpace Space(string path)
+    {
+        string full = Path.GetFullPath(path);
+        if (OperatingSystem.IsWindows() && full.StartsWith(@"\\", StringComparison.Ordinal))
+        {
+            throw new DiskFailedException("statfs", path, 0, "the room of a network share is not known; use a directory on a local drive");
+        }
+
+        var drive = new DriveInfo(full);
+        return new DiskSpace(drive.AvailableFreeSpace, drive.TotalSize);
+    }
+
+    /// <inheritdoc/>
+    /// <remarks>On Linux .NET gives the time of the last change in its place.</remarks>
+    public long BirthOf(string path) => !OperatingSystem.IsLinux() && DirectoryExists(path)
+        ? (Directory.GetCreationTimeUtc(OfSystem(path)) - DateTime.UnixEpoch).Ticks * TimeSpan.NanosecondsPerTick
+        : 0;
+
+    /// <inheritdoc/>
+    /// <remarks>The holder owns the directory of the file, so this is where renames that a crash interrupted are mended.</remarks>
+    public IDisposable? TryLock(string path) => Change("flock", path, at =>
+    {
+        SafeFileHandle held;
+        try
+        {
+            held = File.OpenHandle(at, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
+        }
+        catch (IOException e) when (PortableErrors.ErrnoOf(e) == LinuxErrno.Eagain)
+        {
+            return null;
+        }
+
+        try
+        {
+            _windows?.Mend(Path.GetDirectoryName(Path.GetFullPath(at))!);
+            return held;
+        }
+        catch
+        {
+            held.Dispose();
+            throw;
+        }
+    });
+
+    /// <summary>One rename of the system.</summary>
+    internal static void Move(string from, string to)
+    {
+        if (Directory.Exists(from))
+        {
+            Directory.Move(from, to);
+        }
+        else
+        {
+            File.Move(from, to, overwrite: true);
+        }
+    }
+
+    private static string OfSystem(string path) => OperatingSystem.IsWindows() ? WindowsNames.Literal(path) : path;
+
+    private static void Change(string operation, string path, Action<string> change) => Change(operation, path, at =>
+    {
+        change(at);
+        return true;
+    });
+
+    private static T Change<T>(string operation, string path, Func<string, T> change)
+    {
+        try
+        {
+            return change(OfSystem(path));
+        }
+        catch (Exception e) when (PortableErrors.IsOfDisk(e))
+        {
+            throw PortableErrors.Failure(operation, path, e);
+        }
+    }
+}

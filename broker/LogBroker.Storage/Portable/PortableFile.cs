@@ -1,0 +1,185 @@
+using System.Buffers;
+using System.Runtime.InteropServices;
+using Microsoft.Win32.SafeHandles;
+
+namespace LogBroker.Storage;
+
+/// <summary>An open file of <see cref="PortableDisk"/>.</summary>
+/// <remarks>
+/// A segment is given its full length when it is begun. Windows would take all that room from the disk, and .NET cannot ask where a file
+/// has holes, so a recovery would read it all. So zeros at the end are only remembered, for as long as the file is open.
+/// </remarks>
+internal sealed class PortableFile(string path, SafeFileHandle handle) : IDiskFile
+{
+    /// <summary>Parts are copied together and written in pieces of this size: Windows has no gather write for ordinary files.</summary>
+    private const int PieceBytes = 256 * 1024;
+
+    private const int SearchBytes = 64 * 1024;
+
+    private long _lengthSet;
+
+    public string Path { get; } = path;
+
+    public long Length => Math.Max(StoredLength, Volatile.Read(ref _lengthSet));
+
+    private long StoredLength
+    {
+        get
+        {
+            try
+            {
+                return RandomAccess.GetLength(handle);
+            }
+            catch (Exception e) when (PortableErrors.IsOfDisk(e))
+            {
+                throw PortableErrors.ReadFailure("fstat", Path, e);
+            }
+        }
+    }
+
+    /// <summary>FlushFileBuffers on Windows, F_FULLFSYNC on macOS, fsync on Linux.</summary>
+    /// <exception cref="IOException">It failed.</exception>
+    public static void Flush(SafeFileHandle file)
+    {
+        Marshal.SetLastPInvokeError(0);
+#pragma warning disable RS0030 // the failure that it hides is read below
+        RandomAccess.FlushToDisk(file);
+#pragma warning restore RS0030
+
+        // On Unix .NET 10 takes a failed sync for a good one, but leaves its errno. Other numbers may be left by a call that then succeeded.
+        int errno = Marshal.GetLastPInvokeError();
+        if (!OperatingSystem.IsWindows()
+            && PortableErrors.OfUnix(errno) is LinuxErrno.Eio or LinuxErrno.Enospc or LinuxErrno.Edquot or LinuxErrno.Erofs)
+        {
+            throw new IOException(Marshal.GetPInvokeErrorMessage(errno), errno);
+        }
+    }
+
+    public int Read(long at, Span<byte> destination)
+    {
+        int done = ReadStored(at, destination);
+        int zeros = (int)Math.Clamp(Volatile.Read(ref _lengthSet) - at - done, 0, destination.Length - done);
+        destination.Slice(done, zeros).Clear();
+        return done + zeros;
+    }
+
+    public void Write(long at, ReadOnlySpan<byte> bytes)
+    {
+        ArgumentOutOfRangeException.ThrowIfNegative(at);
+        try
+        {
+            RandomAccess.Write(handle, bytes, at);
+        }
+        catch (Exception e) when (PortableErrors.IsOfDisk(e) || e is ArgumentOutOfRangeException)
+        {
+            throw PortableErrors.Failure("pwrite", Path, e);
+        }
+    }
+
+    public void Write(long at, ReadOnlySpan<ReadOnlyMemory<byte>> parts)
+    {
+        byte[] piece = ArrayPool<byte>.Shared.Rent(PieceBytes);
+        try
+        {
+            int filled = 0;
+            foreach (ReadOnlyMemory<byte> part in parts)
+            {
+                if (part.Length > piece.Length - filled)
+                {
+                    Write(at, piece.AsSpan(0, filled));
+                    at += filled;
+                    filled = 0;
+                }
+
+                if (part.Length > piece.Length)
+                {
+                    Write(at, part.Span);
+                    at += part.Length;
+                }
+                else
+                {
+                    part.Span.CopyTo(piece.AsSpan(filled));
+                    filled += part.Length;
+                }
+            }
+
+            Write(at, piece.AsSpan(0, filled));
+        }
+        finally
+        {
+            ArrayPool<byte>.Shared.Return(piece);
+        }
+    }
+
+    public void SetLength(long length)
+    {
+        try
+        {
+            if (length <= RandomAccess.GetLength(handle))
+            {
+                RandomAccess.SetLength(handle, length);
+            }
+        }
+        catch (Exception e) when (PortableErrors.IsOfDisk(e))
+        {
+            throw PortableErrors.Failure("ftruncate", Path, e);
+        }
+
+        Volatile.Write(ref _lengthSet, length);
+    }
+
+    public void SyncData() => Sync();
+
+    public void Sync()
+    {
+        try
+        {
+            Flush(handle);
+        }
+        catch (Exception e) when (PortableErrors.IsOfDisk(e))
+        {
+            throw new DiskFailedException("fsync", Path, PortableErrors.ErrnoOf(e), e.Message); // final, a full disk included
+        }
+    }
+
+    public long FindData(long from)
+    {
+        byte[] buffer = ArrayPool<byte>.Shared.Rent(SearchBytes);
+        try
+        {
+            for (int count; (count = ReadStored(from, buffer)) > 0; from += count)
+            {
+                if (buffer.AsSpan(0, count).IndexOfAnyExcept((byte)0) is >= 0 and var first)
+                {
+                    return from + first;
+                }
+            }
+
+            return -1;
+        }
+        finally
+        {
+            ArrayPool<byte>.Shared.Return(buffer);
+        }
+    }
+
+    public void Dispose() => handle.Dispose();
+
+    private int ReadStored(long at, Span<byte> destination)
+    {
+        try
+        {
+            int done = 0;
+            while (done < destination.Length && RandomAccess.Read(handle, destination[done..], at + done) is > 0 and var count)
+            {
+                done += count;
+            }
+
+            return done;
+        }
+        catch (Exception e) when (PortableErrors.IsOfDisk(e))
+        {
+            throw PortableErrors.ReadFailure("pread", Path, e);
+        }
+    }
+}

@@ -1,0 +1,156 @@
+namespace LogBroker.Storage;
+
+/// <summary>
+/// Renames and deletes as <see cref="IDisk"/> promises, by the rules of Windows. There a file that is open may be renamed, but not be
+/// replaced, and may keep its name after its deletion. A directory with an open file in it cannot be renamed. And virus scanners and
+/// indexers hold files for moments. Throws what .NET throws. Thread-safe.
+/// </summary>
+/// <param name="move">One rename of the system, which replaces a file where it can.</param>
+internal sealed class WindowsNames(Action<string, string> move)
+{
+    private const string ReplacedSuffix = ".replaced";
+    private const string DeletedSuffix = ".deleted";
+
+    /// <summary>In front of a name that is aside: a dot, 32 digits and a dot.</summary>
+    private const int PrefixChars = 34;
+
+    /// <summary>The waits for another program double up to this one: two seconds in all.</summary>
+    private const int WaitMsMax = 1024;
+
+    /// <summary>True for the name of a file that was moved aside.</summary>
+    public static bool IsAside(string name) =>
+        name.Length > PrefixChars && name[0] == '.' && name[PrefixChars - 1] == '.'
+        && Guid.TryParseExact(name.AsSpan(1, PrefixChars - 2), "N", out _)
+        && Path.GetExtension(name) is ReplacedSuffix or DeletedSuffix;
+
+    /// <summary>
+    /// A full path in the form that Windows takes as it stands: a topic may be named as a device is (<c>con.orders</c>, <c>aux.1</c>), and
+    /// the path may be longer than 260 characters. Other paths stay as they are.
+    /// </summary>
+    public static string Literal(string path)
+    {
+        string[] names = path.Split(['/', '\\'], StringSplitOptions.RemoveEmptyEntries);
+        return path is [_, ':', '/' or '\\', _, ..] && !names.Any(name => name is "." or "..") ? @"\\?\" + string.Join('\\', names) : path;
+    }
+
+    public void Rename(string from, string to)
+    {
+        try
+        {
+            move(from, to);
+        }
+        catch (Exception e) when (IsHeld(e))
+        {
+            if (Directory.Exists(from))
+            {
+                MoveEntries(from, to);
+            }
+            else if (File.Exists(to))
+            {
+                Replace(from, to);
+            }
+            else
+            {
+                Insist(() => move(from, to));
+            }
+        }
+    }
+
+    /// <summary>The name is free at once, whoever has the file open.</summary>
+    public void Delete(string path) => Discard(MoveAside(path, DeletedSuffix));
+
+    /// <summary>Finishes or takes back what the end of a process left aside, in a directory and all below it.</summary>
+    public void Mend(string directory)
+    {
+        var everywhere = new EnumerationOptions { RecurseSubdirectories = true, AttributesToSkip = FileAttributes.ReparsePoint };
+        foreach (string aside in Directory.GetFiles(directory, ".*", everywhere).Where(path => IsAside(Path.GetFileName(path))))
+        {
+            string original = Path.Join(Path.GetDirectoryName(aside), Path.GetFileNameWithoutExtension(aside)[PrefixChars..]);
+            if (aside.EndsWith(ReplacedSuffix, StringComparison.Ordinal) && !File.Exists(original))
+            {
+                Insist(() => move(aside, original));
+            }
+            else
+            {
+                Discard(aside);
+            }
+        }
+    }
+
+    private static bool IsHeld(Exception e) =>
+        PortableErrors.IsOfDisk(e) && PortableErrors.ErrnoOf(e) is LinuxErrno.Eacces or LinuxErrno.Eagain;
+
+    private static void Insist(Action change)
+    {
+        for (int waitMs = 1; ; waitMs *= 2)
+        {
+            try
+            {
+                change();
+                return;
+            }
+            catch (Exception e) when (IsHeld(e) && waitMs <= WaitMsMax)
+            {
+                Thread.Sleep(waitMs);
+            }
+        }
+    }
+
+    private static void Discard(string aside)
+    {
+        try
+        {
+            File.Delete(aside);
+        }
+        catch (Exception e) when (IsHeld(e))
+        {
+            // Nobody sees it, and the next start removes it.
+        }
+    }
+
+    /// <summary>Between the first two steps the name has no file: <see cref="Mend"/> then gives it the old one back.</summary>
+    private void Replace(string from, string to)
+    {
+        string aside = MoveAside(to, ReplacedSuffix);
+        try
+        {
+            Insist(() => move(from, to));
+        }
+        catch (Exception e) when (PortableErrors.IsOfDisk(e))
+        {
+            Insist(() => move(aside, to));
+            throw;
+        }
+
+        // Under another suffix, so that it does not come back when the new file is deleted in its turn.
+        string deleted = Path.ChangeExtension(aside, DeletedSuffix);
+        Insist(() => move(aside, deleted));
+        Discard(deleted);
+    }
+
+    /// <summary>Not in one step. Only a deleted topic has open files when it is renamed, and a start removes both halves of it.</summary>
+    private void MoveEntries(string from, string to)
+    {
+        Directory.CreateDirectory(to);
+        foreach (string entry in Directory.GetFileSystemEntries(from).Where(path => !IsAside(Path.GetFileName(path))))
+        {
+            Rename(entry, Path.Join(to, Path.GetFileName(entry)));
+        }
+
+        try
+        {
+            Directory.Delete(from);
+        }
+        catch (Exception e) when (IsHeld(e) || PortableErrors.ErrnoOf(e) == LinuxErrno.Enotempty)
+        {
+            // A deleted file that is still open keeps it, or a shell that stands in it.
+        }
+    }
+
+    private string MoveAside(string path, string suffix)
+    {
+        string aside = Path.Join(Path.GetDirectoryName(path), $".{Guid.NewGuid():N}.{Path.GetFileName(path)}{suffix}");
+        Insist(() => move(path, aside));
+        return aside;
+    }
+}
