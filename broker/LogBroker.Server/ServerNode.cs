@@ -30,9 +30,15 @@ internal static class ServerNode
     private const int OpenFilesPortable = 2_048;
 
     /// <summary>Runs until a signal; the exit code.</summary>
-    public static async Task<int> RunAsync(BrokerOptions options)
+    public static Task<int> RunAsync(BrokerOptions options)
     {
-        ChooseSystem(options);
+        HostSystem.Choose(isPortable: options.Config.Text(ConfigTable.Disk) == HostSystem.Portable);
+        DescriptorBudget.AsksSystem = HostSystem.CallsLinux;
+        return ServeAsync(options);
+    }
+
+    private static async Task<int> ServeAsync(BrokerOptions options)
+    {
         using var signals = new StopSignals();
         using var loggers = ServerLogging.Create(options.Config);
         var log = loggers.CreateLogger("LogBroker.Server");
@@ -100,12 +106,6 @@ internal static class ServerNode
         health.Draining();
         await StopAsync(options, broker, grpc, kafka, log);
         return ServerExit.Ok;
-    }
-
-    private static void ChooseSystem(BrokerOptions options)
-    {
-        HostSystem.Choose(isPortable: options.Config.Text(ConfigTable.Disk) == HostSystem.Portable);
-        DescriptorBudget.AsksSystem = HostSystem.CallsLinux;
     }
 
     private static async Task<string?> OpenDoorsAsync(BrokerOptions options, Broker broker, GrpcServer grpc, KafkaDoor kafka) =>

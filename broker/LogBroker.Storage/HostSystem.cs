@@ -11,7 +11,7 @@ public static class HostSystem
     /// <summary>The value of the setting <c>Storage:Disk</c> that chooses the calls of .NET.</summary>
     public const string Portable = "portable";
 
-    /// <summary>That setting in the environment. It counts also in programs that read no configuration: tests and the command line.</summary>
+    /// <summary>That setting in the environment. It counts also in tests and the command line, which read no configuration.</summary>
     private const string Variable = "LOGBROKER__Storage__Disk";
 
     private static volatile bool _isPortable =
