@@ -5,6 +5,7 @@ using LogBroker.Protocol;
 using LogBroker.Rpc;
 using LogBroker.Rpc.Server;
 using LogBroker.Server;
+using LogBroker.TestTools;
 using Wire = LogBroker.Protocol.Peer.V1;
 
 namespace LogBroker.Peers.Tests;
