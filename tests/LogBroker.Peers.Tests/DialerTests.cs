@@ -5,6 +5,7 @@ using LogBroker.Protocol;
 using LogBroker.Rpc;
 using LogBroker.Rpc.Server;
 using LogBroker.Server;
+using LogBroker.TestTools;
 using Wire = LogBroker.Protocol.Peer.V1;
 
 namespace LogBroker.Peers.Tests;
@@ -90,6 +91,24 @@ public sealed class DialerTests
         await one.Log.WaitAsync(1055); // refused once: the next attempt would be in ten minutes
         await using var two = await TestNode.StartAsync(nodes, 2);
         await one.Receiver.WaitAsync<ToldUp>(2);
+    }
+
+    [Fact]
+    public async Task A_peer_that_cannot_be_reached_is_one_warning_for_each_outage()
+    {
+        var nodes = TestNode.Nodes(2);
+        await using var one = await TestNode.StartAsync(nodes, 1, s => s with { LogPeriod = TimeSpan.Zero });
+        await one.Log.WaitAsync(1062); // the second attempt
+        Assert.Equal([1055], one.Log.Warnings);
+        int attempts;
+        await using (await TestNode.StartAsync(nodes, 2))
+        {
+            await one.Log.WaitAsync(1063);
+            attempts = one.Log.Of(1062).Count();
+        }
+
+        await Wait.UntilAsync(() => one.Log.Of(1062).Count() > attempts);
+        Assert.Equal([1055, 1055], one.Log.Warnings);
     }
 
     [Fact]
