@@ -57,6 +57,18 @@ public static class Limits
     /// <summary>Bytes of keys and values in one answer to a read of a table, but at least one record.</summary>
     public const int TableGetBytesMax = 16 * 1024 * 1024;
 
+    /// <summary>Characters in the text of a search, and in each text of conditions.</summary>
+    public const int SearchTextCharsMax = 16_384;
+
+    /// <summary>Conditions of one search.</summary>
+    public const int SearchConditionsMax = 64;
+
+    /// <summary>Names and indexes in the path of a JSON field.</summary>
+    public const int SearchPathStepsMax = 64;
+
+    /// <summary>Searches that one node runs at once.</summary>
+    public const int SearchesPerNodeMax = 32;
+
     /// <summary>Longest wait for acks, in milliseconds.</summary>
     public const int ProduceTimeoutMsMax = 300_000;
 

@@ -14,6 +14,7 @@ internal static class CallRights
     {
         FetchRequest r => caller.CheckTopics(Read, r.Partitions.Select(p => p.Topic)),
         ReadRequest r => caller.CheckTopic(Read, r.Topic),
+        SearchRequest r => caller.CheckTopic(Read, r.Topic),
         TableGetRequest r => caller.CheckTopic(Read, r.Topic),
         TableScanRequest r => caller.CheckTopic(Read, r.Topic),
         ListOffsetsRequest r => caller.CheckTopics(Describe, r.Partitions.Select(p => p.Topic)),

@@ -18,6 +18,9 @@ internal sealed class ConsumerService(IBroker broker, StreamLimits limits)
         table.ServerStreaming<ReadRequest, ReadOut>("Read", new ReadOutMarshaller(), (request, responses, context) =>
             new ReadStream(broker, limits, request, responses, context).RunAsync());
         table.Unary<ListOffsetsRequest, ListOffsetsResponse>(nameof(ListOffsets), ListOffsets);
+        var turns = new SearchTurns();
+        table.ServerStreaming<SearchRequest, SearchResponse>("Search", (request, responses, context) =>
+            SearchStream.RunAsync(broker, turns, limits.Time, request, responses, context));
     }
 
     /// <summary>What is asked for, as the broker's query.</summary>

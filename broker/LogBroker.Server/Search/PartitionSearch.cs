@@ -1,0 +1,128 @@
+using System.Buffers;
+using Google.Protobuf;
+using LogBroker.Cluster;
+using LogBroker.Protocol;
+using LogBroker.Protocol.V1;
+using LogBroker.Storage;
+
+namespace LogBroker.Server;
+
+/// <summary>
+/// The search of one partition, step by step. Between two steps it holds nothing but an offset, so retention, compaction and a change of
+/// the leader need not wait for it. Used by one caller at a time.
+/// </summary>
+internal sealed class PartitionSearch(IBroker broker, SearchRequest request, SearchPartition asked)
+{
+    private readonly TopicPartition _partition = new(request.Topic, asked.Partition);
+    private Offset _next = new(asked.FromOffset);
+    private Offset _until = new(asked.HasUntilOffset ? asked.UntilOffset : long.MaxValue);
+
+    /// <summary>What has happened and was not sent yet.</summary>
+    public SearchResponse News { get; private set; } = new();
+
+    /// <summary>When it last sent something, as a timestamp of the clock.</summary>
+    public long SentAt { get; set; }
+
+    /// <summary>The offsets that are left, and the times that were asked for.</summary>
+    public RecordRange Range => new(
+        _next,
+        _until,
+        request.HasFromTimestampMs ? request.FromTimestampMs : long.MinValue,
+        request.HasUntilTimestampMs ? Math.Max(request.UntilTimestampMs, long.MinValue + 1) - 1 : long.MaxValue);
+
+    /// <summary>True at its end, and after an error.</summary>
+    public bool IsOver => News.Done || News.Error is not null;
+
+    /// <summary>Leases the next batches. Null when there are none now; the news say why.</summary>
+    public async ValueTask<LogSlice?> ReadAsync(int bytesMax, CancellationToken cancellation)
+    {
+        var command = new FetchCommand([new FetchItem(_partition, _next, bytesMax, Epoch.None)], 1, bytesMax, WaitMsMax: 0);
+        Result<FetchAnswer> answer = await broker.Fetch(command, cancellation);
+        if (!answer.IsOk)
+        {
+            Fail(answer.Error);
+            return null;
+        }
+
+        FetchedItem item = answer.Value.Items[0];
+        if (MayLook(item))
+        {
+            return item.Slice;
+        }
+
+        item.Slice.Dispose();
+        return null;
+    }
+
+    /// <summary>Looks through leased batches. The matches in the news lie in the filter's memory.</summary>
+    public void Look(LogSlice slice, BatchFilter filter)
+    {
+        byte[] batches = ArrayPool<byte>.Shared.Rent(slice.Length);
+        slice.CopyTo(0, batches.AsSpan(0, slice.Length));
+        BrokerError? error = filter.Look(batches.AsSpan(0, slice.Length));
+        ArrayPool<byte>.Shared.Return(batches);
+        News.Batches = UnsafeByteOperations.UnsafeWrap(filter.Kept);
+        News.RecordsSearched += filter.Records;
+        News.BytesSearched += filter.Bytes;
+        MoveTo(filter.Next);
+        if (error is not null)
+        {
+            Fail(error with { Message = $"the batch of {_partition} at offset {_next} cannot be searched: {error.Message}" });
+        }
+    }
+
+    /// <summary>Hands the news over, and begins anew.</summary>
+    public SearchResponse TakeNews()
+    {
+        SearchResponse news = News;
+        News = new SearchResponse();
+        news.Partition = asked.Partition;
+        news.NextOffset = _next.Value;
+        return news;
+    }
+
+    private bool MayLook(in FetchedItem item)
+    {
+        if (request.TopicId.Length > 0 && broker.Topics.Find(request.Topic) is { } topic && topic.Id.ToString() != request.TopicId)
+        {
+            Fail(new BrokerError(
+                ErrorCode.UnknownTopicOrPartition, $"topic {ShownValue.Of(request.Topic)} was deleted and created again; search again"));
+            return false;
+        }
+
+        if (item.Error is { Code: ErrorCode.OffsetOutOfRange } && _next < item.LogStart)
+        {
+            Offset start = Offset.Max(_next, Offset.Min(item.LogStart, _until));
+            News.OffsetsDeleted += start - _next;
+            MoveTo(start);
+            return false;
+        }
+
+        if (item.Error is not null)
+        {
+            Fail(item.Error);
+            return false;
+        }
+
+        _until = Offset.Min(_until, item.HighWatermark);
+        MoveTo(_next);
+        if (!IsOver && item.Slice.Length == 0)
+        {
+            Fail(new BrokerError(ErrorCode.OffsetNotAvailable, $"offset {_next} of partition {_partition} cannot be read at the moment"));
+        }
+
+        return !IsOver;
+    }
+
+    private void MoveTo(Offset next)
+    {
+        _next = next;
+        News.Done = next >= _until;
+    }
+
+    private void Fail(BrokerError error)
+    {
+        News.Done = false;
+        News.Error = ErrorMap.ToStatus(error);
+    }
+}

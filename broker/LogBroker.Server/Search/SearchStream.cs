@@ -1,0 +1,175 @@
+using System.Collections.Concurrent;
+using Grpc.Core;
+using LogBroker.Cluster;
+using LogBroker.Protocol;
+using LogBroker.Protocol.V1;
+using LogBroker.Rpc.Server;
+using LogBroker.Storage;
+
+namespace LogBroker.Server;
+
+/// <summary>
+/// One Search call. A few lanes take its partitions from a queue, search one step of each, and put them back. A lane sends outside of its
+/// turn, so a client that does not read holds up nobody else. Owned by its call.
+/// </summary>
+internal sealed class SearchStream : IDisposable
+{
+    /// <summary>Bytes of the log in one step.</summary>
+    private const int StepBytes = 1024 * 1024;
+
+    private static readonly TimeSpan ProgressInterval = TimeSpan.FromMilliseconds(100);
+
+    private readonly SemaphoreSlim _sending = new(1);
+    private readonly ConcurrentQueue<PartitionSearch> _waiting;
+    private readonly SearchTurns _turns;
+    private readonly TimeProvider _time;
+    private readonly RecordMatcher _matcher;
+    private readonly IServerStreamWriter<SearchResponse> _responses;
+    private readonly Throttle _throttle;
+    private readonly CancellationTokenSource _ends;
+    private long _matchesLeft;
+
+    private SearchStream(
+        IBroker broker,
+        SearchTurns turns,
+        TimeProvider time,
+        SearchRequest request,
+        RecordMatcher matcher,
+        IServerStreamWriter<SearchResponse> responses,
+        ServerCallContext context)
+    {
+        _waiting = new(request.Partitions.Select(asked => new PartitionSearch(broker, request, asked) { SentAt = time.GetTimestamp() }));
+        _turns = turns;
+        _time = time;
+        _matcher = matcher;
+        _responses = responses;
+        _throttle = CallPass.Of(context).Throttle;
+        _ends = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, context.Stopping);
+        _matchesLeft = request.Limit == 0 ? long.MaxValue : request.Limit;
+    }
+
+    /// <summary>Runs until all partitions are over, the limit is reached, or the client or the node goes.</summary>
+    public static async Task RunAsync(
+        IBroker broker,
+        SearchTurns turns,
+        TimeProvider time,
+        SearchRequest request,
+        IServerStreamWriter<SearchResponse> responses,
+        ServerCallContext context)
+    {
+        Result<RecordMatcher> matcher = RecordMatcher.Of(request);
+        if ((matcher.Error ?? Check(request) ?? turns.Enter()) is { } error)
+        {
+            ErrorMap.Refuse(context, error);
+            return;
+        }
+
+        try
+        {
+            using var search = new SearchStream(broker, turns, time, request, matcher.Value, responses, context);
+            int lanes = Math.Min(SearchTurns.AtOnce, request.Partitions.Count);
+            await Task.WhenAll(Enumerable.Range(0, lanes).Select(_ => Task.Run(search.RunLaneAsync)));
+        }
+        catch (OperationCanceledException) when (context.Stopping.IsCancellationRequested)
+        {
+            ErrorMap.Refuse(context, new BrokerError(ErrorCode.ShuttingDown, "the node is stopping"));
+        }
+        finally
+        {
+            turns.Leave();
+        }
+    }
+
+    public void Dispose()
+    {
+        _ends.Dispose();
+        _sending.Dispose();
+    }
+
+    private static BrokerError? Check(SearchRequest request)
+    {
+        BrokerError? error = request.Partitions.Count == 0
+            ? ErrorMap.Invalid("partitions", "(empty)", "must name at least one")
+            : ErrorMap.TooMany("partitions", request.Partitions.Count, Limits.PartitionsPerTopicMax)
+                ?? ErrorMap.OutOfRange("limit", request.Limit, 0, long.MaxValue);
+        var named = new HashSet<int>();
+        for (int i = 0; error is null && i < request.Partitions.Count; i++)
+        {
+            SearchPartition one = request.Partitions[i];
+            error = ErrorMap.OutOfRange($"partitions[{i}].from_offset", one.FromOffset, 0, long.MaxValue)
+                ?? ErrorMap.OutOfRange($"partitions[{i}].until_offset", one.UntilOffset, 0, long.MaxValue)
+                ?? (named.Add(one.Partition) ? null : ErrorMap.Invalid($"partitions[{i}].partition", $"{one.Partition}", "is named twice"));
+        }
+
+        return error;
+    }
+
+    private async Task RunLaneAsync()
+    {
+        try
+        {
+            while (Volatile.Read(ref _matchesLeft) > 0 && _waiting.TryDequeue(out PartitionSearch? partition))
+            {
+                using BatchFilter? filter = await StepAsync(partition, _ends.Token);
+                bool isOver = partition.IsOver;
+                if (isOver || !partition.News.Batches.IsEmpty || _time.GetElapsedTime(partition.SentAt) >= ProgressInterval)
+                {
+                    await SendAsync(partition);
+                }
+
+                if (!isOver)
+                {
+                    _waiting.Enqueue(partition);
+                }
+
+                // The thread goes back to the pool, where the calls of producers may wait.
+                await Task.Yield();
+            }
+        }
+        catch
+        {
+            await _ends.CancelAsync();
+            throw;
+        }
+    }
+
+    /// <summary>Searches the next batches of a partition. Returns the filter that holds their matches, if there were batches.</summary>
+    private async Task<BatchFilter?> StepAsync(PartitionSearch partition, CancellationToken cancellation)
+    {
+        await _throttle.WaitAsync(QuotaKeys.ConsumerByteRate, cancellation);
+        await _throttle.WaitAsync(QuotaKeys.RequestPercentage, cancellation);
+        await _turns.WaitAsync(cancellation);
+        try
+        {
+            using LogSlice? slice = await partition.ReadAsync(_throttle.FetchBytesOf(StepBytes), cancellation);
+            if (slice is null)
+            {
+                return null;
+            }
+
+            using Throttle.RequestTimer timed = _throttle.TimeRequest();
+            var filter = new BatchFilter(_matcher, partition.Range, () => Interlocked.Decrement(ref _matchesLeft) >= 0);
+            partition.Look(slice, filter);
+            _throttle.Charge(QuotaKeys.ConsumerByteRate, filter.Bytes);
+            return filter;
+        }
+        finally
+        {
+            _turns.Release();
+        }
+    }
+
+    private async Task SendAsync(PartitionSearch partition)
+    {
+        await _sending.WaitAsync(_ends.Token);
+        try
+        {
+            await _responses.WriteAsync(partition.TakeNews());
+            partition.SentAt = _time.GetTimestamp();
+        }
+        finally
+        {
+            _sending.Release();
+        }
+    }
+}

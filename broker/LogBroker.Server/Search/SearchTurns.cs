@@ -1,0 +1,37 @@
+using System.Threading.Channels;
+using LogBroker.Protocol;
+
+namespace LogBroker.Server;
+
+/// <summary>
+/// Bounds what the searches of a node take from producers and consumers. Few searches run at once, and together they work on few cores:
+/// each step of a search waits for its turn, in order. Thread-safe.
+/// </summary>
+internal sealed class SearchTurns
+{
+    private readonly Channel<bool> _taken = Channel.CreateBounded<bool>(AtOnce);
+    private int _searches;
+
+    /// <summary>How many steps run at once: half the cores, but at least two.</summary>
+    public static int AtOnce => Math.Max(2, Environment.ProcessorCount / 2);
+
+    /// <summary>Counts a search until <see cref="Leave"/>. Null, or the refusal.</summary>
+    public BrokerError? Enter()
+    {
+        if (Interlocked.Increment(ref _searches) <= Limits.SearchesPerNodeMax)
+        {
+            return null;
+        }
+
+        Leave();
+        return new BrokerError(
+            ErrorCode.Busy, $"this node runs {Limits.SearchesPerNodeMax} searches already, which is its limit; try again when one has ended");
+    }
+
+    public void Leave() => Interlocked.Decrement(ref _searches);
+
+    /// <summary>Waits for a turn, which lasts until <see cref="Release"/>.</summary>
+    public ValueTask WaitAsync(CancellationToken cancellation) => _taken.Writer.WriteAsync(true, cancellation);
+
+    public void Release() => _taken.Reader.TryRead(out _);
+}

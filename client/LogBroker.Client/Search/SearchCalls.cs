@@ -1,0 +1,171 @@
+using System.Collections.Concurrent;
+using System.Runtime.CompilerServices;
+using System.Threading.Channels;
+using LogBroker.Protocol;
+using LogBroker.Protocol.V1;
+using LogBroker.Rpc;
+
+namespace LogBroker.Client;
+
+/// <summary>
+/// The calls of one search: one to each leader, all at once. What a round of calls leaves undone is asked of the new leaders in the next
+/// one, from the offsets that the last responses named.
+/// </summary>
+internal sealed class SearchCalls
+{
+    private static readonly Method<SearchRequest, SearchResponse> Search =
+        Method.Create(MethodType.ServerStreaming, ServiceNames.Consumer, "Search", SearchRequest.Parser, SearchResponse.Parser);
+
+    private readonly Channel<SearchResponse> _responses = Channel.CreateBounded<SearchResponse>(2);
+    private readonly BrokerCalls _calls;
+    private readonly MetadataCache _metadata;
+
+    /// <summary>The request without its partitions.</summary>
+    private readonly SearchRequest _question;
+    private readonly ConcurrentDictionary<int, SearchPartition> _open;
+    private volatile bool _hasMoved;
+
+    private SearchCalls(BrokerCalls calls, MetadataCache metadata, SearchRequest request)
+    {
+        _calls = calls;
+        _metadata = metadata;
+        _question = request.Clone();
+        _open = new(_question.Partitions.ToDictionary(static p => p.Partition));
+        _question.Partitions.Clear();
+    }
+
+    /// <summary>The responses for all partitions of the request. The calls end when the enumeration does.</summary>
+    public static async IAsyncEnumerable<SearchResponse> RunAsync(
+        BrokerCalls calls, MetadataCache metadata, SearchRequest request, [EnumeratorCancellation] CancellationToken cancellation)
+    {
+        var search = new SearchCalls(calls, metadata, request);
+        using var ends = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        Task rounds = search.RunRoundsAsync(ends.Token);
+        try
+        {
+            await foreach (SearchResponse response in search._responses.Reader.ReadAllAsync(cancellation).ConfigureAwait(false))
+            {
+                yield return response;
+            }
+        }
+        finally
+        {
+            await ends.CancelAsync().ConfigureAwait(false);
+            await rounds.ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Never throws: a failure ends the responses.</summary>
+    private async Task RunRoundsAsync(CancellationToken cancellation)
+    {
+        TimeProvider time = _calls.Options.TimeProvider;
+        try
+        {
+            long begin = time.GetTimestamp();
+            for (int attempt = 1; !_open.IsEmpty; attempt++)
+            {
+                var story = new CallStory(Topic: _question.Topic, Attempts: attempt, Elapsed: time.GetElapsedTime(begin));
+                LogBrokerException?[] failures = await Task.WhenAll(_open.Values
+                    .OrderBy(static p => p.Partition)
+                    .GroupBy(p => _metadata.LeaderOf(_question.Topic, p.Partition)?.Server)
+                    .Select(some => AskAsync([.. some], story with { Endpoint = some.Key }, cancellation))).ConfigureAwait(false);
+                if (_hasMoved)
+                {
+                    (begin, attempt, _hasMoved) = (time.GetTimestamp(), 1, false);
+                }
+
+                if (!_open.IsEmpty)
+                {
+                    LogBrokerException failure = failures.FirstOrDefault(static f => f is not null)
+                        ?? new LogBrokerException(ErrorCode.OffsetNotAvailable, "the broker ended the search before its end");
+                    await OffsetLookup.WaitOrThrowAsync(_calls, failure, begin, attempt, cancellation).ConfigureAwait(false);
+                    await _metadata.RefreshAsync(_question.Topic, cancellation, isElsewhere: true).ConfigureAwait(false);
+                }
+            }
+
+            _responses.Writer.TryComplete();
+        }
+        catch (Exception e)
+        {
+            _responses.Writer.TryComplete(e);
+        }
+    }
+
+    /// <summary>One call. Returns why it left partitions open, if it says so.</summary>
+    private async Task<LogBrokerException?> AskAsync(SearchPartition[] partitions, CallStory story, CancellationToken cancellation)
+    {
+        if (story.Endpoint is not { } server)
+        {
+            return Judge(_metadata.NoLeader(new TopicPartition(_question.Topic, partitions[0].Partition)));
+        }
+
+        SearchRequest request = _question.Clone();
+        request.Partitions.Add(partitions.Select(static p => p.Clone()));
+        LogBrokerException? failure = null;
+        try
+        {
+            using AsyncServerStreamingCall<SearchResponse> call = _calls.Channels.For(server, ChannelUse.Fetch).ServerStreaming(
+                Search, request, new CallOptions(cancellationToken: cancellation));
+            while (await call.ResponseStream.MoveNext(cancellation).ConfigureAwait(false))
+            {
+                failure = await TakeAsync(call.ResponseStream.Current, story, cancellation).ConfigureAwait(false) ?? failure;
+            }
+
+            return failure;
+        }
+        catch (RpcException e)
+        {
+            cancellation.ThrowIfCancellationRequested();
+            failure = e.StatusCode == StatusCode.Unimplemented ? TooOld(server, e) : CallErrors.ToException(e, story);
+            if (failure is ServerUnreachableException)
+            {
+                _calls.Servers.Failed(server);
+            }
+
+            return Judge(failure);
+        }
+    }
+
+    private async ValueTask<LogBrokerException?> TakeAsync(SearchResponse response, CallStory story, CancellationToken cancellation)
+    {
+        await _responses.Writer.WriteAsync(response, cancellation).ConfigureAwait(false);
+        SearchPartition partition = _open[response.Partition];
+        if (response.Done || response.NextOffset > partition.FromOffset)
+        {
+            _hasMoved = true;
+            partition.FromOffset = response.NextOffset;
+        }
+
+        if (response.Done)
+        {
+            _open.TryRemove(response.Partition, out _);
+        }
+
+        if (response.Error is not { Code: not 0 } status)
+        {
+            return null;
+        }
+
+        LogBrokerException refusal = CallErrors.ToException(status, story with { Partition = response.Partition });
+        _metadata.TakeHint(_question.Topic, response.Partition, refusal);
+        return Judge(refusal);
+    }
+
+    /// <summary>A failure that is for good ends the responses at once, not when the other calls are over.</summary>
+    private LogBrokerException Judge(LogBrokerException failure)
+    {
+        if (!failure.IsRetriable)
+        {
+            _responses.Writer.TryComplete(failure);
+        }
+
+        return failure;
+    }
+
+    private LogBrokerException TooOld(string server, RpcException cause) => new(
+        ErrorCode.UnsupportedVersion, $"the broker at {server} is too old to search; upgrade it, or read the topic and filter it yourself", cause)
+    {
+        Topic = _question.Topic,
+        Endpoint = server,
+    };
+}

@@ -1,0 +1,170 @@
+using System.Buffers.Binary;
+
+namespace LogBroker.Protocol;
+
+/// <summary>Which records a <see cref="BatchFilter"/> looks at.</summary>
+/// <param name="From">The first offset.</param>
+/// <param name="Until">The offset behind the last one.</param>
+/// <param name="FirstMs">The earliest timestamp.</param>
+/// <param name="LastMs">The latest timestamp, which is included.</param>
+public readonly record struct RecordRange(Offset From, Offset Until, long FirstMs, long LastMs);
+
+/// <summary>
+/// Looks once through batches of a log, and copies the records that match into uncompressed batches with gaps, as compaction leaves them.
+/// The records of a batch are walked only when its bytes may hold a match. Allocates nothing per record. Not thread-safe.
+/// </summary>
+/// <param name="matcher">Chooses the records.</param>
+/// <param name="range">Those that it is asked about.</param>
+/// <param name="mayKeep">Asked before each match is kept; false ends the look in front of that record.</param>
+public sealed class BatchFilter(IRecordMatcher matcher, RecordRange range, Func<bool> mayKeep) : IDisposable
+{
+    /// <summary>
+    /// A look ends when it has seen so many inflated bytes, and in front of a record that would make its matches larger. So its time
+    /// and its matches are bounded, however well the log is compressed.
+    /// </summary>
+    private const int BytesPerLook = 8 * 1024 * 1024;
+
+    private readonly RecordMemory _inflated = new();
+    private readonly RecordMemory _kept = new();
+    private long _inflatedBytes;
+
+    /// <summary>The matches; good until the disposal.</summary>
+    public ReadOnlyMemory<byte> Kept => _kept.Written;
+
+    /// <summary>Everything in front of this offset was looked at.</summary>
+    public Offset Next { get; private set; } = range.From;
+
+    /// <summary>How many records between the offsets were looked at.</summary>
+    public long Records { get; private set; }
+
+    /// <summary>How many bytes of batches were looked at, as they are stored.</summary>
+    public int Bytes { get; private set; }
+
+    /// <summary>Looks through whole batches whose checksums were checked. It may end early: <see cref="Next"/> tells.</summary>
+    /// <returns>Null, or why the batch at <see cref="Next"/> cannot be read.</returns>
+    public BrokerError? Look(ReadOnlySpan<byte> batches)
+    {
+        while (Bytes < batches.Length && Next < range.Until && _inflatedBytes < BytesPerLook)
+        {
+            if (RecordBatch.TryParse(batches[Bytes..], int.MaxValue, out RecordBatch batch) != BatchFault.None)
+            {
+                return BatchErrors.Corrupt(0, "its header is damaged");
+            }
+
+            Offset end = Offset.Max(Next, Offset.Min(batch.NextOffset, range.Until));
+            if (LookAt(batch, end) is { } error)
+            {
+                return error;
+            }
+
+            if (Next < end)
+            {
+                break;
+            }
+
+            Bytes += batch.TotalBytes;
+        }
+
+        return null;
+    }
+
+    /// <inheritdoc/>
+    public void Dispose()
+    {
+        _inflated.Dispose();
+        _kept.Dispose();
+    }
+
+    private BrokerError? LookAt(RecordBatch batch, Offset end)
+    {
+        if (batch.IsControl || batch.IsEmpty)
+        {
+            Next = end;
+            return null;
+        }
+
+        int bytesMax = InflationBounds.Of(batch.Records.Length, InflationBounds.BytesMax);
+        if (RecordCodecs.Open(batch, bytesMax, _inflated, out ReadOnlySpan<byte> records) is { } error)
+        {
+            return error;
+        }
+
+        _inflatedBytes += records.Length;
+        bool isWhole = batch.BaseOffset >= Next && batch.NextOffset == end;
+        if (isWhole && !matcher.MayMatch(records))
+        {
+            Records += batch.RecordsCount;
+            Next = end;
+            return null;
+        }
+
+        return Walk(batch, records, end);
+    }
+
+    private BrokerError? Walk(RecordBatch batch, ReadOnlySpan<byte> records, Offset end)
+    {
+        BrokerError? error = null;
+        Offset baseOffset = batch.BaseOffset;
+        int keptAt = _kept.Length;
+        int keptCount = 0;
+        for (int at = 0, index = 0; at < records.Length; index++)
+        {
+            RecordFault fault = RecordLayout.TryRead(records, at, int.MaxValue, out RecordLayout layout, out _);
+            Offset offset = baseOffset + layout.OffsetDelta;
+            if (fault != RecordFault.None)
+            {
+                error = BatchErrors.Record(fault, index, BatchHeader.Bytes);
+                end = Next;
+                break;
+            }
+
+            ReadOnlySpan<byte> record = records[at..layout.End];
+            at = layout.End;
+            if (offset < Next || offset >= end)
+            {
+                continue;
+            }
+
+            if (matcher.MayMatch(record) && matcher.Matches(new RecordParts(records, layout)) && IsInTime(batch, layout))
+            {
+                if ((_kept.Length > 0 && _kept.Length + record.Length > BytesPerLook) || !mayKeep())
+                {
+                    end = offset;
+                    break;
+                }
+
+                _kept.Write(keptCount++ == 0 ? batch.Bytes[..BatchHeader.Bytes] : []);
+                _kept.Write(record);
+            }
+
+            Records++;
+            Next = offset + 1;
+        }
+
+        Next = end;
+        if (keptCount > 0)
+        {
+            Seal(_kept.Written.Span[keptAt..], keptCount);
+        }
+
+        return error;
+    }
+
+    private bool IsInTime(RecordBatch batch, in RecordLayout layout)
+    {
+        long timestampMs = batch.TimestampType == TimestampType.LogAppendTime
+            ? batch.MaxTimestampMs
+            : unchecked(batch.BaseTimestampMs + layout.TimestampDeltaMs);
+        return timestampMs >= range.FirstMs && timestampMs <= range.LastMs;
+    }
+
+    /// <summary>Makes the header that was copied true for the records behind it.</summary>
+    private static void Seal(Span<byte> batch, int recordsCount)
+    {
+        int attributes = new RecordBatch(batch).Attributes & ~BatchHeader.CodecMask;
+        BinaryPrimitives.WriteInt32BigEndian(batch[BatchHeader.BatchLengthAt..], batch.Length - BatchHeader.LengthPrefixBytes);
+        BinaryPrimitives.WriteUInt16BigEndian(batch[BatchHeader.AttributesAt..], (ushort)attributes);
+        BinaryPrimitives.WriteInt32BigEndian(batch[BatchHeader.RecordsCountAt..], recordsCount);
+        BinaryPrimitives.WriteUInt32BigEndian(batch[BatchHeader.CrcAt..], Crc32C.Compute(batch[BatchHeader.CrcCoverageAt..]));
+    }
+}

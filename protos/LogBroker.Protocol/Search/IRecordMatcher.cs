@@ -1,0 +1,62 @@
+namespace LogBroker.Protocol;
+
+/// <summary>Chooses the records that a <see cref="BatchFilter"/> keeps.</summary>
+public interface IRecordMatcher
+{
+    /// <summary>A quick look at the bytes of one record or of many. False only when none of them can match.</summary>
+    bool MayMatch(ReadOnlySpan<byte> records);
+
+    /// <summary>True when the record matches.</summary>
+    bool Matches(in RecordParts record);
+}
+
+/// <summary>Key, value and headers of a record, in place. Lives as long as the bytes of its batch.</summary>
+public readonly ref struct RecordParts
+{
+    private readonly ReadOnlySpan<byte> _records;
+    private readonly RecordLayout _layout;
+
+    internal RecordParts(ReadOnlySpan<byte> records, scoped in RecordLayout layout)
+    {
+        _records = records;
+        _layout = layout;
+    }
+
+    /// <summary>The key.</summary>
+    public OptionalBytes Key => HeaderCursor.PartOf(_records, _layout.Key);
+
+    /// <summary>The value.</summary>
+    public OptionalBytes Value => HeaderCursor.PartOf(_records, _layout.Value);
+
+    /// <summary>A cursor in front of the first header.</summary>
+    public HeaderCursor Headers => new(_records, _layout.HeadersAt, _layout.HeadersCount);
+}
+
+/// <summary>Walks over the headers of a record without allocating.</summary>
+public ref struct HeaderCursor
+{
+    private readonly ReadOnlySpan<byte> _records;
+    private int _at;
+    private int _left;
+    private BytesAt _name;
+    private BytesAt _value;
+
+    internal HeaderCursor(ReadOnlySpan<byte> records, int at, int count)
+    {
+        _records = records;
+        _at = at;
+        _left = count;
+    }
+
+    /// <summary>The name of the current header, as UTF-8.</summary>
+    public readonly ReadOnlySpan<byte> Name => PartOf(_records, _name).Span;
+
+    /// <summary>Its value.</summary>
+    public readonly OptionalBytes Value => PartOf(_records, _value);
+
+    /// <summary>Goes to the next header; false behind the last one.</summary>
+    public bool MoveNext() => _left-- > 0 && BytesAt.TryRead(_records, ref _at, out _name) && BytesAt.TryRead(_records, ref _at, out _value);
+
+    internal static OptionalBytes PartOf(ReadOnlySpan<byte> records, BytesAt part) =>
+        part.IsNull ? OptionalBytes.Null : records.Slice(part.Start, part.Length);
+}

@@ -1,0 +1,93 @@
+using System.Text;
+
+namespace LogBroker.Protocol;
+
+/// <summary>The part of a record that a condition looks at.</summary>
+public enum SearchPart
+{
+    /// <summary>The key.</summary>
+    Key,
+
+    /// <summary>The value.</summary>
+    Value,
+
+    /// <summary>The values of the headers with one name.</summary>
+    Header,
+}
+
+/// <summary>What a condition asks of a field.</summary>
+public enum SearchOperator
+{
+    /// <summary><c>exists</c>; negated, <c>missing</c>.</summary>
+    Exists,
+
+    /// <summary><c>=</c>; negated, <c>!=</c>.</summary>
+    Equal,
+
+    /// <summary><c>contains</c>; negated, <c>!contains</c>.</summary>
+    Contains,
+
+    /// <summary><c>&lt;</c>, of numbers.</summary>
+    Less,
+
+    /// <summary><c>&lt;=</c>, of numbers.</summary>
+    LessOrEqual,
+
+    /// <summary><c>&gt;</c>, of numbers.</summary>
+    Greater,
+
+    /// <summary><c>&gt;=</c>, of numbers.</summary>
+    GreaterOrEqual,
+}
+
+/// <summary>One step of the path to a JSON field.</summary>
+/// <param name="Name">A member of an object; null for a step into an array.</param>
+/// <param name="Index">An element of an array, from 0; null for any.</param>
+public readonly record struct SearchStep(string? Name, int? Index);
+
+/// <summary>
+/// One condition of a search, such as <c>key = k1</c>, <c>header.source contains web</c>, <c>value.items[0].price &gt;= 9.5</c> or
+/// <c>value.error exists</c>. Immutable.
+/// </summary>
+public sealed record SearchCondition
+{
+    internal SearchCondition()
+    {
+    }
+
+    /// <summary>The part of the record.</summary>
+    public SearchPart Part { get; internal init; }
+
+    /// <summary>The name of the header; empty for the other parts.</summary>
+    public string HeaderName { get; internal init; } = "";
+
+    /// <summary>The way to a field of the part's JSON; empty for the whole part.</summary>
+    public IReadOnlyList<SearchStep> Path { get; internal init; } = [];
+
+    /// <summary>What is asked.</summary>
+    public SearchOperator Operator { get; internal init; }
+
+    /// <summary>True when the condition holds for exactly the records for which <see cref="Operator"/> does not.</summary>
+    public bool IsNegated { get; internal init; }
+
+    /// <summary>What the field is compared with: text as UTF-8, or the bytes after <c>hex:</c>.</summary>
+    public ReadOnlyMemory<byte> Operand { get; internal init; }
+
+    /// <summary>True when the operand was written as <c>hex:</c>.</summary>
+    public bool IsBinary { get; internal init; }
+
+    /// <summary>Parses one condition, or several with <c>and</c> between them. Blank text has none.</summary>
+    /// <exception cref="SearchSyntaxException">It says what is wrong, and where.</exception>
+    public static IReadOnlyList<SearchCondition> Parse(string text)
+    {
+        ArgumentNullException.ThrowIfNull(text);
+        return new ConditionParser(text).ReadAll();
+    }
+
+    /// <summary>Any text in quotes, for use as an operand or a name in a condition.</summary>
+    public static string Quote(string text)
+    {
+        ArgumentNullException.ThrowIfNull(text);
+        return new StringBuilder(text).Replace("\\", "\\\\").Replace("\"", "\\\"").Insert(0, '"').Append('"').ToString();
+    }
+}

@@ -1,0 +1,22 @@
+namespace LogBroker.Protocol;
+
+/// <summary>A condition of a search cannot be parsed.</summary>
+public sealed class SearchSyntaxException : FormatException
+{
+    internal SearchSyntaxException(string text, int index, string problem)
+        : base($"condition {ShownValue.Of(text)}, at {(index < text.Length ? $"character {index + 1}" : "its end")}: {problem}")
+    {
+        Text = text;
+        Index = index;
+        Problem = problem;
+    }
+
+    /// <summary>What was parsed.</summary>
+    public string Text { get; }
+
+    /// <summary>Where the fault is in <see cref="Text"/>, from 0; its length when something is missing at the end.</summary>
+    public int Index { get; }
+
+    /// <summary>What is wrong there, and what to write instead.</summary>
+    public string Problem { get; }
+}
