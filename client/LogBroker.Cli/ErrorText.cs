@@ -114,7 +114,7 @@ internal static class ErrorText
         operation = (operation, context.Arguments.CommandResult.Command.Name) switch
         {
             (AccessOperation.Describe, "produce") => AccessOperation.Write,
-            (AccessOperation.Describe, "consume" or "get" or "scan") => AccessOperation.Read,
+            (AccessOperation.Describe, "consume" or "search" or "get" or "scan") => AccessOperation.Read,
             _ => operation,
         };
         string what = resource == AccessResource.Cluster ? "--cluster" : $"--{RuleOptions.Word(resource)} {RepeatedCommand.Quoted(name)}";

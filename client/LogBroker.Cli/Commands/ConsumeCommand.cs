@@ -11,7 +11,8 @@ internal static class ConsumeCommand
     /// <summary>A service should wait for ever when no broker answers, but a person or a script should be told.</summary>
     private static readonly TimeSpan UnreachableMax = TimeSpan.FromMinutes(2);
 
-    private const string Help =
+    /// <summary>Positions and formats, which <c>search</c> shares.</summary>
+    public const string Help =
         """
         Positions (--from, --until):
           start (earliest), end (latest), 47 (an offset), +10 (behind the start), -10 (in front of the end), @-1h (ago: ms s m h d w),
@@ -121,7 +122,8 @@ internal static class ConsumeCommand
             : throw CliException.Usage($"--session-timeout: {text} is not above 0 and at most 30m");
     }
 
-    private static RecordSink Sink(CommandContext context, string? format, string? delimiter, string? keyDelimiter, bool showsTopic)
+    /// <summary>The writer of records that -f, -D, -K and -o ask for.</summary>
+    public static RecordSink Sink(CommandContext context, string? format, string? delimiter, string? keyDelimiter, bool showsTopic)
     {
         bool hasDelimiter = delimiter is not null || keyDelimiter is not null;
         if ((format is not null && hasDelimiter) || (context.HasOutputFormat && (format is not null || hasDelimiter)))

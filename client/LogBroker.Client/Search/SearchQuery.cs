@@ -1,8 +1,11 @@
+using System.Collections.ObjectModel;
 using LogBroker.Protocol;
 
 namespace LogBroker.Client;
 
-/// <summary>What a search looks for, and where. A record matches when the text and all conditions hold; without any, every record does.</summary>
+/// <summary>
+/// What a search looks for, and where. A record matches when the text and all conditions hold; without any, every record does.
+/// </summary>
 public sealed record SearchQuery
 {
     /// <summary>
@@ -23,6 +26,9 @@ public sealed record SearchQuery
     /// <summary>Where to begin, in every partition. An offset outside of a partition means its nearest end. Default: the start.</summary>
     public Position From { get; init; }
 
+    /// <summary>Offsets to begin at, by partition, in the place of <see cref="From"/>.</summary>
+    public IReadOnlyDictionary<int, long> FromOffsets { get; init; } = ReadOnlyDictionary<int, long>.Empty;
+
     /// <summary>
     /// Where to end, in every partition; at the latest where it ends when the search begins, which is the default. A time selects the
     /// records with an earlier timestamp (and, when <see cref="From"/> is a time, not before that one), in whatever order they lie.
@@ -39,8 +45,10 @@ public sealed record SearchQuery
     {
         ArgumentNullException.ThrowIfNull(Text);
         ArgumentNullException.ThrowIfNull(Where);
-        Check.Range(Text.Length, 0, Limits.SearchTextCharsMax, "the length of " + nameof(Text));
-        Check.Range(Where.Sum(static where => SearchCondition.Parse(where).Count), 0, Limits.SearchConditionsMax, "the number of conditions");
+        ArgumentNullException.ThrowIfNull(FromOffsets);
+        Check.Range(Text.Length, 0, Limits.SearchTextCharsMax, "the length of the text");
+        int conditions = Where.Sum(static where => SearchCondition.Parse(where).Count);
+        Check.Range(conditions, 0, Limits.SearchConditionsMax, "the number of conditions");
         Check.Range(Limit ?? 1, 1, long.MaxValue, nameof(Limit));
     }
 }

@@ -47,16 +47,10 @@ internal sealed class TopicSearch(BrokerCalls calls, MetadataCache metadata, str
     {
         TopicMetadata known = await metadata.RefreshAsync(topic, cancellation).ConfigureAwait(false);
         int[] partitions = [.. query.Partitions?.Distinct() ?? known.Partitions.Select(static p => p.Partition)];
-        bool isFromOffset = query.From.Kind == PositionKind.Offset;
-        bool isUntilOffset = query.Until.Kind == PositionKind.Offset;
-        bool isUntilTime = query.Until.Kind == PositionKind.Timestamp;
-
-        // The end comes first: a time that no record has reached means the end, and must not come to lie in front of it.
-        var lookup = new OffsetLookup(calls, metadata);
-        IReadOnlyList<ListedOffset> ends = await lookup.ListAsync(
-            topic, isUntilOffset || isUntilTime ? Position.End : query.Until, partitions, cancellation).ConfigureAwait(false);
-        IReadOnlyList<ListedOffset> starts = await lookup.ListAsync(
-            topic, isFromOffset ? Position.Start : query.From, partitions, cancellation).ConfigureAwait(false);
+        foreach (int partition in partitions.Concat(query.FromOffsets.Keys))
+        {
+            OffsetLookup.CheckPartition(known, partition);
+        }
 
         var request = new SearchRequest
         {
@@ -67,20 +61,39 @@ internal sealed class TopicSearch(BrokerCalls calls, MetadataCache metadata, str
             IgnoreCase = query.IgnoreCase,
             Limit = query.Limit ?? 0,
         };
-        if (isUntilTime)
+        if (query.Until.Kind == PositionKind.Timestamp)
         {
             (request.FromTimestampMs, request.UntilTimestampMs) = TimeWindow.Of(query.From, query.Until);
         }
 
-        request.Partitions.Add(partitions
+        request.Partitions.Add(await RangesAsync(partitions, cancellation).ConfigureAwait(false));
+        return request;
+    }
+
+    /// <summary>Offsets are not looked up, for the broker would refuse those outside of a partition: they are cut to its ends.</summary>
+    private async Task<IEnumerable<SearchPartition>> RangesAsync(int[] partitions, CancellationToken cancellation)
+    {
+        long untilOffset = query.Until.Kind == PositionKind.Offset ? query.Until.Value : long.MaxValue;
+        Position until = query.Until.Kind is PositionKind.Offset or PositionKind.Timestamp ? Position.End : query.Until;
+        long? FromOffsetOf(int partition) =>
+            query.FromOffsets.TryGetValue(partition, out long offset) ? offset
+            : query.From.Kind == PositionKind.Offset ? query.From.Value
+            : null;
+
+        // The ends come first: a time that no record has reached means the end, and must not come to lie in front of it.
+        var lookup = new OffsetLookup(calls, metadata);
+        IReadOnlyList<ListedOffset> ends = await lookup.ListAsync(topic, until, partitions, cancellation).ConfigureAwait(false);
+        IReadOnlyList<ListedOffset> starts = await lookup.ListAsync(
+            [.. partitions.Select(p => (new TopicPartition(topic, p), FromOffsetOf(p) is null ? query.From : Position.Start))],
+            cancellation).ConfigureAwait(false);
+        return partitions
             .Select((partition, i) => new SearchPartition
             {
                 Partition = partition,
-                FromOffset = Math.Max(starts[i].Offset, isFromOffset ? query.From.Value : 0),
-                UntilOffset = Math.Min(ends[i].Offset, isUntilOffset ? query.Until.Value : long.MaxValue),
+                FromOffset = Math.Max(starts[i].Offset, FromOffsetOf(partition) ?? 0),
+                UntilOffset = Math.Min(ends[i].Offset, untilOffset),
             })
-            .Where(static range => range.FromOffset < range.UntilOffset));
-        return request;
+            .Where(static range => range.FromOffset < range.UntilOffset);
     }
 
     private IEnumerable<ConsumedRecord> MatchesOf(SearchResponse response)

@@ -1,0 +1,147 @@
+using System.CommandLine;
+using LogBroker.Client;
+using LogBroker.Protocol;
+
+namespace LogBroker.Cli;
+
+/// <summary><c>search</c>: its options; <see cref="SearchRun"/> does the work.</summary>
+internal static class SearchCommand
+{
+    /// <summary>How much of a condition is shown on each side of a fault.</summary>
+    private const int ShownChars = 36;
+
+    private const string Help =
+        """
+        Conditions (--where); 'and' joins several:
+          FIELD = X, FIELD != X, FIELD contains X, FIELD !contains X, FIELD < N (also <=, >, >=), FIELD exists, FIELD missing
+          FIELD is key, value, header.NAME, or a JSON field: value.customer.name, value.items[0].sku, key.id, value."a name".
+          An array stands for any of its elements. X is a word, "text in quotes", or bytes such as hex:00ff.
+
+        """;
+
+    /// <summary>The command.</summary>
+    public static CliCommand Create()
+    {
+        var words = new Words();
+        return new CliCommand("search", "Find records by text or by conditions; the brokers do the looking.")
+        {
+            Arguments = { words.Topic, words.Text },
+            Options =
+            {
+                words.Where, words.IgnoreCase, words.From, words.Until, words.Partitions, words.Count, words.Format, words.Delimiter,
+                words.KeyDelimiter,
+            },
+            Examples =
+            [
+                ("search orders 'A-4711'", "text in the key, the value or a header"),
+                ("search orders refund -i --from @-1h", "in any case, in the last hour"),
+                ("search orders --where 'key = customer-7'", "all records of a key"),
+                ("search orders -w 'value.total > 100 and header.source = web' -n 10", "by a JSON field and a header; ten at most"),
+                ("search orders -w 'value.error exists' -o jsonl", "with partition, offset, time and headers"),
+            ],
+            Details = Help + ConsumeCommand.Help,
+            Run = (context, ct) => RunAsync(context, words, ct),
+        };
+    }
+
+    private static Task<ExitCode> RunAsync(CommandContext context, Words words, CancellationToken ct)
+    {
+        ParseResult arguments = context.Arguments;
+        string topic = arguments.GetRequiredValue(words.Topic);
+        string text = arguments.GetValue(words.Text) ?? "";
+        string[] where = arguments.GetRequiredValue(words.Where);
+        CheckQuestion(topic, text, where);
+
+        string? from = arguments.GetValue(words.From);
+        string? until = arguments.GetValue(words.Until);
+        ConsumePlan plan = ConsumePlan.Parse(from, until, arguments.GetRequiredValue(words.Partitions), follows: false, context.Host.Time);
+        ZoneNote.Write(context, "--from", from);
+        ZoneNote.Write(context, "--until", until);
+        var query = new SearchQuery
+        {
+            Text = text,
+            Where = where,
+            IgnoreCase = arguments.GetValue(words.IgnoreCase),
+            From = plan.From,
+            FromOffsets = plan.Offsets,
+            Until = plan.Until ?? Position.End,
+            Partitions = plan.ReadsOthers ? plan.Partitions : [.. plan.Offsets.Keys.Where(p => plan.Partitions?.Contains(p) ?? true)],
+            Limit = arguments.GetValue(words.Count),
+        };
+        RecordSink sink = ConsumeCommand.Sink(
+            context,
+            arguments.GetValue(words.Format),
+            arguments.GetValue(words.Delimiter),
+            arguments.GetValue(words.KeyDelimiter),
+            showsTopic: false);
+        return new SearchRun(context, topic, query, sink).RunAsync(ct);
+    }
+
+    private static void CheckQuestion(string topic, string text, string[] where)
+    {
+        int conditions = where.Sum(CountConditions);
+        if (text.Length == 0 && conditions == 0)
+        {
+            throw CliException.Usage(
+                "nothing to look for: give a text or --where", $"all records are shown by: logbroker consume {RepeatedCommand.Quoted(topic)}");
+        }
+
+        if (text.Length > Limits.SearchTextCharsMax)
+        {
+            throw CliException.Usage(
+                $"the text has {text.Length} characters; at most {Limits.SearchTextCharsMax} are allowed", "search for a part of it");
+        }
+
+        if (conditions > Limits.SearchConditionsMax)
+        {
+            throw CliException.Usage($"--where: there are {conditions} conditions; at most {Limits.SearchConditionsMax} are allowed");
+        }
+    }
+
+    private static int CountConditions(string where)
+    {
+        try
+        {
+            return SearchCondition.Parse(where).Count;
+        }
+        catch (SearchSyntaxException e)
+        {
+            string before = OutputText.Visible(e.Index > ShownChars ? "…" + where[(e.Index - ShownChars)..e.Index] : where[..e.Index]);
+            string after = OutputText.Visible(where.Length - e.Index > ShownChars ? where.Substring(e.Index, ShownChars) + "…" : where[e.Index..]);
+            throw CliException.Usage($"--where: {e.Problem}\n  {before}{after}\n  {new string(' ', before.Length)}^");
+        }
+    }
+
+    /// <summary>What may stand on the command line.</summary>
+    private sealed class Words
+    {
+        public Argument<string> Topic { get; } = Options.Topic();
+
+        public Argument<string?> Text { get; } = new("text")
+        {
+            HelpName = "TEXT",
+            Description = "Text in the key, the value or a header; no pattern. Put -- in front of text that begins with a dash.",
+            Arity = ArgumentArity.ZeroOrOne,
+        };
+
+        public Option<string[]> Where { get; } = Options.Many("--where", "-w", "CONDITION", "Must hold for a record; see below.");
+
+        public Option<bool> IgnoreCase { get; } = Options.Switch("--ignore-case", "-i", "Upper and lower case are the same.");
+
+        public Option<string?> From { get; } = Options.Text("--from", null, "POSITION", "Where to begin. Default: start.");
+
+        public Option<string?> Until { get; } = Options.Text("--until", null, "POSITION", "Where to end. Default: the end as it is now.");
+
+        public Option<string[]> Partitions { get; } = Options.Many("--partition", "-p", "N", "Only these partitions: 0, 0,2 or 0-5.");
+
+        public Option<long?> Count { get; } = Options.Number("--count", "-n", "N", "Stop after so many matches.", 1);
+
+        public Option<string?> Format { get; } = Options.Text("--format", "-f", "FORMAT", "How to write a record; see below.");
+
+        public Option<string?> Delimiter { get; } =
+            Options.Text("--delimiter", "-D", "DELIM", "What to write behind each record. Default: \\n.");
+
+        public Option<string?> KeyDelimiter { get; } =
+            Options.Text("--key-delimiter", "-K", "DELIM", "Write the key and this in front of the value.");
+    }
+}

@@ -1,0 +1,133 @@
+using LogBroker.Client;
+using LogBroker.Protocol;
+
+namespace LogBroker.Cli;
+
+/// <summary>One run of <c>search</c>: matches go to stdout; progress, and at the end what was searched, to stderr.</summary>
+internal sealed class SearchRun(CommandContext context, string topic, SearchQuery query, RecordSink sink)
+{
+    private readonly Lock _lock = new();
+
+    /// <summary>The newest one. The timer of the progress line reads it too.</summary>
+    private SearchProgress Progress
+    {
+        get
+        {
+            lock (_lock)
+            {
+                return field;
+            }
+        }
+
+        set
+        {
+            lock (_lock)
+            {
+                field = value;
+            }
+        }
+    }
+
+    /// <summary>Searches until the end, the count, or the interruption.</summary>
+    public async Task<ExitCode> RunAsync(CancellationToken ct)
+    {
+        await using LogBrokerClient client = context.CreateLastingClient();
+        long begin = context.Host.Time.GetTimestamp();
+        using ProgressLine? line = ProgressLine.Start(context, () => (Progress.Fraction, SoFar(Progress)));
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        await using var watch = new StdoutWatch(context.Host, stop);
+        try
+        {
+            await WriteMatchesAsync(client, context.Host.StdoutIsTerminal ? line : null, stop.Token);
+        }
+        catch (OperationCanceledException) when (watch.ReaderHasGone)
+        {
+            throw new BrokenPipeException();
+        }
+        catch (OperationCanceledException) when (ct.IsCancellationRequested)
+        {
+            line?.Dispose();
+            sink.Complete();
+            context.Note("stopped: " + SoFar(Progress));
+            return ExitCode.Interrupted;
+        }
+        catch (LogBrokerException) when (Progress.RecordsTotal > 0)
+        {
+            line?.Dispose();
+            sink.Flush();
+            context.Note("not finished: " + SoFar(Progress));
+            throw;
+        }
+
+        line?.Dispose();
+        sink.Complete();
+        WriteSummary(Progress, context.Host.Time.GetElapsedTime(begin));
+        return ExitCode.Ok;
+    }
+
+    private static string Matches(long count) => $"{HumanSize.Count(count)} {(count == 1 ? "match" : "matches")}";
+
+    private static string SoFar(SearchProgress progress) =>
+        $"{Matches(progress.Matches)} in {HumanSize.Count(progress.RecordsSearched)} of {HumanSize.Counted(progress.RecordsTotal, "record")}";
+
+    private static bool IsCondition(string text)
+    {
+        try
+        {
+            return SearchCondition.Parse(text).Count > 0;
+        }
+        catch (SearchSyntaxException)
+        {
+            return false;
+        }
+    }
+
+    /// <param name="client">The client.</param>
+    /// <param name="shared">The progress line when it shares a terminal with the matches, and must make room for them.</param>
+    /// <param name="ct">Ends it.</param>
+    private async Task WriteMatchesAsync(LogBrokerClient client, ProgressLine? shared, CancellationToken ct)
+    {
+        await using IAsyncEnumerator<SearchEvent> events = client.SearchEventsAsync(topic, query, ct).GetAsyncEnumerator(ct);
+        bool isPending = false;
+        while (true)
+        {
+            ValueTask<bool> moving = events.MoveNextAsync();
+            if (isPending && !moving.IsCompleted)
+            {
+                shared?.Clear();
+                sink.Flush();
+                isPending = false;
+            }
+
+            if (!await moving)
+            {
+                return;
+            }
+
+            Progress = events.Current.Progress;
+            if (events.Current.Match is { } match)
+            {
+                shared?.Clear();
+                sink.Write(ShownRecord.Of(match));
+                isPending = true;
+            }
+        }
+    }
+
+    private void WriteSummary(SearchProgress progress, TimeSpan elapsed)
+    {
+        if (progress.RecordsDeleted > 0)
+        {
+            context.Note($"warning: retention or a trim deleted {HumanSize.Counted(progress.RecordsDeleted, "record")} ahead of the search");
+        }
+
+        context.Note(
+            $"{Matches(progress.Matches)} in {HumanSize.Counted(progress.RecordsSearched, "record")} "
+            + $"({HumanSize.Bytes(progress.BytesSearched)}), {HumanSize.Duration(elapsed)}"
+            + (progress.IsLimitReached ? "; --count is reached, and there may be more" : ""));
+        if (progress.Matches == 0 && IsCondition(query.Text))
+        {
+            context.Note($"hint: this was looked for as text; as a condition it is --where {RepeatedCommand.Quoted(query.Text)}");
+        }
+    }
+}
