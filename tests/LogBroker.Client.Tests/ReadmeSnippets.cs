@@ -87,6 +87,18 @@ internal static partial class ReadmeSnippets
         // end
     }
 
+    public static async Task SearchAsync(LogBrokerClient client)
+    {
+        // snippet
+        var query = new SearchQuery { Text = "refund", Where = ["value.total > 100", "header.source = web"], Limit = 20 };
+        await foreach (ConsumedRecord match in client.SearchAsync("orders", query))
+        {
+            Console.WriteLine($"{match.Partition}/{match.Offset} {match.Timestamp:O}");
+        }
+
+        // end
+    }
+
     public static async Task ConsumeAsync(LogBrokerClient client, CancellationToken cancellationToken)
     {
         // snippet

@@ -1,5 +1,5 @@
-using System.Buffers;
 using System.Numerics;
+using System.Runtime.CompilerServices;
 using System.Runtime.Intrinsics;
 
 namespace LogBroker.Server;
@@ -13,8 +13,6 @@ internal readonly record struct JsonStep(SoughtText? Name, int Index);
 /// </summary>
 internal ref struct JsonWalk
 {
-    private static readonly SearchValues<byte> Structure = SearchValues.Create("\"{}[]"u8);
-
     private readonly ReadOnlySpan<byte> _json;
     private readonly JsonStep[] _path;
     private readonly ConditionMatcher _condition;
@@ -134,6 +132,7 @@ internal ref struct JsonWalk
     }
 
     /// <summary>Skips white space, and returns the byte behind it; -1 at the end.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private int Peek()
     {
         for (; _at < _json.Length; _at++)
@@ -169,32 +168,44 @@ internal ref struct JsonWalk
         }
     }
 
+    /// <summary>Goes from an opening bracket to behind the one that closes it, visiting only quotes, backslashes and brackets.</summary>
     private void SkipNested()
     {
+        ReadOnlySpan<byte> json = _json;
         int depth = 0;
-        do
+        int escapedAt = -1;
+        bool isInString = false;
+        for (int block = _at; block < json.Length; block += Vector128<byte>.Count)
         {
-            int plain = _json[_at..].IndexOfAny(Structure);
-            if (plain < 0)
+            // A square bracket is a curly one without bit 5.
+            Vector128<byte> bytes = BlockAt(json, block);
+            Vector128<byte> curly = bytes | Vector128.Create((byte)0x20);
+            uint places = (Equal(bytes, '"') | Equal(bytes, '\\') | Equal(curly, '{') | Equal(curly, '}')).ExtractMostSignificantBits();
+            for (; places != 0; places &= places - 1)
             {
-                _at = _json.Length;
-                return;
-            }
-
-            _at += plain;
-            if (_json[_at] == '"')
-            {
-                SkipString();
-            }
-            else
-            {
-                depth += _json[_at++] is (byte)'{' or (byte)'[' ? 1 : -1;
+                int at = block + BitOperations.TrailingZeroCount(places);
+                int found = at == escapedAt ? 0 : json[at];
+                if (found == '"')
+                {
+                    isInString = !isInString;
+                }
+                else if (isInString)
+                {
+                    escapedAt = found == '\\' ? at + 1 : escapedAt;
+                }
+                else if ((depth += (found | 0x20) == '{' ? 1 : -1) == 0)
+                {
+                    _at = at + 1;
+                    return;
+                }
             }
         }
-        while (depth > 0);
+
+        _at = json.Length;
     }
 
     /// <summary>Goes from an opening quote to behind the closing one. True when the string has an escape.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private bool SkipString()
     {
         ReadOnlySpan<byte> json = _json;
@@ -202,29 +213,47 @@ internal ref struct JsonWalk
         int at = _at + 1;
         while (at < json.Length)
         {
-            // Most strings are short: one vector in line is faster than a call of IndexOfAny.
-            if (at <= json.Length - Vector128<byte>.Count)
+            Vector128<byte> bytes = BlockAt(json, at);
+            uint places = (Equal(bytes, '"') | Equal(bytes, '\\')).ExtractMostSignificantBits();
+            if (places == 0)
             {
-                Vector128<byte> some = Vector128.Create(json[at..]);
-                uint stops = (Vector128.Equals(some, Vector128.Create((byte)'"')) | Vector128.Equals(some, Vector128.Create((byte)'\\')))
-                    .ExtractMostSignificantBits();
-                at += stops == 0 ? Vector128<byte>.Count - 1 : BitOperations.TrailingZeroCount(stops);
+                at += Vector128<byte>.Count;
+                continue;
             }
 
-            byte found = json[at++];
-            if (found == '"')
+            at += BitOperations.TrailingZeroCount(places);
+            if (json[at++] == '"')
             {
                 break;
             }
 
-            if (found == '\\')
-            {
-                isEscaped = true;
-                at++;
-            }
+            isEscaped = true;
+            at++;
         }
 
         _at = Math.Min(at, json.Length);
         return isEscaped;
     }
+
+    /// <summary>The bytes from a place on, with zeros behind their end. Most strings are so short that IndexOfAny would cost more.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static Vector128<byte> BlockAt(ReadOnlySpan<byte> json, int at) =>
+        at <= json.Length - Vector128<byte>.Count ? Vector128.Create(json.Slice(at, Vector128<byte>.Count)) : LastBlock(json, at);
+
+    private static Vector128<byte> LastBlock(ReadOnlySpan<byte> json, int at)
+    {
+        int lastWhole = json.Length - Vector128<byte>.Count;
+        if (lastWhole >= 0)
+        {
+            return Vector128.Shuffle(Vector128.Create(json[lastWhole..]), Vector128<byte>.Indices + Vector128.Create((byte)(at - lastWhole)));
+        }
+
+        Span<byte> padded = stackalloc byte[Vector128<byte>.Count];
+        padded.Clear();
+        json[at..].CopyTo(padded);
+        return Vector128.Create<byte>(padded);
+    }
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static Vector128<byte> Equal(Vector128<byte> bytes, char sign) => Vector128.Equals(bytes, Vector128.Create((byte)sign));
 }

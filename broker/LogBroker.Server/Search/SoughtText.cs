@@ -50,7 +50,7 @@ internal sealed class SoughtText
         Compare(bytes, isWhole: false) || (MayBeEscapedIn(bytes) && CompareUnescaped(bytes, isWhole: false));
 
     /// <summary>True when the bytes are this and nothing else.</summary>
-    public bool Is(ReadOnlySpan<byte> bytes) => Compare(bytes, isWhole: true);
+    public bool Is(ReadOnlySpan<byte> bytes) => _ignoresCase ? Compare(bytes, isWhole: true) : bytes.SequenceEqual(_bytes);
 
     /// <summary>True when what stands between the quotes of a JSON string means this.</summary>
     public bool IsString(ReadOnlySpan<byte> content) => content.Contains((byte)'\\') ? CompareUnescaped(content, isWhole: true) : Is(content);

@@ -58,6 +58,23 @@ public sealed class QuotaTests(SecuredServer secured)
     }
 
     [Fact]
+    public async Task A_search_pays_for_what_it_looks_through_and_waits_as_a_reader_does()
+    {
+        string user = await secured.UserAsync("curious");
+        await using var producer = secured.Admin.CreateProducer<string, string>(user);
+        await producer.ProduceAsync("k", new string('v', 10_000));
+        await secured.Admin.Access.SetQuotaAsync(new(user), QuotaKeys.ConsumerByteRate, 1);
+        await using LogBrokerClient client = secured.Client(Credentials.Password(user, SecuredServer.Password));
+        Assert.Empty(await client.SearchAsync(user, new() { Text = "absent" }).ToListAsync());
+
+        Task<int> second = client.SearchAsync(user, new() { Text = "v" }).CountAsync().AsTask();
+        await UntilWaitedAsync(QuotaKeys.ConsumerByteRate, seconds: 1);
+        Assert.False(second.IsCompleted);
+        await secured.Admin.Access.DeleteQuotaAsync(new(user), QuotaKeys.ConsumerByteRate);
+        Assert.Equal(1, await second);
+    }
+
+    [Fact]
     public async Task Requests_wait_when_their_time_is_used_up()
     {
         var entity = new QuotaEntity(ClientId: "chatty");
