@@ -235,7 +235,7 @@ internal ref struct JsonWalk
         return isEscaped;
     }
 
-    /// <summary>The bytes from a place on, with zeros behind their end. Most strings are so short that IndexOfAny would cost more.</summary>
+    /// <summary>The bytes from a place on, with zeros behind their end. For short strings this is cheaper than IndexOfAny.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static Vector128<byte> BlockAt(ReadOnlySpan<byte> json, int at) =>
         at <= json.Length - Vector128<byte>.Count ? Vector128.Create(json.Slice(at, Vector128<byte>.Count)) : LastBlock(json, at);
@@ -245,7 +245,8 @@ internal ref struct JsonWalk
         int lastWhole = json.Length - Vector128<byte>.Count;
         if (lastWhole >= 0)
         {
-            return Vector128.Shuffle(Vector128.Create(json[lastWhole..]), Vector128<byte>.Indices + Vector128.Create((byte)(at - lastWhole)));
+            Vector128<byte> shifted = Vector128<byte>.Indices + Vector128.Create((byte)(at - lastWhole));
+            return Vector128.Shuffle(Vector128.Create(json[lastWhole..]), shifted);
         }
 
         Span<byte> padded = stackalloc byte[Vector128<byte>.Count];

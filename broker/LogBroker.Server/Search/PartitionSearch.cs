@@ -71,6 +71,10 @@ internal sealed class PartitionSearch(IBroker broker, SearchRequest request, Sea
         }
     }
 
+    /// <summary>Ends it with an error that may pass: another replica may lead in a moment, or the disk may do better.</summary>
+    public void FailForNow(string why) =>
+        Fail(new BrokerError(ErrorCode.OffsetNotAvailable, $"offset {_next} of partition {_partition} cannot be read now: {why}"));
+
     /// <summary>Hands the news over, and begins anew.</summary>
     public SearchResponse TakeNews()
     {
@@ -108,7 +112,7 @@ internal sealed class PartitionSearch(IBroker broker, SearchRequest request, Sea
         MoveTo(_next);
         if (!IsOver && item.Slice.Length == 0)
         {
-            Fail(new BrokerError(ErrorCode.OffsetNotAvailable, $"offset {_next} of partition {_partition} cannot be read at the moment"));
+            FailForNow("its log is being closed");
         }
 
         return !IsOver;

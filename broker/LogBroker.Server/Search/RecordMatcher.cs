@@ -12,8 +12,8 @@ internal sealed class RecordMatcher(SoughtText? text, ConditionMatcher[] conditi
     {
         if (request.Text.Length > Limits.SearchTextCharsMax)
         {
-            return ErrorMap.Invalid(
-                "text", ShownValue.Of(request.Text), $"has {request.Text.Length} characters; at most {Limits.SearchTextCharsMax} are allowed");
+            string problem = $"has {request.Text.Length} characters; at most {Limits.SearchTextCharsMax} are allowed";
+            return ErrorMap.Invalid("text", ShownValue.Of(request.Text), problem);
         }
 
         var conditions = new List<SearchCondition>();

@@ -153,6 +153,11 @@ internal sealed class SearchStream : IDisposable
             _throttle.Charge(QuotaKeys.ConsumerByteRate, filter.Bytes);
             return filter;
         }
+        catch (DiskException e)
+        {
+            partition.FailForNow(e.Message);
+            return null;
+        }
         finally
         {
             _turns.Release();

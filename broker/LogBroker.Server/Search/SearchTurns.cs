@@ -25,7 +25,7 @@ internal sealed class SearchTurns
 
         Leave();
         return new BrokerError(
-            ErrorCode.Busy, $"this node runs {Limits.SearchesPerNodeMax} searches already, which is its limit; try again when one has ended");
+            ErrorCode.Busy, $"this node runs {Limits.SearchesPerNodeMax} searches, which is its limit; try again when one has ended");
     }
 
     public void Leave() => Interlocked.Decrement(ref _searches);

@@ -53,7 +53,8 @@ internal sealed class SoughtText
     public bool Is(ReadOnlySpan<byte> bytes) => _ignoresCase ? Compare(bytes, isWhole: true) : bytes.SequenceEqual(_bytes);
 
     /// <summary>True when what stands between the quotes of a JSON string means this.</summary>
-    public bool IsString(ReadOnlySpan<byte> content) => content.Contains((byte)'\\') ? CompareUnescaped(content, isWhole: true) : Is(content);
+    public bool IsString(ReadOnlySpan<byte> content) =>
+        content.Contains((byte)'\\') ? CompareUnescaped(content, isWhole: true) : Is(content);
 
     /// <summary>True when it occurs in what a JSON string means.</summary>
     public bool OccursInString(ReadOnlySpan<byte> content) =>
@@ -80,5 +81,6 @@ internal sealed class SoughtText
         return isFound;
     }
 
-    private bool CompareExactly(ReadOnlySpan<byte> bytes, bool isWhole) => isWhole ? bytes.SequenceEqual(_bytes) : bytes.IndexOf(_bytes) >= 0;
+    private bool CompareExactly(ReadOnlySpan<byte> bytes, bool isWhole) =>
+        isWhole ? bytes.SequenceEqual(_bytes) : bytes.IndexOf(_bytes) >= 0;
 }

@@ -83,7 +83,8 @@ internal static class SearchCommand
         if (text.Length == 0 && conditions == 0)
         {
             throw CliException.Usage(
-                "nothing to look for: give a text or --where", $"all records are shown by: logbroker consume {RepeatedCommand.Quoted(topic)}");
+                "nothing to look for: give a text or --where",
+                $"all records are shown by: logbroker consume {RepeatedCommand.Quoted(topic)}");
         }
 
         if (text.Length > Limits.SearchTextCharsMax)
@@ -107,7 +108,8 @@ internal static class SearchCommand
         catch (SearchSyntaxException e)
         {
             string before = OutputText.Visible(e.Index > ShownChars ? "…" + where[(e.Index - ShownChars)..e.Index] : where[..e.Index]);
-            string after = OutputText.Visible(where.Length - e.Index > ShownChars ? where.Substring(e.Index, ShownChars) + "…" : where[e.Index..]);
+            string rest = where[e.Index..];
+            string after = OutputText.Visible(rest.Length > ShownChars ? rest[..ShownChars] + "…" : rest);
             throw CliException.Usage($"--where: {e.Problem}\n  {before}{after}\n  {new string(' ', before.Length)}^");
         }
     }

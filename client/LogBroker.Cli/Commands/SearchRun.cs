@@ -68,7 +68,8 @@ internal sealed class SearchRun(CommandContext context, string topic, SearchQuer
     private static string Matches(long count) => $"{HumanSize.Count(count)} {(count == 1 ? "match" : "matches")}";
 
     private static string SoFar(SearchProgress progress) =>
-        $"{Matches(progress.Matches)} in {HumanSize.Count(progress.RecordsSearched)} of {HumanSize.Counted(progress.RecordsTotal, "record")}";
+        $"{Matches(progress.Matches)} in {HumanSize.Count(progress.RecordsSearched)} "
+        + $"of {HumanSize.Counted(progress.RecordsTotal, "record")}";
 
     private static bool IsCondition(string text)
     {
@@ -118,7 +119,7 @@ internal sealed class SearchRun(CommandContext context, string topic, SearchQuer
     {
         if (progress.RecordsDeleted > 0)
         {
-            context.Note($"warning: retention or a trim deleted {HumanSize.Counted(progress.RecordsDeleted, "record")} ahead of the search");
+            context.Note($"warning: {HumanSize.Counted(progress.RecordsDeleted, "record")} had been deleted when the search got there");
         }
 
         context.Note(

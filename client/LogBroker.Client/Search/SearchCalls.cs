@@ -163,7 +163,7 @@ internal sealed class SearchCalls
     }
 
     private LogBrokerException TooOld(string server, RpcException cause) => new(
-        ErrorCode.UnsupportedVersion, $"the broker at {server} is too old to search; upgrade it, or read the topic and filter it yourself", cause)
+        ErrorCode.UnsupportedVersion, $"the broker at {server} is too old to search; upgrade it, or read the topic and filter it", cause)
     {
         Topic = _question.Topic,
         Endpoint = server,

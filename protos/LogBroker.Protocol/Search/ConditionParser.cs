@@ -76,7 +76,8 @@ internal sealed class ConditionParser(string text)
             default:
                 _at = start;
                 string name = ReadWord(EndsOfHeaderName).TrimStart('$', '.');
-                bool isName = name.Length is > 0 and <= Limits.ShownValueCharsMax && name.All(c => char.IsLetterOrDigit(c) || c is '.' or '_');
+                bool isName = name.Length is > 0 and <= Limits.ShownValueCharsMax
+                    && name.All(c => char.IsLetterOrDigit(c) || c is '.' or '_');
                 throw Fault(start, $"expected key, value, header.NAME, or a JSON field such as value.{(isName ? name : "id")}");
         }
     }

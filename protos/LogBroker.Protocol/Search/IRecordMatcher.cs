@@ -55,7 +55,8 @@ public ref struct HeaderCursor
     public readonly OptionalBytes Value => PartOf(_records, _value);
 
     /// <summary>Goes to the next header; false behind the last one.</summary>
-    public bool MoveNext() => _left-- > 0 && BytesAt.TryRead(_records, ref _at, out _name) && BytesAt.TryRead(_records, ref _at, out _value);
+    public bool MoveNext() =>
+        _left-- > 0 && BytesAt.TryRead(_records, ref _at, out _name) && BytesAt.TryRead(_records, ref _at, out _value);
 
     internal static OptionalBytes PartOf(ReadOnlySpan<byte> records, BytesAt part) =>
         part.IsNull ? OptionalBytes.Null : records.Slice(part.Start, part.Length);

@@ -55,7 +55,8 @@ public sealed class ConditionSyntaxTests
     [Fact]
     public void Any_text_can_be_quoted_and_no_text_breaks_the_parser()
     {
-        string[] pieces = ["key", "value", "header", ".", "[", "]", "\"", "'", "\\", "u", " ", "and", "=", "!", ">", "1", "hex:", "\0", "é"];
+        string[] pieces =
+            ["key", "value", "header", ".", "[", "]", "\"", "'", "\\", "u", " ", "and", "=", "!", ">", "1", "hex:", "\0", "é"];
         var random = new Random(1);
         for (int round = 0; round < 1_000; round++)
         {

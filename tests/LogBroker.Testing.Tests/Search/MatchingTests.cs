@@ -124,7 +124,7 @@ public sealed class MatchingTests
     public void Every_field_that_the_framework_writes_is_found_and_cut_JSON_does_no_harm()
     {
         var random = new Random(1);
-        for (int round = 0; round < 150 * TestEffort.Factor; round++)
+        for (int round = 0; round < TestEffort.Seeds(100); round++)
         {
             var conditions = new List<string>();
             byte[] json = JsonSerializer.SerializeToUtf8Bytes(Any(random, "value", 0, conditions), new JsonSerializerOptions
@@ -191,14 +191,16 @@ public sealed class MatchingTests
     /// <summary>Some JSON, and a condition that holds for each of its strings and numbers.</summary>
     private static JsonNode Any(Random random, string path, int depth, List<string> conditions)
     {
-        string Text() => string.Concat(random.GetItems(["a", "bcdefgh", "\"", "\\", "{", "]", ",", "é", "😀", "\n", "+", "u"], random.Next(7)));
+        string Text() =>
+            string.Concat(random.GetItems(["a", "bcdefgh", "\"", "\\", "{", "]", ",", "é", "😀", "\n", "+", "u"], random.Next(7)));
         switch (depth == 0 ? 0 : random.Next(depth < 3 ? 0 : 2, 4))
         {
             case 0:
                 return new JsonObject(Enumerable.Range(0, random.Next(5)).Select(i => Text() + i).Select(name =>
                     KeyValuePair.Create(name, (JsonNode?)Any(random, $"{path}.{SearchCondition.Quote(name)}", depth + 1, conditions))));
             case 1:
-                return new JsonArray([.. Enumerable.Range(0, random.Next(4)).Select(i => Any(random, $"{path}[{i}]", depth + 1, conditions))]);
+                return new JsonArray(
+                    [.. Enumerable.Range(0, random.Next(4)).Select(i => Any(random, $"{path}[{i}]", depth + 1, conditions))]);
             case 2:
                 string text = Text();
                 conditions.Add($"{path} = {SearchCondition.Quote(text)}");

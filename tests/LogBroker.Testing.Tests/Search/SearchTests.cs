@@ -29,8 +29,8 @@ public sealed class SearchedBroker : IAsyncLifetime
 /// <summary>Search from the SDK, against real brokers.</summary>
 public sealed class SearchTests(SearchedBroker broker) : IClassFixture<SearchedBroker>
 {
-    /// <summary>So many records of this size are more than all buffers between broker and test hold: a search of them stands still.</summary>
-    private const int ManyRecords = 200;
+    /// <summary>So many large records are more than the buffers between broker and test hold: their search stands still.</summary>
+    private const int ManyRecords = 140;
     private const int LargeBytes = 100_000;
 
     private static readonly DateTimeOffset Noon = DateTimeOffset.UtcNow.AddHours(-1);
@@ -66,14 +66,16 @@ public sealed class SearchTests(SearchedBroker broker) : IClassFixture<SearchedB
     public async Task Positions_partitions_and_a_limit_narrow_it()
     {
         // Record 11 has a clock that is behind.
-        string topic = await FillAsync(Client, "narrow", 2, 12, i => i == 11 ? Numbered(i) with { Timestamp = Noon.AddSeconds(3) } : Numbered(i));
+        string topic = await FillAsync(
+            Client, "narrow", 2, 12, i => i == 11 ? Numbered(i) with { Timestamp = Noon.AddSeconds(3) } : Numbered(i));
         async Task<string> FoundAsync(SearchQuery query) =>
             string.Join(' ', (await Client.SearchAsync(topic, query).ToListAsync()).Select(m => int.Parse(KeyOf(m)[1..])).Order());
 
         Assert.Equal("4 5 6 7", await FoundAsync(new() { From = Position.At(2), Until = Position.At(4) }));
         Assert.Equal("9 11", await FoundAsync(new() { From = Position.BeforeEnd(2), Until = Position.At(99), Partitions = [1, 1] }));
         Assert.Equal("9 10 11", await FoundAsync(new() { From = Position.At(5), FromOffsets = new Dictionary<int, long> { [1] = 4 } }));
-        Assert.Equal("2 3 4 11", await FoundAsync(new() { From = Position.At(Noon.AddSeconds(2)), Until = Position.At(Noon.AddSeconds(5)) }));
+        Assert.Equal(
+            "2 3 4 11", await FoundAsync(new() { From = Position.At(Noon.AddSeconds(2)), Until = Position.At(Noon.AddSeconds(5)) }));
         Assert.Equal("", await FoundAsync(new() { From = Position.At(99) }));
         Assert.Equal("0 2", await FoundAsync(new() { Partitions = [0], Limit = 2 }));
         SearchEvent last = await Client.SearchEventsAsync(topic, new() { Limit = 7 }).LastAsync();
@@ -146,7 +148,7 @@ public sealed class SearchTests(SearchedBroker broker) : IClassFixture<SearchedB
     [Fact]
     public async Task A_search_that_nobody_reads_holds_up_no_other_and_can_be_cancelled()
     {
-        string topic = await FillAsync(Client, "stalled", 2, ManyRecords, Large, Compression.Lz4);
+        string topic = await FillAsync(Client, "stalled", 2, ManyRecords, Large);
         using var stop = new CancellationTokenSource();
         await using IAsyncEnumerator<ConsumedRecord> stalled = Client.SearchAsync(topic, new(), stop.Token).GetAsyncEnumerator();
         Assert.True(await stalled.MoveNextAsync());
@@ -156,20 +158,27 @@ public sealed class SearchTests(SearchedBroker broker) : IClassFixture<SearchedB
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => RestAsync(stalled));
     }
 
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task It_goes_on_at_the_next_leader_with_no_match_missed_or_repeated(bool isKilled)
+    [Fact]
+    public async Task It_goes_on_when_the_leader_hands_over_and_when_it_dies_with_no_match_missed_or_repeated()
     {
         await using LogBrokerTestServer cluster = await LogBrokerTestServer.StartAsync(new LogBrokerTestServerOptions { Nodes = 3 });
         await using LogBrokerClient client = cluster.CreateClient();
-        string topic = await FillAsync(client, "moved", 1, 2 * ManyRecords, Large, Compression.Lz4);
-        await using IAsyncEnumerator<ConsumedRecord> matches = client.SearchAsync(topic, new()).GetAsyncEnumerator();
-        Assert.True(await matches.MoveNextAsync());
+        string topic = await FillAsync(client, "moved", 1, 2 * ManyRecords, Large);
+        int nextLeader = ((await client.Cluster.GetMetadataAsync([topic])).Topics[0].Partitions[0].LeaderNodeId % 3) + 1;
 
-        int leader = (await client.Cluster.GetMetadataAsync([topic])).Topics[0].Partitions[0].LeaderNodeId;
-        await (isKilled ? cluster.Nodes[leader - 1].KillAsync() : client.Cluster.TransferLeaderAsync(topic, 0, (leader % 3) + 1));
-        Assert.Equal(Enumerable.Range(1, (2 * ManyRecords) - 1), (await RestAsync(matches)).Select(m => (int)m.Offset));
+        var offsets = new List<int>();
+        await foreach (ConsumedRecord match in client.SearchAsync(topic, new()))
+        {
+            offsets.Add((int)match.Offset);
+            await (offsets.Count switch
+            {
+                1 => client.Cluster.TransferLeaderAsync(topic, 0, nextLeader),
+                ManyRecords => cluster.Nodes[nextLeader - 1].KillAsync(),
+                _ => Task.CompletedTask,
+            });
+        }
+
+        Assert.Equal(Enumerable.Range(0, 2 * ManyRecords), offsets);
     }
 
     private static ProducerRecord Numbered(int i) =>
@@ -192,10 +201,10 @@ public sealed class SearchTests(SearchedBroker broker) : IClassFixture<SearchedB
 
     /// <summary>Writes records to the partitions in turn.</summary>
     private static async Task<string> FillAsync(
-        LogBrokerClient client, string topic, int partitions, int count, Func<int, ProducerRecord> record, Compression compression = default)
+        LogBrokerClient client, string topic, int partitions, int count, Func<int, ProducerRecord> record, Compression codec = default)
     {
         await client.Topics.EnsureAsync(topic, t => t.Partitions = partitions);
-        await using Producer producer = client.CreateProducer(new ProducerOptions { Compression = compression, BatchBytes = 4_096 });
+        await using Producer producer = client.CreateProducer(new ProducerOptions { Compression = codec, BatchBytes = 4_096 });
         for (int i = 0; i < count; i++)
         {
             await producer.EnqueueAsync(topic, record(i) with { Partition = i % partitions });
