@@ -1,4 +1,4 @@
-using System.Globalization;
+using System.Runtime.CompilerServices;
 using System.Text;
 
 namespace LogBroker.Server;
@@ -6,6 +6,10 @@ namespace LogBroker.Server;
 /// <summary>The escapes of JSON strings, in bytes that need not be JSON: what is no escape stays as it is. Pure.</summary>
 internal static class JsonEscapes
 {
+    /// <summary>What each byte is worth as a hex digit, or -1.</summary>
+    private static readonly sbyte[] Digits =
+        [.. Enumerable.Range(0, 256).Select(static b => (sbyte)"0123456789abcdef".IndexOf(char.ToLowerInvariant((char)b)))];
+
     /// <summary>The characters that have an escape of two bytes.</summary>
     public static ReadOnlySpan<byte> Short => "\"\\/\b\f\n\r\t"u8;
 
@@ -35,10 +39,14 @@ internal static class JsonEscapes
     public static ReadOnlySpan<byte> Unescape(ReadOnlySpan<byte> bytes, Span<byte> destination)
     {
         int written = 0;
-        for (int plain; (plain = bytes.IndexOf((byte)'\\')) >= 0;)
+        for (int plain; (plain = bytes is [(byte)'\\', ..] ? 0 : bytes.IndexOf((byte)'\\')) >= 0;)
         {
-            bytes[..plain].CopyTo(destination[written..]);
-            written += plain;
+            if (plain > 0)
+            {
+                bytes[..plain].CopyTo(destination[written..]);
+                written += plain;
+            }
+
             int length = Read(bytes[plain..], out Rune rune);
             written += (length == 0 ? new Rune('\\') : rune).EncodeToUtf8(destination[written..]);
             bytes = bytes[(plain + Math.Max(length, 1))..];
@@ -48,12 +56,13 @@ internal static class JsonEscapes
         return destination[..(written + bytes.Length)];
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static bool TryReadCode(ReadOnlySpan<byte> bytes, out char code)
     {
-        ushort value = 0;
-        bool isCode = bytes is [(byte)'\\', (byte)'u', _, _, _, not 0, ..]
-            && ushort.TryParse(bytes[2..6], NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out value);
+        int value = bytes is [(byte)'\\', (byte)'u', var a, var b, var c, var d, ..]
+            ? (Digits[a] << 12) | (Digits[b] << 8) | (Digits[c] << 4) | (int)Digits[d]
+            : -1;
         code = (char)value;
-        return isCode;
+        return value >= 0;
     }
 }

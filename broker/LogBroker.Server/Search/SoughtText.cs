@@ -21,7 +21,7 @@ internal sealed class SoughtText
         _ignoresCase = ignoresCase && !isBinary;
         _isAscii = Ascii.IsValid(bytes);
         _bytes = (_ignoresCase ? UpperCase.Of(bytes, new byte[UpperCase.BytesMax(bytes.Length)]) : bytes).ToArray();
-        _escapeStart = (bytes.ContainsAny(JsonEscapes.Short) ? "\\"u8 : "\\u"u8).ToArray();
+        _escapeStart = (bytes.ContainsAny(JsonEscapes.Short) ? "\\"u8 : _isAscii ? "\\u00"u8 : "\\u"u8).ToArray();
         if (!isBinary)
         {
             _runes.UnionWith(Encoding.UTF8.GetString(_bytes).EnumerateRunes().Select(static rune => rune.Value));

@@ -7,6 +7,9 @@ namespace LogBroker.Server;
 /// <summary>Turns UTF-8 to upper case, letter by letter and in no language. Bytes that are not UTF-8 stay as they are. Pure.</summary>
 internal static class UpperCase
 {
+    /// <summary>The upper case of the characters of one and two bytes, which most alphabets have.</summary>
+    private static readonly char[] Short = [.. Enumerable.Range(0, 0x800).Select(static code => (char)Of(new Rune(code)).Value)];
+
     /// <summary>Room for the upper case of so many bytes: some letters of two bytes get three.</summary>
     public static int BytesMax(int bytes) => bytes + (bytes / 2);
 
@@ -19,11 +22,22 @@ internal static class UpperCase
         int written = 0;
         while (!bytes.IsEmpty)
         {
-            int read;
-            if (bytes[0] < 0x80)
+            int read = 1;
+            if (bytes is [< 0x80, < 0x80, < 0x80, ..])
             {
                 Ascii.ToUpper(bytes, destination[written..], out read);
                 written += read;
+            }
+            else if (bytes[0] < 0x80)
+            {
+                destination[written++] = (byte)Short[bytes[0]];
+            }
+            else if (bytes is [>= 0xC2 and <= 0xDF, >= 0x80 and <= 0xBF, ..]
+                && Short[((bytes[0] & 0x1F) << 6) | (bytes[1] & 0x3F)] is < '\u0800' and var upper)
+            {
+                destination[written++] = (byte)(0xC0 | (upper >> 6));
+                destination[written++] = (byte)(0x80 | (upper & 0x3F));
+                read = 2;
             }
             else if (Rune.DecodeFromUtf8(bytes, out Rune rune, out read) == OperationStatus.Done)
             {

@@ -1,7 +1,9 @@
+using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using LogBroker.Protocol;
+using LogBroker.Server;
 using static LogBroker.Testing.Tests.Sieve;
 
 namespace LogBroker.Testing.Tests;
@@ -42,6 +44,15 @@ public sealed class MatchingTests
     [InlineData("muller", "müller", false)]
     public void Case_can_be_ignored(string text, string value, bool expected) =>
         Assert.Equal(expected, new Sieve(text, ignoresCase: true).Matches(value));
+
+    [Fact]
+    public void The_quick_ways_to_upper_case_agree_with_the_plain_one()
+    {
+        Rune[] runes = [.. Enumerable.Range(0, 0x11000).Where(Rune.IsValid).Select(code => new Rune(code))];
+        byte[] text = Bytes(string.Concat(runes))!;
+        byte[] upper = UpperCase.Of(text, new byte[UpperCase.BytesMax(text.Length)]).ToArray();
+        Assert.Equal(string.Concat(runes.Select(UpperCase.Of)), Encoding.UTF8.GetString(upper));
+    }
 
     [Fact]
     public void Text_is_found_in_every_part_and_not_across_parts()
