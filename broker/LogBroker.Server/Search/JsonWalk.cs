@@ -1,0 +1,260 @@
+using System.Numerics;
+using System.Runtime.CompilerServices;
+using System.Runtime.Intrinsics;
+
+namespace LogBroker.Server;
+
+/// <summary>One step of a path: a member's name, or else an index; -1 is any element.</summary>
+internal readonly record struct JsonStep(SoughtText? Name, int Index);
+
+/// <summary>
+/// Follows a path through JSON, and hands the fields at its end to a condition. It checks no more than it must, and just ends where the
+/// bytes are no JSON: <c>Utf8JsonReader</c> would throw for every such record. It recurses only as deep as the path goes.
+/// </summary>
+internal ref struct JsonWalk
+{
+    private readonly ReadOnlySpan<byte> _json;
+    private readonly JsonStep[] _path;
+    private readonly ConditionMatcher _condition;
+    private int _at;
+
+    private JsonWalk(ReadOnlySpan<byte> json, JsonStep[] path, ConditionMatcher condition)
+    {
+        _json = json;
+        _path = path;
+        _condition = condition;
+
+        // A byte order mark, or the zero and the schema's id that the serializers of a schema registry write.
+        _at = json is [0xEF, 0xBB, 0xBF, ..] ? 3 : json is [0, _, _, _, _, ..] ? 5 : 0;
+    }
+
+    /// <summary>True when the condition holds for any field at the end of the path.</summary>
+    public static bool Finds(ReadOnlySpan<byte> json, JsonStep[] path, ConditionMatcher condition) =>
+        new JsonWalk(json, path, condition).Visit(0, opensArray: true);
+
+    /// <summary>Looks at the value that comes next. When the answer is false, the walk stands behind it.</summary>
+    /// <param name="step">How many steps led here.</param>
+    /// <param name="opensArray">True when an array that the path does not name stands for each of its elements.</param>
+    private bool Visit(int step, bool opensArray)
+    {
+        int first = Peek();
+        int start = _at;
+        if (step == _path.Length)
+        {
+            SkipValue();
+            if (_at > start && _condition.HoldsForField(_json[start.._at]))
+            {
+                return true;
+            }
+
+            if (first != '[' || !opensArray)
+            {
+                return false;
+            }
+
+            _at = start;
+            return VisitElements(step, index: -1, opensArray: false);
+        }
+
+        (SoughtText? name, int index) = _path[step];
+        switch (first)
+        {
+            case '{' when name is not null:
+                return VisitMembers(step + 1, name);
+            case '[' when name is null:
+                return VisitElements(step + 1, index, opensArray: true);
+            case '[' when opensArray:
+                return VisitElements(step, index: -1, opensArray: false);
+            default:
+                SkipValue();
+                return false;
+        }
+    }
+
+    private bool VisitMembers(int step, SoughtText name)
+    {
+        do
+        {
+            _at++;
+            if (Peek() != '"')
+            {
+                break;
+            }
+
+            int start = _at + 1;
+            bool isEscaped = SkipString();
+            int end = _at - 1;
+            if (Peek() != ':')
+            {
+                break;
+            }
+
+            _at++;
+            if (!(isEscaped ? name.IsString(_json[start..end]) : name.Is(_json[start..end])))
+            {
+                SkipValue();
+            }
+            else if (Visit(step, opensArray: true))
+            {
+                return true;
+            }
+        }
+        while (Peek() == ',');
+
+        return Leave('}');
+    }
+
+    private bool VisitElements(int step, int index, bool opensArray)
+    {
+        int current = 0;
+        do
+        {
+            _at++;
+            if (index >= 0 && current++ != index)
+            {
+                SkipValue();
+            }
+            else if (Visit(step, opensArray))
+            {
+                return true;
+            }
+        }
+        while (Peek() == ',');
+
+        return Leave(']');
+    }
+
+    /// <summary>Goes behind the bracket that must come next; if it does not, to the end. Always false: nothing was found.</summary>
+    private bool Leave(char bracket)
+    {
+        _at = Peek() == bracket ? _at + 1 : _json.Length;
+        return false;
+    }
+
+    /// <summary>Skips white space, and returns the byte behind it; -1 at the end.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private int Peek()
+    {
+        for (; _at < _json.Length; _at++)
+        {
+            if (_json[_at] > ' ')
+            {
+                return _json[_at];
+            }
+        }
+
+        return -1;
+    }
+
+    private void SkipValue()
+    {
+        switch (Peek())
+        {
+            case '"':
+                SkipString();
+                break;
+            case '{' or '[':
+                SkipNested();
+                break;
+            default:
+                int at = _at;
+                while (at < _json.Length && _json[at] is > (byte)' ' and not ((byte)',' or (byte)'}' or (byte)']'))
+                {
+                    at++;
+                }
+
+                _at = at;
+                break;
+        }
+    }
+
+    /// <summary>Goes from an opening bracket to behind the one that closes it, visiting only quotes, backslashes and brackets.</summary>
+    private void SkipNested()
+    {
+        ReadOnlySpan<byte> json = _json;
+        int depth = 0;
+        int escapedAt = -1;
+        bool isInString = false;
+        for (int block = _at; block < json.Length; block += Vector128<byte>.Count)
+        {
+            // A square bracket is a curly one without bit 5.
+            Vector128<byte> bytes = BlockAt(json, block);
+            Vector128<byte> curly = bytes | Vector128.Create((byte)0x20);
+            uint places = (Equal(bytes, '"') | Equal(bytes, '\\') | Equal(curly, '{') | Equal(curly, '}')).ExtractMostSignificantBits();
+            for (; places != 0; places &= places - 1)
+            {
+                int at = block + BitOperations.TrailingZeroCount(places);
+                int found = at == escapedAt ? 0 : json[at];
+                if (found == '"')
+                {
+                    isInString = !isInString;
+                }
+                else if (isInString)
+                {
+                    escapedAt = found == '\\' ? at + 1 : escapedAt;
+                }
+                else if ((depth += (found | 0x20) == '{' ? 1 : -1) == 0)
+                {
+                    _at = at + 1;
+                    return;
+                }
+            }
+        }
+
+        _at = json.Length;
+    }
+
+    /// <summary>Goes from an opening quote to behind the closing one. True when the string has an escape.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private bool SkipString()
+    {
+        ReadOnlySpan<byte> json = _json;
+        bool isEscaped = false;
+        int at = _at + 1;
+        while (at < json.Length)
+        {
+            Vector128<byte> bytes = BlockAt(json, at);
+            uint places = (Equal(bytes, '"') | Equal(bytes, '\\')).ExtractMostSignificantBits();
+            if (places == 0)
+            {
+                at += Vector128<byte>.Count;
+                continue;
+            }
+
+            at += BitOperations.TrailingZeroCount(places);
+            if (json[at++] == '"')
+            {
+                break;
+            }
+
+            isEscaped = true;
+            at++;
+        }
+
+        _at = Math.Min(at, json.Length);
+        return isEscaped;
+    }
+
+    /// <summary>The bytes from a place on, with zeros behind their end. For short strings this is cheaper than IndexOfAny.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static Vector128<byte> BlockAt(ReadOnlySpan<byte> json, int at) =>
+        at <= json.Length - Vector128<byte>.Count ? Vector128.Create(json.Slice(at, Vector128<byte>.Count)) : LastBlock(json, at);
+
+    private static Vector128<byte> LastBlock(ReadOnlySpan<byte> json, int at)
+    {
+        int lastWhole = json.Length - Vector128<byte>.Count;
+        if (lastWhole >= 0)
+        {
+            Vector128<byte> shifted = Vector128<byte>.Indices + Vector128.Create((byte)(at - lastWhole));
+            return Vector128.Shuffle(Vector128.Create(json[lastWhole..]), shifted);
+        }
+
+        Span<byte> padded = stackalloc byte[Vector128<byte>.Count];
+        padded.Clear();
+        json[at..].CopyTo(padded);
+        return Vector128.Create<byte>(padded);
+    }
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static Vector128<byte> Equal(Vector128<byte> bytes, char sign) => Vector128.Equals(bytes, Vector128.Create((byte)sign));
+}
