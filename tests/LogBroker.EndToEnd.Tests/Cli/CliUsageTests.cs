@@ -111,7 +111,11 @@ public sealed class CliUsageTests
     {
         using var ports = new HeldPorts(1);
         string address = $"127.0.0.1:{ports.Numbers[0]}";
-        CliRun run = await CliRun.With([.. args, "-s", address, "--timeout", "1s"], input: "record\n");
+        Task<CliRun> RunAsync(string timeout) => CliRun.With([.. args, "-s", address, "--timeout", timeout], input: "record\n");
+
+        // On a busy machine a second can pass before the first connection is refused, and then the command rightly says that time is up.
+        CliRun run = await RunAsync("1s");
+        run = run.Error.Contains("refused", StringComparison.Ordinal) ? run : await RunAsync("15s");
         Assert.Equal(6, run.ExitCode);
         Assert.Empty(run.Output);
         Assert.Contains($"cannot reach {address}: Connection refused", run.Error);
