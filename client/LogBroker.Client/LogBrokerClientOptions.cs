@@ -62,6 +62,9 @@ public sealed record LogBrokerClientOptions
     /// <summary>Where time comes from. Default: the system clock.</summary>
     public TimeProvider TimeProvider { get; init; } = TimeProvider.System;
 
+    /// <summary>Where to connect for an address. A broker in a container may not reach the one that it tells its clients.</summary>
+    internal Func<string, string> Route { get; init; } = static address => address;
+
     /// <summary>
     /// Servers, TLS and credentials as the command line finds them: from the variables that <see cref="ClientProfile"/> names, and from the
     /// profile <c>LOGBROKER_PROFILE</c> or the current one. A client looks at neither unless its options come from here.

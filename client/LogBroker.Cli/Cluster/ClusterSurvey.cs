@@ -7,29 +7,12 @@ namespace LogBroker.Cli;
 /// Asks every node that can be found, in parallel and with a short deadline each: first the servers of the command line, then those that
 /// the answers name.
 /// </summary>
-internal static class ClusterSurvey
+internal static partial class ClusterSurvey
 {
     private const int ServersMax = 64;
 
-    /// <summary>Asks. When nobody answers, fails as any other command does.</summary>
-    /// <exception cref="LogBrokerException">Nobody answers, or somebody refuses.</exception>
-    public static async Task<ClusterView> TakeAsync(CommandContext context, string? topic, CancellationToken ct)
-    {
-        await using LogBrokerClient client = context.CreateImpatientClient();
-        (List<NodeAnswer> answers, List<NodeSilence> silences) = await AskAllAsync(client, topic, ct);
-        if (answers.Count == 0)
-        {
-            // With retries, and with the words for it when they come to nothing.
-            await using LogBrokerClient patient = context.CreateClient();
-            await patient.Cluster.ListNodesAsync(server: null, ct);
-            (answers, silences) = await AskAllAsync(client, topic, ct);
-        }
-
-        return answers.Count > 0 ? ClusterMerge.Merge(answers, silences)
-            : throw new ServerUnreachableException($"cannot reach {silences[0].Server}: {silences[0].Reason}");
-    }
-
-    private static async Task<(List<NodeAnswer> Answers, List<NodeSilence> Silences)> AskAllAsync(
+    /// <summary>Asks once, about one topic or (null) all.</summary>
+    public static async Task<(List<NodeAnswer> Answers, List<NodeSilence> Silences)> AskAllAsync(
         LogBrokerClient client, string? topic, CancellationToken ct)
     {
         var answers = new List<NodeAnswer>();

@@ -6,16 +6,17 @@ namespace LogBroker.Cli;
 /// Describes topics by the answers of their partitions' leaders. Another node knows the end and the size of a partition a little late, or
 /// not at all; its answer counts when the leader does not answer within a moment.
 /// </summary>
-internal sealed class TopicSurvey : IAsyncDisposable
+internal sealed partial class TopicSurvey : IAsyncDisposable
 {
     private readonly LogBrokerClient _client;
     private readonly LogBrokerClient _quick;
     private Dictionary<int, string>? _addresses;
 
-    public TopicSurvey(CommandContext context, LogBrokerClient client)
+    /// <summary>Asks leaders through <paramref name="quick"/>, which has short timeouts and ends with the survey.</summary>
+    public TopicSurvey(LogBrokerClient client, LogBrokerClient quick)
     {
         _client = client;
-        _quick = context.CreateImpatientClient();
+        _quick = quick;
     }
 
     /// <summary>One topic.</summary>

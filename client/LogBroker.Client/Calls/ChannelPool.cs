@@ -30,9 +30,11 @@ internal sealed class ChannelPool : IDisposable
     private readonly ConcurrentDictionary<(string Address, ChannelUse Use), Lazy<GrpcChannel>> _channels = new();
     private readonly GrpcChannelOptions _options;
     private readonly GrpcChannelOptions _fetchOptions;
+    private readonly Func<string, string> _route;
 
     public ChannelPool(LogBrokerClientOptions options, ILogger log)
     {
+        _route = options.Route;
         TlsFiles? tls = options.Tls is null ? null : new TlsFiles(options.Tls);
         _options = new GrpcChannelOptions
         {
@@ -49,7 +51,7 @@ internal sealed class ChannelPool : IDisposable
 
     public GrpcChannel For(string address, ChannelUse use) =>
         _channels.GetOrAdd(
-            (address, use),
+            (_route(address), use),
             static (key, options) => new Lazy<GrpcChannel>(
                 () => GrpcChannel.ForAddress((options.Tls is null ? "http://" : "https://") + key.Address, options)),
             use == ChannelUse.Fetch ? _fetchOptions : _options).Value;
