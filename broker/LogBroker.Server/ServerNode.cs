@@ -87,6 +87,7 @@ internal static class ServerNode
         }
 
         Volatile.Write(ref advertised, options.AddressOf(options.Advertised, grpc.BoundEndPoints[0]));
+        http.ConsoleDoor.Open(advertised, grpc.BoundEndPoints[0]);
         health.Serving(broker);
         SayReady(options, log, broker, grpc, kafka, http, peers, advertised);
         progress.Ready($"serving gRPC on {grpc.BoundEndPoints[0]}");

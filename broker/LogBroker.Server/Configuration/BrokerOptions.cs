@@ -112,6 +112,7 @@ internal sealed record BrokerOptions
         }
 
         found.AddRange(TimeoutsOfGroups(config));
+        found.AddRange(ConsoleKeys.FaultsOf(config));
         var security = SecurityOptions.From(config, cluster, found);
         return found.Count > 0 ? null : new BrokerOptions
         {

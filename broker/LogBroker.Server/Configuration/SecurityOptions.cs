@@ -85,7 +85,8 @@ internal sealed record SecurityOptions
     private static string WithoutPrefix(string user) =>
         user.StartsWith(AccessRule.UserPrefix, StringComparison.Ordinal) ? user[AccessRule.UserPrefix.Length..] : user;
 
-    private static string[] ListOf(EffectiveConfig config, ConfigKey key) =>
+    /// <summary>The entries of a value that commas separate.</summary>
+    public static string[] ListOf(EffectiveConfig config, ConfigKey key) =>
         config.Text(key).Split([',', ';'], StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
 
     private static TlsFiles FilesOf(EffectiveConfig config, ClusterOptions? cluster, bool encryptsClients)

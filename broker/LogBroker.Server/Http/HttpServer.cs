@@ -16,7 +16,7 @@ internal readonly record struct HttpPage(int Status, string ContentType, string 
 
 /// <summary>
 /// Health and metrics over HTTP/1.1, on a port of its own because one cleartext port cannot speak HTTP/1.1 and gRPC. Serves small
-/// pages by path; GET and HEAD only. Every limit of Kestrel is set on purpose.
+/// pages by path; GET and HEAD only. What browsers ask for goes to the <see cref="ConsoleDoor"/>. Every limit of Kestrel is set on purpose.
 /// </summary>
 internal sealed class HttpServer : IHttpApplication<IFeatureCollection>, IAsyncDisposable
 {
@@ -33,6 +33,7 @@ internal sealed class HttpServer : IHttpApplication<IFeatureCollection>, IAsyncD
     public HttpServer(BrokerOptions options, Gatekeeper gate, ILoggerFactory loggers)
     {
         _logger = loggers.CreateLogger<HttpServer>();
+        ConsoleDoor = new ConsoleDoor(options, gate, loggers);
         var kestrel = new KestrelServerOptions { AddServerHeader = false, AllowSynchronousIO = false };
         kestrel.Limits.MaxConcurrentConnections = options.Config.Number(ConfigTable.MaxHttpConnections);
         kestrel.Limits.MaxConcurrentUpgradedConnections = 0;
@@ -64,6 +65,9 @@ internal sealed class HttpServer : IHttpApplication<IFeatureCollection>, IAsyncD
     /// <summary>The addresses that it really listens on; empty before the start.</summary>
     public IReadOnlyList<IPEndPoint> BoundEndPoints { get; private set; } = [];
 
+    /// <summary>The way to the web console.</summary>
+    public ConsoleDoor ConsoleDoor { get; }
+
     /// <summary>Adds a page for those who may describe the cluster; before the start.</summary>
     public void Add(string path, Func<Caller, HttpPage> page) => _pages.Add(path, async request =>
     {
@@ -90,6 +94,7 @@ internal sealed class HttpServer : IHttpApplication<IFeatureCollection>, IAsyncD
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
+        await ConsoleDoor.DisposeAsync();
         using var cut = new CancellationTokenSource(StopTime);
         await _kestrel.StopAsync(cut.Token);
         _kestrel.Dispose();
@@ -104,8 +109,23 @@ internal sealed class HttpServer : IHttpApplication<IFeatureCollection>, IAsyncD
     async Task IHttpApplication<IFeatureCollection>.ProcessRequestAsync(IFeatureCollection context)
     {
         var request = context.GetRequiredFeature<IHttpRequestFeature>();
+        if (!ConsoleDoor.Takes(request))
+        {
+            await WriteAsync(await FindAsync(request, context), request, context);
+        }
+        else if (ConsoleDoor.RefusalOf(request) is { } refusal)
+        {
+            await WriteAsync(new HttpPage(StatusCodes.Status403Forbidden, PlainText, refusal + "\n"), request, context);
+        }
+        else
+        {
+            await ConsoleDoor.ServeAsync(context);
+        }
+    }
+
+    private static async Task WriteAsync(HttpPage page, IHttpRequestFeature request, IFeatureCollection context)
+    {
         var response = context.GetRequiredFeature<IHttpResponseFeature>();
-        var page = await FindAsync(request, context);
         byte[] body = Encoding.UTF8.GetBytes(page.Body);
         response.StatusCode = page.Status;
         response.Headers.ContentType = page.ContentType;

@@ -29,7 +29,8 @@ internal static class HeaderSignIn
         return visit.Accepted?.CallerOf(header) is { } known ? new(known) : SignInAsync(request, visit, header);
     }
 
-    private static async ValueTask<Result<Caller>> SignInAsync(IFeatureCollection request, Visit visit, string header)
+    /// <summary>Checks a header anew, wherever it came from: the console makes one of its sign-in form.</summary>
+    public static async ValueTask<Result<Caller>> SignInAsync(IFeatureCollection request, Visit visit, string header)
     {
         CancellationToken aborted = request.GetRequiredFeature<IHttpRequestLifetimeFeature>().RequestAborted;
         Proof proof = header.Length == 0 ? visit.ProofBy(request.Get<TlsPeer>()) : await CheckAsync(header, visit, aborted);

@@ -1,0 +1,21 @@
+using LogBroker.Protocol;
+
+namespace LogBroker.Server;
+
+/// <summary>The configuration keys of the web console.</summary>
+internal static class ConsoleKeys
+{
+    public static readonly ConfigKey Enabled = new("Console:Enabled", ConfigType.Flag, "true",
+        "Serves the web console to browsers at the address of Listen:Http.");
+
+    public static readonly ConfigKey AllowedHosts = new("Console:AllowedHosts", ConfigType.Text, "",
+        "More host names by which browsers may open the console, separated by commas and without ports. IP addresses, localhost and the "
+        + "hosts that this node listens on or tells its clients always work.")
+    { AllowsEmpty = true, Max = 4096, HelpName = "HOST,…" };
+
+    /// <summary>The entries of <see cref="AllowedHosts"/> that no browser would send.</summary>
+    public static IEnumerable<ConfigFault> FaultsOf(EffectiveConfig config) => SecurityOptions.ListOf(config, AllowedHosts)
+        .Where(host => Uri.CheckHostName(host) == UriHostNameType.Unknown)
+        .Select(host => config.Fault(
+            AllowedHosts, $"has {ShownValue.Of(host)}, which is no host name", "give names without scheme, port or wildcard"));
+}

@@ -1,0 +1,111 @@
+using System.Net;
+using System.Runtime.CompilerServices;
+using System.Security.Cryptography.X509Certificates;
+using LogBroker.Cluster;
+using LogBroker.Protocol;
+using LogBroker.WebConsole;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
+using Microsoft.Extensions.Logging;
+
+namespace LogBroker.Server;
+
+/// <summary>The node as the web console sees it. Thread-safe.</summary>
+internal sealed class ConsoleHost(BrokerOptions options, Gatekeeper gate, Func<Tuple<string, IPEndPoint>?> grpc) : IConsoleHost
+{
+    public int NodeId => (int)options.Config.Number(ConfigTable.NodeId);
+
+    public string Version => ServerVersion.Text;
+
+    public IReadOnlyList<string> Methods => options.Security.Methods;
+
+    /// <summary>Loads the console. Not inlined, for that would load it with its caller.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    public static (RequestDelegate Serve, IAsyncDisposable End) Start(
+        BrokerOptions options, Gatekeeper gate, Func<Tuple<string, IPEndPoint>?> grpc, ILoggerFactory loggers)
+    {
+        var console = new ConsoleApplication(new ConsoleHost(options, gate, grpc), gate.Time, loggers.CreateLogger("LogBroker.Console"));
+        return (console.ServeAsync, console);
+    }
+
+    public NodeEndpoint? FindEndpoint()
+    {
+        if (grpc() is not var (advertised, bound))
+        {
+            return null;
+        }
+
+        // A certificate is good for the advertised host, and need not be for another.
+        if (options.Security.EncryptsClients)
+        {
+            return new NodeEndpoint(advertised, advertised, UsesTls: true, OwnAuthority());
+        }
+
+        bool isWildcard = bound.Address.Equals(IPAddress.Any) || bound.Address.Equals(IPAddress.IPv6Any);
+        return new NodeEndpoint(advertised, $"{(isWildcard ? new IPEndPoint(IPAddress.Loopback, bound.Port) : bound)}", false, null);
+    }
+
+    public async Task<Result<IConsoleUser>> SignInAsync(HttpContext request, string authorization)
+    {
+        Result<Caller> caller = await HeaderSignIn.SignInAsync(
+            request.Features, request.Features.GetRequiredFeature<Visit>(), authorization);
+        if (!caller.IsOk)
+        {
+            return caller.Error;
+        }
+
+        var user = new User(caller.Value, gate);
+        return user.Review() is { } refusal ? refusal : user;
+    }
+
+    /// <summary>The file that vouches for the node's certificate; null leaves it to the authorities of the system.</summary>
+    private string? OwnAuthority()
+    {
+        var (files, material) = (options.Security.Tls!.Value.Files, gate.Certificates!.Current);
+        X509Certificate2[] own = [material.Identity.TargetCertificate, .. material.Identity.IntermediateCertificates];
+        bool IsTrustedBy(X509Certificate2Collection authorities)
+        {
+            using var chain = new X509Chain { ChainPolicy = CertificateChecks.PolicyOf(authorities) };
+            chain.ChainPolicy.ExtraStore.AddRange(own);
+            return authorities.Count > 0 && chain.Build(own[0]);
+        }
+
+        return IsTrustedBy(material.Authorities) ? files.Authority
+            : IsTrustedBy(PemFiles.ReadCertificates(files.Certificate)) ? files.Certificate
+            : null;
+    }
+
+    private sealed class User(Caller caller, Gatekeeper gate) : IConsoleUser
+    {
+        private volatile AccessRules? _passed;
+
+        public string Name => caller.Identity.User;
+
+        public BrokerError? Review()
+        {
+            if (caller.Review() is { } why)
+            {
+                return new BrokerError(ErrorCode.Unauthenticated, why);
+            }
+
+            AccessRules rules = gate.State.Rules;
+            if (caller.IsUnrestricted || rules == _passed)
+            {
+                return null;
+            }
+
+            // The console's calls come from this node's address, so a rule for a host would be applied to the wrong one.
+            string principal = caller.Identity.Principal;
+            if (rules.Find(new AccessRuleFilter()).Any(rule =>
+                rule.Host != AccessRule.Any && (rule.Principal == principal || rule.Principal == AccessRule.UserPrefix + AccessRule.Any)))
+            {
+                return new BrokerError(
+                    ErrorCode.Unauthenticated,
+                    $"an access rule for {principal} names a host, and the console cannot obey that; use the command line or another user");
+            }
+
+            _passed = rules;
+            return null;
+        }
+    }
+}

@@ -1,0 +1,93 @@
+using System.Buffers;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using LogBroker.Protocol;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
+
+namespace LogBroker.WebConsole;
+
+/// <summary>One request and its answer in JSON: one object, or a stream of them, a line each.</summary>
+internal sealed class Exchange(HttpContext context)
+{
+    private const string Lines = "application/x-ndjson";
+    private const int BodyBytesUsual = 64 * 1024;
+
+    private static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web)
+    {
+        RespectNullableAnnotations = true,
+        RespectRequiredConstructorParameters = true,
+        Converters = { new JsonStringEnumConverter(JsonNamingPolicy.CamelCase), new Seconds() },
+    };
+
+    public HttpContext Context => context;
+
+    /// <summary>The body. It must say that it is JSON, which no form of another site can.</summary>
+    public async Task<T> ReadAsync<T>(int bytesMax = BodyBytesUsual)
+    {
+        if (!context.Request.HasJsonContentType())
+        {
+            throw new ArgumentException("the Content-Type of the request must be application/json");
+        }
+
+        context.Features.GetRequiredFeature<IHttpMaxRequestBodySizeFeature>().MaxRequestBodySize = bytesMax;
+        return await JsonSerializer.DeserializeAsync<T>(context.Request.Body, Json, context.RequestAborted)
+            ?? throw new ArgumentException("the body of the request is null; it must be an object");
+    }
+
+    public Task AnswerAsync(object answer) => WriteAsync("application/json", answer, context.RequestAborted);
+
+    /// <summary>Sends one line of a stream at once.</summary>
+    public Task SendAsync(object line, CancellationToken cancellation) => WriteAsync(Lines, line, cancellation);
+
+    /// <summary>Tells an error: as the answer, or as the last line of a stream. A download is broken off, so that it looks broken.</summary>
+    public Task FailAsync(BrokerError error)
+    {
+        ErrorCatalogueEntry entry = ErrorCatalogue.Get(error.Code);
+        var told = new { Error = error.Message, Code = entry.Reason };
+        if (!context.Response.HasStarted)
+        {
+            context.Response.Headers.ContentDisposition = default;
+            context.Response.StatusCode = StatusOf(entry);
+            return AnswerAsync(told);
+        }
+
+        if (context.Response.ContentType == Lines)
+        {
+            return SendAsync(told, context.RequestAborted);
+        }
+
+        context.Abort();
+        return Task.CompletedTask;
+    }
+
+    private static int StatusOf(ErrorCatalogueEntry entry) => entry.Status switch
+    {
+        CanonicalStatus.Unauthenticated => StatusCodes.Status401Unauthorized,
+        CanonicalStatus.PermissionDenied => StatusCodes.Status403Forbidden,
+        CanonicalStatus.NotFound => StatusCodes.Status404NotFound,
+        CanonicalStatus.Internal or CanonicalStatus.DataLoss or CanonicalStatus.Unknown => StatusCodes.Status500InternalServerError,
+        _ => entry.IsRetriable ? StatusCodes.Status503ServiceUnavailable : StatusCodes.Status400BadRequest,
+    };
+
+    private async Task WriteAsync(string contentType, object value, CancellationToken cancellation)
+    {
+        byte[] bytes = JsonSerializer.SerializeToUtf8Bytes(value, Json);
+        if (!context.Response.HasStarted)
+        {
+            context.Response.ContentType = contentType;
+        }
+
+        context.Response.BodyWriter.Write(bytes);
+        await context.Response.BodyWriter.WriteAsync("\n"u8.ToArray(), cancellation);
+    }
+
+    private sealed class Seconds : JsonConverter<TimeSpan>
+    {
+        public override TimeSpan Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
+            TimeSpan.FromSeconds(reader.GetDouble());
+
+        public override void Write(Utf8JsonWriter writer, TimeSpan value, JsonSerializerOptions options) =>
+            writer.WriteNumberValue(value.TotalSeconds);
+    }
+}

@@ -1,0 +1,77 @@
+using LogBroker.Client;
+using LogBroker.Protocol;
+
+namespace LogBroker.WebConsole;
+
+/// <summary>Consumer groups, their lag, and resets of their offsets.</summary>
+internal static class GroupsApi
+{
+    private const int ListedMax = 100;
+    private const int AskedAtOnce = 8;
+    private const int PlanBytesMax = 4 * 1024 * 1024;
+
+    /// <summary>The first groups whose ids have a text. Lag costs calls for each group, so not all are listed.</summary>
+    public static async Task<object> ListAsync(ApiCall call)
+    {
+        string filter = call.Text("filter") ?? "";
+        GroupSummary[] all =
+            [.. (await call.Client.Groups.ListAsync(call.Over)).Where(g => g.Group.Contains(filter, StringComparison.OrdinalIgnoreCase))];
+        var rows = new object[Math.Min(all.Length, ListedMax)];
+        var few = new ParallelOptions { MaxDegreeOfParallelism = AskedAtOnce, CancellationToken = call.Over };
+        long begun = call.Time.GetTimestamp();
+        await Parallel.ForAsync(0, rows.Length, few, async (i, _) =>
+        {
+            GroupSummary group = all[i];
+            bool hasTime = call.Time.GetElapsedTime(begun) < call.Client.Options.RequestTimeout;
+            GroupLag? lag = hasTime ? await LagAsync(call, group.Group) : null;
+            var topics = lag?.Partitions.Select(p => p.Topic).Distinct() ?? [];
+            rows[i] = new { group.Group, group.State, group.Members, Topics = topics, lag?.Records, lag?.Time };
+        });
+        return new { Groups = rows, Total = all.Length };
+    }
+
+    public static async Task<object> DescribeAsync(ApiCall call)
+    {
+        GroupDescription group = await call.Client.Groups.DescribeAsync(call.Required("group"), call.Over);
+        return new { Group = group, Lag = await LagAsync(call, group.Group) };
+    }
+
+    public static async Task<object> DeleteAsync(ApiCall call)
+    {
+        await call.Client.Groups.DeleteAsync(call.Required("group"), cancellationToken: call.Over);
+        return new { };
+    }
+
+    /// <summary>What a reset would do. Nothing changes.</summary>
+    public static async Task<object> PlanAsync(ApiCall call)
+    {
+        Position to = Position.Parse(call.Required("to").Trim(), call.Time);
+        string[]? topics = call.Text("topic") is { } topic ? [topic] : null;
+        return (await call.Client.Groups.PlanResetAsync(call.Required("group"), to, topics, call.Over)).Changes;
+    }
+
+    /// <summary>Sets the offsets that the user has seen in the plan, not what its position means by now.</summary>
+    public static async Task<object> ResetAsync(ApiCall call)
+    {
+        Target[] targets = await call.Exchange.ReadAsync<Target[]>(PlanBytesMax);
+        var offsets = targets.Select(t => t ?? throw new ArgumentException("an entry of the plan is null"))
+            .ToDictionary(t => new TopicPartition(t.Topic, t.Partition), t => t.After);
+        OffsetPlan plan = await call.Client.Groups.PlanResetAsync(call.Required("group"), offsets, call.Over);
+        return await plan.ApplyAsync(cancellationToken: call.Over);
+    }
+
+    /// <summary>Null when it is not known in time.</summary>
+    private static async Task<GroupLag?> LagAsync(ApiCall call, string group)
+    {
+        try
+        {
+            return await call.Session.Quick.Groups.GetLagAsync(group, withTime: true, call.Over);
+        }
+        catch (LogBrokerException)
+        {
+            return null;
+        }
+    }
+
+    private sealed record Target(string Topic, int Partition, long After);
+}

@@ -1,0 +1,38 @@
+using System.Collections.Frozen;
+
+namespace LogBroker.WebConsole;
+
+/// <summary>What answers a call.</summary>
+/// <param name="Serve">Writes the answer.</param>
+/// <param name="IsStream">True when it runs for as long as the browser wants.</param>
+internal sealed record Route(Func<ApiCall, Task> Serve, bool IsStream);
+
+/// <summary>The calls below /console/api/, by method and name. They are the console's own, and may change with any version.</summary>
+internal static class Routes
+{
+    public static FrozenDictionary<string, Route> All { get; } = new Dictionary<string, Route>
+    {
+        ["GET cluster"] = Once(ClusterApi.DescribeAsync),
+        ["GET settings"] = Once(ClusterApi.SettingsAsync),
+        ["GET topics"] = Once(TopicsApi.ListAsync),
+        ["GET topic"] = Once(TopicsApi.DescribeAsync),
+        ["GET partitions"] = Once(TopicsApi.PartitionsAsync),
+        ["POST topic"] = Once(TopicsApi.CreateAsync),
+        ["DELETE topic"] = Once(TopicsApi.DeleteAsync),
+        ["POST topic-setting"] = Once(TopicsApi.SetAsync),
+        ["POST page"] = Once(RecordPage.ReadAsync),
+        ["POST tail"] = new(LiveTail.FollowAsync, IsStream: true),
+        ["GET export"] = new(RecordExport.WriteAsync, IsStream: true),
+        ["GET record"] = Once(RecordApi.ReadAsync),
+        ["POST record"] = Once(RecordApi.ProduceAsync),
+        ["GET table"] = Once(RecordApi.TableAsync),
+        ["GET groups"] = Once(GroupsApi.ListAsync),
+        ["GET group"] = Once(GroupsApi.DescribeAsync),
+        ["DELETE group"] = Once(GroupsApi.DeleteAsync),
+        ["GET reset"] = Once(GroupsApi.PlanAsync),
+        ["POST reset"] = Once(GroupsApi.ResetAsync),
+    }.ToFrozenDictionary();
+
+    private static Route Once(Func<ApiCall, Task<object>> answer) =>
+        new(async call => await call.Exchange.AnswerAsync(await answer(call)), IsStream: false);
+}

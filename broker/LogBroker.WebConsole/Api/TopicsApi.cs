@@ -1,0 +1,94 @@
+using LogBroker.Client;
+
+namespace LogBroker.WebConsole;
+
+/// <summary>Topics, their partitions and their settings.</summary>
+internal static class TopicsApi
+{
+    public static async Task<object> ListAsync(ApiCall call) =>
+        await call.Session.Topics.ListAsync(call.Text("internal") is not null, call.Over).Select(Summary).ToListAsync(call.Over);
+
+    public static async Task<object> DescribeAsync(ApiCall call)
+    {
+        TopicDescription topic = await call.Session.Topics.GetAsync(call.Topic, call.Over);
+        return new { Summary = Summary(topic), topic.TopicId, topic.Config };
+    }
+
+    /// <summary>The partitions of a topic. Only a leader knows how far the replicas are.</summary>
+    public static async Task<object> PartitionsAsync(ApiCall call)
+    {
+        TopicDescription topic = await call.Session.Topics.GetAsync(call.Topic, call.Over);
+        ClusterMetadata cluster = await call.Client.Cluster.GetMetadataAsync(cancellationToken: call.Over);
+        var leaders = cluster.Nodes.Where(node => node.Address.Length > 0 && topic.Partitions.Any(p => p.LeaderNodeId == node.NodeId));
+        var said = await Task.WhenAll(leaders.Select(async node =>
+        {
+            try
+            {
+                return await call.Session.Quick.Cluster.ListPartitionsAsync(topic.Name, node.Address, call.Over);
+            }
+            catch (LogBrokerException)
+            {
+                return [];
+            }
+        }));
+        var led = said.SelectMany(partitions => partitions).Where(p => p.Replicas.Count > 0).ToLookup(p => p.Partition);
+        return topic.Partitions.Select(p => new
+        {
+            p.Partition,
+            p.LeaderNodeId,
+            p.LeaderEpoch,
+            p.ReplicaNodeIds,
+            p.LogStartOffset,
+            p.HighWatermark,
+            p.SizeBytes,
+            p.State,
+            p.Detail,
+            Progress = led[p.Partition].MaxBy(leader => leader.LeaderEpoch)?.Replicas ?? [],
+        });
+    }
+
+    public static async Task<object> CreateAsync(ApiCall call)
+    {
+        NewTopic wanted = await call.Exchange.ReadAsync<NewTopic>();
+        void Configure(TopicSpec spec)
+        {
+            (spec.Partitions, spec.ReplicationFactor) = (wanted.Partitions, wanted.Replicas);
+            if (wanted.IsTable)
+            {
+                spec.Config["cleanup.policy"] = "compact";
+            }
+        }
+
+        return Summary(await call.Client.Topics.CreateAsync(call.Topic, Configure, cancellationToken: call.Over));
+    }
+
+    /// <summary>Deletes the topic that the user has seen, not a later one of the same name.</summary>
+    public static async Task<object> DeleteAsync(ApiCall call) =>
+        new { TopicId = await call.Client.Topics.DeleteAsync(call.Topic, call.Required("id"), cancellationToken: call.Over) };
+
+    /// <summary>Sets one key, or gives it back its default.</summary>
+    public static async Task<object> SetAsync(ApiCall call)
+    {
+        (string key, string? value) = await call.Exchange.ReadAsync<Setting>();
+        Dictionary<string, string> set = value is null ? [] : new() { [key] = value };
+        return Summary(await call.Client.Topics.UpdateAsync(call.Topic, set, value is null ? [key] : null, cancellationToken: call.Over));
+    }
+
+    private static object Summary(TopicDescription topic) => new
+    {
+        topic.Name,
+        topic.IsInternal,
+        Partitions = topic.Partitions.Count,
+        Replicas = topic.ReplicationFactor,
+        Records = topic.Partitions.Sum(p => Math.Max(0, p.HighWatermark - p.LogStartOffset)),
+        Bytes = topic.Partitions.Sum(p => p.SizeBytes),
+        Offline = topic.Partitions.Count(p => p.State != PartitionState.Online),
+
+        // Null for who may not see the configuration.
+        IsTable = topic.Config.FirstOrDefault(c => c.Key == "cleanup.policy")?.Value.Contains("compact", StringComparison.Ordinal),
+    };
+
+    private sealed record NewTopic(int Partitions = 0, int Replicas = 0, bool IsTable = false);
+
+    private sealed record Setting(string Key, string? Value);
+}

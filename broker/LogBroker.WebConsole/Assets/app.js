@@ -1,0 +1,118 @@
+// The frame around all views: which address shows which, navigation, theme and keys.
+import { ask, go, pause } from './api.js';
+import { clusterView } from './cluster.js';
+import { fill, h, icon } from './dom.js';
+import { groupView } from './group.js';
+import { groupsView } from './groups.js';
+import { settingsView } from './settings.js';
+import { signInView } from './sign-in.js';
+import { topicView } from './topic.js';
+import { topicsView } from './topics.js';
+import { empty, failure, heading, toast } from './widgets.js';
+
+const areas = { cluster: 'Cluster', topics: 'Topics', groups: 'Groups', settings: 'Settings' };
+const views = { cluster: clusterView, topics: topicsView, groups: groupsView, group: groupView, settings: settingsView };
+const main = h('main', { tabindex: -1 });
+let session;
+let leaving = new AbortController();
+
+function leave() {
+    leaving.abort();
+    leaving = new AbortController();
+    document.querySelector('dialog')?.close();
+}
+
+function notFound() {
+    return [heading('No such page'), empty('Nothing is at this address', h('a', { href: '/console/cluster' }, 'Go to the cluster'))];
+}
+
+function viewOf(area, topic, tab, context) {
+    try {
+        if (area === 'topics' && topic) return topicView({ ...context, topic: decodeURIComponent(topic), tab: tab || 'records' });
+        return Object.hasOwn(views, area) ? views[area](context) : null;
+    } catch (error) {
+        return failure(error);
+    }
+}
+
+function route() {
+    if (!main.isConnected) return;
+    leave();
+    if (/^\/(console\/?)?$/.test(location.pathname)) history.replaceState(null, '', '/console/cluster');
+    const [area, topic, tab] = location.pathname.split('/').slice(2);
+    for (const link of document.querySelectorAll('.side nav a')) {
+        link.ariaCurrent = link.pathname === `/console/${area === 'group' ? 'groups' : area}` ? 'page' : null;
+    }
+
+    // A view is built anew for each address. The focus returns to the control that was used, if it is still there.
+    const used = main.contains(document.activeElement) ? document.activeElement : null;
+    const isSame = other => other.tagName === used?.tagName && other.name === used.name && other.textContent === used.textContent;
+    const context = { query: new URLSearchParams(location.search), signal: leaving.signal, session };
+    fill(main, viewOf(area, topic, tab, context) ?? notFound());
+    ([...main.querySelectorAll('a, button, input, select')].find(isSame) ?? main).focus({ preventScroll: true });
+    scrollTo(0, 0);
+}
+
+function toggleTheme() {
+    const system = matchMedia('(prefers-color-scheme: dark)').matches ? 'dark' : 'light';
+    const next = (localStorage.theme ?? system) === 'dark' ? 'light' : 'dark';
+    if (next === system) localStorage.removeItem('theme');
+    else localStorage.theme = next;
+    document.documentElement.style.colorScheme = localStorage.theme ?? '';
+}
+
+function frame() {
+    const tool = (name, label, onclick) => h('button.icon', { 'aria-label': label, title: label, onclick }, icon(name));
+    const signOut = () => ask('DELETE session').then(() => start(), error => toast(error.message));
+    return [
+        h('header.side',
+            h('button.skip', { onclick: () => main.focus() }, 'Skip to content'),
+            h('a.brand', { href: '/console/cluster' }, h('img', { src: '/console/assets/logo.svg', alt: '' }), 'LogBroker'),
+            h('nav', { 'aria-label': 'Main' },
+                Object.entries(areas).map(([area, name]) => h('a', { href: `/console/${area}` }, icon(area), name))),
+            h('div.who',
+                h('div', h('strong', session.user ?? `Node ${session.nodeId}`),
+                    h('small', session.user ? `node ${session.nodeId} · ` : 'version ', session.version.split('+')[0])),
+                tool('theme', 'Switch between light and dark', toggleTheme),
+                session.user && tool('leave', 'Sign out', signOut))),
+        main,
+        h('div.toasts', { role: 'status' }),
+    ];
+}
+
+async function start(reason) {
+    leave();
+    main.remove();
+    for (session = null; !session;) {
+        session = await ask('GET session').catch(async error => {
+            fill(document.body, h('main.alone', failure(error)));
+            await pause(2000);
+        });
+    }
+    if (session.methods.length && !session.user) {
+        fill(document.body, signInView(session, reason, () => start()));
+        document.querySelector('input')?.focus();
+    } else {
+        fill(document.body, frame());
+        route();
+    }
+}
+
+addEventListener('route', route);
+addEventListener('popstate', route);
+addEventListener('signedout', event => main.isConnected && start(event.detail));
+addEventListener('click', event => {
+    const link = event.target.closest('a[href^="/console/"]:not([download])');
+    if (!link || event.ctrlKey || event.metaKey || event.shiftKey || event.altKey) return;
+    event.preventDefault();
+    go(link.getAttribute('href'));
+});
+addEventListener('keydown', event => {
+    const search = main.querySelector('.search input');
+    if (event.key !== '/' || !search || event.ctrlKey || event.metaKey || event.target.closest('input, textarea, select, dialog')) return;
+    event.preventDefault();
+    search.focus();
+    search.select();
+});
+document.documentElement.style.colorScheme = localStorage.theme ?? '';
+start();

@@ -1,0 +1,71 @@
+// Builds elements. Strings only ever become text nodes or attribute values, so no data can turn into markup.
+
+/** h('a.quiet', { href }, 'text'): the attributes may be left out; null and false children are skipped. */
+export function h(selector, ...children) {
+    const [tag, ...classes] = selector.split('.');
+    const element = document.createElement(tag);
+    if (classes.length) element.className = classes.join(' ');
+    const attributes = children[0]?.constructor === Object ? children.shift() : {};
+    fill(element, children);
+    for (const [name, value] of Object.entries(attributes)) {
+        if (value == null || value === false) continue;
+        if (name.startsWith('on') || name === 'value') element[name] = value;
+        else element.setAttribute(name, value === true ? '' : value);
+    }
+    return element;
+}
+
+/** Replaces what an element holds. */
+export function fill(element, ...children) {
+    element.replaceChildren(...children.flat(Infinity).filter(child => child != null && child !== false));
+    return element;
+}
+
+/** As fill, but keeps the nodes that can stay: a refresh takes neither the focus nor a selection away. */
+export function update(element, ...children) {
+    patchChildren(element, h('div', children));
+}
+
+function patchChildren(old, next) {
+    const wanted = [...next.childNodes];
+    while (old.childNodes.length > wanted.length) old.lastChild.remove();
+    wanted.forEach((node, i) => (old.childNodes[i] ? patch(old.childNodes[i], node) : old.append(node)));
+}
+
+function patch(old, next) {
+    if (old.nodeName !== next.nodeName) return old.replaceWith(next);
+    if (old.nodeType === Node.TEXT_NODE) {
+        if (old.data !== next.data) old.data = next.data;
+        return;
+    }
+    for (const { name } of [...old.attributes]) if (!next.hasAttribute(name)) old.removeAttribute(name);
+    for (const { name, value } of next.attributes) if (old.getAttribute(name) !== value) old.setAttribute(name, value);
+    old.onclick = next.onclick;
+    patchChildren(old, next);
+}
+
+const paths = {
+    cluster: 'M3 3.5h14v5H3zM3 11.5h14v5H3zM6 6h.01M6 14h.01',
+    topics: 'M3.5 5h13M3.5 10h13M3.5 15h8',
+    groups: 'M7.5 9a2.7 2.7 0 1 0 0-5.4 2.7 2.7 0 0 0 0 5.4M2.5 16.5a5 5 0 0 1 10 0M13 4a2.6 2.6 0 0 1 0 5M15 12a5 5 0 0 1 2.5 4.5',
+    settings: 'M3 6h7M14 6h3M3 14h3M10 14h7M12 4v4M8 12v4',
+    search: 'M9 14.5a5.5 5.5 0 1 0 0-11 5.5 5.5 0 0 0 0 11M13 13l4 4',
+    plus: 'M10 4.5v11M4.5 10h11',
+    close: 'M5.5 5.5l9 9M14.5 5.5l-9 9',
+    download: 'M10 3.5v9M6 9l4 4 4-4M4 16.5h12',
+    theme: 'M10 16.5a6.5 6.5 0 1 0 0-13 6.5 6.5 0 0 0 0 13M10 3.5v13M10 7l4-2M10 11l6-3M10 15l6-3',
+    leave: 'M8 4H4v12h4M8.5 10H17M14 7l3 3-3 3',
+    good: 'M10 17a7 7 0 1 0 0-14 7 7 0 0 0 0 14M7 10.2l2 2 4-4.4',
+    warn: 'M10 3.5l7.5 13h-15zM10 8.5v3.5M10 14.2v.01',
+    bad: 'M10 17a7 7 0 1 0 0-14 7 7 0 0 0 0 14M10 6.5v4M10 13.3v.01',
+    note: 'M10 17a7 7 0 1 0 0-14 7 7 0 0 0 0 14M10 9.5v4M10 6.7v.01',
+};
+
+export function icon(name) {
+    const [svg, path] = ['svg', 'path'].map(tag => document.createElementNS('http://www.w3.org/2000/svg', tag));
+    svg.setAttribute('viewBox', '0 0 20 20');
+    svg.setAttribute('aria-hidden', 'true');
+    path.setAttribute('d', paths[name]);
+    svg.append(path);
+    return svg;
+}

@@ -1,0 +1,118 @@
+// One consumer group: members, lag, and the reset of its offsets.
+import { ask, go, topicAddress } from './api.js';
+import { h } from './dom.js';
+import { capital, count, counted, duration, unknown } from './format.js';
+import { confirm, field, heading, input, meter, notice, refreshed, section, select, stateBadge, stats, table } from './widgets.js';
+
+const nameOf = ({ topic, partition }) => `${topic}/${partition}`;
+
+function listed(partitions) {
+    const byTopic = Map.groupBy(partitions, one => one.topic);
+    return [...byTopic].map(([topic, own]) => `${topic}: ${own.map(one => one.partition).join(', ')}`).join('; ') || 'none';
+}
+
+const memberColumns = [
+    ['Member', one => [one.instanceId || one.clientId, h('small', h('code', one.memberId))], 'name'],
+    ['State', one => stateBadge(one.state)],
+    ['Address', one => h('code', one.address), 'roomy'],
+    ['Partitions', one => [listed(one.held), one.revoking.length > 0 && h('small', `has to give up ${listed(one.revoking)}`),
+        one.state === 'waiting' && h('small', `is to get ${listed(one.target)}`)]],
+    ['Silent for', one => duration(one.silence), 'number.wide'],
+];
+
+function lagTable(partitions, members) {
+    const most = partitions.reduce((max, one) => Math.max(max, one.records ?? 0), 0);
+    const next = one => topicAddress(one.topic, 'records', { partition: one.partition, from: Math.max(0, one.committed) });
+    const owner = one => members.find(member => member.memberId === one.memberId);
+    return table('Table of partitions', [
+        ['Partition', one => h('a', { href: next(one), title: 'The records that the group reads next' }, nameOf(one)), 'name'],
+        ['Member', one => owner(one)?.instanceId || owner(one)?.clientId || unknown, 'wide'],
+        ['Committed', one => count(one.committed), 'number.wide'],
+        ['End', one => count(one.highWatermark), 'number.wide'],
+        ['Lag', one => h('span.gauge', count(one.records), meter(`Lag of ${nameOf(one)}`, one.records ?? 0, most)), 'number'],
+        ['Behind by', one => duration(one.time), 'number'],
+    ], partitions);
+}
+
+function effectOf({ before, after }) {
+    if (before < 0) return 'begins here';
+    if (after === before) return 'stays';
+    return after < before ? `reads ${count(before - after)} again` : `skips ${count(after - before)}`;
+}
+
+function showPlan(group, plan, changed) {
+    confirm({
+        title: `Reset ${group} like this?`,
+        content: table('The plan', [
+            ['Partition', nameOf, 'name'],
+            ['Now', one => count(one.before), 'number'],
+            ['Then', one => count(one.after), 'number'],
+            ['Effect', effectOf, 'nowrap'],
+        ], plan),
+        verb: 'Reset offsets',
+        isDangerous: true,
+        async act() {
+            await ask('POST reset', { group }, { body: plan });
+            await changed();
+            return `Reset ${counted(plan.length, 'partition')}`;
+        },
+    });
+}
+
+function reset({ group, members, partitions }, changed) {
+    const topics = [...new Set(partitions.map(one => one.topic))];
+    confirm({
+        title: `Reset the offsets of ${group}`,
+        content: [
+            members.length > 0 && notice('warn', `The group has ${counted(members.length, 'member')}. Only an empty group can be reset.`),
+            field('To', input({ name: 'to', value: 'start', required: true }),
+                'start, end, an offset, -100 before the end, 2026-02-14 08:30 in UTC, or @-1h for an hour ago'),
+            field('In', select({ name: 'topic' }, [['', 'All its topics'], ...topics.map(topic => [topic, topic])])),
+        ],
+        verb: 'Show the plan',
+        async act({ to, topic }) {
+            const plan = await ask('GET reset', { group, to, topic });
+            if (!plan.length) throw new Error('The group has committed nothing. Choose a topic.');
+            setTimeout(showPlan, 0, group, plan, changed);
+        },
+    });
+}
+
+function remove(group) {
+    confirm({
+        title: `Delete ${group}?`,
+        content: h('p', 'This deletes its committed offsets. The records stay.'),
+        verb: 'Delete',
+        isDangerous: true,
+        async act() {
+            await ask('DELETE group', { group });
+            go('/console/groups');
+            return `Deleted ${group}`;
+        },
+    });
+}
+
+export function groupView({ query, signal }) {
+    const id = query.get('id');
+    if (!id) return null;
+    let known = { group: id, members: [], partitions: [] };
+    const view = refreshed(signal, () => ask('GET group', { group: id }, { signal }), ({ group, lag }) => {
+        known = group;
+        const partitions = lag?.partitions ?? group.partitions.map(one => ({ ...one, records: one.lag }));
+        return [
+            h('div', group.waitingFor && notice('warn', h('strong', capital(group.waitingFor)),
+                h('small', `The rebalance has waited for ${duration(group.waiting)}.`))),
+            stats(['State', stateBadge(group.state)], ['Members', count(group.members.length)],
+                ['Lag in records', count(lag?.records)], ['Behind by', duration(lag?.time)]),
+            section('Partitions', partitions.length ? lagTable(partitions, group.members) : h('p', 'None is assigned or committed.')),
+            section('Members', group.members.length ? table('Table of members', memberColumns, group.members) : h('p', 'None now.'),
+                h('small', `Node ${group.coordinatorNodeId} coordinates the group, and has seen ${counted(group.rebalances, 'rebalance')}.`,
+                    group.assignor && ` Assignor: ${group.assignor}.`)),
+        ];
+    });
+    const actions = [
+        h('button', { onclick: () => reset(known, view.reload) }, 'Reset offsets…'),
+        h('button.caution', { onclick: () => remove(id) }, 'Delete…'),
+    ];
+    return [heading(id, { above: ['Groups', '/console/groups'], actions }), view];
+}

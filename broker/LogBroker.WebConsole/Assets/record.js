@@ -1,0 +1,91 @@
+// One record in full.
+import { ask, topicAddress } from './api.js';
+import { fromBase64, hexDump, isJson, isText, prettyJson, toHex, toText, visible } from './bytes.js';
+import { fill, h } from './dom.js';
+import { size, time } from './format.js';
+import { failure, loading, toast } from './widgets.js';
+
+/** A browser takes seconds to lay out a megabyte, so more comes on request. */
+const firstBytes = 16 * 1024;
+
+function save(bytes, name) {
+    const href = URL.createObjectURL(new Blob([bytes], { type: 'application/octet-stream' }));
+    h('a', { href, download: name }).click();
+    setTimeout(() => URL.revokeObjectURL(href), 60000);
+}
+
+function viewer(title, bytes, fileName, { format, onFormat } = {}) {
+    const label = h('h3', title, bytes && h('span.faint', size(bytes.length)));
+    if (!bytes?.length) {
+        const none = title === 'Value' ? 'null: a tombstone' : 'none';
+        return h('div.viewer', h('div.bar', label, h('span.faint', bytes ? 'empty' : none)));
+    }
+    const text = toText(bytes);
+    const formats = isJson(text) ? ['JSON', 'Text', 'Hex'] : ['Text', 'Hex'];
+    format = formats.find(one => one.toLowerCase() === format) ?? (isText(bytes) ? formats[0] : 'Hex');
+    let shownBytes = firstBytes;
+    const [content, more] = [h('pre', { tabindex: 0, role: 'group', 'aria-label': title }), h('div')];
+    const choices = formats.map(name => h('button', {
+        onclick() {
+            draw(name, shownBytes);
+            onFormat?.(name.toLowerCase());
+        },
+    }, name));
+    function draw(...chosen) {
+        [format, shownBytes] = chosen;
+        const front = bytes.subarray(0, shownBytes);
+        choices.forEach(button => button.setAttribute('aria-pressed', button.textContent === format));
+        content.classList.toggle('hex', format === 'Hex');
+        fill(content, format === 'Hex' ? hexDump(front) : format === 'JSON' ? prettyJson(toText(front)) : visible(toText(front)));
+        fill(more, front.length < bytes.length && h('p.more', `The first ${size(front.length)} of ${size(bytes.length)}. `,
+            h('button.plain', { onclick: () => draw(format, shownBytes * 8) }, 'Show more')));
+    }
+    draw(format, shownBytes);
+    const copy = () => navigator.clipboard.writeText(format === 'Hex' ? toHex(bytes) : text).then(() => toast('Copied'));
+    return h('div.viewer',
+        h('div.bar', label,
+            h('div.segments', { role: 'group', 'aria-label': `${title} as` }, choices),
+            navigator.clipboard && h('button.small', { onclick: copy }, 'Copy'),
+            h('button.small', { onclick: () => save(bytes, fileName) }, 'Save')),
+        content, more);
+}
+
+function headerText(bytes) {
+    if (!bytes) return h('span.faint', 'null');
+    const front = bytes.subarray(0, 2048);
+    return (isText(bytes) ? visible(toText(front)) : toHex(front)) + (front.length < bytes.length ? `… (${size(bytes.length)})` : '');
+}
+
+function details(topic, record, options) {
+    const { partition, offset, headers } = record;
+    const name = `${topic}-${partition}-${offset}`;
+    return h('div.record',
+        viewer('Value', fromBase64(record.value), `${name}.value`, options),
+        h('div.stack',
+            viewer('Key', fromBase64(record.key), `${name}.key`),
+            h('div.viewer', h('div.bar', h('h3', 'Headers'), !headers.length && h('span.faint', 'none')),
+                headers.length > 0 && h('dl.pairs', headers.slice(0, 500).map(({ key, value }) =>
+                    [h('dt', visible(key)), h('dd', headerText(fromBase64(value)))])),
+                headers.length > 500 && h('p.more', `The first 500 of ${headers.length}.`)),
+            h('div.links',
+                h('a', { href: topicAddress(topic, 'record', { partition, offset }) }, 'Link to this record'),
+                h('a', { href: topicAddress(topic, 'records', { partition, from: Math.max(0, offset - 5) }) }, 'Records around it'),
+                h('a', { href: topicAddress(topic, 'produce', { partition, offset }) }, 'Produce a copy'))));
+}
+
+/** Loads a record into an element. */
+export function showRecord(element, topic, { partition, offset }, signal) {
+    fill(element, loading());
+    ask('GET record', { topic, partition, offset }, { signal })
+        .then(record => fill(element, details(topic, record)), error => fill(element, failure(error)));
+}
+
+export function recordView({ topic, query, signal }) {
+    const place = { partition: query.get('partition'), offset: query.get('offset') };
+    const onFormat = as => history.replaceState(null, '', topicAddress(topic, 'record', { ...place, as }));
+    const view = h('section', loading());
+    ask('GET record', { topic, ...place }, { signal }).then(record => fill(view,
+        h('h2', `Partition ${record.partition}, offset ${record.offset}`, h('span.faint', `${time(record.time)} UTC`)),
+        h('div.list', details(topic, record, { format: query.get('as'), onFormat }))), error => fill(view, failure(error)));
+    return view;
+}

@@ -1,0 +1,33 @@
+// A compacted topic, read by key.
+import { ask, go, topicAddress } from './api.js';
+import { fill, h } from './dom.js';
+import { counted } from './format.js';
+import { recordList } from './record-list.js';
+import { check, empty, failure, loading, searchBox } from './widgets.js';
+
+export function tableView({ topic, query, signal }) {
+    const [key, exact] = [query.get('key') ?? '', query.has('exact')];
+    const result = h('div.stack', loading());
+    ask('GET table', { topic, key, exact }, { signal }).then(({ rows, hasMore }) => {
+        const list = recordList(topic, signal);
+        list.append(rows);
+        const none = !key ? 'The table is empty' : exact ? 'The table has no such key' : 'No key begins with this';
+        fill(result, rows.length
+            ? [h('p.status', hasMore ? `${rows.length} keys of many. Give the beginning of a key to find the others.`
+                : `${counted(rows.length, 'key')}, each with its newest record.`), list.element]
+            : empty(none, 'Deleted keys are not listed.'));
+    }, error => fill(result, error.code !== 'NOT_A_TABLE' ? failure(error)
+        : empty('This topic is not a table', 'Only topics with ', h('code', 'cleanup.policy=compact'), ' are read by key. ',
+            h('a', { href: topicAddress(topic) }, 'Search its records'), ' instead.')));
+    function onsubmit(event) {
+        event.preventDefault();
+        go(topicAddress(topic, 'table', Object.fromEntries(new FormData(event.target))));
+    }
+    return [
+        h('form.toolbar', { onsubmit, role: 'search' },
+            searchBox('Key, or its beginning', { name: 'key', value: key }),
+            h('button.primary', 'Look up'),
+            check('Whole key', { name: 'exact', checked: exact })),
+        result,
+    ];
+}

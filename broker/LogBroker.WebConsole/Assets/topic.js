@@ -1,0 +1,99 @@
+// One topic: its heading and tabs, its partitions and its settings.
+import { ask, go, topicAddress } from './api.js';
+import { h, update } from './dom.js';
+import { count, counted, size } from './format.js';
+import { produceView } from './produce.js';
+import { recordView } from './record.js';
+import { recordsView } from './records.js';
+import { settingColumns } from './settings.js';
+import { tableView } from './table.js';
+import { confirm, field, heading, input, links, refreshed, replicas, section, stateBadge, table } from './widgets.js';
+
+function partitionsView({ topic, signal }) {
+    const columns = [
+        ['Partition', one => h('a', { href: topicAddress(topic, 'records', { partition: one.partition }) }, `Partition ${one.partition}`),
+            'nowrap'],
+        ['State', one => [stateBadge(one.progress.some(replica => !replica.isInSync) ? 'under-replicated' : one.state),
+            one.detail && h('small', one.detail)]],
+        ['Leader', one => (one.leaderNodeId ? `Node ${one.leaderNodeId}` : 'none'), 'nowrap'],
+        ['Replicas', replicas, 'wide'],
+        ['Epoch', one => count(one.leaderEpoch), 'number.roomy'],
+        ['Log start', one => count(one.logStartOffset), 'number.wide'],
+        ['End', one => count(one.highWatermark), 'number'],
+        ['Size', one => size(one.sizeBytes), 'number.wide'],
+    ];
+    return refreshed(signal, () => ask('GET partitions', { topic }, { signal }), all => table('Table of partitions', columns, all));
+}
+
+function edit(topic, { key, value, documentation }, changed) {
+    confirm({
+        title: `Change ${key} of ${topic}?`,
+        content: [h('p', documentation), field('New value', input({ name: 'value', value }), `Now ${value}. Empty: back to the default.`)],
+        verb: 'Change',
+        async act(values) {
+            await ask('POST topic-setting', { topic }, { body: { key, value: values.value.trim() || null } });
+            await changed();
+            return `Changed ${key}`;
+        },
+    });
+}
+
+function remove({ summary: { name, partitions, bytes }, topicId }) {
+    confirm({
+        title: `Delete ${name}?`,
+        content: [
+            h('p', `This deletes ${counted(partitions, 'partition')} with ${size(bytes)} of records. It cannot be undone.`),
+            field('Type the name of the topic', input({ name: 'name', required: true })),
+        ],
+        verb: 'Delete',
+        isDangerous: true,
+        async act(values) {
+            if (values.name.trim() !== name) throw new Error(`That is not the name. Type ${name} to delete it.`);
+            await ask('DELETE topic', { topic: name, id: topicId });
+            go('/console/topics');
+            return `Deleted ${name}`;
+        },
+    });
+}
+
+function topicSettingsView({ topic, signal }) {
+    const change = entry => h('button.small', { 'aria-label': `Change ${entry.key}`, onclick: () => edit(topic, entry, view.reload) },
+        'Change');
+    const view = refreshed(signal, () => ask('GET topic', { topic }, { signal }), known => [
+        known.config.length ? table('Table of settings', [...settingColumns, ['Action', change, 'number']], known.config)
+            : h('p', 'You have no right to see the settings of this topic.'),
+        !known.summary.isInternal && section('Delete this topic',
+            h('div', h('button.caution', { onclick: () => remove(known) }, 'Delete topic…'))),
+    ]);
+    return view;
+}
+
+const tabs = {
+    records: ['Records', recordsView],
+    table: ['Table', tableView],
+    partitions: ['Partitions', partitionsView],
+    produce: ['Produce', produceView],
+    settings: ['Settings', topicSettingsView],
+};
+
+export function topicView(context) {
+    const { topic, tab, signal } = context;
+    const view = tab === 'record' ? recordView : Object.hasOwn(tabs, tab) && tabs[tab][1];
+    if (!view) return null;
+    const facts = h('p.facts', '\u00a0');
+
+    // When this fails, the tab fails too, and says why.
+    const describe = () => ask('GET topic', { topic }, { signal }).then(({ summary }) => {
+        update(facts, [
+            (summary.isTable && summary.records ? 'at most ' : '') + counted(summary.records, 'record'), size(summary.bytes),
+            counted(summary.partitions, 'partition'), counted(summary.replicas, 'replica'),
+        ].join(' · '));
+        return summary;
+    }, () => null);
+    return [
+        heading(topic, { above: ['Topics', '/console/topics'], below: facts }),
+        links('tabs', 'Topic', Object.entries(tabs).map(([name, [title]]) =>
+            [title, topicAddress(topic, name), name === (tab === 'record' ? 'records' : tab)])),
+        view({ ...context, summary: describe(), describe }),
+    ];
+}

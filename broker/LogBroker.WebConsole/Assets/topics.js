@@ -1,0 +1,54 @@
+import { ask, go, remember, topicAddress } from './api.js';
+import { h, icon } from './dom.js';
+import { count, size } from './format.js';
+import { badge, check, confirm, empty, field, heading, input, refreshed, searchBox, stateBadge, table } from './widgets.js';
+
+const columns = [
+    ['Topic', topic => [h('a', { href: topicAddress(topic.name) }, topic.name),
+        topic.isInternal ? h('span.tag', 'internal') : topic.isTable && h('span.tag', 'table')], 'name'],
+    ['State', topic => (topic.offline ? badge('bad', `${topic.offline} offline`) : stateBadge('online'))],
+    ['Partitions', topic => count(topic.partitions), 'number.wide'],
+    ['Replicas', topic => count(topic.replicas), 'number.wide'],
+    ['Records', topic => (topic.isTable && topic.records ? '≤ ' : '') + count(topic.records), 'number'],
+    ['Size', topic => size(topic.bytes), 'number.wide'],
+];
+
+function create() {
+    const number = name => input({ name, type: 'number', min: 1, max: 1000000, placeholder: 'default' });
+    confirm({
+        title: 'New topic',
+        content: [
+            field('Name', input({ name: 'topic', required: true })),
+            h('div.pair', field('Partitions', number('partitions')), field('Replicas', number('replicas'))),
+            check('A table: keep the newest record of each key', { name: 'table' }),
+        ],
+        verb: 'Create',
+        async act(values) {
+            const body = { partitions: Number(values.partitions), replicas: Number(values.replicas), isTable: 'table' in values };
+            const { name } = await ask('POST topic', { topic: values.topic.trim() }, { body });
+            go(topicAddress(name));
+            return `Created ${name}`;
+        },
+    });
+}
+
+export function topicsView({ query, signal }) {
+    const state = { filter: query.get('filter') ?? '', internal: query.has('internal') };
+    const list = refreshed(signal, () => ask('GET topics', { internal: state.internal }, { signal }), topics => {
+        const shown = topics.filter(topic => topic.name.toLowerCase().includes(state.filter.trim().toLowerCase()));
+        if (shown.length) return table('Table of topics', columns, shown);
+        return topics.length ? empty('No topic has this in its name', 'Try a shorter filter.')
+            : empty('No topics yet', 'Create one here, or with ', h('code', 'logbroker topic create orders'), '.');
+    });
+    const change = (changes, then) => {
+        remember(Object.assign(state, changes));
+        then();
+    };
+    return [
+        heading('Topics', { actions: h('button.primary', { onclick: create }, icon('plus'), 'New topic') }),
+        h('div.toolbar',
+            searchBox('Filter topics', { value: state.filter, oninput: event => change({ filter: event.target.value }, list.redraw) }),
+            check('Internal topics', { checked: state.internal, onchange: e => change({ internal: e.target.checked }, list.reload) })),
+        list,
+    ];
+}

@@ -1,0 +1,136 @@
+// The parts that views are made of.
+import { pause } from './api.js';
+import { fill, h, icon, update } from './dom.js';
+import { capital, count } from './format.js';
+
+/** A kind is good, warn, bad or note. */
+export const badge = (kind, text) => h(`span.badge.${kind}`, text);
+
+export const notice = (kind, ...text) => h(`div.notice.${kind}`, { role: kind === 'bad' ? 'alert' : null }, icon(kind), h('div', text));
+
+/** The broker's messages may begin with a name, which keeps its case. */
+export const failure = error => notice('bad', error.message);
+
+export const empty = (title, ...text) => h('div.empty', h('strong', title), h('p', text));
+
+export const loading = () => h('p.loading', { role: 'status' }, 'Loading…');
+
+export const field = (label, control, hint) => h('div.field', h('label', h('span', label), control), hint && h('small', hint));
+
+export const check = (label, attributes) => h('label.check', h('input', { type: 'checkbox', ...attributes }), label);
+
+export const select = (attributes, options) => h('select', attributes, options.map(([value, text]) => h('option', { value }, text)));
+
+export const input = attributes => h('input', { autocomplete: 'off', autocapitalize: 'off', spellcheck: 'false', ...attributes });
+
+export const searchBox = (label, attributes) =>
+    h('div.search', icon('search'), input({ type: 'search', 'aria-label': label, placeholder: label, ...attributes }), h('kbd', '/'));
+
+export const section = (title, ...content) => h('section', h('h2', title), content);
+
+export const stats = (...pairs) => h('dl.stats', pairs.map(([name, value]) => h('div', h('dt', name), h('dd', value))));
+
+export const meter = (label, value, max, kind = 'note') => h(`progress.${kind}`, { 'aria-label': label, max: max || 1, value });
+
+export function heading(title, { above, below, actions } = {}) {
+    document.title = `${title} · LogBroker`;
+    return h('header.heading',
+        h('div', h('div.title', above && [h('a', { href: above[1] }, above[0]), h('span', '/')], h('h1', title)), below),
+        actions && h('div.actions', actions));
+}
+
+/** Links to the variants of a view: [text, address, is it the current one]. */
+export const links = (style, label, entries) => h(`nav.${style}`, { 'aria-label': label },
+    entries.map(([text, href, isCurrent]) => h('a', { href, 'aria-current': isCurrent ? 'page' : null }, text)));
+
+const rowsMax = 1000;
+
+/** A column is [title, row => cell, classes]; the class "wide" leaves it out on a phone. */
+export function table(label, columns, rows) {
+    const classes = column => (column[2] ? '.' + column[2] : '');
+    return h('div.table', { role: 'region', 'aria-label': label, tabindex: 0 },
+        h('table',
+            h('thead', h('tr', columns.map(column => h('th' + classes(column), { scope: 'col' }, column[0])))),
+            h('tbody', rows.slice(0, rowsMax).map(row => h('tr', columns.map(column => h('td' + classes(column), [column[1](row)])))))),
+        rows.length > rowsMax && h('p.more', `The first ${count(rowsMax)} of ${count(rows.length)}.`));
+}
+
+/** An element that keeps itself up to date. When a refresh fails, what was known stays, below the reason. */
+export function refreshed(signal, load, draw) {
+    const [problem, content] = [h('div'), h('div.stack', loading())];
+    let data;
+    let turn = 0;
+    const redraw = () => data && update(content, draw(data));
+    async function reload() {
+        const own = ++turn;
+        const [loaded, error] = await load().then(result => [result], reason => [data, reason]);
+        if (own !== turn || signal.aborted) return null;
+        data = loaded;
+        update(problem, error && failure(error));
+        content.classList.toggle('stale', Boolean(error));
+        if (data) redraw();
+        else fill(content);
+        return error;
+    }
+    (async () => {
+        // A missing right is audited each time, and seldom comes by itself.
+        while (!signal.aborted && (await reload())?.code !== 'NOT_AUTHORIZED') await pause(3000);
+    })();
+    return Object.assign(h('div.stack', problem, content), { redraw, reload });
+}
+
+/** Runs what a form stands for, once at a time, and shows why it failed. */
+export function submitting(problem, act) {
+    return async event => {
+        event.preventDefault();
+        const form = event.target;
+        if (form.ariaBusy) return;
+        form.ariaBusy = 'true';
+        fill(problem);
+        try {
+            await act(Object.fromEntries(new FormData(form)));
+        } catch (error) {
+            fill(problem, failure(error));
+        }
+        form.ariaBusy = null;
+    };
+}
+
+/** Asks before a change. It stays open when the change fails. */
+export function confirm({ title, content, verb, isDangerous, act }) {
+    const problem = h('div');
+    const cancel = h('button', { type: 'button', onclick: () => dialog.close() }, 'Cancel');
+    const onsubmit = submitting(problem, async values => {
+        const done = await act(values);
+        dialog.close();
+        if (done) toast(done);
+    });
+    const dialog = h('dialog', { 'aria-label': title, onclose: () => dialog.remove() },
+        h('form.stack', { onsubmit }, h('h2', title), content, problem,
+            h('div.actions', cancel, h(isDangerous ? 'button.danger' : 'button.primary', verb))));
+    document.body.append(dialog);
+    dialog.showModal();
+    (dialog.querySelector('input') ?? cancel).focus();
+}
+
+export function toast(text) {
+    const shown = h('div', icon('good'), text);
+    fill(document.querySelector('.toasts'), shown);
+    setTimeout(() => shown.remove(), 5000);
+}
+
+export function stateBadge(state) {
+    const kinds = {
+        online: 'good', stable: 'good', empty: 'note', leaderless: 'bad', quarantined: 'bad', silent: 'bad', unspecified: 'note',
+    };
+    return badge(kinds[state] ?? 'warn', capital(state));
+}
+
+/** The nodes of a partition: which one leads, and which are behind. */
+export function replicas({ replicaNodeIds, leaderNodeId, progress }) {
+    return h('span.replicas', replicaNodeIds.map(id => {
+        const behind = progress.find(replica => replica.nodeId === id && !replica.isInSync);
+        const why = behind && (behind.lagRecords > 0 ? `${count(behind.lagRecords)} behind` : 'out of sync');
+        return h(behind ? 'span.behind' : id === leaderNodeId ? 'span.leader' : 'span', `${id}`, why && ` · ${why}`);
+    }));
+}

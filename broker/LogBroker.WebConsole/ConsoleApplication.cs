@@ -1,0 +1,125 @@
+using System.Text.Json;
+using LogBroker.Client;
+using LogBroker.Protocol;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.Logging;
+
+namespace LogBroker.WebConsole;
+
+/// <summary>
+/// The web console: one page with its scripts, and the JSON calls behind it. It reaches the cluster through the SDK with the credentials
+/// of who has signed in, so rights, quotas and audit are those of the gRPC port. The host refuses foreign origins. Thread-safe.
+/// </summary>
+public sealed partial class ConsoleApplication : IAsyncDisposable
+{
+    private const string ApiPrefix = "/console/api/";
+    private const int CallsMax = 32;
+    private const int StreamsMax = 16;
+
+    /// <summary>Only the console's own files run, and no string can become markup or script.</summary>
+    private const string Policy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; "
+        + "base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types 'none'";
+
+    private static readonly TimeSpan CallTime = TimeSpan.FromSeconds(30);
+
+    private readonly StaticFiles _files = new();
+    private readonly SemaphoreSlim _calls = new(CallsMax);
+    private readonly SemaphoreSlim _streams = new(StreamsMax);
+    private readonly SessionBook _sessions;
+    private readonly SignInApi _signIn;
+    private readonly TimeProvider _time;
+    private readonly ILogger _log;
+
+    /// <summary>A console for a node. It connects when the first call comes.</summary>
+    public ConsoleApplication(IConsoleHost host, TimeProvider time, ILogger log)
+    {
+        (_time, _log) = (time, log);
+        _sessions = new SessionBook(host, time);
+        _signIn = new SignInApi(host, _sessions);
+    }
+
+    /// <summary>Answers a request for / or for anything below /console.</summary>
+    public async Task ServeAsync(HttpContext context)
+    {
+        IHeaderDictionary headers = context.Response.Headers;
+        headers.ContentSecurityPolicy = Policy;
+        headers.XContentTypeOptions = "nosniff";
+        headers.CacheControl = "no-store";
+        headers["Referrer-Policy"] = "same-origin";
+        headers["Cross-Origin-Resource-Policy"] = "same-origin";
+        string path = context.Request.Path.Value!;
+        if (!path.StartsWith(ApiPrefix, StringComparison.Ordinal))
+        {
+            await _files.ServeAsync(context);
+            return;
+        }
+
+        var exchange = new Exchange(context);
+        try
+        {
+            await CallAsync($"{context.Request.Method} {path[ApiPrefix.Length..]}", exchange);
+        }
+        catch (Exception e)
+        {
+            if (!context.RequestAborted.IsCancellationRequested)
+            {
+                await exchange.FailAsync(ErrorOf(e, path));
+            }
+        }
+    }
+
+    /// <summary>Ends all sessions, and with them what they run.</summary>
+    public ValueTask DisposeAsync() => _sessions.DisposeAsync();
+
+    private async Task CallAsync(string name, Exchange exchange)
+    {
+        if (await _signIn.TryServeAsync(name, exchange))
+        {
+            return;
+        }
+
+        Route route = Routes.All.GetValueOrDefault(name) ?? throw new ArgumentException($"the console has no call {ShownValue.Of(name)}");
+        Session session = _sessions.Find(exchange.Context);
+        SemaphoreSlim room = route.IsStream ? _streams : _calls;
+        if (!room.Wait(0))
+        {
+            throw new LogBrokerException(ErrorCode.Busy, route.IsStream
+                ? $"the console of this node runs {StreamsMax} live views, searches and exports, which is its limit; close one"
+                : $"the console of this node works on {CallsMax} requests, which is its limit; try again");
+        }
+
+        using var timeout = new CancellationTokenSource(route.IsStream ? Timeout.InfiniteTimeSpan : CallTime, _time);
+        using var over = CancellationTokenSource.CreateLinkedTokenSource(exchange.Context.RequestAborted, session.Ended, timeout.Token);
+        try
+        {
+            await route.Serve(new ApiCall(exchange, session, _time, over.Token));
+        }
+        catch (OperationCanceledException) when (session.Ended.IsCancellationRequested)
+        {
+            throw new LogBrokerException(ErrorCode.ShuttingDown, "the session has ended, or the node stops");
+        }
+        finally
+        {
+            room.Release();
+        }
+    }
+
+    private BrokerError ErrorOf(Exception failure, string path)
+    {
+        switch (failure)
+        {
+            case LogBrokerException known:
+                return new BrokerError(known.Reason, known.Message);
+            case ArgumentException or FormatException or JsonException or BadHttpRequestException:
+                return new BrokerError(ErrorCode.InvalidArgument, failure.Message);
+            case OperationCanceledException:
+                return new BrokerError(ErrorCode.Timeout, $"the cluster did not answer within {CallTime.TotalSeconds} s");
+            default:
+                Failed(_log, path, failure);
+                return new BrokerError(ErrorCode.Internal, "the console failed; the log of the broker says more");
+        }
+    }
+
+    [LoggerMessage(1900, LogLevel.Error, "The console's call {Path} failed")]
+    private static partial void Failed(ILogger logger, string path, Exception exception);
+}

@@ -1,0 +1,80 @@
+using LogBroker.Client;
+
+namespace LogBroker.WebConsole;
+
+/// <summary>The rows of one partition for one page, from an offset on towards its end or its start. Reads only when it is asked to.</summary>
+/// <param name="call">The call for the page.</param>
+/// <param name="partition">The partition.</param>
+/// <param name="from">Forwards the first offset; backwards the one after it.</param>
+/// <param name="limit">Forwards the end of the partition; backwards its log start.</param>
+/// <param name="isBackward">True for the newest record first.</param>
+internal sealed class PartitionLane(ApiCall call, int partition, long from, long limit, bool isBackward)
+{
+    /// <summary>A range with more records than this is not read to its end to find its last ones.</summary>
+    private const int CrowdedRecords = 1_000;
+
+    private readonly Queue<RecordRow> _rows = new();
+    private long _read = from;
+
+    /// <summary>Small fetches: a page needs few records of each partition.</summary>
+    public static ReadOptions Reading { get; } = new()
+    {
+        PrefetchBytes = 256 * 1024,
+        PartitionMaxBytes = 128 * 1024,
+        UnreachableTimeout = TimeSpan.FromSeconds(10),
+    };
+
+    public int Partition => partition;
+
+    /// <summary>The next row; null when none is read.</summary>
+    public RecordRow? Head => _rows.TryPeek(out RecordRow? row) ? row : null;
+
+    /// <summary>Where the next page begins.</summary>
+    public long Cursor => Head is { } row ? row.Offset + (isBackward ? 1 : 0) : _read;
+
+    public bool HasMore => isBackward ? Cursor > limit : Cursor < limit;
+
+    public RecordRow Take() => _rows.Dequeue();
+
+    /// <summary>Reads up to so many rows, unless some are left.</summary>
+    public Task FillAsync(int count) => Head is not null || !HasMore ? Task.CompletedTask
+        : isBackward ? FillBackwardAsync(count)
+        : FillForwardAsync(count);
+
+    private async Task FillForwardAsync(int count)
+    {
+        await foreach (ConsumedRecord record in Read(_read, limit))
+        {
+            _rows.Enqueue(RecordRow.Of(record));
+            if (_rows.Count == count)
+            {
+                _read = record.Offset + 1;
+                return;
+            }
+        }
+
+        _read = limit;
+    }
+
+    /// <summary>A log is read forwards only, and compaction leaves gaps. So the range doubles while empty, and halves when crowded.</summary>
+    private async Task FillBackwardAsync(int count)
+    {
+        for (long span = count; _rows.Count == 0 && _read > limit;)
+        {
+            long first = Math.Max(limit, _read - span);
+            List<RecordRow> found = await Read(first, _read).Take(CrowdedRecords).Select(r => RecordRow.Of(r)).ToListAsync(call.Over);
+            if (found.Count == CrowdedRecords)
+            {
+                span = Math.Max(count, (_read - found[^1].Offset) / 2);
+                continue;
+            }
+
+            found.Reverse();
+            found.ForEach(_rows.Enqueue);
+            (_read, span) = (first, 2 * span);
+        }
+    }
+
+    private IAsyncEnumerable<ConsumedRecord> Read(long first, long end) =>
+        call.Client.ReadAsync(call.Topic, Position.At(first), Position.At(end), [partition], Reading, call.Over);
+}

@@ -1,0 +1,86 @@
+using LogBroker.Client;
+using LogBroker.Protocol;
+
+namespace LogBroker.WebConsole;
+
+/// <summary>Where a list goes on: an offset for each partition.</summary>
+internal sealed record Continuation(Dictionary<int, long>? Cursor = null)
+{
+    /// <summary>Enough for the most partitions that a topic can have.</summary>
+    public const int BytesMax = 1024 * 1024;
+}
+
+/// <summary>
+/// One page of a topic: the newest records first, or the oldest first from a position. Partitions are merged by time, and each keeps its
+/// own order.
+/// </summary>
+internal static class RecordPage
+{
+    private const int Rows = 50;
+    private const int ReadAtOnce = 8;
+
+    public static async Task<object> ReadAsync(ApiCall call)
+    {
+        Dictionary<int, long>? cursor = (await call.Exchange.ReadAsync<Continuation>(Continuation.BytesMax)).Cursor;
+        Position? from = call.PositionOf("from");
+        (int[] online, PartitionDescription[] offline) = await PartitionsAsync(call);
+        Dictionary<int, long> starts = await OffsetsAsync(call, Position.Start, online);
+        Dictionary<int, long> ends = await OffsetsAsync(call, Position.End, online);
+        cursor ??= from switch
+        {
+            null => ends,
+            { Kind: PositionKind.Offset, Value: var offset } => online.ToDictionary(p => p, _ => offset),
+            { } position => await OffsetsAsync(call, position, online),
+        };
+        PartitionLane[] lanes =
+        [
+            .. online.Where(cursor.ContainsKey).Select(p => new PartitionLane(
+                call, p, Math.Min(Math.Max(cursor[p], starts[p]), ends[p]), from is null ? starts[p] : ends[p], isBackward: from is null)),
+        ];
+        List<RecordRow> rows = await MergeAsync(lanes, isBackward: from is null, call.Over);
+        return new
+        {
+            Rows = rows,
+            Cursor = lanes.Any(lane => lane.HasMore) ? lanes.ToDictionary(lane => lane.Partition, lane => lane.Cursor) : null,
+            Ends = ends,
+            Offline = offline.Select(p => new { p.Partition, p.State }),
+        };
+    }
+
+    /// <summary>The partitions that are asked for. One that does not serve must not hide the others.</summary>
+    private static async Task<(int[] Online, PartitionDescription[] Offline)> PartitionsAsync(ApiCall call)
+    {
+        TopicDescription topic = await call.Session.Topics.GetAsync(call.Topic, call.Over);
+        int[]? asked = call.Partitions;
+        PartitionDescription[] all = [.. topic.Partitions.Where(p => asked is null || asked.Contains(p.Partition))];
+        return asked is [var one] && all.Length == 0
+            ? throw new LogBrokerException(
+                ErrorCode.UnknownTopicOrPartition, $"{topic.Name} has no partition {one}; its last is {topic.Partitions.Count - 1}")
+            : ([.. all.Where(IsOnline).Select(p => p.Partition)], [.. all.Where(p => !IsOnline(p))]);
+    }
+
+    private static bool IsOnline(PartitionDescription partition) => partition.State == PartitionState.Online;
+
+    private static async Task<Dictionary<int, long>> OffsetsAsync(ApiCall call, Position position, int[] partitions) =>
+        partitions.Length == 0 ? []
+        : (await call.Client.ListOffsetsAsync(call.Topic, position, partitions, call.Over)).ToDictionary(o => o.Partition, o => o.Offset);
+
+    private static async Task<List<RecordRow>> MergeAsync(PartitionLane[] lanes, bool isBackward, CancellationToken cancellation)
+    {
+        // Of many partitions, most give no row to the page: each is read as little as tells that.
+        int first = Math.Clamp(4 * Rows / Math.Max(1, lanes.Length), 1, Rows);
+        var few = new ParallelOptions { MaxDegreeOfParallelism = ReadAtOnce, CancellationToken = cancellation };
+        await Parallel.ForEachAsync(lanes, few, async (lane, _) => await lane.FillAsync(first));
+        var rows = new List<RecordRow>(Rows);
+        while (rows.Count < Rows && lanes.Where(l => l.Head is not null).MinBy(l => isBackward ? -l.Head!.Time : l.Head!.Time) is { } next)
+        {
+            rows.Add(next.Take());
+            if (rows.Count < Rows)
+            {
+                await next.FillAsync(Rows - rows.Count);
+            }
+        }
+
+        return rows;
+    }
+}

@@ -1,0 +1,49 @@
+using LogBroker.Cli;
+using LogBroker.Client;
+
+namespace LogBroker.WebConsole;
+
+/// <summary>The clients that act for one user, or for everybody on a node without identities. Thread-safe.</summary>
+internal sealed class Session : IAsyncDisposable
+{
+    private readonly CancellationTokenSource _ended = new();
+
+    public Session(NodeEndpoint node, IConsoleUser? user, Credentials? credentials)
+    {
+        User = user;
+        Client = new LogBrokerClient(new LogBrokerClientOptions
+        {
+            Servers = node.Advertised,
+            Route = address => address == node.Advertised ? node.Direct : address,
+            Tls = node.UsesTls ? new TlsOptions { AuthorityFile = node.AuthorityFile } : null,
+            Credentials = credentials,
+            ClientId = "logbroker-console",
+            ConnectTimeout = TimeSpan.FromSeconds(5),
+            RequestTimeout = TimeSpan.FromSeconds(15),
+            MetadataMaxAge = TimeSpan.FromSeconds(5),
+        });
+        Quick = new LogBrokerClient(
+            Client.Options with { ConnectTimeout = TimeSpan.FromSeconds(2), RequestTimeout = TimeSpan.FromSeconds(3) });
+    }
+
+    /// <summary>Null on a node without identities.</summary>
+    public IConsoleUser? User { get; }
+
+    public LogBrokerClient Client { get; }
+
+    /// <summary>For questions to all nodes, where one that is silent must not hold up the page.</summary>
+    public LogBrokerClient Quick { get; }
+
+    /// <summary>Describes topics by the words of their leaders. The survey is not to be disposed of.</summary>
+    public TopicSurvey Topics => new(Client, Quick);
+
+    public CancellationToken Ended => _ended.Token;
+
+    /// <inheritdoc/>
+    public async ValueTask DisposeAsync()
+    {
+        await _ended.CancelAsync();
+        await Client.DisposeAsync();
+        await Quick.DisposeAsync();
+    }
+}

@@ -1,0 +1,61 @@
+using LogBroker.Client;
+using LogBroker.Protocol;
+
+namespace LogBroker.WebConsole;
+
+/// <summary>The calls that need no session: who is signed in, signing in, signing out.</summary>
+internal sealed class SignInApi(IConsoleHost host, SessionBook sessions)
+{
+    /// <summary>False when the call is none of these.</summary>
+    public async Task<bool> TryServeAsync(string name, Exchange exchange)
+    {
+        switch (name)
+        {
+            case "GET session":
+                await DescribeAsync(exchange);
+                return true;
+            case "POST session" when host.Methods.Count > 0:
+                await SignInAsync(exchange);
+                return true;
+            case "DELETE session" when host.Methods.Count > 0:
+                sessions.SignOut(exchange.Context);
+                await exchange.AnswerAsync(new { });
+                return true;
+            default:
+                return false;
+        }
+    }
+
+    private Task DescribeAsync(Exchange exchange)
+    {
+        string? user = null;
+        try
+        {
+            user = sessions.Find(exchange.Context).User?.Name;
+        }
+        catch (LogBrokerException e) when (e.Reason is ErrorCode.Unauthenticated or ErrorCode.Busy)
+        {
+            // Nobody yet: the page needs to know the methods all the same.
+        }
+
+        // The version is for those who may come in.
+        bool isIn = user is not null || host.Methods.Count == 0;
+        return exchange.AnswerAsync(new { user, host.Methods, host.NodeId, Version = isIn ? host.Version : null });
+    }
+
+    private async Task SignInAsync(Exchange exchange)
+    {
+        Form form = await exchange.ReadAsync<Form>();
+        Credentials credentials = form.Token is { } token ? Credentials.Token(token) : Credentials.Password(form.User, form.Password);
+        Result<IConsoleUser> user = await host.SignInAsync(exchange.Context, await credentials.Header(CancellationToken.None));
+        if (!user.IsOk)
+        {
+            throw new LogBrokerException(user.Error.Code, user.Error.Message);
+        }
+
+        sessions.SignIn(exchange.Context, user.Value, credentials);
+        await exchange.AnswerAsync(new { });
+    }
+
+    private sealed record Form(string User = "", string Password = "", string? Token = null);
+}

@@ -1,0 +1,69 @@
+using System.Collections.Frozen;
+using System.Reflection;
+using System.Security.Cryptography;
+using Microsoft.AspNetCore.Http;
+
+namespace LogBroker.WebConsole;
+
+/// <summary>The files of the directory Assets, which are part of the assembly. Immutable.</summary>
+internal sealed class StaticFiles
+{
+    private const string Prefix = "/console/assets/";
+    private const string Page = "index.html";
+
+    private readonly FrozenDictionary<string, (byte[] Bytes, string Tag)> _files;
+
+    public StaticFiles()
+    {
+        Assembly assembly = typeof(StaticFiles).Assembly;
+        _files = assembly.GetManifestResourceNames().ToFrozenDictionary(name => name, name =>
+        {
+            using Stream stream = assembly.GetManifestResourceStream(name)!;
+            byte[] bytes = new byte[stream.Length];
+            stream.ReadExactly(bytes);
+            return (bytes, $"\"{Convert.ToHexStringLower(SHA256.HashData(bytes), 0, 12)}\"");
+        });
+    }
+
+    /// <summary>Sends an asset. Every other address gets the one page, whose scripts find the view.</summary>
+    public async Task ServeAsync(HttpContext context)
+    {
+        (HttpRequest request, HttpResponse response) = (context.Request, context.Response);
+        string path = request.Path.Value!;
+        string name = path.StartsWith(Prefix, StringComparison.Ordinal) ? path[Prefix.Length..] : Page;
+        if (request.Method is not ("GET" or "HEAD"))
+        {
+            response.StatusCode = StatusCodes.Status405MethodNotAllowed;
+            response.Headers.Allow = "GET, HEAD";
+            return;
+        }
+
+        if (!_files.TryGetValue(name, out var file))
+        {
+            response.StatusCode = StatusCodes.Status404NotFound;
+            return;
+        }
+
+        // What / answers depends on who asks, so it is never kept.
+        response.Headers.CacheControl = name == Page ? "no-store" : "no-cache";
+        response.Headers.ETag = file.Tag;
+        if (request.Headers.IfNoneMatch == file.Tag)
+        {
+            response.StatusCode = StatusCodes.Status304NotModified;
+            return;
+        }
+
+        response.ContentLength = file.Bytes.Length;
+        response.ContentType = Path.GetExtension(name) switch
+        {
+            ".js" => "text/javascript; charset=utf-8",
+            ".css" => "text/css; charset=utf-8",
+            ".svg" => "image/svg+xml",
+            _ => "text/html; charset=utf-8",
+        };
+        if (request.Method == HttpMethods.Get)
+        {
+            await response.BodyWriter.WriteAsync(file.Bytes);
+        }
+    }
+}
