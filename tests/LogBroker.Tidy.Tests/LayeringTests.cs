@@ -18,8 +18,10 @@ public sealed class LayeringTests
         ["LogBroker.Server"] =
         [
             "LogBroker.Cluster", "LogBroker.Raft", "LogBroker.Storage", "LogBroker.Protocol",
-            "LogBroker.Rpc", "LogBroker.Rpc.Server", "LogBroker.Kafka",
+            "LogBroker.Rpc", "LogBroker.Rpc.Server", "LogBroker.Kafka", "LogBroker.WebConsole",
         ],
+        // A client like any other: it knows nothing of the broker that serves it.
+        ["LogBroker.WebConsole"] = ["LogBroker.Client", "LogBroker.Protocol"],
         ["LogBroker.Client"] = ["LogBroker.Protocol", "LogBroker.Rpc"],
         // The broker in process, for tests of programs that use it: the one place in client/ that knows broker/.
         ["LogBroker.Testing"] =

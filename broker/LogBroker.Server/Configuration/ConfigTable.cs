@@ -47,7 +47,7 @@ internal static class ConfigTable
     { AllowsEmpty = true, ShortFlag = "--kafka" };
 
     public static readonly ConfigKey ListenHttp = new("Listen:Http", ConfigType.Endpoint, "127.0.0.1:7080",
-        "Where health and metrics are served (HTTP/1.1).")
+        "Where the console, health and metrics are served (HTTP/1.1).")
     { ShortFlag = "--http" };
 
     public static readonly ConfigKey ListenPeer = new("Listen:Peer", ConfigType.Endpoint, "",
@@ -195,7 +195,7 @@ internal static class ConfigTable
     { Min = 1, Max = 1_000_000 };
 
     public static readonly ConfigKey MaxHttpConnections = new("Limits:MaxHttpConnections", ConfigType.Integer, "256",
-        "Open connections to the health and metrics port; one more is closed at once.")
+        "Open connections to the port of console, health and metrics; one more is closed at once.")
     { Min = 1, Max = 1_000_000 };
 
     public static readonly ConfigKey MaxCalls = new("Limits:MaxCalls", ConfigType.Integer, "4096",
@@ -274,6 +274,7 @@ internal static class ConfigTable
         ListenGrpc, ListenKafka, ListenHttp, ListenPeer, ListenInsecure,
         ClusterPeers, ClusterPeerSecretFile, SecurityKeys.PeerTls,
         .. SecurityKeys.Sections,
+        ConsoleKeys.Enabled, ConsoleKeys.AllowedHosts,
         DataDirectory, SegmentBytes, SegmentAge, IndexIntervalBytes, DiskHeadroom, DiskLowWatermark, FailureBackoff,
         RetentionCheckInterval, ClockJumpHold, CleanerInterval, CleanerMemory, CleanerRate, PartitionLoops,
         TopicPartitions, TopicRetentionTime, TopicRetentionBytes, TopicCleanupPolicy, TopicDeleteRetention, TopicMinDirtyRatio,
