@@ -16,10 +16,7 @@ internal sealed record ApiCall(Exchange Exchange, Session Session, TimeProvider 
     public string Topic => Required("topic");
 
     /// <summary>A parameter of the address; null when it is missing or empty.</summary>
-    public string? Text(string name) => Texts(name).FirstOrDefault();
-
-    /// <summary>A parameter that may repeat.</summary>
-    public string[] Texts(string name) => [.. Exchange.Context.Request.Query[name].OfType<string>().Where(text => text.Length > 0)];
+    public string? Text(string name) => Exchange.Context.Request.Query[name] is [{ Length: > 0 } text, ..] ? text : null;
 
     public string Required(string name) => Text(name) ?? throw new ArgumentException($"the parameter {name} is missing");
 

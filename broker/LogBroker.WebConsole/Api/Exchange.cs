@@ -13,10 +13,14 @@ internal sealed class Exchange(HttpContext context)
     private const string Lines = "application/x-ndjson";
     private const int BodyBytesUsual = 64 * 1024;
 
-    private static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web)
+    private static readonly JsonSerializerOptions Reading = new(JsonSerializerDefaults.Web)
     {
         RespectNullableAnnotations = true,
         RespectRequiredConstructorParameters = true,
+    };
+
+    private static readonly JsonSerializerOptions Writing = new(JsonSerializerDefaults.Web)
+    {
         Converters = { new JsonStringEnumConverter(JsonNamingPolicy.CamelCase), new Seconds() },
     };
 
@@ -31,7 +35,7 @@ internal sealed class Exchange(HttpContext context)
         }
 
         context.Features.GetRequiredFeature<IHttpMaxRequestBodySizeFeature>().MaxRequestBodySize = bytesMax;
-        return await JsonSerializer.DeserializeAsync<T>(context.Request.Body, Json, context.RequestAborted)
+        return await JsonSerializer.DeserializeAsync<T>(context.Request.Body, Reading, context.RequestAborted)
             ?? throw new ArgumentException("the body of the request is null; it must be an object");
     }
 
@@ -72,7 +76,7 @@ internal sealed class Exchange(HttpContext context)
 
     private async Task WriteAsync(string contentType, object value, CancellationToken cancellation)
     {
-        byte[] bytes = JsonSerializer.SerializeToUtf8Bytes(value, Json);
+        byte[] bytes = JsonSerializer.SerializeToUtf8Bytes(value, Writing);
         if (!context.Response.HasStarted)
         {
             context.Response.ContentType = contentType;

@@ -22,6 +22,7 @@ internal static class Routes
         ["POST topic-setting"] = Once(TopicsApi.SetAsync),
         ["POST page"] = Once(RecordPage.ReadAsync),
         ["POST tail"] = new(LiveTail.FollowAsync, IsStream: true),
+        ["POST search"] = new(RecordSearch.RunAsync, IsStream: true),
         ["GET export"] = new(RecordExport.WriteAsync, IsStream: true),
         ["GET record"] = Once(RecordApi.ReadAsync),
         ["POST record"] = Once(RecordApi.ProduceAsync),

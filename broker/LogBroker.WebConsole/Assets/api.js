@@ -7,10 +7,10 @@ export class ApiError extends Error {
     }
 }
 
-/** A path with the parameters that have a value; an array repeats its parameter. */
+/** A path with the parameters that have a value. */
 export function withQuery(path, parameters = {}) {
-    const pairs = Object.entries(parameters).flatMap(([name, value]) => [value].flat().map(one => [name, one]));
-    const query = new URLSearchParams(pairs.filter(([, value]) => value != null && value !== '' && value !== false)).toString();
+    const pairs = Object.entries(parameters).filter(([, value]) => value != null && value !== '' && value !== false);
+    const query = new URLSearchParams(pairs).toString();
     return query ? `${path}?${query}` : path;
 }
 

@@ -3,6 +3,12 @@ import { visible } from './bytes.js';
 import { h } from './dom.js';
 import { size, time } from './format.js';
 import { showRecord } from './record.js';
+import { notice } from './widgets.js';
+
+/** Says which partitions a list leaves out. */
+export const offlineNotice = offline => offline.length > 0 && notice('warn', h('strong', 'Records are missing here. '),
+    `Partition ${offline.slice(0, 10).map(one => `${one.partition} is ${one.state}`).join(', ')}${offline.length > 10 ? ', and more' : ''}. `,
+    h('a', { href: '/console/cluster' }, 'See why'));
 
 /** Marks a word, and brings it into view when it lies far behind. */
 function marked(text, word) {
@@ -30,7 +36,7 @@ export function recordList(topic, signal, word) {
     const cells = (...content) => ['time', 'partition', 'offset', 'key', 'value', 'size'].map((name, i) => h(`span.${name}`, [content[i]]));
     function rowOf(row) {
         const body = h('div');
-        return h('details', { ontoggle: event => event.target.open && showRecord(body, topic, row, signal) },
+        return h('details', { 'data-time': row.time, ontoggle: event => event.target.open && showRecord(body, topic, row, signal) },
             h('summary.row', cells(time(row.time), `${row.partition}`, `${row.offset}`, preview(row.key, word, 'none'),
                 preview(row.value, word, 'tombstone'), size(row.value?.bytes ?? 0))),
             body);
@@ -46,6 +52,7 @@ export function recordList(topic, signal, word) {
             return rows.querySelector('[open], :focus-visible') !== null;
         },
         append: more => rows.append(...more.map(rowOf)),
+        sortByTime: () => rows.append(...[...rows.children].sort((one, other) => one.dataset.time - other.dataset.time)),
         prepend(newest, rowsMax) {
             rows.prepend(...newest.map(rowOf).reverse());
             while (rows.childElementCount > rowsMax) rows.lastChild.remove();

@@ -35,6 +35,8 @@ internal static class RecordExport
         await output.WriteAsync(lines.WrittenMemory, call.Over);
     }
 
-    private static IAsyncEnumerable<ConsumedRecord> Select(ApiCall call) => call.Client.ReadAsync(
-        call.Topic, call.PositionOf("from") ?? Position.Start, Position.End, call.Partitions, PartitionLane.Reading, call.Over);
+    private static IAsyncEnumerable<ConsumedRecord> Select(ApiCall call) => RecordSearch.QueryOf(call) is { } query
+        ? call.Client.SearchAsync(call.Topic, query, call.Over)
+        : call.Client.ReadAsync(
+            call.Topic, call.PositionOf("from") ?? Position.Start, Position.End, call.Partitions, PartitionLane.Reading, call.Over);
 }

@@ -48,7 +48,7 @@ internal static class RecordPage
     }
 
     /// <summary>The partitions that are asked for. One that does not serve must not hide the others.</summary>
-    private static async Task<(int[] Online, PartitionDescription[] Offline)> PartitionsAsync(ApiCall call)
+    public static async Task<(int[] Online, PartitionDescription[] Offline)> PartitionsAsync(ApiCall call)
     {
         TopicDescription topic = await call.Session.Topics.GetAsync(call.Topic, call.Over);
         int[]? asked = call.Partitions;

@@ -1,0 +1,72 @@
+// The live tail. It goes on where it was after a lost connection, and rests while its tab is hidden.
+import { ask, pause, stream } from './api.js';
+import { h, update } from './dom.js';
+import { counted } from './format.js';
+import { offlineNotice, recordList } from './record-list.js';
+import { badge, failure } from './widgets.js';
+
+const rowsMax = 300;
+const final = ['NOT_AUTHORIZED', 'UNAUTHENTICATED', 'UNKNOWN_TOPIC_OR_PARTITION', 'INVALID_ARGUMENT', 'INVALID_TOPIC'];
+
+export function follow({ topic, asked: { partition }, signal, describe }) {
+    const list = recordList(topic, signal);
+    const [status, notes, problem] = [h('p.status'), h('div'), h('div')];
+    const state = { phase: 'Connecting', isPaused: false, waiting: [], seen: 0, skipped: 0, cursor: null };
+
+    function togglePause() {
+        state.isPaused = !state.isPaused;
+        draw();
+    }
+
+    function draw() {
+        const isHeld = state.isPaused || list.isInUse;
+        if (!isHeld && state.waiting.length) list.prepend(state.waiting.splice(0), rowsMax);
+        update(status,
+            state.phase !== 'Live' ? badge('warn', state.phase) : isHeld ? badge('note', 'Paused') : badge('good', 'Live'),
+            h('span', state.seen ? counted(state.seen, 'new record') : 'Waiting for new records',
+                state.skipped > 0 && `, ${counted(state.skipped, 'offset')} skipped to keep up`,
+                list.isInUse && '. The list stands still while you look at a record.'),
+            h('button.small', { onclick: togglePause }, state.isPaused ? 'Resume' : 'Pause'));
+    }
+
+    async function listen(over) {
+        if (!state.cursor) {
+            const page = await ask('POST page', { topic, partition }, { body: {}, signal: over });
+            list.append(page.rows);
+            update(notes, offlineNotice(page.offline));
+            state.cursor = page.ends;
+        }
+        for await (const lines of stream('POST tail', { topic, partition }, { body: { cursor: state.cursor }, signal: over })) {
+            state.phase = 'Live';
+            update(problem);
+            for (const { row, skipped } of lines.filter(line => line.row)) {
+                state.cursor[row.partition] = row.offset + 1;
+                state.waiting.push(row);
+                state.seen++;
+                state.skipped += skipped;
+            }
+            state.waiting.splice(0, state.waiting.length - rowsMax);
+        }
+    }
+
+    async function run() {
+        while (!signal.aborted) {
+            // A browser has six connections to a host: hidden tabs must not hold them.
+            const hidden = new AbortController();
+            document.addEventListener('visibilitychange', () => hidden.abort(), { signal: hidden.signal });
+            const error = await listen(AbortSignal.any([signal, hidden.signal])).catch(reason => reason);
+            state.phase = final.includes(error?.code) ? 'Stopped' : 'Connecting';
+            if (error && !hidden.signal.aborted) update(problem, failure(error));
+            hidden.abort();
+            if (state.phase === 'Stopped') return;
+            await pause(1000);
+        }
+    }
+
+    let described = 0;
+    const timers = [setInterval(draw, 250), setInterval(() => described !== (described = state.seen) && describe(), 3000)];
+    signal.addEventListener('abort', () => timers.forEach(clearInterval));
+    draw();
+    run();
+    return [problem, notes, status, list.element];
+}

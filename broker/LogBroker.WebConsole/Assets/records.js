@@ -1,0 +1,96 @@
+// The records of a topic: the controls, and pages of them. The address has all that the controls say.
+import { ask, callAddress, go, topicAddress } from './api.js';
+import { fill, h, icon } from './dom.js';
+import { counted } from './format.js';
+import { follow } from './live.js';
+import { offlineNotice, recordList } from './record-list.js';
+import { search } from './search.js';
+import { check, empty, failure, input, links, loading, searchBox, select } from './widgets.js';
+
+const conditions = [
+    'key = ', 'key contains ', 'header.NAME = ', 'header.NAME exists', 'value.FIELD = ', 'value.FIELD > 100', 'value.FIELD contains ',
+    'value.FIELD missing',
+];
+
+function controls(topic, asked, summary, isSearch) {
+    const { partition, from, live } = asked;
+    const partitions = select({ name: 'partition', 'aria-label': 'Partition', onchange: () => form.requestSubmit() },
+        [['', 'All partitions'], ...(partition ? [[partition, `Partition ${partition}`]] : [])]);
+    partitions.value = partition ?? '';
+    summary.then(known => {
+        if (!known) return;
+        fill(partitions, partitions.firstChild, Array.from({ length: known.partitions }, (_, i) => h('option', { value: i }, `Partition ${i}`)));
+        partitions.value = partition ?? '';
+    });
+    const position = (name, label, placeholder) => input({
+        name, class: 'from', 'aria-label': label, placeholder, value: asked[name],
+        title: 'An offset, -100 before the end, 2026-02-14 08:30 in UTC, or @-1h for an hour ago',
+    });
+    function onsubmit(event) {
+        event.preventDefault();
+        const values = Object.fromEntries(new FormData(form));
+        const staysLive = live && !values.q && !values.where && !values.from;
+        go(topicAddress(topic, 'records', { ...values, where: values.where.trim(), live: staysLive }));
+    }
+    const mode = (text, parameters, isCurrent) => [text, topicAddress(topic, 'records', { partition, ...parameters }), !isSearch && isCurrent];
+    const form = h('form.finder', { role: 'search', onsubmit },
+        h('div.toolbar',
+            searchBox('Search keys, values and headers', { name: 'q', value: asked.q }),
+            input({
+                name: 'where', class: 'where', 'aria-label': 'Conditions', placeholder: 'Where, as in value.total > 100', value: asked.where,
+                list: 'conditions', title: 'Conditions on key, value, header.NAME or a JSON field, joined by "and"',
+            }),
+            h('datalist', { id: 'conditions' }, conditions.map(value => h('option', { value }))),
+            h('button.primary', 'Search')),
+        h('div.toolbar',
+            links('segments', 'Order', [
+                mode('Newest', {}, !from && !live), mode('Oldest', { from: 'start' }, from === 'start'), mode('Live', { live: true }, live),
+            ]),
+            partitions,
+            position('from', 'From', 'From offset or time'),
+            isSearch && [
+                position('until', 'Until', 'Until offset or time'),
+                check('Match case', { name: 'case', checked: 'case' in asked, onchange: () => form.requestSubmit() }),
+            ],
+            h('a.button', {
+                href: callAddress('export', { ...asked, topic }), download: true,
+                title: isSearch ? 'All matches, as JSON lines' : 'All records from here to the end, as JSON lines',
+            }, icon('download'), 'Export')));
+    return form;
+}
+
+function browse({ topic, asked, signal }) {
+    const list = recordList(topic, signal);
+    const [status, notes, foot] = [h('p.status', { role: 'status' }), h('div'), h('div.foot', loading())];
+    list.element.hidden = true;
+    async function load(cursor) {
+        const more = h('button', { onclick: () => load(cursor) }, 'Try again');
+        if (cursor) fill(foot, loading());
+        try {
+            const page = await ask('POST page', { ...asked, topic }, { body: { cursor }, signal });
+            const before = list.length;
+            list.append(page.rows);
+            list.element.hidden = !list.length;
+            if (cursor) list.focus(before);
+            fill(notes, offlineNotice(page.offline));
+            fill(status, `${counted(list.length, 'record')}, ${asked.from ? 'oldest' : 'newest'} first`);
+            fill(foot, page.cursor && h('button', { onclick: () => load(page.cursor) }, asked.from ? 'Show newer' : 'Show older'));
+            if (list.length || page.offline.length) return;
+            status.hidden = true;
+            fill(foot, asked.from && asked.from !== 'start' ? empty('No records from here on', 'Try an earlier position.')
+                : empty('No records yet', h('a', { href: topicAddress(topic, 'produce') }, 'Produce one'), ', or run ',
+                    h('code', `echo hello | logbroker produce ${topic}`)));
+        } catch (error) {
+            fill(foot, h('div.stack', failure(error), h('div', more)));
+        }
+    }
+    load();
+    return [notes, status, list.element, foot];
+}
+
+export function recordsView({ topic, query, signal, summary, describe }) {
+    const asked = Object.fromEntries([...query].filter(([, value]) => value));
+    const isSearch = Boolean(asked.q || asked.where);
+    const results = isSearch ? search : asked.live ? follow : browse;
+    return [controls(topic, asked, summary, isSearch), h('div.stack.results', results({ topic, asked, signal, describe }))];
+}

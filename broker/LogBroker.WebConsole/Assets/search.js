@@ -1,0 +1,66 @@
+// A search by the brokers: its progress, its matches, and the way to the next ones.
+import { stream } from './api.js';
+import { fill, h, update } from './dom.js';
+import { count, counted, size } from './format.js';
+import { offlineNotice, recordList } from './record-list.js';
+import { empty, failure, meter } from './widgets.js';
+
+export function search({ topic, asked, signal }) {
+    const list = recordList(topic, signal, asked.q);
+    const [status, notes, foot] = [h('p.status'), h('div'), h('div.foot')];
+
+    // Matches of a partition come in order, so a search can go on behind the last one of each.
+    const cursor = {};
+    const matches = () => h('strong', counted(list.length, 'match', 'matches'));
+    const again = text => h('button', { onclick: run }, text);
+    list.element.hidden = true;
+
+    function finish(progress, milliseconds, isFirst) {
+        const took = milliseconds < 1000 ? `${Math.round(milliseconds)} ms` : `${(milliseconds / 1000).toFixed(1)} s`;
+        if (progress.isLimitReached) {
+            fill(status, matches(), 'so far. There may be more.');
+            return fill(foot, again('Find more'));
+        }
+        if (!list.isInUse) list.sortByTime();
+        fill(status, matches(),
+            isFirst ? `Searched ${counted(progress.recordsSearched, 'record')} (${size(progress.bytesSearched)}) in ${took}.` : 'That is all.',
+            progress.recordsDeleted > 0 && ` ${count(progress.recordsDeleted)} were deleted before the search got to them.`);
+        fill(foot, !list.length && empty('Nothing matches', 'The text is no pattern. Conditions look like ', h('code', 'key = customer-7'),
+            ' or ', h('code', 'value.total > 100 and header.source = web'), '.'));
+    }
+
+    async function run() {
+        const [cancel, begun, before] = [new AbortController(), performance.now(), list.length];
+        let progress = { fraction: 0, recordsSearched: 0 };
+        const searched = () => `${count(progress.recordsSearched)} of ${count(progress.recordsTotal)} records`;
+        const draw = () => update(status, matches(), meter('Progress of the search', progress.fraction, 1),
+            h('button.small', { onclick: () => cancel.abort() }, 'Cancel'), h('span', progress.recordsTotal ? searched() : 'Starting…'));
+        status.role = null;
+        fill(foot);
+        draw();
+        try {
+            const options = { body: { cursor }, signal: AbortSignal.any([signal, cancel.signal]) };
+            for await (const lines of stream('POST search', { ...asked, topic }, options)) {
+                const rows = lines.map(line => line.row).filter(Boolean);
+                for (const row of rows) cursor[row.partition] = row.offset + 1;
+                for (const { offline } of lines.filter(line => line.offline)) fill(notes, offlineNotice(offline));
+                list.append(rows);
+                list.element.hidden = !list.length;
+                progress = lines.findLast(line => line.progress)?.progress ?? progress;
+                draw();
+            }
+            if (!progress.isFinished) throw new Error('The search was broken off.');
+            status.role = 'status';
+            finish(progress, performance.now() - begun, before === 0);
+            if (before) list.focus(before);
+        } catch (error) {
+            status.role = 'status';
+            const how = cancel.signal.aborted ? 'Cancelled' : 'Failed';
+            fill(status, matches(), progress.recordsTotal ? `${how} after ${searched()}.` : `${how}.`);
+            status.hidden = error.code === 'INVALID_ARGUMENT';
+            fill(foot, h('div.stack', !cancel.signal.aborted && failure(error), !status.hidden && h('div', again('Go on searching'))));
+        }
+    }
+    run();
+    return [notes, status, list.element, foot];
+}

@@ -1,0 +1,35 @@
+using LogBroker.Client;
+
+namespace LogBroker.WebConsole;
+
+/// <summary>Passes on the matches and the progress of a search by the brokers. It has no time limit: the browser ends it.</summary>
+internal static class RecordSearch
+{
+    private const int MatchesAtOnce = 100;
+
+    /// <summary>What the parameters of a call look for; null when they name neither a text nor a condition.</summary>
+    public static SearchQuery? QueryOf(ApiCall call) => (call.Text("q") ?? call.Text("where")) is null ? null : new SearchQuery
+    {
+        Text = call.Text("q") ?? "",
+        Where = call.Text("where") is { } where ? [where] : [],
+        IgnoreCase = call.Text("case") is null,
+        From = call.PositionOf("from") ?? Position.Start,
+        Until = call.PositionOf("until") ?? Position.End,
+        Partitions = call.Partitions,
+    };
+
+    /// <summary>Finds the next matches, behind the offsets of the cursor.</summary>
+    public static async Task RunAsync(ApiCall call)
+    {
+        Dictionary<int, long> cursor = (await call.Exchange.ReadAsync<Continuation>(Continuation.BytesMax)).Cursor ?? [];
+        SearchQuery query = QueryOf(call) ?? throw new ArgumentException("a search needs the parameter q or where");
+        (int[] online, PartitionDescription[] offline) = await RecordPage.PartitionsAsync(call);
+        query = query with { Partitions = online, FromOffsets = cursor, Limit = MatchesAtOnce };
+        IAsyncEnumerable<SearchEvent> events = call.Client.SearchEventsAsync(call.Topic, query, call.Over);
+        await call.Exchange.SendAsync(new { Offline = offline.Select(p => new { p.Partition, p.State }) }, call.Over);
+        await foreach ((ConsumedRecord? match, SearchProgress progress) in events)
+        {
+            await call.Exchange.SendAsync(new { Row = match is { } record ? RecordRow.Of(record) : null, Progress = progress }, call.Over);
+        }
+    }
+}

@@ -1,0 +1,164 @@
+using System.Text;
+using LogBroker.Client;
+using LogBroker.Protocol;
+using static Microsoft.Playwright.Assertions;
+
+namespace LogBroker.WebConsole.Tests;
+
+/// <summary>Topics, new records, groups and settings. Every change asks first.</summary>
+public sealed class ChangeTests(Chromium browser, Shop shop)
+{
+    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+
+    [HeavyFact]
+    public async Task A_topic_is_created_written_to_changed_and_deleted()
+    {
+        await using Tab tab = await browser.OpenAsync(await shop.SiteAsync(), "/");
+        await tab.SeesAsync("Healthy");
+        await tab.Link("Topics").ClickAsync();
+        await Expect(tab.TableRow("orders")).ToContainTextAsync("240");
+        await tab.LookAsync("topics");
+        await tab.Button("New topic").ClickAsync();
+        await tab.Field("Partitions").FillAsync("2");
+        await tab.EnterAsync("Name", "no spaces");
+        await Expect(tab.Page.Locator("dialog [role=alert]")).ToContainTextAsync("no spaces");
+        await tab.LookAsync("new-topic");
+        await tab.EnterAsync("Name", "returns");
+        await tab.SeesAsync("No records yet");
+
+        await ProduceAsync(tab);
+
+        await tab.Field("Topic").GetByText("Partitions").ClickAsync();
+        await Expect(tab.TableRow("Online")).ToHaveCountAsync(2);
+        await tab.Field("Topic").GetByText("Settings").ClickAsync();
+        await tab.Button("Change retention.ms").ClickAsync();
+        await tab.EnterAsync("New value", "3600000");
+        await Expect(tab.TableRow("3600000")).ToContainTextAsync("1 h 0 mintopic");
+        await tab.LookAsync("topic-settings");
+
+        await tab.Button("Delete topic…").ClickAsync();
+        await tab.EnterAsync("Type the name of the topic", "orders");
+        await tab.SeesAsync("That is not the name");
+        await tab.EnterAsync("Type the name of the topic", "returns");
+        await tab.SeesAsync("Deleted returns");
+        Assert.DoesNotContain("returns", await shop.Client.Topics.ListAsync(false, Cancellation).Select(t => t.Name).ToListAsync(Cancellation));
+    }
+
+    [HeavyFact]
+    public async Task A_group_shows_its_lag_and_is_reset_by_its_plan()
+    {
+        const string Group = "billing/../<b>";
+        string site = await shop.SiteAsync();
+        await Shop.WriteAsync(shop.Client, "invoices", 2, Enumerable.Range(0, 60).Select(i => Shop.Order(i) with { Partition = i % 2 }));
+        await (await shop.Client.Groups.PlanResetAsync(Group, Position.At(10), ["invoices"], Cancellation)).ApplyAsync(false, Cancellation);
+        await using Tab tab = await browser.OpenAsync(site, "/console/groups");
+        await Expect(tab.TableRow(Group)).ToContainTextAsync("invoices40");
+        await tab.LookAsync("groups");
+        await tab.Link(Group).ClickAsync();
+        await tab.SeesAsync("Lag in records40");
+
+        foreach (string answer in (string[])["Cancel", "Reset offsets"])
+        {
+            await tab.Button("Reset offsets…").ClickAsync();
+            await tab.EnterAsync("To", "4");
+            await Expect(tab.TableRow("reads 6 again")).ToHaveCountAsync(2);
+            await tab.LookAsync("reset");
+            Assert.All(await shop.Client.Groups.GetCommittedAsync(Group, Cancellation), offset => Assert.Equal(10, offset.Offset));
+            await tab.Button(answer).ClickAsync();
+        }
+
+        await tab.SeesAsync("Lag in records52");
+        await tab.Button("Delete…").ClickAsync();
+        await tab.Button("Delete").ClickAsync();
+        await tab.SeesAsync("Deleted " + Group);
+        Assert.Empty(await shop.Client.Groups.GetCommittedAsync(Group, Cancellation));
+    }
+
+    [HeavyFact]
+    public async Task A_group_says_what_its_rebalance_waits_for()
+    {
+        await using Tab tab = await browser.OpenAsync(await shop.SiteAsync(), "/console/group?id=shipping");
+        var slow = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var options = new ConsumerOptions { GroupId = "shipping", Topics = ["orders"], CommitMode = CommitMode.Manual };
+        using var over = new CancellationTokenSource();
+        async Task ConsumeAsync(ConsumerOptions chosen)
+        {
+            await using Consumer consumer = shop.Client.CreateConsumer(chosen);
+            await consumer.ConsumeAsync(over.Token).CountAsync(over.Token);
+        }
+
+        List<Task> members = [ConsumeAsync(options with { GroupInstanceId = "packer-1", OnRevoking = (_, _, _) => new(slow.Task) })];
+        try
+        {
+            await Expect(tab.TableRow("orders: 0, 1, 2, 3")).ToContainTextAsync("Stable");
+            members.Add(ConsumeAsync(options with { GroupInstanceId = "packer-2" }));
+            await tab.SeesAsync("The rebalance has waited for");
+            await Expect(tab.TableRow("has to give up")).ToContainTextAsync("packer-1");
+            await tab.LookAsync("group");
+            await tab.AuditAsync();
+        }
+        finally
+        {
+            slow.SetResult();
+            await over.CancelAsync();
+            await Task.WhenAll(members).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        }
+    }
+
+    [HeavyFact]
+    public async Task Settings_show_their_origin_and_filters_are_part_of_the_address()
+    {
+        await using Tab tab = await browser.OpenAsync(await shop.SiteAsync(), "/console/settings");
+        await Expect(tab.TableRow("Console:Enabled")).ToContainTextAsync("truedefault");
+        await tab.Field("Hide defaults").CheckAsync();
+        await Expect(tab.TableRow("Storage:DiskLowWatermark")).ToContainTextAsync("1%environment");
+        await tab.LookAsync("settings");
+        await tab.Field("Filter settings").FillAsync("cleaner");
+        await tab.Page.ReloadAsync();
+        await Expect(tab.TableRow("")).ToContainTextAsync(["50msflag"]);
+        await Expect(tab.TableRow("")).ToHaveCountAsync(1);
+
+        await tab.Page.GotoAsync("/console/topics/missing");
+        await Expect(tab.Page.Locator("[role=alert]")).ToContainTextAsync("missing");
+        await tab.Page.GotoAsync("/console/nothing");
+        await tab.SeesAsync("Nothing is at this address");
+    }
+
+    private async Task ProduceAsync(Tab tab)
+    {
+        await tab.Link("Produce").ClickAsync();
+        await tab.Field("Key").FillAsync("customer-7");
+        await tab.Field("Value").FillAsync("""{"order":"A-4711","reason":"zu groß" """);
+        await tab.Field("Format of the value").SelectOptionAsync("json");
+        await tab.Button("Produce…").ClickAsync();
+        await tab.SeesAsync("The value is not JSON");
+        await tab.Field("Value").FillAsync("""{"order":"A-4711","reason":"zu groß"}""");
+        await tab.Button("Add a header").ClickAsync();
+        await tab.Field("Header name").FillAsync("trace");
+        await tab.Field("Header value").FillAsync("00 ff");
+        await tab.Field("Format of the header value").SelectOptionAsync("hex");
+        await tab.Button("Produce…").ClickAsync();
+        await tab.Page.Keyboard.PressAsync("Escape");
+        await tab.Button("Produce…").ClickAsync();
+        await tab.Button("Write").ClickAsync();
+        await tab.SeesAsync("offset 0, fsynced on a majority");
+        await tab.LookAsync("produce");
+        await tab.AuditAsync();
+
+        await tab.Page.Locator(".notice a").ClickAsync();
+        await tab.Link("Produce a copy").ClickAsync();
+        await Expect(tab.Field("Header value")).ToHaveValueAsync("00 ff");
+        await tab.Button("Produce…").ClickAsync();
+        await tab.Button("Write").ClickAsync();
+        await tab.SeesAsync("offset 1, fsynced");
+        var written = await shop.Client.ReadAsync("returns", Position.Start, Position.End).Select(r => r.Copy()).ToListAsync();
+        Assert.Equal(2, written.Count);
+        Assert.All(written, record =>
+        {
+            Assert.Equal("customer-7"u8, record.Key!.Value.Span);
+            Assert.Equal("""{"order":"A-4711","reason":"zu groß"}""", Encoding.UTF8.GetString(record.Value!.Value.Span));
+            RecordHeader header = Assert.Single(record.Headers);
+            Assert.Equal(("trace", "00FF"), (header.Key, Convert.ToHexString(header.Value!.Value.Span)));
+        });
+    }
+}
