@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using LogBroker.Protocol;
@@ -76,14 +75,13 @@ internal sealed class Exchange(HttpContext context)
 
     private async Task WriteAsync(string contentType, object value, CancellationToken cancellation)
     {
-        byte[] bytes = JsonSerializer.SerializeToUtf8Bytes(value, Writing);
+        byte[] bytes = [.. JsonSerializer.SerializeToUtf8Bytes(value, Writing), (byte)'\n'];
         if (!context.Response.HasStarted)
         {
             context.Response.ContentType = contentType;
         }
 
-        context.Response.BodyWriter.Write(bytes);
-        await context.Response.BodyWriter.WriteAsync("\n"u8.ToArray(), cancellation);
+        await context.Response.BodyWriter.WriteAsync(bytes, cancellation);
     }
 
     private sealed class Seconds : JsonConverter<TimeSpan>
