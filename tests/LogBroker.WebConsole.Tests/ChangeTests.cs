@@ -32,8 +32,8 @@ public sealed class ChangeTests(Chromium browser, Shop shop)
         await Expect(tab.TableRow("Online")).ToHaveCountAsync(2);
         await tab.Field("Topic").GetByText("Settings").ClickAsync();
         await tab.Button("Change retention.ms").ClickAsync();
-        await tab.EnterAsync("New value", "3600000");
-        await Expect(tab.TableRow("3600000")).ToContainTextAsync("1 h 0 mintopic");
+        await tab.EnterAsync("New value", "7200000");
+        await Expect(tab.TableRow("7200000")).ToContainTextAsync("2 h 0 mintopic");
         await tab.LookAsync("topic-settings");
 
         await tab.Button("Delete topic…").ClickAsync();
@@ -41,7 +41,7 @@ public sealed class ChangeTests(Chromium browser, Shop shop)
         await tab.SeesAsync("That is not the name");
         await tab.EnterAsync("Type the name of the topic", "returns");
         await tab.SeesAsync("Deleted returns");
-        Assert.DoesNotContain("returns", await shop.Client.Topics.ListAsync(false, Cancellation).Select(t => t.Name).ToListAsync(Cancellation));
+        Assert.False(await shop.Client.Topics.ListAsync(false, Cancellation).AnyAsync(topic => topic.Name == "returns", Cancellation));
     }
 
     [HeavyFact]
@@ -101,7 +101,7 @@ public sealed class ChangeTests(Chromium browser, Shop shop)
         {
             slow.SetResult();
             await over.CancelAsync();
-            await Task.WhenAll(members).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+            await Task.WhenAny(Task.WhenAll(members));
         }
     }
 

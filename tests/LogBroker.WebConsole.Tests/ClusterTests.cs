@@ -48,9 +48,12 @@ public sealed class ClusterTests(Chromium browser) : IAsyncDisposable
         await Expect(tab.TableRow("Under-replicated")).ToHaveCountAsync(3);
         await tab.LookAsync("partitions");
 
-        await tab.Page.GotoAsync("/console/topics/metrics");
+        await tab.Page.GotoAsync("/console/topics/metrics/records?live=true");
         await tab.SeesAsync("is leaderless");
         await Expect(tab.Rows).ToHaveCountAsync(2);
+        int alive = (await client.Topics.GetAsync("metrics", cancellation)).Partitions.First(p => p.LeaderNodeId == 1).Partition;
+        await Shop.WriteAsync(client, "metrics", 3, [Shop.Record("cpu", "8") with { Partition = alive }]);
+        await Expect(tab.Rows).ToHaveCountAsync(3);
         await tab.Page.GotoAsync("/console/settings?node=2&filter=Node:Id");
         await Expect(tab.TableRow("Node:Id")).ToContainTextAsync("2flag");
 

@@ -102,7 +102,7 @@ public sealed class RecordTests(Chromium browser, Shop shop)
         {
             await tab.EnterAsync("Conditions", "value.page = /needle");
             await Expect(tab.Field("Progress of the search")).ToBeVisibleAsync();
-            await tab.SeesAsync("of 1,000,000 records");
+            await Expect(tab.Page.Locator(".status")).ToContainTextAsync(new Regex(@"\d{3} of 1,000,000 records"));
             await tab.LookAsync("searching");
             await tab.Button("Cancel").ClickAsync();
             await tab.SeesAsync("Cancelled after");

@@ -96,8 +96,8 @@ internal sealed class ConsoleHost(BrokerOptions options, Gatekeeper gate, Func<T
 
             // The console's calls come from this node's address, so a rule for a host would be applied to the wrong one.
             string principal = caller.Identity.Principal;
-            if (rules.Find(new AccessRuleFilter()).Any(rule =>
-                rule.Host != AccessRule.Any && (rule.Principal == principal || rule.Principal == AccessRule.UserPrefix + AccessRule.Any)))
+            AccessRuleFilter[] own = [new() { Principal = principal }, new() { Principal = AccessRule.UserPrefix + AccessRule.Any }];
+            if (rules.Find(own).Any(rule => rule.Host != AccessRule.Any))
             {
                 return new BrokerError(
                     ErrorCode.Unauthenticated,

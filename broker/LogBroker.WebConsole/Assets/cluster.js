@@ -37,9 +37,9 @@ const nodeColumns = [
 ];
 
 const troubleColumns = [
-    ['Partition', one => h('a', { href: topicAddress(one.topic, 'partitions') }, `${one.topic}/${one.partition}`)],
+    ['Partition', one => h('a', { href: topicAddress(one.topic, 'partitions') }, `${one.topic}/${one.partition}`), 'name'],
     ['State', one => stateBadge(one.state === 'online' ? 'under-replicated' : one.state)],
-    ['Replicas', replicas],
+    ['Replicas', replicas, 'wide'],
     ['Why', one => one.detail || `node ${one.progress.filter(r => !r.isInSync).map(r => r.nodeId).join(' and ')} is not in sync`, 'wide'],
 ];
 

@@ -1,7 +1,7 @@
 // One consumer group: members, lag, and the reset of its offsets.
 import { ask, go, topicAddress } from './api.js';
 import { h } from './dom.js';
-import { capital, count, counted, duration, unknown } from './format.js';
+import { count, counted, duration, unknown } from './format.js';
 import { confirm, field, heading, input, meter, notice, refreshed, section, select, stateBadge, stats, table } from './widgets.js';
 
 const nameOf = ({ topic, partition }) => `${topic}/${partition}`;
@@ -47,7 +47,7 @@ function showPlan(group, plan, changed) {
             ['Partition', nameOf, 'name'],
             ['Now', one => count(one.before), 'number'],
             ['Then', one => count(one.after), 'number'],
-            ['Effect', effectOf, 'nowrap'],
+            ['Effect', effectOf],
         ], plan),
         verb: 'Reset offsets',
         isDangerous: true,
@@ -100,8 +100,8 @@ export function groupView({ query, signal }) {
         known = group;
         const partitions = lag?.partitions ?? group.partitions.map(one => ({ ...one, records: one.lag }));
         return [
-            h('div', group.waitingFor && notice('warn', h('strong', capital(group.waitingFor)),
-                h('small', `The rebalance has waited for ${duration(group.waiting)}.`))),
+            h('div', group.waitingFor && notice('warn',
+                h('strong', `The rebalance has waited for ${duration(group.waiting)}`), h('small', `It waits for ${group.waitingFor}.`))),
             stats(['State', stateBadge(group.state)], ['Members', count(group.members.length)],
                 ['Lag in records', count(lag?.records)], ['Behind by', duration(lag?.time)]),
             section('Partitions', partitions.length ? lagTable(partitions, group.members) : h('p', 'None is assigned or committed.')),

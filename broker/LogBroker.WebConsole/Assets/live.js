@@ -33,12 +33,12 @@ export function follow({ topic, asked: { partition }, signal, describe }) {
         if (!state.cursor) {
             const page = await ask('POST page', { topic, partition }, { body: {}, signal: over });
             list.append(page.rows);
-            update(notes, offlineNotice(page.offline));
             state.cursor = page.ends;
         }
         for await (const lines of stream('POST tail', { topic, partition }, { body: { cursor: state.cursor }, signal: over })) {
             state.phase = 'Live';
             update(problem);
+            for (const { offline } of lines.filter(line => line.offline)) update(notes, offlineNotice(offline));
             for (const { row, skipped } of lines.filter(line => line.row)) {
                 state.cursor[row.partition] = row.offset + 1;
                 state.waiting.push(row);
@@ -55,7 +55,7 @@ export function follow({ topic, asked: { partition }, signal, describe }) {
             const hidden = new AbortController();
             document.addEventListener('visibilitychange', () => hidden.abort(), { signal: hidden.signal });
             const error = await listen(AbortSignal.any([signal, hidden.signal])).catch(reason => reason);
-            state.phase = final.includes(error?.code) ? 'Stopped' : 'Connecting';
+            if (error) state.phase = final.includes(error.code) ? 'Stopped' : 'Connecting';
             if (error && !hidden.signal.aborted) update(problem, failure(error));
             hidden.abort();
             if (state.phase === 'Stopped') return;

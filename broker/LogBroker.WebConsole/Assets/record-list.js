@@ -7,7 +7,8 @@ import { notice } from './widgets.js';
 
 /** Says which partitions a list leaves out. */
 export const offlineNotice = offline => offline.length > 0 && notice('warn', h('strong', 'Records are missing here. '),
-    `Partition ${offline.slice(0, 10).map(one => `${one.partition} is ${one.state}`).join(', ')}${offline.length > 10 ? ', and more' : ''}. `,
+    `Partition ${offline.slice(0, 10).map(one => `${one.partition} is ${one.state}`).join(', ')}`,
+    offline.length > 10 ? ', and more. ' : '. ',
     h('a', { href: '/console/cluster' }, 'See why'));
 
 /** Marks a word, and brings it into view when it lies far behind. */

@@ -15,7 +15,7 @@ function save(bytes, name) {
 }
 
 function viewer(title, bytes, fileName, { format, onFormat } = {}) {
-    const label = h('h3', title, bytes && h('span.faint', size(bytes.length)));
+    const label = h('h2', title, bytes && h('span.faint', size(bytes.length)));
     if (!bytes?.length) {
         const none = title === 'Value' ? 'null: a tombstone' : 'none';
         return h('div.viewer', h('div.bar', label, h('span.faint', bytes ? 'empty' : none)));
@@ -63,7 +63,7 @@ function details(topic, record, options) {
         viewer('Value', fromBase64(record.value), `${name}.value`, options),
         h('div.stack',
             viewer('Key', fromBase64(record.key), `${name}.key`),
-            h('div.viewer', h('div.bar', h('h3', 'Headers'), !headers.length && h('span.faint', 'none')),
+            h('div.viewer', h('div.bar', h('h2', 'Headers'), !headers.length && h('span.faint', 'none')),
                 headers.length > 0 && h('dl.pairs', headers.slice(0, 500).map(({ key, value }) =>
                     [h('dt', visible(key)), h('dd', headerText(fromBase64(value)))])),
                 headers.length > 500 && h('p.more', `The first 500 of ${headers.length}.`)),

@@ -19,7 +19,8 @@ function controls(topic, asked, summary, isSearch) {
     partitions.value = partition ?? '';
     summary.then(known => {
         if (!known) return;
-        fill(partitions, partitions.firstChild, Array.from({ length: known.partitions }, (_, i) => h('option', { value: i }, `Partition ${i}`)));
+        const all = Array.from({ length: known.partitions }, (_, i) => h('option', { value: i }, `Partition ${i}`));
+        fill(partitions, partitions.firstChild, all);
         partitions.value = partition ?? '';
     });
     const position = (name, label, placeholder) => input({
@@ -32,13 +33,15 @@ function controls(topic, asked, summary, isSearch) {
         const staysLive = live && !values.q && !values.where && !values.from;
         go(topicAddress(topic, 'records', { ...values, where: values.where.trim(), live: staysLive }));
     }
-    const mode = (text, parameters, isCurrent) => [text, topicAddress(topic, 'records', { partition, ...parameters }), !isSearch && isCurrent];
+    const mode = (text, parameters, isCurrent) =>
+        [text, topicAddress(topic, 'records', { partition, ...parameters }), !isSearch && isCurrent];
     const form = h('form.finder', { role: 'search', onsubmit },
         h('div.toolbar',
             searchBox('Search keys, values and headers', { name: 'q', value: asked.q }),
             input({
-                name: 'where', class: 'where', 'aria-label': 'Conditions', placeholder: 'Where, as in value.total > 100', value: asked.where,
-                list: 'conditions', title: 'Conditions on key, value, header.NAME or a JSON field, joined by "and"',
+                name: 'where', class: 'where', 'aria-label': 'Conditions', placeholder: 'Where, as in value.total > 100',
+                value: asked.where, list: 'conditions',
+                title: 'Conditions on key, value, header.NAME or a JSON field, joined by "and"',
             }),
             h('datalist', { id: 'conditions' }, conditions.map(value => h('option', { value }))),
             h('button.primary', 'Search')),

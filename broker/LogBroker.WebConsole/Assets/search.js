@@ -22,8 +22,8 @@ export function search({ topic, asked, signal }) {
             return fill(foot, again('Find more'));
         }
         if (!list.isInUse) list.sortByTime();
-        fill(status, matches(),
-            isFirst ? `Searched ${counted(progress.recordsSearched, 'record')} (${size(progress.bytesSearched)}) in ${took}.` : 'That is all.',
+        const searched = `Searched ${counted(progress.recordsSearched, 'record')} (${size(progress.bytesSearched)}) in ${took}.`;
+        fill(status, matches(), isFirst ? searched : 'That is all.',
             progress.recordsDeleted > 0 && ` ${count(progress.recordsDeleted)} were deleted before the search got to them.`);
         fill(foot, !list.length && empty('Nothing matches', 'The text is no pattern. Conditions look like ', h('code', 'key = customer-7'),
             ' or ', h('code', 'value.total > 100 and header.source = web'), '.'));

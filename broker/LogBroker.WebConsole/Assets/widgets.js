@@ -1,7 +1,7 @@
 // The parts that views are made of.
 import { pause } from './api.js';
 import { fill, h, icon, update } from './dom.js';
-import { capital, count } from './format.js';
+import { capital, count, counted } from './format.js';
 
 /** A kind is good, warn, bad or note. */
 export const badge = (kind, text) => h(`span.badge.${kind}`, text);
@@ -130,7 +130,7 @@ export function stateBadge(state) {
 export function replicas({ replicaNodeIds, leaderNodeId, progress }) {
     return h('span.replicas', replicaNodeIds.map(id => {
         const behind = progress.find(replica => replica.nodeId === id && !replica.isInSync);
-        const why = behind && (behind.lagRecords > 0 ? `${count(behind.lagRecords)} behind` : 'out of sync');
-        return h(behind ? 'span.behind' : id === leaderNodeId ? 'span.leader' : 'span', `${id}`, why && ` · ${why}`);
+        if (!behind) return h(id === leaderNodeId ? 'span.leader' : 'span', `${id}`);
+        return h('span.behind', `${id} `, behind.lagRecords > 0 ? `lacks ${counted(behind.lagRecords, 'record')}` : 'is out of sync');
     }));
 }

@@ -16,24 +16,37 @@ internal static class LiveTail
 
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(1);
 
+    /// <summary>A tail that leaves partitions out ends after this time, so that the next one finds those that are back.</summary>
+    private static readonly TimeSpan IncompleteTime = TimeSpan.FromSeconds(10);
+
     /// <summary>Goes on behind the offsets of the cursor, until the browser leaves.</summary>
     public static async Task FollowAsync(ApiCall call)
     {
         Dictionary<int, long> next = (await call.Exchange.ReadAsync<Continuation>(Continuation.BytesMax)).Cursor ?? [];
         var from = Position.BeforeEnd(Math.Clamp(RecordsPerPeriod / 2 / Math.Max(1, next.Count), 1, OverlapMax));
-        await call.Exchange.SendAsync(new { IsLive = true }, call.Over);
-        while (true)
+        (int[] online, PartitionDescription[] offline) = await RecordPage.PartitionsAsync(call);
+        await call.Exchange.SendAsync(new { Offline = offline.Select(p => new { p.Partition, p.State }) }, call.Over);
+        using var incomplete = new CancellationTokenSource(offline.Length > 0 ? IncompleteTime : Timeout.InfiniteTimeSpan, call.Time);
+        using var over = CancellationTokenSource.CreateLinkedTokenSource(call.Over, incomplete.Token);
+        try
         {
-            await FollowUntilBusyAsync(call, from, next);
-            await Task.Delay(Period, call.Time, call.Over);
+            while (online.Length > 0)
+            {
+                var records = call.Client.ReadAsync(call.Topic, from, until: null, online, PartitionLane.Reading, over.Token);
+                await SendUntilBusyAsync(call, records, next);
+                await Task.Delay(Period, call.Time, over.Token);
+            }
+        }
+        catch (OperationCanceledException) when (incomplete.IsCancellationRequested)
+        {
+            // The browser asks again.
         }
     }
 
-    private static async Task FollowUntilBusyAsync(ApiCall call, Position from, Dictionary<int, long> next)
+    private static async Task SendUntilBusyAsync(ApiCall call, IAsyncEnumerable<ConsumedRecord> tail, Dictionary<int, long> next)
     {
         (long begun, int records, long bytes) = (call.Time.GetTimestamp(), 0, 0);
-        await foreach (ConsumedRecord record in call.Client.ReadAsync(
-            call.Topic, from, until: null, call.Partitions, PartitionLane.Reading, call.Over))
+        await foreach (ConsumedRecord record in tail)
         {
             long expected = next.GetValueOrDefault(record.Partition, record.Offset);
             if (record.Offset < expected)

@@ -78,7 +78,10 @@ public sealed class ConsoleDoorTests(ServerFixture fixture)
         Assert.Equal(404, (await GetAsync(server, "/console/api/topics", "")).Status);
 
         ProgramResult refused = await ServerProcess.RunAsync(
-            ["--data-dir", server.DataDirectory, "--grpc", "127.0.0.1:0", "--http", "127.0.0.1:0", "--console:allowedhosts", "a.example:80"]);
+        [
+            "--data-dir", server.DataDirectory, "--grpc", "127.0.0.1:0", "--http", "127.0.0.1:0", "--kafka", "127.0.0.1:0",
+            "--console:allowedhosts", "a.example:80",
+        ]);
         Assert.Contains("without scheme, port or wildcard", refused.Error);
     }
 

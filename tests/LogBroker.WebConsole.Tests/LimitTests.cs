@@ -1,0 +1,121 @@
+using System.Net;
+using System.Net.Http.Json;
+using System.Text;
+using LogBroker.Protocol;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
+using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
+
+namespace LogBroker.WebConsole.Tests;
+
+/// <summary>Sessions and streams are bounded. No browser is needed for that.</summary>
+public sealed class LimitTests(Shop shop)
+{
+    [Fact]
+    public async Task A_session_ends_after_an_idle_hour_and_after_twelve_busy_ones()
+    {
+        var time = new FakeTimeProvider();
+        await using var console = new ConsoleApplication(new TrustingNode(), time, NullLogger.Instance);
+        (string idle, string busy) = (await SignInAsync(console, "ann"), await SignInAsync(console, "ann"));
+        for (int halfHours = 1; halfHours <= 25; halfHours++)
+        {
+            time.Advance(TimeSpan.FromMinutes(30));
+            Assert.Equal(halfHours <= 24, await IsSignedInAsync(console, busy));
+            Assert.False(halfHours == 3 && await IsSignedInAsync(console, idle));
+        }
+    }
+
+    [Fact]
+    public async Task One_session_too_many_ends_the_oldest_of_the_same_user_and_nobody_elses()
+    {
+        var time = new FakeTimeProvider { AutoAdvanceAmount = TimeSpan.FromMilliseconds(1) };
+        await using var console = new ConsoleApplication(new TrustingNode(), time, NullLogger.Instance);
+        List<string> cookies = [await SignInAsync(console, "bob")];
+        for (int i = 0; i < 17; i++)
+        {
+            cookies.Add(await SignInAsync(console, "ann"));
+        }
+
+        bool[] areIn = await Task.WhenAll(cookies.Select(cookie => IsSignedInAsync(console, cookie)));
+        Assert.Equal([true, false, .. Enumerable.Repeat(true, 16)], areIn);
+    }
+
+    [HeavyFact]
+    public async Task The_seventeenth_tail_is_refused_until_a_browser_leaves()
+    {
+        CancellationToken cancellation = TestContext.Current.CancellationToken;
+        using var http = new HttpClient(new SocketsHttpHandler { MaxResponseDrainSize = 0 }) { BaseAddress = new(await shop.SiteAsync()) };
+        var answers = new List<HttpResponseMessage>();
+        async Task<bool> FollowsAsync()
+        {
+            using var request = new HttpRequestMessage(HttpMethod.Post, "/console/api/tail?topic=orders");
+            request.Content = JsonContent.Create(new { });
+            answers.Add(await http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancellation));
+            return answers[^1].IsSuccessStatusCode;
+        }
+
+        try
+        {
+            for (int i = 0; i < 16; i++)
+            {
+                await Wait.UntilAsync(FollowsAsync);
+            }
+
+            Assert.False(await FollowsAsync());
+            Assert.Equal(HttpStatusCode.ServiceUnavailable, answers[^1].StatusCode);
+            Assert.Contains("orders", await http.GetStringAsync("/console/api/topics", cancellation));
+            answers.First(answer => answer.IsSuccessStatusCode).Dispose();
+            await Wait.UntilAsync(FollowsAsync);
+        }
+        finally
+        {
+            answers.ForEach(answer => answer.Dispose());
+        }
+    }
+
+    private static async Task<string> SignInAsync(ConsoleApplication console, string user)
+    {
+        DefaultHttpContext call = SessionCall(HttpMethods.Post);
+        call.Features.Set<IHttpMaxRequestBodySizeFeature>(new BodyLimit());
+        call.Request.ContentType = "application/json";
+        call.Request.Body = new MemoryStream(Encoding.UTF8.GetBytes($$"""{"token":"{{user}}"}"""));
+        await console.ServeAsync(call);
+        return call.Response.Headers.SetCookie.ToString().Split(';')[0];
+    }
+
+    private static async Task<bool> IsSignedInAsync(ConsoleApplication console, string cookie)
+    {
+        DefaultHttpContext call = SessionCall(HttpMethods.Get);
+        using var answer = new MemoryStream();
+        (call.Request.Headers.Cookie, call.Response.Body) = (cookie, answer);
+        await console.ServeAsync(call);
+        return Encoding.UTF8.GetString(answer.ToArray()).Contains("\"user\":\"", StringComparison.Ordinal);
+    }
+
+    private static DefaultHttpContext SessionCall(string method) => new() { Request = { Method = method, Path = "/console/api/session" } };
+
+    /// <summary>Takes every token for the name of a user. Nothing connects to its address: these tests make no call to a broker.</summary>
+    private sealed record TrustingNode(string Name = "") : IConsoleHost, IConsoleUser
+    {
+        public int NodeId => 1;
+
+        public string Version => "1";
+
+        public IReadOnlyList<string> Methods => ["token"];
+
+        public NodeEndpoint FindEndpoint() => new("127.0.0.1:1", "127.0.0.1:1", UsesTls: true, AuthorityFile: null);
+
+        public Task<Result<IConsoleUser>> SignInAsync(HttpContext request, string authorization) =>
+            Task.FromResult<Result<IConsoleUser>>(new TrustingNode(authorization));
+
+        public BrokerError? Review() => null;
+    }
+
+    private sealed class BodyLimit : IHttpMaxRequestBodySizeFeature
+    {
+        public bool IsReadOnly => false;
+
+        public long? MaxRequestBodySize { get; set; }
+    }
+}
