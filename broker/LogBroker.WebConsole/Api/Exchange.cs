@@ -43,7 +43,7 @@ internal sealed class Exchange(HttpContext context)
     /// <summary>Sends one line of a stream at once.</summary>
     public Task SendAsync(object line, CancellationToken cancellation) => WriteAsync(Lines, line, cancellation);
 
-    /// <summary>Tells an error: as the answer, or as the last line of a stream. A download is broken off, so that it looks broken.</summary>
+    /// <summary>Tells an error: as the answer, or as the last line of a stream. A download is broken off instead.</summary>
     public Task FailAsync(BrokerError error)
     {
         ErrorCatalogueEntry entry = ErrorCatalogue.Get(error.Code);

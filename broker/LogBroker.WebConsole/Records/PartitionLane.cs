@@ -2,7 +2,7 @@ using LogBroker.Client;
 
 namespace LogBroker.WebConsole;
 
-/// <summary>The rows of one partition for one page, from an offset on towards its end or its start. Reads only when it is asked to.</summary>
+/// <summary>The rows of one partition for one page, from an offset on towards its end or its start. Reads on demand.</summary>
 /// <param name="call">The call for the page.</param>
 /// <param name="partition">The partition.</param>
 /// <param name="from">Forwards the first offset; backwards the one after it.</param>
@@ -56,7 +56,7 @@ internal sealed class PartitionLane(ApiCall call, int partition, long from, long
         _read = limit;
     }
 
-    /// <summary>A log is read forwards only, and compaction leaves gaps. So the range doubles while empty, and halves when crowded.</summary>
+    /// <summary>A log is read forwards only, and compaction leaves gaps. The range doubles while empty, and halves if crowded.</summary>
     private async Task FillBackwardAsync(int count)
     {
         for (long span = count; _rows.Count == 0 && _read > limit;)
