@@ -8,18 +8,19 @@ namespace LogBroker.WebConsole.Tests;
 /// <summary>Three nodes, of which one is killed, and then the one that serves the console.</summary>
 public sealed class ClusterTests(Chromium browser) : IAsyncDisposable
 {
-    private readonly HeldPorts _ports = new(3);
+    private readonly HeldPorts _ports = new(6);
     private readonly List<ServerProcess> _nodes = [];
 
     [HeavyFact]
     public async Task A_killed_node_is_named_with_what_follows_from_it_and_the_tail_goes_on()
     {
         CancellationToken cancellation = TestContext.Current.CancellationToken;
-        string peers = string.Join(',', _ports.Numbers.Select((port, i) => $"{i + 1}@127.0.0.1:{port}"));
+        string peers = string.Join(',', _ports.Numbers.Take(3).Select((port, i) => $"{i + 1}@127.0.0.1:{port}"));
         for (int id = 1; id <= 3; id++)
         {
             _nodes.Add(await ServerProcess.StartAsync(
-                arguments: ["--node-id", $"{id}", "--cluster", peers, "--groups:offsetspartitions", "1"]));
+                arguments: ["--node-id", $"{id}", "--cluster", peers, "--groups:offsetspartitions", "1"],
+                grpc: $"127.0.0.1:{_ports.Numbers[2 + id]}"));
         }
 
         string site = "http://" + _nodes[0].HttpAddress;

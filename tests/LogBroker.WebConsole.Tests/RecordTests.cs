@@ -39,6 +39,13 @@ public sealed class RecordTests(Chromium browser, Shop shop)
         await tab.SeesAsync("is not a position; expected start, end");
         await tab.Page.GoBackAsync();
         await Expect(tab.Rows).ToHaveCountAsync(10);
+
+        // Some partitions end before this offset.
+        int behind = await shop.Client.ReadAsync("orders", Position.Start, Position.End).CountAsync(record => record.Offset >= 58);
+        await tab.EnterAsync("From", "58");
+        await Expect(tab.Rows).ToHaveCountAsync(behind);
+        IDownload download = await tab.Page.RunAndWaitForDownloadAsync(() => tab.Link("Export").ClickAsync());
+        Assert.Equal(behind, File.ReadLines(await download.PathAsync()).Count());
     }
 
     [HeavyFact]

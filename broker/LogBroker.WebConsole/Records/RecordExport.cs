@@ -19,7 +19,7 @@ internal static class RecordExport
         PipeWriter output = response.BodyWriter;
         var lines = new ArrayBufferWriter<byte>(2 * FlushBytes);
         await using var json = new Utf8JsonWriter(lines, RecordJson.Options);
-        await foreach (ConsumedRecord record in Select(call))
+        await foreach (ConsumedRecord record in call.Client.SearchAsync(call.Topic, RecordSearch.QueryOf(call), call.Over))
         {
             RecordJson.Write(json, ShownRecord.Of(record));
             json.Flush();
@@ -34,9 +34,4 @@ internal static class RecordExport
 
         await output.WriteAsync(lines.WrittenMemory, call.Over);
     }
-
-    private static IAsyncEnumerable<ConsumedRecord> Select(ApiCall call) => RecordSearch.QueryOf(call) is { } query
-        ? call.Client.SearchAsync(call.Topic, query, call.Over)
-        : call.Client.ReadAsync(
-            call.Topic, call.PositionOf("from") ?? Position.Start, Position.End, call.Partitions, PartitionLane.Reading, call.Over);
 }

@@ -7,8 +7,8 @@ internal static class RecordSearch
 {
     private const int MatchesAtOnce = 100;
 
-    /// <summary>What the parameters of a call look for; null when they name neither a text nor a condition.</summary>
-    public static SearchQuery? QueryOf(ApiCall call) => (call.Text("q") ?? call.Text("where")) is null ? null : new SearchQuery
+    /// <summary>What the parameters of a call look for. Without a text or a condition, that is every record.</summary>
+    public static SearchQuery QueryOf(ApiCall call) => new()
     {
         Text = call.Text("q") ?? "",
         Where = call.Text("where") is { } where ? [where] : [],
@@ -22,7 +22,7 @@ internal static class RecordSearch
     public static async Task RunAsync(ApiCall call)
     {
         Dictionary<int, long> cursor = (await call.Exchange.ReadAsync<Continuation>(Continuation.BytesMax)).Cursor ?? [];
-        SearchQuery query = QueryOf(call) ?? throw new ArgumentException("a search needs the parameter q or where");
+        SearchQuery query = QueryOf(call);
         (int[] online, PartitionDescription[] offline) = await RecordPage.PartitionsAsync(call);
         query = query with { Partitions = online, FromOffsets = cursor, Limit = MatchesAtOnce };
         IAsyncEnumerable<SearchEvent> events = call.Client.SearchEventsAsync(call.Topic, query, call.Over);
