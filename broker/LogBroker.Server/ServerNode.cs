@@ -91,7 +91,6 @@ internal static class ServerNode
         health.Serving(broker);
         SayReady(options, log, broker, grpc, kafka, http, peers, advertised);
         progress.Ready($"serving gRPC on {grpc.BoundEndPoints[0]}");
-
         await UntilStoppedAsync(options, log, signals);
         health.Draining();
         await StopAsync(options, broker, grpc, kafka, log);
