@@ -54,8 +54,9 @@ public sealed class Chromium : IAsyncDisposable
         _playwright?.Dispose();
     }
 
-    private static string FindProgram() => (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator)
-        .Select(directory => Path.Combine(directory, "chromium"))
+    /// <summary>The headless shell is cheaper: the whole browser builds a window for each test, though nobody sees it.</summary>
+    private static string FindProgram() => ((string[])["chromium-headless-shell", "chromium"])
+        .SelectMany(name => (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator).Select(d => Path.Combine(d, name)))
         .FirstOrDefault(File.Exists)
         ?? throw new FileNotFoundException("chromium is not on PATH; tests/LogBroker.WebConsole.Tests/run.sh installs it");
 }

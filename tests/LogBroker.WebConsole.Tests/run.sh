@@ -7,13 +7,15 @@
 set -euo pipefail
 cd "$(dirname "$0")"
 
-if ! command -v chromium > /dev/null; then
-    if [ "$(id -u)" -ne 0 ] || ! command -v apt-get > /dev/null; then
-        echo "chromium is not on PATH: install it, or run this as root on Debian" >&2
+if ! command -v chromium-headless-shell > /dev/null; then
+    if [ "$(id -u)" -eq 0 ] && command -v apt-get > /dev/null; then
+        apt-get update -qq
+        apt-get -o DPkg::Lock::Timeout=300 install -y -qq --no-install-recommends \
+            chromium-headless-shell fonts-dejavu-core fonts-inter > /dev/null
+    elif ! command -v chromium > /dev/null; then
+        echo "neither chromium-headless-shell nor chromium is on PATH: install one, or run this as root on Debian" >&2
         exit 1
     fi
-    apt-get update -qq
-    apt-get -o DPkg::Lock::Timeout=300 install -y -qq --no-install-recommends chromium fonts-dejavu-core fonts-inter > /dev/null
 fi
 
 [ -n "${NO_BUILD:-}" ] || dotnet build -c Release -v:q
