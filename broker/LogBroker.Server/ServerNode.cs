@@ -98,10 +98,10 @@ internal static class ServerNode
         }
 
         Volatile.Write(ref advertised, options.AddressOf(options.Advertised, grpc.BoundEndPoints[0]));
+        http.ConsoleDoor.Open(advertised, grpc.BoundEndPoints[0]);
         health.Serving(broker);
         SayReady(options, log, broker, grpc, kafka, http, peers, advertised);
         progress.Ready($"serving gRPC on {grpc.BoundEndPoints[0]}");
-
         await UntilStoppedAsync(options, log, signals);
         health.Draining();
         await StopAsync(options, broker, grpc, kafka, log);

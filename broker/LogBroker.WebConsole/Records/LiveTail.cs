@@ -1,0 +1,71 @@
+using LogBroker.Client;
+
+namespace LogBroker.WebConsole;
+
+/// <summary>
+/// Sends records as they are written. When a topic grows faster than anybody can read, it pauses, goes on near the end, and says how many
+/// records it has skipped: so a tail costs little, however busy the topic is.
+/// </summary>
+internal static class LiveTail
+{
+    private const int RecordsPerPeriod = 500;
+    private const int BytesPerPeriod = 16 * 1024 * 1024;
+
+    /// <summary>A read has one position for all partitions. It begins this far before the end, and drops what was sent.</summary>
+    private const int OverlapMax = 100;
+
+    private static readonly TimeSpan Period = TimeSpan.FromSeconds(1);
+
+    /// <summary>A tail that leaves partitions out ends after this time, so that the next one finds those that are back.</summary>
+    private static readonly TimeSpan IncompleteTime = TimeSpan.FromSeconds(10);
+
+    /// <summary>Goes on behind the offsets of the cursor, until the browser leaves.</summary>
+    public static async Task FollowAsync(ApiCall call)
+    {
+        Dictionary<int, long> next = (await call.Exchange.ReadAsync<Continuation>(Continuation.BytesMax)).Cursor ?? [];
+        var from = Position.BeforeEnd(Math.Clamp(RecordsPerPeriod / 2 / Math.Max(1, next.Count), 1, OverlapMax));
+        (int[] online, PartitionDescription[] offline) = await RecordPage.PartitionsAsync(call);
+        await call.Exchange.SendAsync(new { Offline = offline.Select(p => new { p.Partition, p.State }) }, call.Over);
+        using var incomplete = new CancellationTokenSource(offline.Length > 0 ? IncompleteTime : Timeout.InfiniteTimeSpan, call.Time);
+        using var over = CancellationTokenSource.CreateLinkedTokenSource(call.Over, incomplete.Token);
+        try
+        {
+            while (online.Length > 0)
+            {
+                var records = call.Client.ReadAsync(call.Topic, from, until: null, online, PartitionLane.Reading, over.Token);
+                await SendUntilBusyAsync(call, records, next);
+                await Task.Delay(Period, call.Time, over.Token);
+            }
+        }
+        catch (OperationCanceledException) when (incomplete.IsCancellationRequested)
+        {
+            // The browser asks again.
+        }
+    }
+
+    private static async Task SendUntilBusyAsync(ApiCall call, IAsyncEnumerable<ConsumedRecord> tail, Dictionary<int, long> next)
+    {
+        (long begun, int records, long bytes) = (call.Time.GetTimestamp(), 0, 0);
+        await foreach (ConsumedRecord record in tail)
+        {
+            long expected = next.GetValueOrDefault(record.Partition, record.Offset);
+            if (record.Offset < expected)
+            {
+                continue;
+            }
+
+            next[record.Partition] = record.Offset + 1;
+            await call.Exchange.SendAsync(new { Row = RecordRow.Of(record), Skipped = record.Offset - expected }, call.Over);
+            if (call.Time.GetElapsedTime(begun) > Period)
+            {
+                (begun, records, bytes) = (call.Time.GetTimestamp(), 0, 0);
+            }
+
+            bytes += record.Value?.Length ?? 0;
+            if (++records >= RecordsPerPeriod || bytes >= BytesPerPeriod)
+            {
+                return;
+            }
+        }
+    }
+}
