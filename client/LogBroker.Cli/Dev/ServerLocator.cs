@@ -3,8 +3,8 @@ using LogBroker.Protocol;
 namespace LogBroker.Cli;
 
 /// <summary>
-/// Finds logbrokerd: where the user says, beside this program, on the path, or in the build output of a checkout. The checkout is around
-/// this program, or around the working directory when this program is installed as a tool.
+/// Finds logbrokerd: where the user says, beside this program or its command as a .NET tool, on the path, or in the build output of a
+/// checkout. The checkout is around this program, or around the working directory when this program is installed as a tool.
 /// </summary>
 internal static class ServerLocator
 {
@@ -30,13 +30,15 @@ internal static class ServerLocator
         }
 
         IEnumerable<string> path = (environment("PATH") ?? "").Split(Path.PathSeparator, StringSplitOptions.RemoveEmptyEntries);
-        return path.Prepend(ownDirectory).Concat(BuildOutputs(ownDirectory)).Concat(BuildOutputs(workingDirectory))
+        return ToolDirectories(ownDirectory).Prepend(ownDirectory).Concat(path)
+            .Concat(BuildOutputs(ownDirectory)).Concat(BuildOutputs(workingDirectory))
             .Select(In).OfType<IReadOnlyList<string>>().FirstOrDefault()
             ?? throw new CliException(
                 ExitCode.NotFound,
                 $"{Name} was not found: not beside this program ({ownDirectory}), not on the PATH, and in no "
                     + $"broker/LogBroker.Server/bin/{{Release,Debug}}/net10.0 above it or above {workingDirectory}",
-                "say where it is with --server-path FILE or the variable LOGBROKERD; in a checkout: dotnet build broker/LogBroker.Server");
+                "install the .NET tool logbrokerd, or say where it is with --server-path FILE or the variable LOGBROKERD; "
+                    + "in a checkout: dotnet build broker/LogBroker.Server");
     }
 
     private static IReadOnlyList<string>? At(string place) =>
@@ -44,8 +46,8 @@ internal static class ServerLocator
 
     private static IReadOnlyList<string>? In(string directory)
     {
-        string program = Path.Combine(directory, Name);
-        return File.Exists(program) ? Command(program) : File.Exists(program + ".dll") ? Command(program + ".dll") : null;
+        string[] names = [OperatingSystem.IsWindows() ? Name + ".exe" : Name, Name + ".dll"];
+        return names.Select(name => Path.Combine(directory, name)).Where(File.Exists).Select(Command).FirstOrDefault();
     }
 
     private static IReadOnlyList<string> Command(string file) =>
@@ -55,14 +57,20 @@ internal static class ServerLocator
     private static string DotnetPath =>
         Environment.ProcessPath is { } own && Path.GetFileNameWithoutExtension(own) == "dotnet" ? own : "dotnet";
 
-    private static IEnumerable<string> BuildOutputs(string ownDirectory)
+    /// <summary>.NET keeps the files of a tool below <c>.store</c>, and the commands of all tools beside that.</summary>
+    private static IEnumerable<string> ToolDirectories(string ownDirectory) =>
+        Upwards(ownDirectory).Where(at => at.Name == ".store").Select(at => at.Parent!.FullName);
+
+    private static IEnumerable<string> BuildOutputs(string directory) =>
+        from at in Upwards(directory)
+        from configuration in (string[])["Release", "Debug"]
+        select Path.Combine(at.FullName, "broker", "LogBroker.Server", "bin", configuration, "net10.0");
+
+    private static IEnumerable<DirectoryInfo> Upwards(string directory)
     {
-        for (var at = new DirectoryInfo(ownDirectory); at is not null; at = at.Parent)
+        for (var at = new DirectoryInfo(directory); at is not null; at = at.Parent)
         {
-            foreach (string configuration in (string[])["Release", "Debug"])
-            {
-                yield return Path.Combine(at.FullName, "broker", "LogBroker.Server", "bin", configuration, "net10.0");
-            }
+            yield return at;
         }
     }
 }

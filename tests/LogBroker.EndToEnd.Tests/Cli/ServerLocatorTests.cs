@@ -44,6 +44,15 @@ public sealed class ServerLocatorTests : IDisposable
     }
 
     [Fact]
+    public void A_tool_finds_the_tool_beside_it_before_one_on_the_path()
+    {
+        string beside = Program("tools");
+        string path = Path.GetDirectoryName(Program("bin"))!;
+        string own = _directory.File("tools/.store/logbroker/0.1.0/logbroker/0.1.0/tools/net10.0/any");
+        Assert.Equal([beside], ServerLocator.Find(null, name => name == "PATH" ? path : null, own, "/nowhere"));
+    }
+
+    [Fact]
     public void An_assembly_is_run_by_dotnet()
     {
         string assembly = Program("assembly", "logbrokerd.dll");
