@@ -35,6 +35,7 @@ internal sealed class CommandLine
 
         _root.SetAction((parsed, _) => Serve(parsed));
         _root.Subcommands.Add(ConfigCommand());
+        _root.Subcommands.Add(ProbeCommand.Create(LoadConfig));
         _root.Options.OfType<VersionOption>().Single().Action = new ShowVersion();
     }
 
@@ -197,20 +198,26 @@ internal sealed class CommandLine
         return new Command("config", "Shows, explains and checks the configuration.") { list, explain, validate, docs };
     }
 
-    private int ShowConfig(ParseResult parsed, Action<TextWriter, EffectiveConfig> show)
+    private EffectiveConfig? LoadConfig(ParseResult parsed)
     {
-        if (Load(parsed, out var faults) is { } config)
-        {
-            show(Console.Out, config);
-            return ServerExit.Ok;
-        }
-
+        var config = Load(parsed, out var faults);
         foreach (var fault in faults)
         {
             Console.Error.WriteLine($"logbrokerd: configuration: {fault}");
         }
 
-        return ServerExit.Configuration;
+        return config;
+    }
+
+    private int ShowConfig(ParseResult parsed, Action<TextWriter, EffectiveConfig> show)
+    {
+        if (LoadConfig(parsed) is not { } config)
+        {
+            return ServerExit.Configuration;
+        }
+
+        show(Console.Out, config);
+        return ServerExit.Ok;
     }
 
     private int Explain(ParseResult parsed, string name)
