@@ -1,0 +1,85 @@
+# Three nodes for development, without TLS or users. Their ports are published on this machine's loopback only.
+#
+#   packaging/build.sh linux-x64
+#   docker compose -f deploy/compose.cluster.yaml up --wait
+#
+# Each node tells clients one address. So all containers share the network of `cluster`, and localhost:PORT is right both inside and on
+# this machine. A container of your own joins with `network_mode: service:cluster`.
+name: logbroker-cluster
+
+x-container: &container
+  image: ${LOGBROKER_IMAGE:-logbroker:0.1.0}
+  pull_policy: never
+  read_only: true
+  cap_drop: [ALL]
+  security_opt: ["no-new-privileges:true"]
+
+x-node: &node
+  <<: *container
+  network_mode: service:cluster
+  stop_grace_period: 90s
+
+x-environment: &environment
+  LOGBROKER__Listen__Insecure: "true"
+  LOGBROKER__Cluster__Peers: 1@127.0.0.1:7071,2@127.0.0.1:7171,3@127.0.0.1:7271
+
+services:
+  # Holds the network while nodes come and go, and logs a line whenever the health of the cluster changes.
+  cluster:
+    <<: *container
+    build:
+      context: ..
+      dockerfile: deploy/Containerfile
+    entrypoint: [logbroker, cluster, health, --watch]
+    environment:
+      LOGBROKER_SERVERS: localhost:7070,localhost:7170,localhost:7270
+    healthcheck:
+      disable: true
+    ports:
+      - 127.0.0.1:7070:7070
+      - 127.0.0.1:7080:7080
+      - 127.0.0.1:9092:9092
+      - 127.0.0.1:7170:7170
+      - 127.0.0.1:7180:7180
+      - 127.0.0.1:9192:9192
+      - 127.0.0.1:7270:7270
+      - 127.0.0.1:7280:7280
+      - 127.0.0.1:9292:9292
+
+  node1:
+    <<: *node
+    environment:
+      <<: *environment
+      LOGBROKER__Node__Id: "1"
+      LOGBROKER__Listen__Grpc: 0.0.0.0:7070
+      LOGBROKER__Listen__Http: 0.0.0.0:7080
+      LOGBROKER__Listen__Kafka: 0.0.0.0:9092
+    volumes:
+      - data1:/var/lib/logbroker
+
+  node2:
+    <<: *node
+    environment:
+      <<: *environment
+      LOGBROKER__Node__Id: "2"
+      LOGBROKER__Listen__Grpc: 0.0.0.0:7170
+      LOGBROKER__Listen__Http: 0.0.0.0:7180
+      LOGBROKER__Listen__Kafka: 0.0.0.0:9192
+    volumes:
+      - data2:/var/lib/logbroker
+
+  node3:
+    <<: *node
+    environment:
+      <<: *environment
+      LOGBROKER__Node__Id: "3"
+      LOGBROKER__Listen__Grpc: 0.0.0.0:7270
+      LOGBROKER__Listen__Http: 0.0.0.0:7280
+      LOGBROKER__Listen__Kafka: 0.0.0.0:9292
+    volumes:
+      - data3:/var/lib/logbroker
+
+volumes:
+  data1:
+  data2:
+  data3:

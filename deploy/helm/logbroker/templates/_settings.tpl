@@ -1,0 +1,27 @@
+{{/* The options of the broker that the chart sets. Kubernetes fills in $(NODE_ID) and $(POD_NAME). */}}
+{{- define "logbroker.settings" -}}
+{{- $name := include "logbroker.name" . }}
+{{- $service := printf "%s.%s" $name .Release.Namespace }}
+{{- $hosts := list $name $service (printf "%s.svc" $service) (printf "%s.svc.%s" $service .Values.clusterDomain) }}
+{{- /* Every interface: a new pod's own name does not resolve at once, and port-forward comes by loopback. */}}
+{{- $any := ternary "*" "0.0.0.0" .Values.ipv6 }}
+Node:Id: $(NODE_ID)
+Node:Host: $(POD_NAME).{{ include "logbroker.domain" . }}
+Listen:Grpc: "{{ $any }}:7070"
+Listen:Http: "{{ $any }}:7080"
+Listen:Kafka: "{{ $any }}:9092"
+Console:AllowedHosts: {{ concat $hosts .Values.consoleHosts | join "," | quote }}
+{{- if gt (int .Values.nodes) 1 }}
+Listen:Peer: "{{ $any }}:7071"
+Cluster:Peers: {{ include "logbroker.peers" . }}
+{{- if .Values.insecure }}
+Cluster:PeerSecretFile: /etc/logbroker/secrets/secret
+{{- end }}
+{{- end }}
+{{- if .Values.insecure }}
+Listen:Insecure: "true"
+{{- else }}
+Tls:Directory: /etc/logbroker/secrets/node-$(NODE_ID)
+Auth:SuperUsers: {{ join "," .Values.tls.superUsers | quote }}
+{{- end }}
+{{- end }}

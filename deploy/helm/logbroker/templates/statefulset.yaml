@@ -1,0 +1,136 @@
+{{- include "logbroker.check" . }}
+{{- $hasSecrets := or .Values.tls.secret (gt (int .Values.nodes) 1) }}
+{{- $scheme := ternary "HTTP" "HTTPS" .Values.insecure }}
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: {{ include "logbroker.name" . }}
+  namespace: {{ .Release.Namespace | quote }}
+  labels:
+    {{- include "logbroker.labels" . | nindent 4 }}
+  annotations:
+    logbroker/nodes: {{ .Values.nodes | quote }}
+spec:
+  serviceName: {{ include "logbroker.name" . }}-nodes
+  replicas: {{ .Values.nodes }}
+  # Pod N is node N.
+  ordinals:
+    start: 1
+  # No node is ready before the cluster is formed, and that takes all of them.
+  podManagementPolicy: Parallel
+  updateStrategy:
+    type: RollingUpdate
+  minReadySeconds: {{ int .Values.minReadySeconds }}
+  selector:
+    matchLabels:
+      {{- include "logbroker.selector" . | nindent 6 }}
+  template:
+    metadata:
+      labels:
+        {{- merge (include "logbroker.selector" . | fromYaml) .Values.podLabels | toYaml | nindent 8 }}
+      {{- with .Values.podAnnotations }}
+      annotations:
+        {{- toYaml . | nindent 8 }}
+      {{- end }}
+    spec:
+      # SIGTERM is the drain: the node hands its leaderships over and finishes what is in flight.
+      terminationGracePeriodSeconds: {{ int .Values.terminationGracePeriodSeconds }}
+      automountServiceAccountToken: false
+      enableServiceLinks: false
+      securityContext:
+        {{- toYaml .Values.podSecurityContext | nindent 8 }}
+      {{- include "logbroker.placement" . | trim | nindent 6 }}
+      {{- with .Values.image.pullSecrets }}
+      imagePullSecrets:
+        {{- range . }}
+        - name: {{ . | quote }}
+        {{- end }}
+      {{- end }}
+      containers:
+        - name: logbroker
+          image: "{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
+          imagePullPolicy: {{ .Values.image.pullPolicy }}
+          env:
+            - name: POD_NAME
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.name
+            - name: NODE_ID
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.labels['apps.kubernetes.io/pod-index']
+            {{- range $key, $value := merge (include "logbroker.settings" . | fromYaml) .Values.config }}
+            - name: LOGBROKER__{{ replace ":" "__" $key }}
+              {{- /* As JSON a large number keeps its digits. */}}
+              value: {{ ternary $value (toJson $value) (kindIs "string" $value) | quote }}
+            {{- end }}
+            {{- with .Values.env }}
+            {{- toYaml . | nindent 12 }}
+            {{- end }}
+          ports:
+            - { name: grpc, containerPort: 7070 }
+            - { name: peer, containerPort: 7071 }
+            - { name: http, containerPort: 7080 }
+            - { name: kafka, containerPort: 9092 }
+          startupProbe:
+            httpGet: { path: /healthz/startup, port: http, scheme: {{ $scheme }} }
+            periodSeconds: 2
+            timeoutSeconds: 2
+            failureThreshold: {{ div .Values.startupSeconds 2 }}
+          readinessProbe:
+            httpGet: { path: /healthz/ready, port: http, scheme: {{ $scheme }} }
+            periodSeconds: 5
+            timeoutSeconds: 5
+          livenessProbe:
+            httpGet: { path: /healthz/live, port: http, scheme: {{ $scheme }} }
+            periodSeconds: 10
+            timeoutSeconds: 5
+            failureThreshold: 6
+          # The broker's last line says why it ended.
+          terminationMessagePolicy: FallbackToLogsOnError
+          resources:
+            {{- toYaml .Values.resources | nindent 12 }}
+          securityContext:
+            readOnlyRootFilesystem: true
+            allowPrivilegeEscalation: false
+            capabilities:
+              drop: [ALL]
+          volumeMounts:
+            - { name: data, mountPath: /var/lib/logbroker }
+            {{- if $hasSecrets }}
+            - { name: secrets, mountPath: /etc/logbroker/secrets, readOnly: true }
+            {{- end }}
+      {{- if $hasSecrets }}
+      volumes:
+        - name: secrets
+          projected:
+            # 0440
+            defaultMode: 288
+            sources:
+              {{- if .Values.insecure }}
+              - secret:
+                  name: {{ include "logbroker.peerSecret" . }}
+                  items:
+                    - { key: secret, path: secret }
+              {{- else }}
+              {{- range $id := splitList " " (include "logbroker.ids" .) }}
+              - secret:
+                  name: {{ replace "{id}" $id $.Values.tls.secret }}
+                  items:
+                    {{- range list "tls.crt" "tls.key" "ca.crt" }}
+                    - { key: {{ . }}, path: node-{{ $id }}/{{ . }} }
+                    {{- end }}
+              {{- end }}
+              {{- end }}
+      {{- end }}
+  volumeClaimTemplates:
+    - metadata:
+        name: data
+      spec:
+        accessModes: [ReadWriteOnce]
+        {{- with .Values.storage.className }}
+        storageClassName: {{ . | quote }}
+        {{- end }}
+        resources:
+          requests:
+            storage: {{ .Values.storage.size }}
