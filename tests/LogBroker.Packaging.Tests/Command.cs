@@ -5,6 +5,17 @@ namespace LogBroker.Packaging.Tests;
 /// <summary>A command that ran to its end.</summary>
 internal sealed record Command(string Line, int ExitCode, string Output, string Error)
 {
+    /// <summary>How long a command may take that compiles nothing.</summary>
+    internal static readonly TimeSpan Patience = TimeSpan.FromMinutes(3);
+
+    internal static string InRepository(string path) => Path.Combine(RepositoryRoot.Path, path);
+
+    /// <summary>Runs a command whose directory does not matter.</summary>
+    internal static Task<Command> RunAsync(string file, params string[] args) => RunAsync(file, args, RepositoryRoot.Path, Patience);
+
+    /// <summary>What a command writes that must succeed.</summary>
+    internal static async Task<string> OutputAsync(string file, params string[] args) => (await RunAsync(file, args)).MustSucceed().Output;
+
     /// <summary>Runs a command, and kills it with all it started at the deadline.</summary>
     internal static async Task<Command> RunAsync(
         string file, string[] args, string directory, TimeSpan deadline, params (string Name, string? Value)[] environment)
@@ -39,6 +50,7 @@ internal sealed record Command(string Line, int ExitCode, string Output, string 
         start.Environment["MSBUILDDISABLENODEREUSE"] = "1";
         start.Environment["DOTNET_CLI_USE_MSBUILD_SERVER"] = "0";
         start.Environment["LOGBROKER__Storage__DiskLowWatermark"] = "1%";
+        start.Environment["PATH"] += ":/usr/sbin:/sbin";
         foreach (var name in start.Environment.Keys.Where(IsOfTestHost).ToList())
         {
             start.Environment.Remove(name);

@@ -1,4 +1,7 @@
 using System.IO.Compression;
+using System.Reflection.Metadata;
+using System.Reflection.PortableExecutable;
+using System.Runtime.InteropServices;
 using System.Xml.Linq;
 
 namespace LogBroker.Packaging.Tests;
@@ -40,6 +43,50 @@ public sealed class PackageTests(PackagesFixture packages)
     }
 
     [HeavyFact]
+    public async Task Every_package_has_its_own_readme_its_commit_and_symbols()
+    {
+        string[] files = Directory.GetFiles(packages.Feed, "*.nupkg");
+        Assert.InRange(files.Length, 7, int.MaxValue);
+        bool isClone = (await Command.RunAsync("git", "rev-parse", "HEAD")).ExitCode == 0;
+        Assert.All(files, file =>
+        {
+            using var package = ZipFile.OpenRead(file);
+            var specification = Specification(package);
+            using var reader = new StreamReader(package.GetEntry("README.md")!.Open());
+            string readme = reader.ReadToEnd();
+            Assert.Contains(Text(specification, "id"), readme.Split('\n')[0], StringComparison.Ordinal);
+            // A package has no neighbours that a relative link could lead to.
+            Assert.DoesNotMatch(@"\]\((?!#|https://)[^)\s]+\)", readme);
+
+            var repository = specification.Descendants().Single(element => element.Name.LocalName == "repository");
+            Assert.Equal("git", (string?)repository.Attribute("type"));
+            Assert.Matches(isClone ? "^[0-9a-f]{40}$" : "^$", (string?)repository.Attribute("commit") ?? "");
+            Assert.DoesNotMatch("^(file:|/)", (string?)repository.Attribute("url") ?? "");
+
+            using var symbols = ZipFile.OpenRead(Path.ChangeExtension(file, ".snupkg"));
+            Assert.All(
+                package.Entries.Where(entry => entry.Name.StartsWith("logbroker", StringComparison.OrdinalIgnoreCase)
+                    && entry.Name.EndsWith(".dll", StringComparison.Ordinal)),
+                entry => Assert.NotNull(symbols.GetEntry(Path.ChangeExtension(entry.FullName, ".pdb"))));
+        });
+    }
+
+    [HeavyTheory]
+    [InlineData("linux-x64/native/librocksdb.so")]
+    [InlineData("linux-x64/native/librocksdb-musl.so")]
+    [InlineData("linux-arm64/native/librocksdb.so")]
+    [InlineData("osx-arm64/native/librocksdb.dylib")]
+    [InlineData("osx-x64/native/librocksdb.dylib")]
+    [InlineData("win-x64/native/rocksdb.dll")]
+    public void The_tool_of_the_server_has_the_library_of_each_platform(string library)
+    {
+        using var package = Open("logbrokerd");
+        Assert.NotNull(package.GetEntry("tools/net10.0/any/runtimes/" + library));
+        using var dependencies = new StreamReader(package.GetEntry("tools/net10.0/any/logbrokerd.deps.json")!.Open());
+        Assert.Contains(library, dependencies.ReadToEnd(), StringComparison.Ordinal);
+    }
+
+    [HeavyFact]
     public void The_tool_package_is_portable()
     {
         using var package = Open("logbroker");
@@ -51,7 +98,7 @@ public sealed class PackageTests(PackagesFixture packages)
     [HeavyFact]
     public async Task A_new_project_with_only_the_packages_produces_and_consumes()
     {
-        await using var broker = await PublishedBroker.StartAsync(packages.Broker, Path.Combine(packages.Root, "data-sdk"));
+        await using var broker = await RunningBroker.StartAsync(packages.Unpacked, packages.NewDirectory());
         var program = await File.ReadAllTextAsync(Path.Combine(RepositoryRoot.Path, "tests", "aot-smoke", "Program.cs"));
         var directory = await BuildAsync("app", "LogBroker.Client", program);
 
@@ -86,35 +133,48 @@ public sealed class PackageTests(PackagesFixture packages)
             }
             """);
         Assert.Single(Directory.GetFiles(Path.Combine(directory, "out"), "*rocksdb*", SearchOption.AllDirectories));
+        var ours = new EnumerationOptions { MatchCasing = MatchCasing.CaseInsensitive };
+        Assert.Empty(Directory.GetFiles(Path.Combine(directory, "out"), "logbroker*.dll", ours).SelectMany(MissingReferences));
         var ran = await Command.RunAsync("dotnet", [Path.Combine("out", "App.dll")], directory, Deadline);
         Assert.Equal("0 customer-7: two coffees\n0 customer-7: two coffees\n", ran.MustSucceed().Output);
     }
 
     [HeavyFact]
-    public async Task The_tool_installs_and_talks_to_a_broker()
+    public async Task Both_tools_install_do_the_main_job_and_find_each_other()
     {
-        await using var broker = await PublishedBroker.StartAsync(packages.Broker, Path.Combine(packages.Root, "data-tool"));
-        var tools = Path.Combine(packages.Root, "tools");
-        (await Command.RunAsync(
-            "dotnet",
-            ["tool", "install", "logbroker", "--version", packages.Version, "--tool-path", tools],
-            packages.Root,
-            Deadline)).MustSucceed();
+        var (tools, directory) = (packages.NewDirectory(), packages.NewDirectory());
+        foreach (string tool in (string[])["logbrokerd", "logbroker"])
+        {
+            await Command.OutputAsync(
+                "dotnet", "tool", "install", tool, "--version", packages.Version, "--tool-path", tools, "--source", packages.Feed);
+        }
 
-        Task<Command> Run(params string[] args) => Command.RunAsync(
-            Path.Combine(tools, "logbroker"),
-            args,
-            packages.Root,
-            Deadline,
-            ("LOGBROKER_SERVERS", broker.Server),
-            ("LOGBROKER_TIMEOUT", "2m"));
-        Assert.Contains("0.1.0", (await Run("version")).MustSucceed().Output, StringComparison.Ordinal);
-        (await Run("topic", "create", "tool", "--partitions", "1")).MustSucceed();
-        var input = Path.Combine(packages.Root, "input.txt");
-        await File.WriteAllLinesAsync(input, ["one", "two", "three"]);
-        (await Run("produce", "tool", input)).MustSucceed();
-        var consumed = (await Run("consume", "tool", "--from", "start", "--until", "end", "-f", "%v")).MustSucceed();
-        Assert.Equal(["one", "two", "three"], consumed.Output.Split('\n', StringSplitOptions.RemoveEmptyEntries));
+        await MainJob.DoAsync(tools, directory);
+
+        Task<Command> Run(params string[] args) => Command.RunAsync(Path.Combine(tools, "logbroker"), args, directory, Deadline);
+        Assert.Contains(packages.Version, (await Run("version")).MustSucceed().Output, StringComparison.Ordinal);
+        try
+        {
+            Command up = await Run("dev", "up", "--nodes", "1", "--dir", "dev", "--timeout", "2m");
+            Assert.Contains(Path.Combine(tools, "logbrokerd"), up.MustSucceed().Error, StringComparison.Ordinal);
+        }
+        finally
+        {
+            await Run("dev", "down", "--wipe", "--dir", "dev");
+        }
+    }
+
+    /// <summary>The assemblies that one of ours refers to, and that neither its directory nor the frameworks have.</summary>
+    private static IEnumerable<string> MissingReferences(string file)
+    {
+        var runtime = new DirectoryInfo(RuntimeEnvironment.GetRuntimeDirectory());
+        string web = Path.Combine(runtime.Parent!.Parent!.FullName, "Microsoft.AspNetCore.App", runtime.Name);
+        string[] places = [Path.GetDirectoryName(file)!, runtime.FullName, web];
+        using var assembly = new PEReader(File.OpenRead(file));
+        MetadataReader metadata = assembly.GetMetadataReader();
+        return [.. metadata.AssemblyReferences
+            .Select(reference => metadata.GetString(metadata.GetAssemblyReference(reference).Name))
+            .Where(name => !places.Any(place => File.Exists(Path.Combine(place, name + ".dll"))))];
     }
 
     /// <summary>Builds a program that has nothing but one of the packages; its directory, with the result in <c>out</c>.</summary>

@@ -1,28 +1,32 @@
-using System.Text.Json;
+using System.Runtime.InteropServices;
 
 namespace LogBroker.Packaging.Tests;
 
 /// <summary>
-/// The packages and the published broker, made once for all tests of the collection, in a temporary directory and with build output of
-/// their own: neither what is being tested nor the machine's package cache is touched.
+/// What packaging/build.sh makes for this machine, made once for all tests of the collection, in a temporary directory: neither the
+/// checkout nor the machine's package cache is touched. With LOGBROKER_PACKAGES=DIR the files that are there already are tested instead.
 /// </summary>
 public sealed class PackagesFixture : IAsyncLifetime
 {
     private static readonly TimeSpan Deadline = TimeSpan.FromMinutes(15);
+    private static readonly bool IsArm = RuntimeInformation.OSArchitecture == Architecture.Arm64;
 
-    private string? _publishOutput;
+    private Task<Image>? _image;
+
+    internal static string DebianArchitecture => IsArm ? "arm64" : "amd64";
 
     internal string Root { get; } = Directory.CreateTempSubdirectory("logbroker-packages-").FullName;
 
     /// <summary>A version nobody has seen, so that no cache holds it.</summary>
-    internal string Version { get; } = $"0.1.0-test.{DateTimeOffset.UtcNow.ToUnixTimeMilliseconds()}";
+    internal string Version { get; private set; } = $"0.1.0-test.{DateTimeOffset.UtcNow.ToUnixTimeMilliseconds()}";
 
-    internal string Feed => Path.Combine(Root, "feed");
+    /// <summary>The directory of all that was made.</summary>
+    internal string Feed { get; private set; } = "";
 
-    internal string Broker => Path.Combine(Root, "logbrokerd");
+    /// <summary>The unpacked archive.</summary>
+    internal string Unpacked => Path.Combine(Root, "logbroker");
 
-    /// <summary>The last line of publish.sh.</summary>
-    internal string PublishOutput => _publishOutput ?? throw new InvalidOperationException("not published");
+    private static string Platform => IsArm ? "linux-arm64" : "linux-x64";
 
     public async ValueTask InitializeAsync()
     {
@@ -32,24 +36,22 @@ public sealed class PackagesFixture : IAsyncLifetime
             return;
         }
 
-        // One build for all, and so one version; what analyzers say was said when the projects were built.
-        var build = Path.Combine(Root, "build");
-        var filter = Path.Combine(Root, "packages.slnf");
-        await File.WriteAllTextAsync(filter, Filter(
-            "protos/LogBroker.Protocol",
-            "protos/LogBroker.Rpc",
-            "client/LogBroker.Client",
-            "client/LogBroker.Client.Extensions",
-            "client/LogBroker.Testing",
-            "client/LogBroker.Cli"));
-        await RunAsync(
-            "dotnet",
-            ["pack", filter, "-c", "Release", "-p:Version=" + Version, "-p:RunAnalyzers=false", "--artifacts-path", build, "-o", Feed]);
-        var published = await RunAsync(
-            Path.Combine(RepositoryRoot.Path, "packaging", "publish.sh"),
-            [Broker],
-            ("PUBLISH_ARGS", $"--artifacts-path {build} -p:Version={Version} -p:RunAnalyzers=false"));
-        _publishOutput = published.Output.TrimEnd().Split('\n')[^1];
+        if (Environment.GetEnvironmentVariable("LOGBROKER_PACKAGES") is { Length: > 0 } made)
+        {
+            Feed = Path.GetFullPath(made);
+            string tool = Assert.Single(Directory.GetFiles(Feed, "logbrokerd.*.nupkg"));
+            Version = Path.GetFileNameWithoutExtension(tool)["logbrokerd.".Length..];
+        }
+        else
+        {
+            Feed = Path.Combine(Root, "feed");
+            string[] args = ["--out", Feed, "--version", Version, "nuget", "deb-" + DebianArchitecture];
+            (await Command.RunAsync(
+                Command.InRepository("packaging/build.sh"), args, Root, Deadline, ("LOGBROKER_BUILD_DIR", Path.Combine(Root, "build"))))
+                .MustSucceed();
+        }
+
+        await Command.OutputAsync("tar", "-C", Root, "-xf", Path.Combine(Feed, $"logbroker-{Version}-{Platform}.tar.gz"));
 
         // Adds the feed to whatever sources the machine has.
         await File.WriteAllTextAsync(
@@ -63,18 +65,11 @@ public sealed class PackagesFixture : IAsyncLifetime
         return ValueTask.CompletedTask;
     }
 
-    /// <summary>A solution filter with some of the projects.</summary>
-    private string Filter(params string[] projects) => JsonSerializer.Serialize(new
-    {
-        solution = new
-        {
-            path = Path.Combine(RepositoryRoot.Path, "LogBroker.sln"),
-            projects = projects.Select(project => $"{project}/{Path.GetFileName(project)}.csproj"),
-        },
-    });
+    /// <summary>An empty directory of a test's own.</summary>
+    internal string NewDirectory() => Directory.CreateDirectory(Path.Combine(Root, Path.GetRandomFileName())).FullName;
 
-    private async Task<Command> RunAsync(string file, string[] args, params (string Name, string? Value)[] environment) =>
-        (await Command.RunAsync(file, args, RepositoryRoot.Path, Deadline, environment)).MustSucceed();
+    /// <summary>The image, made for the first who asks.</summary>
+    internal Task<Image> ImageAsync() => _image ??= Image.BuildAsync(Feed, Version, NewDirectory());
 }
 
 /// <summary>Tests that share the packages. They start builds and brokers, so they run alone.</summary>

@@ -1,0 +1,116 @@
+using System.Net.Sockets;
+using System.Text;
+
+namespace LogBroker.Packaging.Tests;
+
+/// <summary>The unpacked archive, and what systemd wants of it.</summary>
+[Collection(PackagesDefinition.Name)]
+public sealed class ArchiveTests(PackagesFixture packages)
+{
+    private string Logbrokerd => Path.Combine(packages.Unpacked, "logbrokerd");
+
+    [HeavyFact]
+    public async Task It_does_the_main_job_without_dotnet()
+    {
+        await MainJob.DoAsync(packages.Unpacked, packages.NewDirectory(), ("PATH", "/nowhere"), ("DOTNET_ROOT", "/nowhere"));
+        Assert.Single(Directory.GetFiles(packages.Unpacked, "libcoreclr.so", SearchOption.AllDirectories));
+    }
+
+    [HeavyTheory]
+    [InlineData("LICENSE", "Apache License")]
+    [InlineData("NOTICES.txt", "RocksDB")]
+    [InlineData("README.txt", "./logbrokerd")]
+    [InlineData("systemd/logbroker.sysusers.conf", "u logbroker")]
+    [InlineData("share/man/man1/logbroker.1", ".TH ")]
+    [InlineData("share/bash-completion/completions/logbroker", "complete ")]
+    [InlineData("share/zsh/vendor-completions/_logbroker", "#compdef logbroker")]
+    [InlineData("share/fish/vendor_completions.d/logbroker.fish", "complete ")]
+    [InlineData("share/powershell/logbroker.ps1", "Register-ArgumentCompleter")]
+    public void It_has_beside_the_programs(string file, string text) =>
+        Assert.Contains(text, File.ReadAllText(Path.Combine(packages.Unpacked, file)), StringComparison.Ordinal);
+
+    [HeavyFact]
+    public async Task The_probe_tells_a_broker_that_is_ready_from_none()
+    {
+        await using var broker = await RunningBroker.StartAsync(packages.Unpacked, packages.NewDirectory());
+        // Container engines hand a proxy down to every container.
+        Task<Command> ProbeAsync() => Command.RunAsync(
+            Logbrokerd, ["probe", "--http", broker.Ready.Http], packages.Root, Command.Patience, ("http_proxy", "http://" + broker.Server));
+        await Wait.UntilAsync(async () => await ProbeAsync() is { ExitCode: 0, Output: "ready\n" }, Command.Patience);
+        await broker.StopAsync();
+        Command stopped = await ProbeAsync();
+        Assert.Equal(1, stopped.ExitCode);
+        Assert.Contains($"no answer from http://{broker.Ready.Http}/healthz/ready", stopped.Error, StringComparison.Ordinal);
+    }
+
+    [HeavyFact]
+    public async Task It_starts_and_tells_systemd_when_it_is_ready_and_when_it_stops()
+    {
+        var path = Path.Combine(packages.Root, "notify");
+        using var socket = new Socket(AddressFamily.Unix, SocketType.Dgram, ProtocolType.Unspecified);
+        socket.Bind(new UnixDomainSocketEndPoint(path));
+        await using var broker = await RunningBroker.StartAsync(packages.Unpacked, packages.NewDirectory(), ("NOTIFY_SOCKET", path));
+        await ReceiveAsync(socket, "READY=1");
+        await broker.StopAsync();
+        await ReceiveAsync(socket, "STOPPING=1");
+    }
+
+    [HeavyFact]
+    public void It_brings_the_one_library_of_its_platform()
+    {
+        string library = Assert.Single(Libraries());
+        Assert.Equal("librocksdb.so", Path.GetFileName(library));
+    }
+
+    [HeavyFact]
+    public async Task Without_librocksdb_it_ends_with_one_line_that_says_so()
+    {
+        string library = Assert.Single(Libraries());
+        File.Move(library, library + ".away");
+        try
+        {
+            Command ran = await Command.RunAsync(Logbrokerd, RunningBroker.FreePorts, packages.NewDirectory(), Command.Patience);
+            Assert.Equal(78, ran.ExitCode);
+            Assert.Empty(ran.Output);
+            string line = Assert.Single(ran.Error.Split('\n'), line => line.StartsWith("logbrokerd: ", StringComparison.Ordinal));
+            Assert.Contains("librocksdb.so", line, StringComparison.Ordinal);
+            Assert.DoesNotContain("   at ", ran.Error, StringComparison.Ordinal);
+        }
+        finally
+        {
+            File.Move(library + ".away", library);
+        }
+    }
+
+    [HeavyFact]
+    public async Task The_unit_is_accepted_by_systemd()
+    {
+        if (!File.Exists("/usr/bin/systemd-analyze"))
+        {
+            Assert.Skip("no systemd-analyze on this machine");
+        }
+
+        var unit = await File.ReadAllTextAsync(Path.Combine(packages.Unpacked, "systemd", "logbrokerd.service"));
+        Assert.Contains("Type=notify", unit, StringComparison.Ordinal);
+        var here = Path.Combine(packages.Root, "logbrokerd.service");
+        await File.WriteAllTextAsync(here, unit.Replace("/opt/logbroker", packages.Unpacked, StringComparison.Ordinal));
+        var verified = await Command.RunAsync("systemd-analyze", ["verify", here], packages.Root, TimeSpan.FromMinutes(1));
+        Assert.Equal("", verified.MustSucceed().Error);
+    }
+
+    private string[] Libraries() => Directory.GetFiles(packages.Unpacked, "*rocksdb*", SearchOption.AllDirectories);
+
+    private static async Task ReceiveAsync(Socket socket, string state)
+    {
+        using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(30));
+        var buffer = new byte[4096];
+        while (true)
+        {
+            var bytes = await socket.ReceiveAsync(buffer, deadline.Token);
+            if (Encoding.UTF8.GetString(buffer, 0, bytes).Split('\n').Contains(state))
+            {
+                return;
+            }
+        }
+    }
+}

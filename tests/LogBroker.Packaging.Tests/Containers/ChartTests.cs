@@ -1,0 +1,120 @@
+using k8s.Models;
+
+namespace LogBroker.Packaging.Tests;
+
+/// <summary>The Helm chart: what it renders, what it refuses, and its pods for real.</summary>
+[Collection(PackagesDefinition.Name)]
+public sealed class ChartTests(PackagesFixture packages)
+{
+    private const string Secured = "tls.secret=log-tls-{id}";
+
+    [HeavyFact]
+    public async Task Helm_finds_no_fault() =>
+        (await DeployTool.HelmAsync("lint", "--strict", Release.Chart, "--set", "image.repository=logbroker,insecure=true")).MustSucceed();
+
+    [HeavyTheory]
+    [InlineData("nodes=3", "set tls.secret")]
+    [InlineData("insecure=true,tls.secret=log", "exclude each other")]
+    [InlineData("insecure=true,image.repository=", "image.repository is empty")]
+    [InlineData("insecure=true,nodes=2", "nodes")]
+    [InlineData("insecure=true,replicas=5", "replicas")]
+    [InlineData("insecure=true,config.node:id=7", "node:id, which the chart sets itself")]
+    public async Task Values_that_cannot_work_are_refused(string values, string reason)
+    {
+        Command refused = await Release.TemplateAsync(values);
+        Assert.NotEqual(0, refused.ExitCode);
+        Assert.Contains(reason, refused.Error, StringComparison.Ordinal);
+    }
+
+    /// <summary>Other brokers' charts waited for a first pod that could not be ready alone, or hid the pods from each other.</summary>
+    [HeavyFact]
+    public async Task Nodes_start_together_find_each_other_before_they_are_ready_and_leave_one_by_one()
+    {
+        Release release = await Release.RenderAsync("insecure=true,nodes=5");
+        Assert.Equal("Parallel", release.Nodes.Spec.PodManagementPolicy);
+        V1Service names = release.Objects.OfType<V1Service>().Single(service => service.Name() == release.Nodes.Spec.ServiceName);
+        Assert.True(names.Spec is { ClusterIP: "None", PublishNotReadyAddresses: true });
+        V1PodDisruptionBudget budget = release.Objects.OfType<V1PodDisruptionBudget>().Single();
+        Assert.Equal("1", budget.Spec.MaxUnavailable.Value);
+        Assert.All(
+            [.. release.Objects.OfType<V1Service>().Select(service => service.Spec.Selector), budget.Spec.Selector.MatchLabels],
+            selector => Assert.Equal(release.Nodes.Spec.Template.Metadata.Labels, selector));
+    }
+
+    [HeavyFact]
+    public async Task A_single_node_with_all_further_values_has_a_valid_configuration()
+    {
+        Release release = await Release.RenderAsync(
+            "insecure=true,nodes=1,ipv6=true,antiAffinity=preferred,consoleHosts={log.example},config.Storage:SegmentBytes=1073741824,"
+            + "env[0].name=TZ,env[0].value=UTC,nodeSelector.disk=ssd,tolerations[0].key=log,priorityClassName=high,podLabels.team=shop,"
+            + "podAnnotations.note=text,image.pullSecrets={pull},storage.className=fast");
+        Assert.Empty(release.Objects.OfType<V1PodDisruptionBudget>());
+        Assert.Equal("ssd", release.Nodes.Spec.Template.Spec.NodeSelector["disk"]);
+        (string, string?)[] environment = [.. release.EnvironmentOf(1).Select(variable => (variable.Key, (string?)variable.Value))];
+        string logbrokerd = Path.Combine(packages.Unpacked, "logbrokerd");
+        (await Command.RunAsync(logbrokerd, ["config", "validate"], packages.Root, Command.Patience, environment)).MustSucceed();
+    }
+
+    [HeavyTheory]
+    [InlineData(Secured)]
+    [InlineData("insecure=true")]
+    public async Task Three_pods_form_a_cluster_and_one_comes_back_at_another_address(string values)
+    {
+        Release release = await Release.RenderAsync(values);
+        ContainerSpec image = await (await packages.ImageAsync()).SpecAsync(packages.NewDirectory());
+        string certificates = packages.NewDirectory();
+        ContainerSpec client = image.With($"LOGBROKER_SERVERS={Release.ServiceHost}:7070");
+        if (values == Secured)
+        {
+            await CreateCertificatesAsync(release, certificates, image.User);
+            client = client.With("LOGBROKER_TLS_DIR=/admin") with { Mounts = [(Path.Combine(certificates, "admin"), "/admin")] };
+        }
+
+        byte[] Secret(string name, string key) => File.ReadAllBytes(Path.Combine(certificates, "node-" + name[^1], key));
+        await using var network = await Network.CreateAsync(packages.NewDirectory());
+        string clientHost = await network.AddHostAsync();
+        Task<Command> Logbroker(params string[] args) => network.RunAsync(clientHost, client.Client(args));
+        async Task<bool> PassesAsync(V1Probe probe, string host) =>
+            (await network.RunAsync("curl", "--fail", "--insecure", "--noproxy", "*", release.UrlOf(probe, host))).ExitCode == 0;
+
+        var pods = new List<(int Ordinal, string Host, ContainerSpec Spec, Container Container)>();
+        foreach (int ordinal in release.Ordinals)
+        {
+            string host = await network.AddHostAsync();
+            ContainerSpec spec = await release.PodAsync(image, ordinal, packages.NewDirectory(), Secret);
+            pods.Add((ordinal, host, spec, network.Start(host, spec)));
+        }
+
+        // Names come later than pods. Until then a pod must be left alive, and get no clients.
+        await Task.WhenAll(pods.Select(pod => pod.Container.ServesAsync()));
+        await Wait.UntilAsync(() => PassesAsync(release.Container.StartupProbe, pods[0].Host), Command.Patience);
+        Assert.True(await PassesAsync(release.Container.LivenessProbe, pods[0].Host));
+        Assert.False(await PassesAsync(release.Container.ReadinessProbe, pods[0].Host));
+        pods.ForEach(pod => network.Name(release.HostOf(pod.Ordinal), pod.Host));
+        network.Name(Release.ServiceHost, pods[1].Host);
+        foreach (var pod in pods)
+        {
+            await Wait.UntilAsync(() => PassesAsync(release.Container.ReadinessProbe, pod.Host), Command.Patience);
+        }
+
+        (await network.RunAsync(pods[0].Host, pods[0].Spec with { Command = ["logbrokerd", "probe", "live"] })).MustSucceed();
+        await MainJob.DoAsync(Logbroker);
+
+        Assert.Contains("leaderships handed over", await pods[0].Container.StopAsync(), StringComparison.Ordinal);
+        string newHost = await network.AddHostAsync();
+        await network.Start(newHost, pods[0].Spec).ServesAsync();
+        network.Name(release.HostOf(pods[0].Ordinal), newHost);
+        (await Logbroker("cluster", "health", "--wait-healthy")).MustSucceed();
+        await MainJob.ReadAsync(Logbroker);
+    }
+
+    /// <summary>As docs/containers.md says.</summary>
+    private async Task CreateCertificatesAsync(Release release, string directory, string clientUser)
+    {
+        string[] aliases = [.. release.Ordinals.SelectMany(ordinal => (string[])["--alias", $"{ordinal}@{Release.ServiceHost}"])];
+        await Command.OutputAsync(
+            Path.Combine(packages.Unpacked, "logbroker"),
+            ["certs", "create", "--out", directory, "--nodes", string.Join(',', release.Ordinals.Select(release.HostOf)), .. aliases]);
+        await Command.OutputAsync("chown", "-R", clientUser, Path.Combine(directory, "admin"));
+    }
+}

@@ -1,0 +1,80 @@
+using System.Text.Json.Nodes;
+
+namespace LogBroker.Packaging.Tests;
+
+/// <summary>The compose files: Compose checks and resolves them, and their services run as it would tell an engine.</summary>
+[Collection(PackagesDefinition.Name)]
+public sealed class ComposeTests(PackagesFixture packages)
+{
+    [HeavyFact]
+    public async Task One_node_is_healthy_does_the_main_job_and_keeps_its_records_in_the_volume()
+    {
+        Image image = await packages.ImageAsync();
+        JsonNode service = (await ServicesOfAsync("compose.yaml"))["logbroker"]!;
+        ContainerSpec spec = await SpecOfAsync(image, service);
+        await using var network = await Network.CreateAsync(packages.NewDirectory());
+        string host = await network.AddHostAsync();
+
+        Container node = network.Start(host, spec);
+        await node.ServesAsync();
+        await UntilHealthyAsync(image, network, host, spec);
+        await MainJob.DoAsync(args => network.RunAsync(host, spec.Client(args)));
+        await node.StopAsync();
+
+        await network.Start(host, spec).ServesAsync();
+        await MainJob.ReadAsync(args => network.RunAsync(host, spec.Client(args)));
+    }
+
+    [HeavyFact]
+    public async Task Three_nodes_form_a_cluster_on_the_published_ports_and_go_on_without_one()
+    {
+        Image image = await packages.ImageAsync();
+        JsonObject services = await ServicesOfAsync("compose.cluster.yaml");
+        await using var network = await Network.CreateAsync(packages.NewDirectory());
+        string host = await network.AddHostAsync();
+        ContainerSpec watcher = await SpecOfAsync(image, services["cluster"]!);
+        Container watching = network.Start(host, watcher);
+        string[] published = [.. services["cluster"]!["ports"]!.AsArray().Select(port => (string)port!["published"]!)];
+
+        var nodes = new List<(ContainerSpec Spec, Container Container)>();
+        foreach (JsonNode service in services.Where(service => service.Key != "cluster").Select(service => service.Value!))
+        {
+            Assert.Equal("service:cluster", (string?)service["network_mode"]);
+            Assert.All(
+                ["Grpc", "Http", "Kafka"],
+                door => Assert.Contains(((string)service["environment"]!["LOGBROKER__Listen__" + door]!).Split(':')[1], published));
+            ContainerSpec spec = await SpecOfAsync(image, service);
+            nodes.Add((spec, network.Start(host, spec)));
+        }
+
+        await Task.WhenAll(nodes.Select(node => node.Container.ServesAsync()));
+        await watching.SaysAsync("healthy");
+        await UntilHealthyAsync(image, network, host, nodes[2].Spec);
+        await MainJob.DoAsync(args => network.RunAsync(host, watcher.Client(args)));
+        await nodes[0].Container.StopAsync();
+        await MainJob.ReadAsync(args => network.RunAsync(host, watcher.Client(args)));
+    }
+
+    private static Task UntilHealthyAsync(Image image, Network network, string host, ContainerSpec spec) => Wait.UntilAsync(
+        async () => (await network.RunAsync(host, spec with { Command = image.ListIn("HEALTHCHECK") })).ExitCode == 0, Command.Patience);
+
+    private static async Task<JsonObject> ServicesOfAsync(string file)
+    {
+        Command config = await DeployTool.ComposeAsync("--file", Command.InRepository("deploy/" + file), "config", "--format", "json");
+        Assert.Empty(config.MustSucceed().Error);
+        return JsonNode.Parse(config.Output)!["services"]!.AsObject();
+    }
+
+    private async Task<ContainerSpec> SpecOfAsync(Image image, JsonNode service)
+    {
+        ContainerSpec spec = await image.SpecAsync(packages.NewDirectory());
+        Assert.True((bool?)service["read_only"]);
+        Assert.All(service["volumes"]?.AsArray() ?? [], volume => Assert.Equal(spec.Mounts[0].Path, (string?)volume!["target"]));
+        // Whoever can connect can do everything.
+        Assert.All(service["ports"]?.AsArray() ?? [], port => Assert.Equal("127.0.0.1", (string?)port!["host_ip"]));
+        return spec.With(service["environment"]!.AsObject().Select(variable => $"{variable.Key}={variable.Value}")) with
+        {
+            Command = service["entrypoint"] is JsonArray words ? [.. words.GetValues<string>()] : spec.Command,
+        };
+    }
+}

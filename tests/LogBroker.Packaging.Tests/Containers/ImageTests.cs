@@ -1,0 +1,36 @@
+using System.Text.RegularExpressions;
+using System.Xml.Linq;
+
+namespace LogBroker.Packaging.Tests;
+
+/// <summary>The image by itself. <see cref="ComposeTests"/> and <see cref="ChartTests"/> run brokers in it.</summary>
+[Collection(PackagesDefinition.Name)]
+public sealed class ImageTests(PackagesFixture packages)
+{
+    [HeavyFact]
+    public async Task It_has_no_shell_is_not_root_and_does_not_open_its_ports_unasked()
+    {
+        Image image = await packages.ImageAsync();
+        Assert.Empty(Directory.GetFiles(image.Root, "sh", SearchOption.AllDirectories));
+        ContainerSpec spec = await image.SpecAsync(packages.NewDirectory());
+        // A number, for Kubernetes cannot tell of a name that it is not root.
+        Assert.Matches("^[1-9][0-9]*:[1-9][0-9]*$", spec.User);
+
+        await using var network = await Network.CreateAsync(packages.NewDirectory());
+        Command refused = await network.RunAsync(await network.AddHostAsync(), spec);
+        Assert.Equal(78, refused.ExitCode);
+        Assert.Contains("--insecure", refused.Error, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("deploy/Containerfile", "VERSION=(.+)")]
+    [InlineData("deploy/compose.yaml", "-logbroker:(.+)}")]
+    [InlineData("deploy/compose.cluster.yaml", "-logbroker:(.+)}")]
+    [InlineData("deploy/helm/logbroker/Chart.yaml", "appVersion: (.+)")]
+    public void The_version_is_that_of_the_product(string file, string pattern)
+    {
+        string version = XDocument.Load(Command.InRepository("Directory.Build.props")).Descendants("Version").Single().Value;
+        var named = Regex.Matches(File.ReadAllText(Command.InRepository(file)), pattern).Select(match => match.Groups[1].Value);
+        Assert.Equal([version], named.Distinct());
+    }
+}

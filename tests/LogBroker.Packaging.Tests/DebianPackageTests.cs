@@ -1,0 +1,43 @@
+namespace LogBroker.Packaging.Tests;
+
+/// <summary>The Debian package, installed by dpkg into a root of its own.</summary>
+[Collection(PackagesDefinition.Name)]
+public sealed class DebianPackageTests(PackagesFixture packages)
+{
+    [HeavyFact]
+    public async Task It_installs_runs_keeps_changed_options_and_leaves_the_data()
+    {
+        Assert.SkipUnless(Environment.IsPrivilegedProcess && File.Exists("/usr/bin/systemd-sysusers"), "needs root and systemd-sysusers");
+        string root = packages.NewDirectory();
+        string In(string path) => Path.Combine(root, path);
+        Directory.CreateDirectory(In("var/lib/dpkg"));
+        Directory.CreateDirectory(In("etc"));
+        await File.WriteAllTextAsync(In("etc/passwd"), "root:x:0:0::/root:/bin/sh\n");
+        await File.WriteAllTextAsync(In("etc/group"), "root:x:0:\n");
+        string package = Path.Combine(packages.Feed, $"logbroker_{packages.Version.Replace('-', '~')}_{PackagesFixture.DebianArchitecture}.deb");
+        // The root has no other packages: the scripts and the programs use those of this machine.
+        Task<string> DpkgAsync(params string[] args) => Command.OutputAsync(
+            "dpkg", ["--root", root, "--log", In("dpkg.log"), "--force-script-chrootless,depends,unsafe-io", .. args]);
+
+        Assert.Contains("systemctl enable --now logbrokerd", await DpkgAsync("--install", package), StringComparison.Ordinal);
+        string[] user = Assert.Single(File.ReadLines(In("etc/passwd")).Select(line => line.Split(':')), fields => fields[0] == "logbroker");
+        Assert.Equal($"{user[2]} {user[3]} 750\n", await Command.OutputAsync("stat", "-c", "%u %g %a", In("var/lib/logbroker")));
+        Assert.All(
+            ["logbroker", "logbrokerd"],
+            name => Assert.True(File.Exists(root + new FileInfo(In("usr/bin/" + name)).LinkTarget), name + " leads nowhere"));
+        Assert.All(
+            ["usr/share/man/man1/logbroker.1.gz", "usr/share/bash-completion/completions/logbroker"],
+            file => Assert.True(File.Exists(In(file)), file + " is missing"));
+        string start = File.ReadLines(In("usr/lib/systemd/system/logbrokerd.service"))
+            .Single(line => line.StartsWith("ExecStart=", StringComparison.Ordinal))["ExecStart=".Length..];
+        await MainJob.DoAsync(root + Path.GetDirectoryName(start), In("var/lib/logbroker"));
+
+        await File.WriteAllTextAsync(In("etc/logbroker/logbrokerd.env"), "LOGBROKER__Node__Rack=a\n");
+        await DpkgAsync("--install", package);
+        Assert.Equal("LOGBROKER__Node__Rack=a\n", await File.ReadAllTextAsync(In("etc/logbroker/logbrokerd.env")));
+
+        Assert.Contains("is kept", await DpkgAsync("--purge", "logbroker"), StringComparison.Ordinal);
+        Assert.False(Directory.Exists(In("opt/logbroker")) || Directory.Exists(In("etc/logbroker")));
+        Assert.True(File.Exists(In("var/lib/logbroker/data/meta.json")));
+    }
+}

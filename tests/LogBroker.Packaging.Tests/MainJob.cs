@@ -1,0 +1,28 @@
+namespace LogBroker.Packaging.Tests;
+
+/// <summary>What every way of installing must be good for: a topic, records into it, and the same records out of it.</summary>
+internal static class MainJob
+{
+    /// <summary>Does it with the command line.</summary>
+    /// <param name="logbroker">Runs the command line with these arguments.</param>
+    internal static async Task DoAsync(Func<string[], Task<Command>> logbroker)
+    {
+        (await logbroker(["topic", "create", "orders", "--partitions", "3"])).MustSucceed();
+        // A file that every machine and the image have, and that does not change.
+        (await logbroker(["produce", "orders", "/proc/sys/kernel/ostype"])).MustSucceed();
+        await ReadAsync(logbroker);
+    }
+
+    /// <summary>Finds what the job has written.</summary>
+    internal static async Task ReadAsync(Func<string[], Task<Command>> logbroker) => Assert.Equal(
+        "Linux\n", (await logbroker(["consume", "orders", "--from", "start", "--until", "end", "-f", "%v"])).MustSucceed().Output);
+
+    /// <summary>Does it with the two programs of a directory.</summary>
+    internal static async Task DoAsync(string programs, string directory, params (string Name, string? Value)[] environment)
+    {
+        await using var broker = await RunningBroker.StartAsync(programs, directory, environment);
+        await DoAsync(args => Command.RunAsync(
+            Path.Combine(programs, "logbroker"), [.. args, "-s", broker.Server, "--timeout", "2m"], directory, Command.Patience, environment));
+        await broker.StopAsync();
+    }
+}
