@@ -84,7 +84,8 @@ make_nuget() {
   local projects
   projects=$(grep -l '<IsPackable>true' {broker,client,protos}/*/*.csproj | sed 's/.*/"&"/' | paste -sd, -)
   echo "{ \"solution\": { \"path\": \"$root/LogBroker.sln\", \"projects\": [$projects] } }" > "$stage/packages.slnf"
-  run_dotnet pack "$stage/packages.slnf" -o "$stage/nuget"
+  # Without the property, a project that the solution does not list would be built as Debug.
+  run_dotnet pack "$stage/packages.slnf" -o "$stage/nuget" -p:ShouldUnsetParentConfigurationAndPlatform=false
   deliver "$stage"/nuget/*
 }
 

@@ -17,12 +17,15 @@ internal static class MainJob
     internal static async Task ReadAsync(Func<string[], Task<Command>> logbroker) => Assert.Equal(
         "Linux\n", (await logbroker(["consume", "orders", "--from", "start", "--until", "end", "-f", "%v"])).MustSucceed().Output);
 
-    /// <summary>Does it with the two programs of a directory.</summary>
+    /// <summary>Does it with the two programs of a directory, and opens the console.</summary>
     internal static async Task DoAsync(string programs, string directory, params (string Name, string? Value)[] environment)
     {
         await using var broker = await RunningBroker.StartAsync(programs, directory, environment);
         await DoAsync(args => Command.RunAsync(
             Path.Combine(programs, "logbroker"), [.. args, "-s", broker.Server, "--timeout", "2m"], directory, Command.Patience, environment));
+        using var browser = new HttpClient(new SocketsHttpHandler { UseProxy = false });
+        browser.DefaultRequestHeaders.Add("Accept", "text/html");
+        Assert.Contains("<html", await browser.GetStringAsync($"http://{broker.Ready.Http}/"), StringComparison.Ordinal);
         await broker.StopAsync();
     }
 }

@@ -55,10 +55,11 @@ public sealed class ChartTests(PackagesFixture packages)
         (await Command.RunAsync(logbrokerd, ["config", "validate"], packages.Root, Command.Patience, environment)).MustSucceed();
     }
 
+    /// <summary>Other clusters kept dialing the old address of a pod, or never met again after all pods had moved.</summary>
     [HeavyTheory]
-    [InlineData(Secured)]
-    [InlineData("insecure=true")]
-    public async Task Three_pods_form_a_cluster_and_one_comes_back_at_another_address(string values)
+    [InlineData(Secured, 1)]
+    [InlineData("insecure=true", 3)]
+    public async Task Three_pods_form_a_cluster_and_come_back_at_other_addresses(string values, int moved)
     {
         Release release = await Release.RenderAsync(values);
         ContainerSpec image = await (await packages.ImageAsync()).SpecAsync(packages.NewDirectory());
@@ -74,8 +75,7 @@ public sealed class ChartTests(PackagesFixture packages)
         await using var network = await Network.CreateAsync(packages.NewDirectory());
         string clientHost = await network.AddHostAsync();
         Task<Command> Logbroker(params string[] args) => network.RunAsync(clientHost, client.Client(args));
-        async Task<bool> PassesAsync(V1Probe probe, string host) =>
-            (await network.RunAsync("curl", "--fail", "--insecure", "--noproxy", "*", release.UrlOf(probe, host))).ExitCode == 0;
+        async Task<bool> PassesAsync(V1Probe probe, string host) => (await CurlAsync(network, release.UrlOf(probe, host))).ExitCode == 0;
 
         var pods = new List<(int Ordinal, string Host, ContainerSpec Spec, Container Container)>();
         foreach (int ordinal in release.Ordinals)
@@ -99,14 +99,27 @@ public sealed class ChartTests(PackagesFixture packages)
 
         (await network.RunAsync(pods[0].Host, pods[0].Spec with { Command = ["logbrokerd", "probe", "live"] })).MustSucceed();
         await MainJob.DoAsync(Logbroker);
+        string console = new Uri(new Uri(release.UrlOf(release.Container.LivenessProbe, pods[0].Host)), "/").ToString();
+        Command page = await CurlAsync(network, console, "--header", "Accept: text/html", "--header", "Host: " + Release.ServiceHost);
+        Assert.Contains("<html", page.MustSucceed().Output, StringComparison.Ordinal);
 
         Assert.Contains("leaderships handed over", await pods[0].Container.StopAsync(), StringComparison.Ordinal);
-        string newHost = await network.AddHostAsync();
-        await network.Start(newHost, pods[0].Spec).ServesAsync();
-        network.Name(release.HostOf(pods[0].Ordinal), newHost);
+        await Task.WhenAll(pods[1..moved].Select(pod => pod.Container.StopAsync()));
+        foreach (var pod in pods[..moved])
+        {
+            string newHost = await network.AddHostAsync();
+            await network.Start(newHost, pod.Spec).ServesAsync();
+            network.Name(release.HostOf(pod.Ordinal), newHost);
+            network.Name(Release.ServiceHost, newHost);
+        }
+
         (await Logbroker("cluster", "health", "--wait-healthy")).MustSucceed();
         await MainJob.ReadAsync(Logbroker);
     }
+
+    /// <summary>Like the kubelet, it does not check certificates.</summary>
+    private static Task<Command> CurlAsync(Network network, string url, params string[] options) =>
+        network.RunAsync(["curl", "--fail", "--location", "--insecure", "--noproxy", "*", .. options, url]);
 
     /// <summary>As docs/containers.md says.</summary>
     private async Task CreateCertificatesAsync(Release release, string directory, string clientUser)
