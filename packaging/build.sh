@@ -4,7 +4,7 @@ set -euo pipefail
 
 usage() {
   cat << 'END'
-usage: packaging/build.sh [--out DIR] [--version VERSION] [WHAT...]
+usage: packaging/build.sh [--out DIR] [--version VERSION] [--quick] [WHAT...]
 
 WHAT, by default all of these:
   nuget            the NuGet packages and their symbols; logbrokerd and logbroker are .NET tools
@@ -16,6 +16,7 @@ WHAT, by default all of these:
 
   --out DIR          where they go; default: artifacts/packages
   --version VERSION  such as 1.2.3 or 1.2.3-rc.1; default: that of Directory.Build.props
+  --quick            compress less: for files that are only tried
 END
 }
 
@@ -29,10 +30,12 @@ all=(nuget linux-x64 linux-arm64 linux-musl-x64 deb-amd64 deb-arm64)
 out=$root/artifacts/packages
 version=$(sed -n 's|.*<Version>\(.*\)</Version>.*|\1|p' "$root/Directory.Build.props")
 wanted=()
+compression=6
 
 while [ $# -gt 0 ]; do
   case $1 in
     -h | --help) usage && exit ;;
+    --quick) compression=1 ;;
     --out | --version)
       [ -n "${2:-}" ] || refuse "$1 needs a value; see --help"
       if [ "$1" = --out ]; then out=$2; else version=$2; fi
@@ -107,16 +110,17 @@ make_archive() {
   [ -d "$stage/share" ] || make_manuals
   mkdir -p "$tree/lib"
   # One runtime for both. Of a library that both bring, the server's copy stays.
-  for project in client/LogBroker.Cli broker/LogBroker.Server; do
-    run_dotnet publish "$project" -r "$1" --self-contained -o "$stage/published" -p:PublishReadyToRun=true -p:PublishDocumentationFiles=false
-    cp -rlf "$stage/published/." "$tree/lib"
+  for project in broker/LogBroker.Server client/LogBroker.Cli; do
+    run_dotnet publish "$project" -r "$1" --self-contained -o "$stage/published" -p:PublishReadyToRun=true -p:PrecompiledIn="$tree/lib"
+    tar -C "$stage/published" -c . | tar -C "$tree/lib" -x --skip-old-files
     rm -r "$stage/published"
   done
   ln -s lib/logbrokerd lib/logbroker "$tree"
   cp -r LICENSE packaging/NOTICES.txt packaging/archive/README.txt packaging/systemd "$stage/share" "$tree"
   find "$tree" -type d -exec chmod 755 {} + -o -type f -exec chmod 644 {} +
   chmod 755 "$tree"/lib/{logbrokerd,logbroker,createdump}
-  tar -C "$stage/$1" --sort=name --owner=0 --group=0 --numeric-owner --mtime="@$SOURCE_DATE_EPOCH" -c logbroker | gzip -n > "$archive"
+  tar -C "$stage/$1" --sort=name --owner=0 --group=0 --numeric-owner --mtime="@$SOURCE_DATE_EPOCH" -c logbroker \
+    | gzip -n "-$compression" > "$archive"
   deliver "$archive"
 }
 
@@ -124,7 +128,7 @@ make_archive() {
 make_deb() {
   # For dpkg a tilde sorts a pre-release before its release.
   local number=${version/-/\~}
-  packaging/debian/build.sh "$stage/$1/logbroker" "$number" "$2" "$stage/logbroker_${number}_$2.deb"
+  packaging/debian/build.sh "$stage/$1/logbroker" "$number" "$2" "$compression" "$stage/logbroker_${number}_$2.deb"
   deliver "$stage/logbroker_${number}_$2.deb"
 }
 

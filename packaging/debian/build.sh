@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# build.sh TREE VERSION ARCHITECTURE FILE: makes a Debian package of the contents of an archive. packaging/build.sh calls it.
+# build.sh TREE VERSION ARCHITECTURE COMPRESSION FILE: makes a Debian package of the contents of an archive. packaging/build.sh calls it.
 set -euo pipefail
-tree=$1 version=$2 architecture=$3 file=$4
+tree=$1 version=$2 architecture=$3 compression=$4 file=$5
 here=$(dirname "$0")
 package=$file.root
 trap 'rm -rf "$package"' EXIT
@@ -27,4 +27,4 @@ for script in postinst prerm postrm; do put "$here/$script" "DEBIAN/$script" 755
 echo "$sums" > "$package/DEBIAN/md5sums"
 echo /etc/logbroker/logbrokerd.env > "$package/DEBIAN/conffiles"
 sed "s/@VERSION@/$version/; s/@ARCHITECTURE@/$architecture/; s/@SIZE@/$size/" "$here/control" > "$package/DEBIAN/control"
-dpkg-deb --root-owner-group -Zzstd -z9 --build "$package" "$file" > /dev/null
+dpkg-deb --root-owner-group -Zzstd "-z$compression" --build "$package" "$file" > /dev/null

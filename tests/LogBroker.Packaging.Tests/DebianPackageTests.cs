@@ -14,7 +14,8 @@ public sealed class DebianPackageTests(PackagesFixture packages)
         Directory.CreateDirectory(In("etc"));
         await File.WriteAllTextAsync(In("etc/passwd"), "root:x:0:0::/root:/bin/sh\n");
         await File.WriteAllTextAsync(In("etc/group"), "root:x:0:\n");
-        string package = Path.Combine(packages.Feed, $"logbroker_{packages.Version.Replace('-', '~')}_{PackagesFixture.DebianArchitecture}.deb");
+        string version = packages.Version.Replace('-', '~');
+        string package = Path.Combine(packages.Feed, $"logbroker_{version}_{PackagesFixture.DebianArchitecture}.deb");
         // The root has no other packages: the scripts and the programs use those of this machine.
         Task<string> DpkgAsync(params string[] args) => Command.OutputAsync(
             "dpkg", ["--root", root, "--log", In("dpkg.log"), "--force-script-chrootless,depends,unsafe-io", .. args]);

@@ -21,8 +21,9 @@ internal static class MainJob
     internal static async Task DoAsync(string programs, string directory, params (string Name, string? Value)[] environment)
     {
         await using var broker = await RunningBroker.StartAsync(programs, directory, environment);
+        string logbroker = Path.Combine(programs, "logbroker");
         await DoAsync(args => Command.RunAsync(
-            Path.Combine(programs, "logbroker"), [.. args, "-s", broker.Server, "--timeout", "2m"], directory, Command.Patience, environment));
+            logbroker, [.. args, "-s", broker.Server, "--timeout", "2m"], directory, Command.Patience, environment));
         using var browser = new HttpClient(new SocketsHttpHandler { UseProxy = false });
         browser.DefaultRequestHeaders.Add("Accept", "text/html");
         Assert.Contains("<html", await browser.GetStringAsync($"http://{broker.Ready.Http}/"), StringComparison.Ordinal);

@@ -45,7 +45,7 @@ public sealed class PackagesFixture : IAsyncLifetime
         else
         {
             Feed = Path.Combine(Root, "feed");
-            string[] args = ["--out", Feed, "--version", Version, "nuget", "deb-" + DebianArchitecture];
+            string[] args = ["--out", Feed, "--version", Version, "--quick", "nuget", "deb-" + DebianArchitecture];
             (await Command.RunAsync(
                 Command.InRepository("packaging/build.sh"), args, Root, Deadline, ("LOGBROKER_BUILD_DIR", Path.Combine(Root, "build"))))
                 .MustSucceed();

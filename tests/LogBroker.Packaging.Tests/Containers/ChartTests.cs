@@ -61,6 +61,7 @@ public sealed class ChartTests(PackagesFixture packages)
     [InlineData("insecure=true", 3)]
     public async Task Three_pods_form_a_cluster_and_come_back_at_other_addresses(string values, int moved)
     {
+        Assert.SkipWhen(values != Secured && TestEffort.Factor < 3, $"runs only with {TestEffort.Variable}=3 or more");
         Release release = await Release.RenderAsync(values);
         ContainerSpec image = await (await packages.ImageAsync()).SpecAsync(packages.NewDirectory());
         string certificates = packages.NewDirectory();

@@ -20,6 +20,6 @@ internal static class DeployTool
         return await Command.RunAsync(program, args);
     }
 
-    private static string? OnPath(string name) =>
-        (Environment.GetEnvironmentVariable("PATH") ?? "").Split(':').Select(place => Path.Combine(place, name)).FirstOrDefault(File.Exists);
+    private static string? OnPath(string name) => (Environment.GetEnvironmentVariable("PATH") ?? "").Split(':')
+        .Select(place => Path.Combine(place, name)).FirstOrDefault(File.Exists);
 }
