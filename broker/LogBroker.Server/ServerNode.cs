@@ -335,7 +335,8 @@ internal static class ServerNode
             Log.Insecure(log, endPoint.ToString());
         }
 
-        Log.Serving(log, string.Join(", ", grpc.BoundEndPoints), advertised, string.Join(", ", http.BoundEndPoints));
+        string console = ConsoleDoor.PlaceOf(options, advertised, http.BoundEndPoints[0]);
+        Log.Serving(log, string.Join(", ", grpc.BoundEndPoints), advertised, string.Join(", ", http.BoundEndPoints), console);
         string peer = peers is null ? "" : $"peer={peers.BoundEndPoints[0]} ";
         string kafkas = kafka.BoundEndPoints.Count == 0 ? "" : $"kafka={kafka.BoundEndPoints[0]} ";
         Console.Out.WriteLine($"LogBroker ready: grpc={grpc.BoundEndPoints[0]} http={http.BoundEndPoints[0]} {peer}{kafkas}"

@@ -19,6 +19,15 @@ internal sealed class ConsoleDoor(BrokerOptions options, Gatekeeper gate, ILogge
     private (RequestDelegate Serve, IAsyncDisposable End)? _console;
     private volatile Tuple<string, IPEndPoint>? _grpc;
 
+    /// <summary>For the log: "at" and the address to open, or "off". A wildcard is no address, so the clients' host stands in.</summary>
+    public static string PlaceOf(BrokerOptions options, string advertised, IPEndPoint http)
+    {
+        bool isWildcard = http.Address.Equals(IPAddress.Any) || http.Address.Equals(IPAddress.IPv6Any);
+        string address = isWildcard ? $"{advertised[..advertised.LastIndexOf(':')]}:{http.Port}" : $"{http}";
+        string scheme = options.Security.EncryptsClients ? Uri.UriSchemeHttps : Uri.UriSchemeHttp;
+        return options.Config.Number(ConsoleKeys.Enabled) == 0 ? "off" : $"at {scheme}://{address}";
+    }
+
     /// <summary>The node serves gRPC now.</summary>
     /// <param name="advertised">What clients are told.</param>
     /// <param name="bound">Where it listens.</param>
