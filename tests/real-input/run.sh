@@ -15,7 +15,7 @@ case $nodes in
     source "$(dirname "$0")/three-nodes.bash" ;;
   *) fail "usage: run.sh [--nodes 1|3]" ;;
 esac
-seconds=${SECONDS_TO_PRODUCE:-$((30 + 15 * nodes))}
+seconds=${SECONDS_TO_PRODUCE:-$((15 + 5 * nodes))}
 stanzas_max=80000
 cd "$work"
 
@@ -54,7 +54,16 @@ echo "$count stanzas, $(wc -c < stanzas) bytes"
 brokers_up
 "$logbroker" topic create packages -p 6 -c segment.bytes=2097152
 
-"$logbroker" produce packages stanzas -D '\n\n' --key-regex '^Package: (.*)$' --rate $((count / seconds + 1)) > produce.out 2> produce.err &
+# Each kill comes early in a quarter, and the next quarter waits for it: however slow the machine is, the producer has more to send.
+feed() {
+  local quarter
+  for quarter in 0 1 2 3; do
+    until [ "$quarter" -eq 0 ] || [ -f "restarted.$quarter" ]; do sleep 0.1 && [ -f stanzas ] || return; done
+    awk -v quarter="$quarter" -v count="$count" 'BEGIN { RS = ""; ORS = "\n\n" } int((NR - 1) * 4 / count) == quarter' stanzas
+  done
+}
+
+feed | "$logbroker" produce packages -D '\n\n' --key-regex '^Package: (.*)$' --rate $((count / seconds + 1)) > produce.out 2> produce.err &
 producer=$!
 children+=("$producer")
 
@@ -64,7 +73,7 @@ acknowledged() {
 }
 
 partition=0
-for share in 20 45 70; do
+for share in 5 30 55; do
   waited=0
   until [ "$(acknowledged)" -ge $((count * share / 100)) ]; do
     kill -0 "$producer" 2>/dev/null || fail "the producer ended too early: $(cat produce.err)"
@@ -76,6 +85,7 @@ for share in 20 45 70; do
   kill_leader "$partition"
   echo "killed and restarted at $share %"
   partition=$((partition + 2))
+  touch "restarted.$((partition / 2))"
 done
 
 status=0
