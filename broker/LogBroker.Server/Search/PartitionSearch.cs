@@ -16,6 +16,7 @@ internal sealed class PartitionSearch(IBroker broker, SearchRequest request, Sea
     private readonly TopicPartition _partition = new(request.Topic, asked.Partition);
     private Offset _next = new(asked.FromOffset);
     private Offset _until = new(asked.HasUntilOffset ? asked.UntilOffset : long.MaxValue);
+    private bool _isEndKnown;
 
     /// <summary>What has happened and was not sent yet.</summary>
     public SearchResponse News { get; private set; } = new();
@@ -36,6 +37,11 @@ internal sealed class PartitionSearch(IBroker broker, SearchRequest request, Sea
     /// <summary>Leases the next batches. Null when there are none now; the news say why.</summary>
     public async ValueTask<LogSlice?> ReadAsync(int bytesMax, CancellationToken cancellation)
     {
+        if (!_isEndKnown && !await FindEndAsync(cancellation))
+        {
+            return null;
+        }
+
         var command = new FetchCommand([new FetchItem(_partition, _next, bytesMax, Epoch.None)], 1, bytesMax, WaitMsMax: 0);
         Result<FetchAnswer> answer = await broker.Fetch(command, cancellation);
         if (!answer.IsOk)
@@ -85,6 +91,23 @@ internal sealed class PartitionSearch(IBroker broker, SearchRequest request, Sea
         return news;
     }
 
+    /// <summary>
+    /// Cuts the range to the end of the partition. A fetch cannot tell that: a new leader answers fetches with the high watermark that it
+    /// had as a follower, and it says where the end is only when its epoch is committed.
+    /// </summary>
+    private async ValueTask<bool> FindEndAsync(CancellationToken cancellation)
+    {
+        Result<OffsetAnswer> end = await broker.FindOffset(_partition, new LogQuery(LogQueryKind.BeforeEnd, 0), cancellation);
+        if (!end.IsOk)
+        {
+            Fail(end.Error);
+            return false;
+        }
+
+        _until = Offset.Min(_until, end.Value.Offset);
+        return _isEndKnown = true;
+    }
+
     private bool MayLook(in FetchedItem item)
     {
         if (request.TopicId.Length > 0 && broker.Topics.Find(request.Topic) is { } topic && topic.Id.ToString() != request.TopicId)
@@ -108,7 +131,6 @@ internal sealed class PartitionSearch(IBroker broker, SearchRequest request, Sea
             return false;
         }
 
-        _until = Offset.Min(_until, item.HighWatermark);
         MoveTo(_next);
         if (!IsOver && item.Slice.Length == 0)
         {

@@ -44,6 +44,8 @@ public sealed class BatchFilter(IRecordMatcher matcher, RecordRange range, Func<
     /// <returns>Null, or why the batch at <see cref="Next"/> cannot be read.</returns>
     public BrokerError? Look(ReadOnlySpan<byte> batches)
     {
+        // Only the matches are held while they wait for a slow client.
+        using RecordMemory inflated = _inflated;
         while (Bytes < batches.Length && Next < range.Until && _inflatedBytes < BytesPerLook)
         {
             if (RecordBatch.TryParse(batches[Bytes..], int.MaxValue, out RecordBatch batch) != BatchFault.None)

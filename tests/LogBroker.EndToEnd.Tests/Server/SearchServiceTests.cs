@@ -1,7 +1,10 @@
+using System.Reflection;
+using LogBroker.Cluster;
 using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
 using LogBroker.Rpc;
 using LogBroker.Server;
+using LogBroker.Storage;
 
 namespace LogBroker.EndToEnd.Tests;
 
@@ -61,6 +64,19 @@ public sealed class SearchServiceTests(ServerFixture fixture)
         Assert.False(steps[^1].IsCompleted);
     }
 
+    /// <summary>It was called done at the high watermark that a new leader had as a follower, and missed the matches behind it.</summary>
+    [Fact]
+    public async Task A_leader_that_does_not_know_its_end_yet_does_not_end_a_search()
+    {
+        var asked = new SearchPartition { FromOffset = 900, UntilOffset = 1000 };
+        var search = new PartitionSearch(DispatchProxy.Create<IBroker, NewLeader>(), new SearchRequest { Topic = "t" }, asked);
+        Assert.Null(await search.ReadAsync(1024, CancellationToken.None));
+
+        SearchResponse news = search.TakeNews();
+        Assert.Equal((false, 900), (news.Done, news.NextOffset));
+        Assert.Equal("OFFSET_NOT_AVAILABLE", TestClient.Explain(news.Error).Reason);
+    }
+
     private static async Task<List<SearchResponse>> ResponsesAsync(TestClient client, SearchRequest request)
     {
         using var call = client.Channel.ServerStreaming(Search, request, new CallOptions(timeout: TestClient.CallTime));
@@ -71,5 +87,18 @@ public sealed class SearchServiceTests(ServerFixture fixture)
         }
 
         return responses;
+    }
+
+    /// <summary>Elected, and its epoch is not committed: it serves fetches up to offset 900, and tells no offsets.</summary>
+    public class NewLeader : DispatchProxy
+    {
+        protected override object? Invoke(MethodInfo? targetMethod, object?[]? args) => targetMethod!.Name switch
+        {
+            nameof(IBroker.Fetch) =>
+                ValueTask.FromResult<Result<FetchAnswer>>(new FetchAnswer([new(null, LogSlice.Empty(new(900)), new(0), new(900), new(2))])),
+            nameof(IBroker.FindOffset) =>
+                ValueTask.FromResult<Result<OffsetAnswer>>(new BrokerError(ErrorCode.OffsetNotAvailable, "the epoch is not committed")),
+            _ => throw new NotSupportedException(targetMethod.Name),
+        };
     }
 }
