@@ -8,7 +8,8 @@ internal static partial class Log
     [LoggerMessage(1001, LogLevel.Information, "LogBroker {Version} starts: data in {DataDirectory}, process {ProcessId}")]
     public static partial void Starting(ILogger logger, string version, string dataDirectory, int processId);
 
-    [LoggerMessage(1002, LogLevel.Information, "Serving gRPC on {Grpc} (clients are told {Advertised}), HTTP on {Http}; the console is {Console}")]
+    [LoggerMessage(1002, LogLevel.Information,
+        "Serving gRPC on {Grpc} (clients are told {Advertised}), HTTP on {Http}; the console is {Console}")]
     public static partial void Serving(ILogger logger, string grpc, string advertised, string http, string console);
 
     [LoggerMessage(1003, LogLevel.Warning,

@@ -1,3 +1,4 @@
+using System.Net;
 using LogBroker.Protocol;
 
 namespace LogBroker.Server;
@@ -6,12 +7,21 @@ namespace LogBroker.Server;
 internal static class ConsoleKeys
 {
     public static readonly ConfigKey Enabled = new("Console:Enabled", ConfigType.Flag, "true",
-        "Serves the web console to browsers at the address of Listen:Http.");
+        "Serves the web console to browsers at the address of Listen:Http. Where that is open to other machines without authentication, "
+        + "the console is served only if you set this yourself.");
 
     public static readonly ConfigKey AllowedHosts = new("Console:AllowedHosts", ConfigType.Text, "",
         "More host names by which browsers may open the console, separated by commas and without ports. IP addresses, localhost and the "
         + "hosts that this node listens on or tells its clients always work.")
     { AllowsEmpty = true, Max = 4096, HelpName = "HOST,…" };
+
+    /// <summary>
+    /// Whether the console is served. It can change everything, so a port that was opened for metrics does not get it by an upgrade.
+    /// </summary>
+    public static bool IsOn(BrokerOptions options) => options.Config.Number(Enabled) != 0
+        && (options.Config[Enabled].Origin != ConfigOrigin.Default
+            || options.Security.Authenticates
+            || options.HttpEndPoints.All(at => IPAddress.IsLoopback(at.Address)));
 
     /// <summary>The entries of <see cref="AllowedHosts"/> that no browser would send.</summary>
     public static IEnumerable<ConfigFault> FaultsOf(EffectiveConfig config) => SecurityOptions.ListOf(config, AllowedHosts)

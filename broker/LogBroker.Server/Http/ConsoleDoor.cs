@@ -14,7 +14,7 @@ internal sealed class ConsoleDoor(BrokerOptions options, Gatekeeper gate, ILogge
 {
     private const string Root = "/console";
 
-    private readonly bool _isEnabled = options.Config.Number(ConsoleKeys.Enabled) != 0;
+    private readonly bool _isEnabled = ConsoleKeys.IsOn(options);
     private readonly Lock _lock = new();
     private (RequestDelegate Serve, IAsyncDisposable End)? _console;
     private volatile Tuple<string, IPEndPoint>? _grpc;
@@ -25,7 +25,9 @@ internal sealed class ConsoleDoor(BrokerOptions options, Gatekeeper gate, ILogge
         bool isWildcard = http.Address.Equals(IPAddress.Any) || http.Address.Equals(IPAddress.IPv6Any);
         string address = isWildcard ? $"{advertised[..advertised.LastIndexOf(':')]}:{http.Port}" : $"{http}";
         string scheme = options.Security.EncryptsClients ? Uri.UriSchemeHttps : Uri.UriSchemeHttp;
-        return options.Config.Number(ConsoleKeys.Enabled) == 0 ? "off" : $"at {scheme}://{address}";
+        return ConsoleKeys.IsOn(options) ? $"at {scheme}://{address}"
+            : options.Config.Number(ConsoleKeys.Enabled) == 0 ? "off"
+            : $"off, because whoever reaches that port could change everything; set {ConsoleKeys.Enabled} to true to allow that";
     }
 
     /// <summary>The node serves gRPC now.</summary>

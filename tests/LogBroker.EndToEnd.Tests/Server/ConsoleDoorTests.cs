@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Http.Json;
 using LogBroker.Client;
+using LogBroker.Server;
 using LogBroker.Testing;
 
 namespace LogBroker.EndToEnd.Tests;
@@ -83,6 +84,22 @@ public sealed class ConsoleDoorTests(ServerFixture fixture)
             "--console:allowedhosts", "a.example:80",
         ]);
         Assert.Contains("without scheme, port or wildcard", refused.Error);
+    }
+
+    /// <summary>A node whose HTTP port was open for its metrics would have let everybody delete topics after an upgrade.</summary>
+    [Theory]
+    [InlineData("127.0.0.1:7080", null, "at http://127.0.0.1:7080")]
+    [InlineData("0.0.0.0:7080", null, "off, because")]
+    [InlineData("0.0.0.0:7080", "true", "at http://broker.example:7080")]
+    public void Beyond_loopback_a_console_without_identities_must_be_asked_for(string http, string? enabled, string said)
+    {
+        WrittenValue Flag(string key, string text) => new(key, text, LogBroker.Server.ConfigOrigin.Flag, "a flag");
+        WrittenValue[] asked = enabled is null ? [] : [Flag("Console:Enabled", enabled)];
+        WrittenValue[] flags = [Flag("Listen:Http", http), Flag("Listen:Insecure", "true"), .. asked];
+        BrokerOptions options = BrokerOptions.From(ConfigLoader.Load(null, new Dictionary<string, string>(), flags, out _)!, null, out _)!;
+
+        Assert.Equal(said.StartsWith("at", StringComparison.Ordinal), ConsoleKeys.IsOn(options));
+        Assert.StartsWith(said, ConsoleDoor.PlaceOf(options, "broker.example:7070", options.HttpEndPoints[0]), StringComparison.Ordinal);
     }
 
     private static async Task<(int Status, string Body)> GetAsync(ServerProcess server, string path, string headers)
