@@ -26,6 +26,12 @@ internal sealed class CopyRun(CommandContext context, LogBrokerClient client, st
     /// <summary>At most so many records; null for no limit.</summary>
     public RecordPacer? Pacer { get; init; }
 
+    /// <summary>A time as the end chooses records from the whole partition, so no offset says how far the copy has come.</summary>
+    private bool EndsAtTime => plan.Until is { Kind: PositionKind.Timestamp };
+
+    /// <summary>Then earlier records are left out too, also in partitions that go on from an offset.</summary>
+    private bool IsBetweenTimes => EndsAtTime && plan.From.Kind == PositionKind.Timestamp;
+
     /// <summary>Finds where to begin, so that a range that is none is refused before a topic is created.</summary>
     public async Task PlanAsync(TopicDescription source, CancellationToken ct)
     {
@@ -95,7 +101,7 @@ internal sealed class CopyRun(CommandContext context, LogBrokerClient client, st
             await foreach (ReadEvent happened in events)
             {
                 stop.Token.ThrowIfCancellationRequested();
-                if (happened.Kind == ReadEventKind.Record)
+                if (happened.Kind == ReadEventKind.Record && !(IsBetweenTimes && happened.Record.TimestampMs < plan.From.Value))
                 {
                     await HandOverAsync(happened.Record, producer, delivered, stop.Token);
                 }
@@ -172,15 +178,20 @@ internal sealed class CopyRun(CommandContext context, LogBrokerClient client, st
         TimeSpan elapsed = context.Host.Time.GetElapsedTime(_startedAt);
         bool isExact = _acknowledged == _handedOver;
         string from = string.Join(',', _safe.Index().Where(p => p.Item >= 0).Select(p => $"{p.Index}={p.Item}"));
+        var outcome = new OutputRecord
+        {
+            { "source", topic },
+            { "target", target.Name },
+            { "recordsCopied", _acknowledged },
+            { "elapsedMs", (long)elapsed.TotalMilliseconds },
+        };
+        if (!EndsAtTime)
+        {
+            outcome.Add("nextFrom", from);
+        }
+
         context.Outcome(
-            new OutputRecord
-            {
-                { "source", topic },
-                { "target", target.Name },
-                { "recordsCopied", _acknowledged },
-                { "elapsedMs", (long)elapsed.TotalMilliseconds },
-                { "nextFrom", from },
-            },
+            outcome,
             $"copied {HumanSize.Counted(_acknowledged, "record")}{(isExact ? $" ({HumanSize.Bytes(_bytes)})" : "")} "
                 + $"in {HumanSize.Duration(elapsed)}");
         if (failure is not null)
@@ -190,10 +201,15 @@ internal sealed class CopyRun(CommandContext context, LogBrokerClient client, st
 
         if (failure is not null || isInterrupted)
         {
+            from += IsBetweenTimes ? $",{plan.From}" : "";
             var changes = new Dictionary<string, string?> { ["--from"] = from, ["--until"] = plan.SaidUntil?.ToString() };
             context.Note(
                 (isExact ? "" : "some records may be copied twice when you ")
                 + $"go on with: {RepeatedCommand.Of(context, [topic, target.Name], changes)}");
+        }
+        else if (EndsAtTime)
+        {
+            context.Note($"the later records begin at --from {RepeatedCommand.Quoted($"{plan.Until}")}");
         }
 
         return isInterrupted ? ExitCode.Interrupted : failure is null ? ExitCode.Ok : _acknowledged > 0 ? ExitCode.Partial : failure.Exit;

@@ -27,7 +27,8 @@ internal sealed class CsvInputOptions
             new CsvText(encoding is null ? new SavedInput(input, isJson: true, keepsReturns: true) : input, encoding ?? Encoding.UTF8),
             template,
             separator,
-            context.Arguments.GetValue(_headerLine) ?? 1);
+            context.Arguments.GetValue(_headerLine) ?? 1,
+            input as FollowedFile);
     }
 
     private static Encoding EncodingOf(string name)

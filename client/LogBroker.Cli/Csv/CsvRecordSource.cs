@@ -10,15 +10,18 @@ namespace LogBroker.Cli;
 
 /// <summary>
 /// One record per row of CSV: a JSON object with the names of the header. Every cell is a string, because 007 and 1.234 are not known to
-/// be numbers. Empty rows are left out, and so is the header where it comes again.
+/// be numbers. Empty rows are left out, and so is the header where it comes again. A followed file without a header is read by that of
+/// the file before it.
 /// </summary>
-internal sealed class CsvRecordSource(CsvText text, RecordTemplate template, char? separator, long headerLine) : IRecordSource
+internal sealed class CsvRecordSource(
+    CsvText text, RecordTemplate template, char? separator, long headerLine, FollowedFile? followed = null) : IRecordSource
 {
     private const string TitleHint = "if a title stands above the header, --header-line N says where the header is";
 
     private readonly ArrayBufferWriter<byte> _value = new();
     private readonly Utf8JsonWriter _json = new(Stream.Null, RecordJson.Options);
     private CsvParser? _parser;
+    private CsvHeader? _inUse;
     private string[] _header = [];
     private JsonEncodedText[] _names = [];
     private long _linesAbove;
@@ -34,11 +37,23 @@ internal sealed class CsvRecordSource(CsvText text, RecordTemplate template, cha
     public async ValueTask<ProducerRecord?> ReadAsync(CancellationToken ct)
     {
         text.Cancellation = ct;
-        if ((_parser ?? await BeginAsync().ConfigureAwait(false)) is not { } parser)
+        try
         {
-            return null;
+            return (_parser ?? await BeginAsync().ConfigureAwait(false)) is { } parser
+                ? await NextRecordAsync(parser).ConfigureAwait(false)
+                : null;
         }
+        catch (InvalidDataException e)
+        {
+            string message = $"the row in line {(_parser is null ? _linesAbove + 1 : _line)} {e.Message}";
+            _linesAbove += _parser?.RawRow ?? 1;
+            _parser = null; // it is in the middle of that row
+            throw Fault(message, "is a quote not closed?");
+        }
+    }
 
+    private async ValueTask<ProducerRecord?> NextRecordAsync(CsvParser parser)
+    {
         while (await NextRowAsync(parser).ConfigureAwait(false) is { } cells)
         {
             if (!Array.TrueForAll(cells, string.IsNullOrWhiteSpace) && !IsHeaderAgain(cells))
@@ -62,6 +77,12 @@ internal sealed class CsvRecordSource(CsvText text, RecordTemplate template, cha
     /// <summary>Reads up to the header; null when there is none.</summary>
     private async ValueTask<CsvParser?> BeginAsync()
     {
+        if (_inUse is not null)
+        {
+            return await ParseBelowAsync(_inUse, null).ConfigureAwait(false);
+        }
+
+        CsvHeader? inherited = followed?.Header;
         char? chosen = separator;
         string? row;
         for (; (row = await text.TakeRowAsync().ConfigureAwait(false)) is not null; _linesAbove += 1 + row.Count(c => c == '\n'))
@@ -70,7 +91,7 @@ internal sealed class CsvRecordSource(CsvText text, RecordTemplate template, cha
             {
                 chosen ??= row[4]; // how Excel is told
             }
-            else if (_linesAbove + 1 >= headerLine && !IsEmptyOrRemark(row))
+            else if ((_linesAbove + 1 >= headerLine || inherited?.Fits(row) == true) && !IsEmptyOrRemark(row))
             {
                 break;
             }
@@ -78,7 +99,9 @@ internal sealed class CsvRecordSource(CsvText text, RecordTemplate template, cha
 
         if (row is null)
         {
-            return headerLine == 1 ? null : throw CliException.Usage($"--header-line {headerLine}: the input has {_linesAbove} lines");
+            return headerLine == 1 || followed is not null
+                ? null
+                : throw CliException.Usage($"--header-line {headerLine}: the input has {_linesAbove} lines");
         }
 
         if (row.StartsWith("PK\u0003\u0004", StringComparison.Ordinal))
@@ -86,21 +109,36 @@ internal sealed class CsvRecordSource(CsvText text, RecordTemplate template, cha
             throw CliException.Usage("the input is a workbook or a zip file, not CSV", "save it as CSV UTF-8");
         }
 
+        if (inherited?.IsLike(row) == false)
+        {
+            return await ParseBelowAsync(inherited, row).ConfigureAwait(false);
+        }
+
         chosen ??= CsvSeparator.Of(row);
         _isSeparatorUnknown = chosen is null;
-        text.Return(row);
+        _linesAbove += 1 + row.Count(c => c == '\n');
+        return await ParseBelowAsync(new CsvHeader(row, chosen ?? ',', IsInherited: false), null).ConfigureAwait(false);
+    }
+
+    /// <summary>Begins a parser with a header, and with the row below it when that is taken already.</summary>
+    private async ValueTask<CsvParser> ParseBelowAsync(CsvHeader header, string? row)
+    {
+        _linesAbove -= 1 + header.Row.Count(c => c == '\n'); // the parser counts these lines again
+        text.Return(row is null ? header.Row : $"{header.Row}\n{row}");
         _parser = new CsvParser(text, new CsvConfiguration(CultureInfo.InvariantCulture)
         {
-            Delimiter = (chosen ?? ',').ToString(),
+            Delimiter = header.Separator.ToString(),
             IgnoreBlankLines = false,
-            TrimOptions = IsSpaced(row, chosen ?? ',') ? TrimOptions.Trim : TrimOptions.None,
-            WhiteSpaceChars = chosen == ' ' ? [] : [' '],
+            TrimOptions = IsSpaced(header.Row, header.Separator) ? TrimOptions.Trim : TrimOptions.None,
+            WhiteSpaceChars = header.Separator == ' ' ? [] : [' '],
             BufferSize = 32 * 1024,
 
             // As in spreadsheets, a quote inside a cell that is not quoted is a character like others: 5" disk.
             BadDataFound = bad => _hasBadQuote |= bad.Field.StartsWith('"'),
         });
         TakeHeader((await NextRowAsync(_parser).ConfigureAwait(false))!);
+        _inUse = header;
+        followed?.Header = header;
         return _parser;
     }
 
@@ -133,7 +171,7 @@ internal sealed class CsvRecordSource(CsvText text, RecordTemplate template, cha
     {
         _line = _linesAbove + parser.RawRow + 1;
         _hasBadQuote = false;
-        text.BeginRow(_line);
+        text.BeginRow(parser.CharCount);
         if (!await parser.ReadAsync().ConfigureAwait(false))
         {
             return null;
@@ -186,9 +224,11 @@ internal sealed class CsvRecordSource(CsvText text, RecordTemplate template, cha
         }
     }
 
-    /// <summary>What is wrong before the first good row is wrong with the whole file.</summary>
+    /// <summary>What is wrong in the header is wrong with the whole file.</summary>
     private CliException Fault(string message, string hint) =>
-        _hasRows ? CliException.BadRecord(message, hint) : CliException.Usage(message, hint);
+        _inUse is not null || (_parser is null && followed?.Header is not null)
+            ? CliException.BadRecord(message, hint)
+            : CliException.Usage(message, hint);
 
     private ReadOnlyMemory<byte> Object(string[] cells)
     {

@@ -26,13 +26,16 @@ internal static class CsvSeparator
     /// <exception cref="CliException">It has as many of another.</exception>
     public static char? Of(string header)
     {
-        string bare = string.Concat(header.Split('"').Where((_, i) => i % 2 == 0));
+        string bare = Unquoted(header);
         (char Char, int Count)[] found = [.. Usual.Select(c => (c, Count: bare.AsSpan().Count(c))).OrderByDescending(f => f.Count)];
         return found[0].Count == 0 ? null
             : found[0].Count > found[1].Count ? found[0].Char
             : throw CliException.Usage(
                 $"the header has as many {Shown(found[0].Char)} as {Shown(found[1].Char)}", "say which stands between cells: --separator");
     }
+
+    /// <summary>What a row has outside quotes.</summary>
+    public static string Unquoted(string row) => string.Concat(row.Split('"').Where((_, i) => i % 2 == 0));
 
     /// <summary>In quotes, and visible.</summary>
     public static string Shown(char separator) => $"'{OutputText.Visible(separator.ToString())}'";

@@ -7,7 +7,7 @@ namespace LogBroker.Cli;
 /// The characters of CSV input, for the parser. It hands on what has arrived without waiting for more, so rows of a pipe or of a followed
 /// file are not held back. Its first lines can be looked at before the parser reads them. Not thread-safe.
 /// </summary>
-internal sealed class CsvText(Stream input, Encoding encoding) : TextReader
+internal sealed class CsvText(Stream input, Encoding encoding, int rowCharsMax = Limits.BatchBytesMax) : TextReader
 {
     /// <summary>Stands for bytes that the encoding does not have. It is no character, so no text has it.</summary>
     public const char Undecodable = '\uffff';
@@ -21,7 +21,8 @@ internal sealed class CsvText(Stream input, Encoding encoding) : TextReader
     private ReadOnlyMemory<char> _pending;
     private ReadOnlyMemory<char> _returned;
     private long _rowBeganAt;
-    private long _rowLine = 1;
+    private long _handedOn;
+    private bool _isInLongRow;
     private bool _isAtEnd;
     private bool _isAfterReturn;
 
@@ -31,16 +32,18 @@ internal sealed class CsvText(Stream input, Encoding encoding) : TextReader
     /// <summary>Ends a wait; the parser's calls have no token.</summary>
     public CancellationToken Cancellation { get; set; }
 
-    /// <summary>A row begins in this line: its limit counts from here.</summary>
-    public void BeginRow(long line) => (_rowBeganAt, _rowLine) = (BytesRead, line);
+    /// <summary>The parser begins a row behind so many characters: its limit counts from there.</summary>
+    public void BeginRow(long charsParsed) => _rowBeganAt = charsParsed;
 
     /// <summary>The next row as it stands there, without its line end; null at the end.</summary>
+    /// <exception cref="InvalidDataException">It is too long. The next read begins in the next line.</exception>
     public async ValueTask<string?> TakeRowAsync()
     {
         var row = new StringBuilder();
         bool isQuoted = false;
         while (await FillAsync().ConfigureAwait(false))
         {
+            CheckRoom(rowCharsMax - row.Length);
             char c = _pending.Span[0];
             _pending = _pending[1..];
             _isAfterReturn = c == '\r' && !isQuoted;
@@ -56,14 +59,31 @@ internal sealed class CsvText(Stream input, Encoding encoding) : TextReader
         return row.Length > 0 ? row.ToString() : null;
     }
 
-    /// <summary>Lets the parser begin with a row that was taken.</summary>
-    public void Return(string row) => _returned = (row + "\n").AsMemory();
+    /// <summary>Lets a new parser begin with these rows.</summary>
+    public void Return(string rows) => (_returned, _handedOn) = ((rows + "\n").AsMemory(), 0);
 
     /// <inheritdoc/>
-    public override async Task<int> ReadAsync(char[] buffer, int index, int count) =>
-        !_returned.IsEmpty ? Move(ref _returned, buffer.AsSpan(index, count))
-        : await FillAsync().ConfigureAwait(false) ? Move(ref _pending, buffer.AsSpan(index, count))
-        : 0;
+    /// <exception cref="InvalidDataException">The row is too long. The next read begins in the next line.</exception>
+    public override async Task<int> ReadAsync(char[] buffer, int index, int count)
+    {
+        // To the character, so that a later run counts the same rows however the input arrives.
+        int room = (int)Math.Min(count, _rowBeganAt + rowCharsMax - _handedOn);
+        CheckRoom(room);
+        int moved = !_returned.IsEmpty ? Move(ref _returned, buffer.AsSpan(index, room))
+            : await FillAsync().ConfigureAwait(false) ? Move(ref _pending, buffer.AsSpan(index, room))
+            : 0;
+        _handedOn += moved;
+        return moved;
+    }
+
+    private void CheckRoom(int room)
+    {
+        if (room <= 0)
+        {
+            _isInLongRow = true;
+            throw new InvalidDataException($"is longer than {HumanSize.Bytes(rowCharsMax)}");
+        }
+    }
 
     private static int Move(ref ReadOnlyMemory<char> from, Span<char> to)
     {
@@ -77,6 +97,13 @@ internal sealed class CsvText(Stream input, Encoding encoding) : TextReader
     {
         while (true)
         {
+            if (_isInLongRow)
+            {
+                int end = _pending.Span.IndexOfAny('\r', '\n');
+                (_isInLongRow, _isAfterReturn) = (end < 0, end >= 0 && _pending.Span[end] == '\r');
+                _pending = end < 0 ? default : _pending[(end + 1)..];
+            }
+
             if (_isAfterReturn && !_pending.IsEmpty)
             {
                 _isAfterReturn = false;
@@ -86,12 +113,6 @@ internal sealed class CsvText(Stream input, Encoding encoding) : TextReader
             if (!_pending.IsEmpty || _isAtEnd)
             {
                 return !_pending.IsEmpty;
-            }
-
-            if (BytesRead - _rowBeganAt > Limits.BatchBytesMax)
-            {
-                throw CliException.Usage(
-                    $"the row in line {_rowLine} is longer than {HumanSize.Bytes(Limits.BatchBytesMax)}", "is a quote not closed?");
             }
 
             // A terminal or pipe cannot be interrupted while it is read: abandon the read instead.

@@ -13,6 +13,9 @@ internal sealed record FileMark(long Bytes, string Hash)
 {
     private const int EndBytes = 1024;
 
+    /// <summary>Of a file that is empty or not there. Every file has these bytes.</summary>
+    public static FileMark Empty { get; } = new(0, Convert.ToHexStringLower(SHA256.HashData([])));
+
     /// <summary>The mark of the first bytes of a file; null when it has fewer.</summary>
     public static FileMark? Of(SafeFileHandle file, long bytes)
     {

@@ -11,7 +11,15 @@ namespace LogBroker.Cli;
 /// <param name="Records">How many of its records are done.</param>
 internal sealed partial record FollowState(string Topic, FileMark Mark, long Records)
 {
-    private const int BytesMax = 64 * 1024;
+    private const int BytesMax = 16 * 1024 * 1024;
+
+    /// <summary>With <c>--from end</c>: the records that end within so many bytes of the file are not sent.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public long OldBytes { get; init; }
+
+    /// <summary>With <c>-i csv</c>: what the rows are read by.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public CsvHeader? Header { get; init; }
 
     /// <summary>Reads it; null when the file is not there or empty.</summary>
     /// <exception cref="CliException">The file is something else, or is for another topic.</exception>
@@ -35,7 +43,8 @@ internal sealed partial record FollowState(string Topic, FileMark Mark, long Rec
             state = null;
         }
 
-        return state is not { Records: >= 0, Mark.Bytes: >= 0 } ? throw CliException.Usage($"--state: {path} is no state of produce", Way)
+        return state is not { Records: >= 0, Mark.Bytes: >= 0, OldBytes: >= 0, Header: not { Separator: '"' or '\r' or '\n' } }
+            ? throw CliException.Usage($"--state: {path} is no state of produce", Way)
             : state.Topic != topic ? throw CliException.Usage($"--state: {path} is for topic {ShownValue.Of(state.Topic)}", Way)
             : state;
     }

@@ -15,7 +15,6 @@ internal sealed class FollowedFile : InputStream
 
     private readonly CommandContext _context;
     private readonly string _path;
-    private readonly long _lengthAtFirst;
     private SafeFileHandle _file;
     private bool _isCopy;
     private bool _isOver;
@@ -25,21 +24,27 @@ internal sealed class FollowedFile : InputStream
     /// <param name="path">The name that is followed.</param>
     /// <param name="file">What is read; the stream closes it.</param>
     /// <param name="isText">True leaves out the zeros in front that a writer leaves when it keeps its place in a truncated file.</param>
-    public FollowedFile(CommandContext context, string path, SafeFileHandle file, bool isText)
+    /// <param name="oldBytes">So many are read before any other: see <see cref="IsBeyondOld"/>.</param>
+    public FollowedFile(CommandContext context, string path, SafeFileHandle file, bool isText, long oldBytes)
     {
         _context = context;
         _path = path;
         _file = file;
         _isInHole = isText;
-        _lengthAtFirst = RandomAccess.GetLength(file);
-        Mark = FileMark.Of(file, 0)!;
+        OldBytes = oldBytes;
     }
 
     /// <summary>What was read so far.</summary>
-    public FileMark Mark { get; private set; }
+    public FileMark Mark { get; private set; } = FileMark.Empty;
 
-    /// <summary>True from the first read that asks for more than the file had at first.</summary>
-    public bool IsBeyondFirstEnd { get; private set; }
+    /// <summary>What the file had when <c>--from end</c> began; else 0.</summary>
+    public long OldBytes { get; }
+
+    /// <summary>With <c>-i csv</c>: the header of the file before, until the reader finds one in this file.</summary>
+    public CsvHeader? Header { get; set; }
+
+    /// <summary>True from the first read that asks for more than <see cref="OldBytes"/>.</summary>
+    public bool IsBeyondOld { get; private set; }
 
     /// <summary>Opens a file so that others may write, rename and delete it; null when it is not there.</summary>
     public static SafeFileHandle? Open(string path)
@@ -82,8 +87,20 @@ internal sealed class FollowedFile : InputStream
     public string[] Overtakers() => _isCopy || !Mark.IsOf(_file) ? [] :
     [
         .. Beside(_path).Where(f => f.LastWriteTimeUtc > File.GetLastWriteTimeUtc(_file)).Select(f => f.Name)
-            .Where(name => name.Where(char.IsLetter).SequenceEqual(Path.GetFileName(_path).Where(char.IsLetter))).Order(),
+            .Where(name => IsNumbered(name, _path)).Order(),
     ];
+
+    /// <summary>Files with this name and a number or date, also compressed, that were written since a time. The oldest is first.</summary>
+    public static List<FileInfo> RotatedSince(string path, DateTime time) =>
+    [
+        .. Beside(path).Where(f => f.LastWriteTimeUtc >= time).OrderBy(f => f.LastWriteTimeUtc).Where(f =>
+            IsNumbered(f.Extension is ".gz" or ".bz2" or ".xz" or ".zst" or ".zip" ? f.Name[..^f.Extension.Length] : f.Name, path)),
+    ];
+
+    /// <summary>True for app.log.1 and app.log-20260214. False for app2.log, which may be another writer's.</summary>
+    public static bool IsSurelyRotated(string name, string path) =>
+        IsNumbered(name, path) && Path.GetFileName(path) is var own && name.StartsWith(own, StringComparison.Ordinal)
+        && name[own.Length] is '.' or '-';
 
     /// <summary>Waits until it is time to look at a file again.</summary>
     public static Task PauseAsync(CommandContext context, CancellationToken ct) => Task.Delay(LookEvery, context.Host.Time, ct);
@@ -94,8 +111,8 @@ internal sealed class FollowedFile : InputStream
         for (int looks = 0; !_isOver;)
         {
             cancellationToken.ThrowIfCancellationRequested();
-            IsBeyondFirstEnd |= Mark.Bytes >= _lengthAtFirst;
-            int wanted = IsBeyondFirstEnd ? buffer.Length : (int)Math.Min(buffer.Length, _lengthAtFirst - Mark.Bytes);
+            IsBeyondOld |= Mark.Bytes >= OldBytes;
+            int wanted = IsBeyondOld ? buffer.Length : (int)Math.Min(buffer.Length, OldBytes - Mark.Bytes);
             int read = RandomAccess.Read(_file, buffer.Span[..wanted], Mark.Bytes);
 
             // In this order: when the old mark still holds, the bytes and the new mark are of the same file.
@@ -115,7 +132,7 @@ internal sealed class FollowedFile : InputStream
             }
             else
             {
-                IsBeyondFirstEnd = true;
+                IsBeyondOld = true;
                 looks = HasSuccessor() ? looks + 1 : 0;
                 _isOver = _isCopy || looks > QuietLooks;
                 await PauseAsync(_context, cancellationToken).ConfigureAwait(false);
@@ -131,6 +148,9 @@ internal sealed class FollowedFile : InputStream
         _file.Dispose();
         base.Dispose(disposing);
     }
+
+    private static bool IsNumbered(string name, string path) =>
+        name.Where(char.IsLetter).SequenceEqual(Path.GetFileName(path).Where(char.IsLetter));
 
     private static IEnumerable<FileInfo> Beside(string path)
     {

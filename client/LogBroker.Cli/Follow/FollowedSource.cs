@@ -15,8 +15,8 @@ internal sealed class FollowedSource(CommandContext context, FollowPlan plan, Fu
     private IRecordSource? _records;
     private long _count;
     private long _skipped = plan.Skipped;
-    private bool _skipsToEnd;
-    private (FileMark? Mark, long Records) _taken;
+    private bool _hasGoodRecord;
+    private (FollowedFile? File, FileMark Mark, long Records, CsvHeader? Header) _taken;
     private FollowState? _saved;
 
     /// <inheritdoc/>
@@ -32,7 +32,10 @@ internal sealed class FollowedSource(CommandContext context, FollowPlan plan, Fu
         {
             lock (_lock)
             {
-                return _taken.Mark is { } mark ? new FollowState(plan.Topic, mark, _taken.Records) : null;
+                // A count alone, for --skip, does not say where the old records end.
+                return _taken.File is { } file && (file.IsBeyondOld || plan.StatePath is not null)
+                    ? new FollowState(plan.Topic, _taken.Mark, _taken.Records) { OldBytes = file.OldBytes, Header = _taken.Header }
+                    : null;
             }
         }
     }
@@ -42,7 +45,7 @@ internal sealed class FollowedSource(CommandContext context, FollowPlan plan, Fu
     {
         lock (_lock)
         {
-            _taken = (_file!.Mark, _count);
+            _taken = (_file, _file!.Mark, _count, _file.Header);
         }
     }
 
@@ -109,8 +112,8 @@ internal sealed class FollowedSource(CommandContext context, FollowPlan plan, Fu
                 context.Note($"warning: {plan.Path} may have been rotated more than once; not read: {string.Join(", ", missed)}");
             }
 
-            Use(await OpenAsync(ct).ConfigureAwait(false));
-            (_skipped, _skipsToEnd) = (0, false);
+            Use(await OpenAsync(ct).ConfigureAwait(false), 0, Inherited(_file.Header));
+            _skipped = 0;
             context.Note($"{plan.Path} begins anew");
             return null;
         }
@@ -120,46 +123,86 @@ internal sealed class FollowedSource(CommandContext context, FollowPlan plan, Fu
             return null;
         }
 
-        bool isOld = _skipsToEnd && !_file!.IsBeyondFirstEnd;
+        bool isOld = !_file!.IsBeyondOld;
         if (!isOld && fault is null)
         {
+            _hasGoodRecord = true;
             return record;
         }
 
         if (!isOld)
         {
-            context.Error($"{plan.Path}: left out: {fault!.Message}", null);
+            context.Error($"{plan.Path}: left out: {fault!.Message}", _hasGoodRecord ? null : fault.Hint);
         }
 
-        Taken();
+        // Until one record is good, an option may be wrong: the mended command must find these records again.
+        if (isOld || _hasGoodRecord)
+        {
+            Taken();
+        }
+
         return null;
     }
+
+    private static CsvHeader? Inherited(CsvHeader? header) => header is null ? null : header with { IsInherited = true };
 
     private async Task BeginAsync(CancellationToken ct)
     {
         FollowState? state = plan.StatePath is { } path ? FollowState.Load(path, plan.Topic) : null;
         SafeFileHandle? file = FollowedFile.Open(plan.Path);
-        _skipsToEnd = plan.BeginsAtEnd && state is null && file is not null;
-        if (state is not null && file is not null && state.Mark.IsOf(file))
+        if (state is null)
         {
-            _skipped = state.Records;
+            FileMark mark = (file is null ? null : FileMark.Of(file, RandomAccess.GetLength(file))) ?? FileMark.Empty;
+            state = new FollowState(plan.Topic, mark, 0) { OldBytes = plan.BeginsAtEnd ? mark.Bytes : 0 };
+            Keep(state); // a state that cannot be written is found before the first record
+            Use(file ?? await OpenAsync(ct).ConfigureAwait(false), state.OldBytes, null);
+            return;
         }
-        else if (state is { Mark.Bytes: > 0 } && FollowedFile.OpenRotated(plan.Path, state.Mark) is var (rotated, name))
+
+        bool isSame = state.Mark.Bytes > 0 && file is not null && state.Mark.IsOf(file);
+
+        // Without a record the mark is of nothing, or perhaps of a header alone, and fits the next file too.
+        bool isUnsure = state.Records == 0 && (isSame || state.Mark.Bytes == 0);
+        if ((isUnsure ? OpenRotatedSince(state.Mark) : isSame ? null : FollowedFile.OpenRotated(plan.Path, state.Mark))
+            is var (rotated, name))
         {
             context.Note($"{plan.Path} was rotated meanwhile; its rest is read from {name} first");
             file?.Dispose();
-            (file, _skipped) = (rotated, state.Records);
+            (file, isSame) = (rotated, true);
         }
-        else if (state is { Mark.Bytes: > 0 })
+
+        if (isSame)
+        {
+            _skipped = state.Records;
+            Use(file!, state.OldBytes, state.Header is { IsInherited: true } ? state.Header : null);
+            return;
+        }
+
+        if (state.Mark.Bytes > 0)
         {
             context.Note($"warning: the file that {plan.StatePath} is about is gone; what was added to it since the last run is not sent");
         }
 
-        Use(file ?? await OpenAsync(ct).ConfigureAwait(false));
-        if (state is null)
+        Use(file ?? await OpenAsync(ct).ConfigureAwait(false), 0, Inherited(state.Header));
+    }
+
+    /// <summary>Opens the first rotated file that was written since the state and fits the mark, and warns of the others.</summary>
+    private (SafeFileHandle File, string Name)? OpenRotatedSince(FileMark mark)
+    {
+        bool Fits(FileInfo other)
         {
-            Keep(new FollowState(plan.Topic, _file!.Mark, 0)); // a state that cannot be written is found before the first record
+            using SafeFileHandle? opened = FollowedFile.Open(other.FullName);
+            return opened is not null && mark.IsOf(opened);
         }
+
+        List<FileInfo> since = FollowedFile.RotatedSince(plan.Path, File.GetLastWriteTimeUtc(plan.StatePath!));
+        FileInfo? first = since.Find(f => FollowedFile.IsSurelyRotated(f.Name, plan.Path) && Fits(f));
+        if (since.Where(f => f != first).Select(f => f.Name).ToArray() is [_, ..] missed)
+        {
+            context.Note($"warning: {plan.Path} may have been rotated since the last run; not read: {string.Join(", ", missed)}");
+        }
+
+        return first is not null && FollowedFile.Open(first.FullName) is { } file ? (file, first.Name) : null;
     }
 
     private async Task<SafeFileHandle> OpenAsync(CancellationToken ct)
@@ -180,10 +223,10 @@ internal sealed class FollowedSource(CommandContext context, FollowPlan plan, Fu
         }
     }
 
-    private void Use(SafeFileHandle file)
+    private void Use(SafeFileHandle file, long oldBytes, CsvHeader? header)
     {
         _file?.Dispose();
-        _file = new FollowedFile(context, plan.Path, file, plan.IsText);
+        _file = new FollowedFile(context, plan.Path, file, plan.IsText, oldBytes) { Header = header };
         _records = read(_file);
         _count = 0;
     }

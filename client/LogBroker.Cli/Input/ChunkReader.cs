@@ -13,20 +13,35 @@ internal sealed class ChunkReader(Stream input, byte[] delimiter, int pieceBytes
     private int _searched;
     private int _end;
     private bool _isAtEnd;
+    private bool _isInLongPiece;
 
     /// <summary>Bytes of input consumed so far.</summary>
     public long BytesRead { get; private set; }
 
-    /// <summary>Pieces returned so far.</summary>
+    /// <summary>Pieces returned or refused so far.</summary>
     public long Count { get; private set; }
 
     /// <summary>The next piece without its delimiter, valid until the next call; null at the end.</summary>
-    /// <exception cref="CliException">A piece is longer than allowed.</exception>
+    /// <exception cref="CliException">A piece is longer than allowed. The next call goes on behind it.</exception>
     public async ValueTask<ReadOnlyMemory<byte>?> ReadAsync(CancellationToken ct)
     {
         while (true)
         {
             int found = _buffer.AsSpan(_searched, _end - _searched).IndexOf(delimiter);
+            if (_isInLongPiece)
+            {
+                int next = found >= 0 ? _searched + found + delimiter.Length
+                    : _isAtEnd ? _end
+                    : Math.Max(_start, _end - delimiter.Length + 1);
+                BytesRead += next - _start;
+                _start = _searched = next;
+                _isInLongPiece = found < 0;
+                if (!_isInLongPiece)
+                {
+                    continue;
+                }
+            }
+
             if (found >= 0)
             {
                 return Take(_searched + found, delimiter.Length);
@@ -58,8 +73,9 @@ internal sealed class ChunkReader(Stream input, byte[] delimiter, int pieceBytes
         int length = _end - _start;
         if (length > pieceBytesMax)
         {
-            throw CliException.Usage(
-                $"record {Count + 1}, at byte {BytesRead} of the input, is longer than {HumanSize.Bytes(pieceBytesMax)}",
+            _isInLongPiece = true;
+            throw CliException.BadRecord(
+                $"record {++Count}, at byte {BytesRead} of the input, is longer than {HumanSize.Bytes(pieceBytesMax)}",
                 "is -D the right delimiter?");
         }
 

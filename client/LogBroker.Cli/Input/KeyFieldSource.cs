@@ -25,7 +25,8 @@ internal sealed class KeyFieldSource(IRecordSource source, JsonField key, bool i
                 return record; // a tombstone of -i jsonl has no field, and keeps its key
             }
 
-            if (value.Span.IndexOfAnyExcept(" \t\r\n"u8) >= 0)
+            // With -i jsonl an empty value is no empty line.
+            if (source is not DelimitedRecordSource || value.Span.IndexOfAnyExcept(" \t\r\n"u8) >= 0)
             {
                 return record with { Key = KeyOf(value.Span), Value = isTombstone ? null : record.Value };
             }

@@ -40,6 +40,35 @@ public sealed class CliCopyTests(CliBroker broker)
     }
 
     [Fact]
+    public async Task After_a_time_the_next_copy_begins_at_that_time()
+    {
+        string topic = await MixedTopic();
+        CliRun first = (await broker.Run("topic", "copy", topic, topic + "-copy", "--until", "@3", "-o", "json")).MustSucceed();
+        Assert.DoesNotContain("nextFrom", first.Output);
+        string from = first.Error.Split("--from ")[^1].Trim();
+        CliRun second = (await broker.Run("topic", "copy", topic, topic + "-copy", "-y", "--from", from, "-o", "json")).MustSucceed();
+        Assert.Contains("0=2,1=0,2=2", second.Output);
+        Assert.Equal(await Records(topic), await Records(topic + "-copy"));
+        CliRun toOffset = await broker.Run("topic", "copy", topic, topic + "-first", "-p", "0,2", "--until", "1", "-o", "json");
+        Assert.Contains("0=1,2=1", toOffset.Output);
+    }
+
+    [Fact]
+    public async Task The_command_that_goes_on_between_two_times_keeps_both()
+    {
+        string topic = await broker.NewTopic();
+        string target = await broker.NewTopic();
+        (int Time, int Bytes)[] records = [(2000, 1), (9000, 1), (2500, 5000), (1000, 1), (3000, 1)];
+        IEnumerable<string> lines = records.Select(r => $$"""{"timestampMs":{{r.Time}},"value":"{{new string('x', r.Bytes)}}"}""");
+        (await broker.RunWith(string.Join('\n', lines), "produce", topic, "-i", "jsonl")).MustSucceed();
+        (await broker.Run("topic", "create", target + "-small", "-p", "1", "-c", "max.message.bytes=1000")).MustSucceed();
+        CliRun first = await broker.Run("topic", "copy", topic, target + "-small", "--from", "@2", "--until", "@4");
+        string[] range = first.Error.Split("--from ")[^1].Trim().Split(' ');
+        (await broker.Run(["topic", "copy", topic, target, "--from", .. range])).MustSucceed();
+        Assert.Equal(["2500", "3000"], Lines(await broker.Run("consume", target, "-f", "%T")));
+    }
+
+    [Fact]
     public async Task The_command_after_Ctrl_C_copies_the_rest_once()
     {
         string topic = await broker.NewTopic(3);

@@ -1,4 +1,5 @@
 using System.Text;
+using LogBroker.Cli;
 
 namespace LogBroker.EndToEnd.Tests.Cli;
 
@@ -97,6 +98,39 @@ public sealed class CliCsvTests(CliBroker broker)
         Assert.Contains("record 1 is no JSON object", (await broker.RunWith("{\"a\":", "produce", topic, "--key-field", "id")).Error);
         Assert.Equal(
             $"é {Value}\n5.0 {Value}\ntrue {Value}\n0 \n", (await broker.Run("consume", topic, "-K", " ")).Output);
+    }
+
+    [Fact]
+    public async Task An_empty_value_of_jsonl_is_no_empty_line()
+    {
+        string topic = await broker.NewTopic();
+        CliRun run = await broker.RunWith("""{"key":"k","value":""}""", "produce", topic, "-i", "jsonl", "--key-field", "id");
+        Assert.Contains("record 1 is no JSON object", run.Error);
+        Assert.Equal(2, run.ExitCode);
+    }
+
+    [Fact]
+    public async Task Reading_goes_on_behind_a_row_or_line_that_is_too_long()
+    {
+        byte[] file = Encoding.UTF8.GetBytes($"id,n\r\n1,{new string('x', 300_000)}\r\n2,b\r\nbroken\r\n");
+        CancellationToken ct = TestContext.Current.CancellationToken;
+        var rows = new CsvRecordSource(new CsvText(new MemoryStream(file), Encoding.UTF8, rowCharsMax: 1000), new(), null, 1);
+        var lines = new ChunkReader(new MemoryStream(file), "\r\n"u8.ToArray(), pieceBytesMax: 1000);
+        static async Task LeftOut(string message, Task reading)
+        {
+            CliException fault = await Assert.ThrowsAsync<CliException>(() => reading);
+            Assert.Contains(message, fault.Message);
+            Assert.True(fault.IsOfOneRecord);
+        }
+
+        await LeftOut("the row in line 2 is longer", rows.ReadAsync(ct).AsTask());
+        Assert.Equal("""{"id":"2","n":"b"}"""u8.ToArray(), (await rows.ReadAsync(ct))?.Value?.ToArray());
+        await LeftOut("line 4 has 1 cell", rows.ReadAsync(ct).AsTask());
+
+        await lines.ReadAsync(ct);
+        await LeftOut("record 2, at byte 6", lines.ReadAsync(ct).AsTask());
+        Assert.Equal("2,b"u8.ToArray(), (await lines.ReadAsync(ct))?.ToArray());
+        Assert.Equal(3, lines.Count);
     }
 
     private Task<CliRun> Produce(string topic, byte[] file, string[] options) =>

@@ -1,3 +1,6 @@
+using System.Text.RegularExpressions;
+using LogBroker.Cli;
+
 namespace LogBroker.EndToEnd.Tests.Cli;
 
 /// <summary><c>produce --follow</c>, with what writers and logrotate do to a file.</summary>
@@ -10,6 +13,8 @@ public sealed class CliFollowTests(CliBroker broker) : IAsyncLifetime
     private string _topic = "";
 
     private string Log => _directory.File("app.log");
+
+    private string State => _directory.File("app.state");
 
     public async ValueTask InitializeAsync() => _topic = await broker.NewTopic();
 
@@ -51,7 +56,7 @@ public sealed class CliFollowTests(CliBroker broker) : IAsyncLifetime
     [Fact]
     public async Task A_state_goes_on_in_a_file_that_was_rotated_meanwhile()
     {
-        string[] options = ["--state", _directory.File("app.state"), "-i", "csv", "--key-field", "id"];
+        string[] options = ["--state", State, "-i", "csv", "--key-field", "id"];
         File.WriteAllText(Log, "id,n\n1,a\nbroken\n2,b\n");
         Follow(options);
         await Arrived("1 2", "%k");
@@ -73,13 +78,103 @@ public sealed class CliFollowTests(CliBroker broker) : IAsyncLifetime
     [Fact]
     public async Task From_the_end_only_lines_that_end_later_are_sent()
     {
-        string state = _directory.File("app.state");
         File.WriteAllText(Log, "old\nne");
-        Follow("--from", "end", "--state", state);
-        await Wait.UntilAsync(() => File.Exists(state));
+        Follow("--from", "end", "--state", State);
+        await Wait.UntilAsync(() => File.Exists(State));
         File.AppendAllText(Log, "w\n");
         await Arrived("new");
-        await Wait.UntilAsync(() => File.ReadAllText(state).Contains("\"records\":2", StringComparison.Ordinal));
+        await Wait.UntilAsync(() => File.ReadAllText(State).Contains("\"records\":2", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task The_header_outlives_truncation_and_restarts()
+    {
+        string[] options = ["--state", State, "-i", "csv", "--key-field", "id"];
+        File.WriteAllText(Log, "id;n\nbroken\n1;a\n");
+        Follow(options);
+        await Arrived("1", "%k");
+        File.WriteAllText(Log, "2;b,c,d\n");
+        await Arrived("1 2", "%k");
+        Assert.Contains("left out: line 2 has 1 cell", (await Interrupt()).Error);
+
+        File.AppendAllText(Log, "broken\n3;c\n");
+        Follow(options);
+        await Arrived("1 2 3", "%k");
+        Assert.Contains("left out: line 2 has 1 cell", (await Interrupt()).Error);
+
+        File.WriteAllText(Log, "4;d\n");
+        Follow(options);
+        await Arrived("1 2 3 4", "%k");
+        File.WriteAllText(Log, "n,more,id\ne,f,5\n");
+        await Arrived("1 2 3 4 5", "%k");
+    }
+
+    [Fact]
+    public async Task A_mistyped_key_leaves_the_records_for_the_mended_command()
+    {
+        File.WriteAllText(Log, "1:a\n2:b\n");
+        var errors = new StringWriter();
+        TextWriter shared = TextWriter.Synchronized(errors);
+        var host = new CliHost
+        {
+            Stdout = Stream.Null,
+            Stderr = shared,
+            Stdin = Stream.Null,
+            Environment = broker.Environment.GetValueOrDefault,
+        };
+        async Task<CliRun> Mistyped() =>
+            new((int)await CliApp.RunAsync(["produce", _topic, "-F", Log, "--state", State, "-K", ";"], host, _interrupted.Token), "", "");
+
+        _running = Mistyped();
+        await Wait.UntilAsync(() =>
+        {
+            lock (shared)
+            {
+                return errors.ToString().Contains("left out: record 2", StringComparison.Ordinal);
+            }
+        });
+        await Interrupt();
+        File.AppendAllText(Log, "3:c\n");
+        Follow("--state", State, "-K", ":");
+        await Arrived("a");
+        await Arrived("a b c");
+    }
+
+    [Fact]
+    public async Task The_first_state_knows_where_the_old_lines_end()
+    {
+        File.WriteAllText(Log, "old\nolder\n");
+        Follow("--from", "end", "--state", State);
+        await Wait.UntilAsync(() => File.Exists(State));
+        await Interrupt();
+
+        // As after a stop behind the first old line.
+        File.WriteAllText(State, Regex.Replace(File.ReadAllText(State), "\"records\":[0-9]+", "\"records\":1"));
+        File.AppendAllText(Log, "new\n");
+        Follow("--from", "end", "--state", State);
+        await Arrived("new");
+    }
+
+    [Theory]
+    [InlineData("", "lines", "1", "2")]
+    [InlineData("n\n", "csv", """{"n":"1"}""", """{"n":"2"}""")]
+    public async Task A_file_that_had_no_record_is_found_after_rotation(string header, string input, string first, string second)
+    {
+        File.WriteAllText(Log + ".9", "old\n");
+        File.SetLastWriteTimeUtc(Log + ".9", DateTime.UnixEpoch);
+        File.WriteAllText(Log, header);
+        Follow("--state", State, "-i", input);
+        await Wait.UntilAsync(() => File.Exists(State));
+        await Interrupt();
+
+        File.WriteAllText(Log + ".2.gz", "compressed\n");
+        File.AppendAllText(Log, "1\n");
+        File.Move(Log, Log + ".1");
+        File.WriteAllText(Log, header + "2\n");
+        Follow("--state", State, "-i", input);
+        await Arrived(first);
+        await Arrived($"{first} {second}");
+        Assert.Contains("not read: app.log.2.gz\n", (await Interrupt()).Error);
     }
 
     [Fact]
