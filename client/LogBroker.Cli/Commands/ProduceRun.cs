@@ -96,7 +96,9 @@ internal sealed class ProduceRun(
 
     private void Answered(FollowState? place)
     {
-        _followed!.Keep(_tally.HasStopped ? null : place);
+        // When the broker has refused all, the command is more likely wrong than the records: they stay for the mended one.
+        bool areAllRefused = _tally.Summary() is { Acknowledged: 0, Failed: > 0 };
+        _followed!.Keep(_tally.HasStopped || areAllRefused ? null : place);
         _tally.FlushReceipts();
     }
 

@@ -109,9 +109,13 @@ public sealed class CliFollowTests(CliBroker broker) : IAsyncLifetime
         await Arrived("1 2 3 4 5", "%k");
     }
 
-    [Fact]
-    public async Task A_mistyped_key_leaves_the_records_for_the_mended_command()
+    [Theory]
+    [InlineData("left out: record 2", "-K", ";")]
+    [InlineData("left out: ")]
+    public async Task A_mistyped_or_forgotten_key_leaves_the_records_for_the_mended_command(string said, params string[] key)
     {
+        _topic += "-compacted";
+        Assert.Equal(0, (await broker.Run("topic", "create", _topic, "-p", "1", "-c", "cleanup.policy=compact")).ExitCode);
         File.WriteAllText(Log, "1:a\n2:b\n");
         var errors = new StringWriter();
         TextWriter shared = TextWriter.Synchronized(errors);
@@ -123,14 +127,14 @@ public sealed class CliFollowTests(CliBroker broker) : IAsyncLifetime
             Environment = broker.Environment.GetValueOrDefault,
         };
         async Task<CliRun> Mistyped() =>
-            new((int)await CliApp.RunAsync(["produce", _topic, "-F", Log, "--state", State, "-K", ";"], host, _interrupted.Token), "", "");
+            new((int)await CliApp.RunAsync(["produce", _topic, "-F", Log, "--state", State, .. key], host, _interrupted.Token), "", "");
 
         _running = Mistyped();
         await Wait.UntilAsync(() =>
         {
             lock (shared)
             {
-                return errors.ToString().Contains("left out: record 2", StringComparison.Ordinal);
+                return errors.ToString().Contains(said, StringComparison.Ordinal);
             }
         });
         await Interrupt();
