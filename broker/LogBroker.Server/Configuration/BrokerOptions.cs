@@ -173,7 +173,7 @@ internal sealed record BrokerOptions
         }
 
         if (config.Text(ConfigTable.NodeHost).Length == 0
-            && bound.Any(e => e.Address.Equals(IPAddress.Any) || e.Address.Equals(IPAddress.IPv6Any)))
+            && bound.Any(e => HostPort.IsEveryInterface(e.Address)))
         {
             faults.Add(config.Fault(listen, "is a wildcard, which cannot be told to clients",
                 $"say with {key.ShortFlag} HOST:PORT what they shall connect to"));

@@ -10,8 +10,10 @@ namespace LogBroker.Server;
 internal readonly record struct HostPort(string Host, int Port)
 {
     /// <summary>True for an address that means "every interface".</summary>
-    public bool IsWildcard => Host is "*" or "+" || (IPAddress.TryParse(Host, out var address)
-        && (address.Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any)));
+    public bool IsWildcard => Host is "*" or "+" || (IPAddress.TryParse(Host, out var address) && IsEveryInterface(address));
+
+    /// <summary>The same for an address that is resolved or bound.</summary>
+    public static bool IsEveryInterface(IPAddress address) => address.Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any);
 
     /// <summary>Reads it; false when a part is missing or the port is no port.</summary>
     public static bool TryParse(string text, out HostPort value)

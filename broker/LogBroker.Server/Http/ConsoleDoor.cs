@@ -22,8 +22,7 @@ internal sealed class ConsoleDoor(BrokerOptions options, Gatekeeper gate, ILogge
     /// <summary>For the log: "at" and the address to open, or "off". A wildcard is no address, so the clients' host stands in.</summary>
     public static string PlaceOf(BrokerOptions options, string advertised, IPEndPoint http)
     {
-        bool isWildcard = http.Address.Equals(IPAddress.Any) || http.Address.Equals(IPAddress.IPv6Any);
-        string address = isWildcard ? $"{advertised[..advertised.LastIndexOf(':')]}:{http.Port}" : $"{http}";
+        string address = HostPort.IsEveryInterface(http.Address) ? $"{new HostPort(HostPort.HostOf(advertised), http.Port)}" : $"{http}";
         string scheme = options.Security.EncryptsClients ? Uri.UriSchemeHttps : Uri.UriSchemeHttp;
         return ConsoleKeys.IsOn(options) ? $"at {scheme}://{address}"
             : options.Config.Number(ConsoleKeys.Enabled) == 0 ? "off"

@@ -41,7 +41,7 @@ internal sealed class ConsoleHost(BrokerOptions options, Gatekeeper gate, Func<T
             return new NodeEndpoint(advertised, advertised, UsesTls: true, OwnAuthority());
         }
 
-        bool isWildcard = bound.Address.Equals(IPAddress.Any) || bound.Address.Equals(IPAddress.IPv6Any);
+        bool isWildcard = HostPort.IsEveryInterface(bound.Address);
         return new NodeEndpoint(advertised, $"{(isWildcard ? new IPEndPoint(IPAddress.Loopback, bound.Port) : bound)}", false, null);
     }
 

@@ -147,14 +147,7 @@ internal static class ConsumeCommand
                 stdout,
                 Escapes.Delimiter(delimiter ?? "\\n", "-D"),
                 keyDelimiter is null ? null : Escapes.Delimiter(keyDelimiter, "-K"))
-            : context.Format switch
-            {
-                OutputFormat.Json => new JsonRecordSink(stdout, isDocument: true),
-                OutputFormat.Jsonl => new JsonRecordSink(stdout, isDocument: false),
-                OutputFormat.Tsv => new TsvRecordSink(stdout),
-                OutputFormat.Csv => new CsvRecordSink(context),
-                _ => new TableRecordSink(context.Host, showsTopic),
-            };
+            : RecordSink.For(context, showsTopic);
     }
 
     /// <summary>What may stand on the command line.</summary>

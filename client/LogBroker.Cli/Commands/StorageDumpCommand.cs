@@ -50,14 +50,7 @@ internal static class StorageDumpCommand
 
     private static RecordSink RecordSinkFor(CommandContext context, string? format) => format is not null
         ? new FormattedRecordSink(context.Host.Stdout, RecordFormat.Parse(format))
-        : context.Format switch
-        {
-            OutputFormat.Json => new JsonRecordSink(context.Host.Stdout, isDocument: true),
-            OutputFormat.Jsonl => new JsonRecordSink(context.Host.Stdout, isDocument: false),
-            OutputFormat.Tsv => new TsvRecordSink(context.Host.Stdout),
-            OutputFormat.Csv => new CsvRecordSink(context),
-            _ => new TableRecordSink(context.Host, showsTopic: true),
-        };
+        : RecordSink.For(context, showsTopic: true);
 
     private static IEnumerable<(StoragePlace Place, string File)> Files(CommandContext context, StorageFilter filter, string path)
     {

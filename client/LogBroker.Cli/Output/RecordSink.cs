@@ -18,6 +18,16 @@ internal abstract class RecordSink(Stream stdout)
     /// <summary>Records taken so far.</summary>
     public long Count { get; private set; }
 
+    /// <summary>The sink of the command's output format. A table names each record's topic when asked to.</summary>
+    public static RecordSink For(CommandContext context, bool showsTopic) => context.Format switch
+    {
+        OutputFormat.Json => new JsonRecordSink(context.Host.Stdout, isDocument: true),
+        OutputFormat.Jsonl => new JsonRecordSink(context.Host.Stdout, isDocument: false),
+        OutputFormat.Tsv => new TsvRecordSink(context.Host.Stdout),
+        OutputFormat.Csv => new CsvRecordSink(context),
+        _ => new TableRecordSink(context.Host, showsTopic),
+    };
+
     /// <summary>Takes a record; its bytes are copied before this returns.</summary>
     public void Write(in ShownRecord record)
     {

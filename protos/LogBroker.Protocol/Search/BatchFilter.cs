@@ -167,6 +167,6 @@ public sealed class BatchFilter(IRecordMatcher matcher, RecordRange range, Func<
         BinaryPrimitives.WriteInt32BigEndian(batch[BatchHeader.BatchLengthAt..], batch.Length - BatchHeader.LengthPrefixBytes);
         BinaryPrimitives.WriteUInt16BigEndian(batch[BatchHeader.AttributesAt..], (ushort)attributes);
         BinaryPrimitives.WriteInt32BigEndian(batch[BatchHeader.RecordsCountAt..], recordsCount);
-        BinaryPrimitives.WriteUInt32BigEndian(batch[BatchHeader.CrcAt..], Crc32C.Compute(batch[BatchHeader.CrcCoverageAt..]));
+        BatchHeader.StampCrc(batch);
     }
 }
