@@ -20,12 +20,18 @@ public enum ClusterFeature
 
     /// <summary>Users, access rules and quotas: records of kind 10 in the metadata log, at which a node of 0.1.0 would stop.</summary>
     Access,
+
+    /// <summary>
+    /// Changes of nodes and voters: epoch rows with lists, which a node of 0.1.0 would take for damage, and their records in the metadata
+    /// log (R44).
+    /// </summary>
+    Membership,
 }
 
 /// <summary>The names of features in the metadata and between nodes: they never change.</summary>
 public static class ClusterFeatureName
 {
-    private static readonly string[] Names = ["codecs", "classic-groups", "access"];
+    private static readonly string[] Names = ["codecs", "classic-groups", "access", "membership"];
 
     /// <summary>The features that this version reads.</summary>
     public static IReadOnlyList<ClusterFeature> All { get; } = [.. Names.Select((_, at) => (ClusterFeature)at)];

@@ -49,7 +49,11 @@ public sealed record FetchRequest(
     long SeenRound,
     bool IsReadmitted,
     bool WantsItems,
-    Offset LogStart = default) : RaftMessage(Epoch);
+    Offset LogStart = default) : RaftMessage(Epoch)
+{
+    /// <summary>The change number of the wish that the replica was made for (R37, R38).</summary>
+    public long MadeFor { get; init; } = VoterLists.NoChange;
+}
 
 /// <summary>What a <see cref="FetchResult"/> says.</summary>
 public enum FetchOutcome
@@ -90,7 +94,11 @@ public sealed record FetchResult(
     Offset HighWatermark,
     Offset LogStart,
     bool Readmit,
-    NodeId Leader) : RaftMessage(Epoch);
+    NodeId Leader) : RaftMessage(Epoch)
+{
+    /// <summary>With <see cref="FetchOutcome.Reset"/>: the lists of the epoch that <see cref="Target"/> names, if it has any (R31).</summary>
+    public VoterLists? TargetLists { get; init; }
+}
 
 /// <summary>The sender gives up its leadership; the first of <paramref name="Successors"/> campaigns at once (R18).</summary>
 public sealed record EndEpoch(Epoch Epoch, IReadOnlyList<NodeId> Successors) : RaftMessage(Epoch);

@@ -22,6 +22,9 @@ public readonly record struct EpochRow(Epoch Epoch, Offset Start)
     /// <summary>Size in bytes.</summary>
     public const int Bytes = BatchHeader.Bytes;
 
+    /// <summary>Who votes from this row on; null while the voters are those of the forming (R31).</summary>
+    public VoterLists? Lists { get; init; }
+
     /// <summary>Writes the row, restated or not, into the first <see cref="Bytes"/> bytes of <paramref name="destination"/>.</summary>
     public void WriteTo(Span<byte> destination)
     {

@@ -1,4 +1,5 @@
 using System.Collections.Frozen;
+using System.Collections.Immutable;
 using LogBroker.Protocol;
 using LogBroker.Storage;
 
@@ -26,6 +27,16 @@ public sealed record TopicInfo(
 
     /// <summary>The voters of a partition; empty where a node alone holds all.</summary>
     public IReadOnlyList<FormedVoter> VotersOf(int partition) => partition < Placements.Count ? Placements[partition].Voters : [];
+
+    /// <summary>Wishes and outcomes, of those partitions that ever had a wish.</summary>
+    public ImmutableDictionary<int, PartitionWishes> Wishes { get; init; } = ImmutableDictionary<int, PartitionWishes>.Empty;
+
+    /// <summary>Who has a replica of a partition: the last outcome, or else the voters of its forming.</summary>
+    public VoterWish OutcomeOf(int partition) =>
+        Wishes.GetValueOrDefault(partition)?.Outcome ?? new VoterWish([.. VotersOf(partition).Select(v => v.Node)], VoterLists.NoChange);
+
+    /// <summary>The newest wish that has no outcome yet, or null.</summary>
+    public VoterWish? WishOf(int partition) => Wishes.GetValueOrDefault(partition) is { Open: [.., var newest] } ? newest : null;
 
     /// <summary>True for the broker's own topics.</summary>
     public bool IsInternal => TopicName.IsInternal(Name);

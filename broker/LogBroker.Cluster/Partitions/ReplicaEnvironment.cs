@@ -31,6 +31,9 @@ internal sealed class ReplicaEnvironment(TimeProvider time)
     /// <summary>HOST:PORT that clients are told of a node, or null while it is not known.</summary>
     public Func<NodeId, string?> ClientAddressOf { get; set; } = static _ => null;
 
+    /// <summary>Most bytes a second that this node sends to learners, and that its own learners fetch; 0 for no limit.</summary>
+    public Func<long> MoveBytesPerSecond { get; set; } = static () => 0;
+
     /// <summary>Views of compacted partitions that are read by key.</summary>
     public required TableHome Tables { get; init; }
 

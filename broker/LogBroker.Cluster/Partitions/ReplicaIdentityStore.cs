@@ -4,7 +4,10 @@ using LogBroker.Storage;
 namespace LogBroker.Cluster;
 
 /// <summary>Which disk a replica speaks for, and whether it has a vote there (R22 to R25).</summary>
-internal readonly record struct ReplicaIdentity(DirectoryId Directory, bool IsReadmitted);
+/// <param name="Directory">The disk.</param>
+/// <param name="IsReadmitted">True when it has a vote.</param>
+/// <param name="MadeFor">The change number of the wish that it was made for, or that kept it (R37, R39).</param>
+internal readonly record struct ReplicaIdentity(DirectoryId Directory, bool IsReadmitted, long MadeFor = VoterLists.NoChange);
 
 /// <summary>
 /// The identity of a replica in the state store, where it differs from what the forming of its partition says: after a readmission, and
