@@ -264,6 +264,9 @@ public static class ErrorCatalogue
         new(ErrorCode.UnknownUser, "UNKNOWN_USER", CanonicalStatus.NotFound, false, ExitCode.NotFound,
             "No user of this name has a password.",
             "Check the name."),
+        new(ErrorCode.NodeHasReplicas, "NODE_HAS_REPLICAS", CanonicalStatus.FailedPrecondition, false, ExitCode.Conflict,
+            "The node still has replicas, so it was not removed.",
+            "Have its replicas moved to the other nodes, or replace it by a new node."),
     ];
 
     private static readonly FrozenDictionary<ErrorCode, ErrorCatalogueEntry> ByCode = Entries.ToFrozenDictionary(e => e.Code);

@@ -176,4 +176,7 @@ public enum ErrorCode
 
     /// <summary>No user of this name has a password.</summary>
     UnknownUser = 92,
+
+    /// <summary>The node still has replicas, so it was not removed.</summary>
+    NodeHasReplicas = 100,
 }

@@ -53,7 +53,7 @@ internal static class KafkaErrors
         ErrorCode.Busy => KafkaError.NotEnoughReplicas,
         ErrorCode.DiskFull or ErrorCode.PartitionQuarantined => KafkaError.KafkaStorageError,
         ErrorCode.Timeout or ErrorCode.OutcomeUnknown => KafkaError.RequestTimedOut,
-        ErrorCode.InvalidArgument => KafkaError.InvalidRequest,
+        ErrorCode.InvalidArgument or ErrorCode.NodeHasReplicas => KafkaError.InvalidRequest,
         _ => KafkaError.Unknown,
     };
 
