@@ -44,10 +44,20 @@ internal static class CallRights
         TransferLeaderRequest r => caller.CheckCluster(Alter) ?? caller.CheckTopic(Describe, r.Topic),
         SetNodeDrainingRequest or SetUserRequest or DeleteUserRequest => caller.CheckCluster(Alter),
         CreateAclsRequest or DeleteAclsRequest => caller.CheckCluster(Alter),
-        AlterQuotaRequest => caller.CheckCluster(AlterConfigs),
+        AlterQuotaRequest or ThrottleMovesRequest => caller.CheckCluster(AlterConfigs),
+
+        AddNodeRequest or RemoveNodeRequest or ReplaceNodeRequest => caller.CheckCluster(Alter),
+        PlanMovesRequest r => caller.CheckCluster(Describe) ?? CheckKnown(caller, r.Topics),
+        ReassignRequest r => caller.CheckCluster(Alter) ?? CheckKnown(caller, r.Partitions.Select(p => p.Topic)),
+        CancelMovesRequest r => caller.CheckCluster(Alter) ?? CheckKnown(caller, r.Partitions.Select(p => p.Topic)),
+        ListMovesRequest => caller.CheckCluster(Describe),
 
         // The lists leave out what the caller may not see.
         ListTopicsRequest or ListGroupsRequest or WhoAmIRequest => null,
         _ => throw new InvalidOperationException($"{request.GetType().Name} has no row in {nameof(CallRights)}"),
     };
+
+    /// <summary>Plans name the broker's own topics to everybody, so these can be handed back without a right on them.</summary>
+    private static BrokerError? CheckKnown(Caller caller, IEnumerable<string> topics) =>
+        caller.CheckTopics(Describe, topics.Where(topic => !TopicName.IsInternal(topic)));
 }

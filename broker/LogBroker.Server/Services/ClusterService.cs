@@ -27,6 +27,7 @@ internal sealed class ClusterService(IBroker broker, NodeFacts facts)
         table.Unary<ListClusterPartitionsRequest, ListClusterPartitionsResponse>(nameof(ListClusterPartitions), ListClusterPartitions);
         table.Unary<TransferLeaderRequest, TransferLeaderResponse>(nameof(TransferLeader), TransferLeader);
         table.Unary<SetNodeDrainingRequest, SetNodeDrainingResponse>(nameof(SetNodeDraining), SetNodeDraining);
+        new MoveMethods(broker, _recent).AddTo(table);
     }
 
     private Task<GetMetadataResponse> GetMetadata(GetMetadataRequest request, ServerCallContext context)

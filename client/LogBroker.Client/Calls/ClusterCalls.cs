@@ -5,6 +5,8 @@ namespace LogBroker.Client;
 /// <summary>The calls of the service Cluster, in the client's own types. Thread-safe.</summary>
 internal sealed partial class ClusterCalls(BrokerCalls calls)
 {
+    public MoveCalls Moves { get; } = new(calls);
+
     public async Task<ClusterStatus> GetStatusAsync(CancellationToken cancellation)
     {
         (GetStatusResponse status, _) = await calls.AskAsync(

@@ -1,0 +1,101 @@
+using Grpc.Core;
+using LogBroker.Cluster;
+using LogBroker.Protocol;
+using LogBroker.Protocol.V1;
+
+namespace LogBroker.Server;
+
+/// <summary>The methods of logbroker.v1.Cluster that change its nodes and move replicas: translates only.</summary>
+internal sealed class MoveMethods(IBroker broker, RecentDescription recent)
+{
+    /// <summary>Offers the methods.</summary>
+    public void AddTo(ServiceTable table)
+    {
+        table.Unary<AddNodeRequest, AddNodeResponse>(nameof(AddNode), AddNode);
+        table.Unary<RemoveNodeRequest, MovePlanInfo>(nameof(RemoveNode), RemoveNode);
+        table.Unary<ReplaceNodeRequest, MovePlanInfo>(nameof(ReplaceNode), ReplaceNode);
+        table.Unary<PlanMovesRequest, MovePlanInfo>(nameof(PlanMoves), PlanMoves);
+        table.Unary<ReassignRequest, MovePlanInfo>(nameof(Reassign), Reassign);
+        table.Unary<CancelMovesRequest, MovePlanInfo>(nameof(CancelMoves), CancelMoves);
+        table.Unary<ThrottleMovesRequest, ThrottleMovesResponse>(nameof(ThrottleMoves), ThrottleMoves);
+        table.Unary<ListMovesRequest, ListMovesResponse>(nameof(ListMoves), ListMoves);
+    }
+
+    private static MovePlanInfo Answer(ServerCallContext context, Result<MovePlan> plan) =>
+        plan.IsOk ? MoveMessages.ToInfo(plan.Value, context.Caller) : ErrorMap.Refuse<MovePlanInfo>(context, plan.Error);
+
+    private static BrokerError? NoNode(string field, int id) => ErrorMap.OutOfRange(field, id, 1, int.MaxValue);
+
+    private AuditedMoves MovesOf(ServerCallContext context) => new(broker.Moves, context.Caller, context.CancellationToken);
+
+    private async Task<AddNodeResponse> AddNode(AddNodeRequest request, ServerCallContext context)
+    {
+        var error = NoNode("node_id", request.NodeId) ?? await MovesOf(context).AddNode(new NodeId(request.NodeId), request.PeerAddress);
+        return error is null ? new AddNodeResponse() : ErrorMap.Refuse<AddNodeResponse>(context, error);
+    }
+
+    private async Task<MovePlanInfo> RemoveNode(RemoveNodeRequest request, ServerCallContext context) =>
+        NoNode("node_id", request.NodeId) is { } error
+            ? Answer(context, error)
+            : Answer(context, await MovesOf(context).RemoveNode(new NodeId(request.NodeId), request.MoveReplicas, request.ValidateOnly));
+
+    private async Task<MovePlanInfo> ReplaceNode(ReplaceNodeRequest request, ServerCallContext context) =>
+        (NoNode("node_id", request.NodeId) ?? NoNode("by_node_id", request.ByNodeId)) is { } error
+            ? Answer(context, error)
+            : Answer(
+                context,
+                await MovesOf(context).ReplaceNode(new NodeId(request.NodeId), new NodeId(request.ByNodeId), request.ValidateOnly));
+
+    private async Task<MovePlanInfo> PlanMoves(PlanMovesRequest request, ServerCallContext context)
+    {
+        // A plan is carried out as it is shown, and one that left topics out would not be even.
+        var error = ErrorMap.OutOfRange("replicas", request.Replicas, 0, int.MaxValue)
+            ?? (request.Topics.Count > 0 ? null : context.Caller.CheckAllTopics(broker.Topics));
+        return error is not null
+            ? Answer(context, error)
+            : Answer(context, await broker.Moves.Plan(new PlanRequest([.. request.Topics], request.Replicas), context.CancellationToken));
+    }
+
+    private async Task<MovePlanInfo> Reassign(ReassignRequest request, ServerCallContext context) =>
+        Answer(context, await MovesOf(context).Reassign([.. request.Partitions.Select(MoveMessages.ToWanted)], request.ValidateOnly));
+
+    private async Task<MovePlanInfo> CancelMoves(CancelMovesRequest request, ServerCallContext context)
+    {
+        if (request.All && request.Partitions.Count > 0)
+        {
+            return Answer(context, ErrorMap.Invalid("all", "true", "contradicts the partitions that are named; leave one of them out"));
+        }
+
+        TopicPartition[]? named = request.All ? null : [.. request.Partitions.Select(p => new TopicPartition(p.Topic, p.Partition))];
+        return Answer(context, await MovesOf(context).Cancel(named));
+    }
+
+    private async Task<ThrottleMovesResponse> ThrottleMoves(ThrottleMovesRequest request, ServerCallContext context)
+    {
+        var error = ErrorMap.OutOfRange("bytes_per_second", request.BytesPerSecond, 0, long.MaxValue)
+            ?? await MovesOf(context).Throttle(request.BytesPerSecond);
+        return error is null ? new ThrottleMovesResponse() : ErrorMap.Refuse<ThrottleMovesResponse>(context, error);
+    }
+
+    private async Task<ListMovesResponse> ListMoves(ListMovesRequest request, ServerCallContext context)
+    {
+        // Read first: a node that becomes the controller meanwhile must not pass off what it knew before as the controller's word.
+        NodeId controller = broker.Controller;
+        Result<MovesReport> report = await broker.Moves.List(context.CancellationToken);
+        if (!report.IsOk)
+        {
+            return ErrorMap.Refuse<ListMovesResponse>(context, report.Error);
+        }
+
+        Caller caller = context.Caller;
+        return new ListMovesResponse
+        {
+            Moves = { report.Value.Moves.Where(move => caller.KnowsOf(move.Partition.Topic)).Select(MoveMessages.ToInfo) },
+            RemovingNodeIds = { report.Value.Removing.Select(node => node.Value) },
+            ThrottleBytesPerSecond = report.Value.BytesPerSecond,
+            NodeId = broker.NodeId.Value,
+            ControllerNodeId = controller.Value,
+            ControllerAddress = recent.Get().Nodes.FirstOrDefault(node => node.Node == controller)?.Registered?.ClientAddress ?? "",
+        };
+    }
+}
