@@ -17,6 +17,17 @@ internal sealed class ChaosReader(LoadContext context, string name)
 
     public string Name => name;
 
+    /// <summary>Waits until readers have been given all that the replicas have.</summary>
+    public static Task CaughtUpAsync(IReadOnlyList<ChaosReader> readers, IReadOnlyList<ReplicaRead> replicas, TimeSpan deadline)
+    {
+        var ends = replicas.GroupBy(read => read.Partition).ToDictionary(same => same.Key, same => same.Max(read => read.HighWatermark));
+        return Wait.UntilAsync(
+            () => readers.All(reader => ends.All(end => reader.NextOf(end.Key) >= end.Value)),
+            deadline,
+            () => string.Join("; ", readers.SelectMany(reader => ends.Where(end => reader.NextOf(end.Key) < end.Value)
+                .Select(end => $"{reader.Name} is at {end.Key}@{reader.NextOf(end.Key)}, the end is {end.Value}"))));
+    }
+
     /// <summary>The offset behind the last record it was given, for each partition.</summary>
     public long NextOf(int partition) => Interlocked.Read(ref _next[partition]);
 

@@ -50,7 +50,7 @@ internal sealed class FinalReads(LoadContext context)
         var reads = new List<ReplicaRead>();
         foreach (var (node, client) in _clients)
         {
-            for (int partition = 0; partition < context.PartitionsCount; partition++)
+            foreach (int partition in context.PartitionsOf(node))
             {
                 if (await ReadPartitionAsync(node, client, partition) is { } read)
                 {
@@ -65,7 +65,12 @@ internal sealed class FinalReads(LoadContext context)
     private async Task<bool> AreEqualAsync()
     {
         long[]?[] all = await Task.WhenAll(_clients.Keys.Select(_probe.WatermarksAsync));
-        return all.All(marks => marks is not null && marks.SequenceEqual(all[0]!));
+        return all.All(marks => marks is not null)
+            && _clients.Keys.Zip(all, (node, marks) => context.PartitionsOf(node).Zip(marks!))
+                .SelectMany(marks => marks)
+                .Distinct()
+                .CountBy(mark => mark.First)
+                .All(partition => partition.Value == 1);
     }
 
     private async Task<string> DescribeAsync()

@@ -18,14 +18,28 @@ internal sealed class LeaderWatch(LoadContext context)
     /// <summary>The greatest epoch heard of.</summary>
     public int EpochOf(int partition) => _latest.GetValueOrDefault(partition).Epoch;
 
-    public Task RunAsync(CancellationToken stop) =>
-        Task.WhenAll(context.Cluster.Nodes.Select(node => WatchAsync(node.Id, stop)));
-
-    private async Task WatchAsync(int node, CancellationToken stop)
+    /// <summary>Watches until it is stopped; also nodes that join meanwhile.</summary>
+    public async Task RunAsync(CancellationToken stop)
     {
+        var watches = new Dictionary<ChaosNode, Task>();
         while (!stop.IsCancellationRequested)
         {
-            await using var client = new NodeClient(context.Cluster.Network.ClientAddress(node));
+            foreach (var node in context.Cluster.Nodes.Where(node => !watches.ContainsKey(node)))
+            {
+                watches[node] = WatchAsync(node, stop);
+            }
+
+            await Wait.ForAsync(Pause, CancellationToken.None);
+        }
+
+        await Task.WhenAll(watches.Values);
+    }
+
+    private async Task WatchAsync(ChaosNode node, CancellationToken stop)
+    {
+        while (!stop.IsCancellationRequested && context.Cluster.Nodes.Contains(node))
+        {
+            await using var client = new NodeClient(context.Cluster.Network.ClientAddress(node.Id));
             try
             {
                 while (!stop.IsCancellationRequested)

@@ -19,6 +19,9 @@ internal sealed class LoadContext(ChaosCluster cluster, HistoryRecorder recorder
 
     public int PartitionsCount => partitionsCount;
 
+    /// <summary>The nodes of each partition, by its number; null while every node has all.</summary>
+    public IReadOnlyList<IReadOnlyList<int>>? Placement { get; set; }
+
     /// <summary>Records acknowledged so far.</summary>
     public long Acked => Interlocked.Read(ref _acked);
 
@@ -27,6 +30,9 @@ internal sealed class LoadContext(ChaosCluster cluster, HistoryRecorder recorder
 
     /// <summary>What went wrong besides the history, a sentence each.</summary>
     public IReadOnlyList<string> Problems => [.. _problems];
+
+    /// <summary>The partitions of which a node has a replica.</summary>
+    public int[] PartitionsOf(int node) => [.. Enumerable.Range(0, partitionsCount).Where(p => Placement?[p].Contains(node) ?? true)];
 
     public void CountAck() => Interlocked.Increment(ref _acked);
 

@@ -2,7 +2,7 @@ namespace LogBroker.Chaos;
 
 /// <summary>
 /// How the nodes and clients of a cluster reach each other, and how that is broken. Cuts are silent: bytes vanish or wait, nobody gets an
-/// error. Nodes have the numbers 1 to <see cref="NodesCount"/>.
+/// error. The nodes that form a cluster have the numbers 1 to <see cref="NodesCount"/>.
 /// </summary>
 internal abstract class NodeNetwork : IAsyncDisposable
 {
@@ -20,7 +20,7 @@ internal abstract class NodeNetwork : IAsyncDisposable
     /// <summary>HOST:PORT that clients are told.</summary>
     public abstract string ClientAddress(int node);
 
-    /// <summary>HOST:PORT on which a node serves Kafka clients; empty where it is left to the node.</summary>
+    /// <summary>HOST:PORT on which a node serves Kafka clients; empty where it serves none.</summary>
     public virtual string KafkaAddress(int node) => "";
 
     /// <summary>A program and arguments to start a node with.</summary>
@@ -39,10 +39,15 @@ internal abstract class NodeNetwork : IAsyncDisposable
     {
     }
 
+    /// <summary>The node has a new process.</summary>
+    public virtual void Started(int node, int processId)
+    {
+    }
+
     /// <summary>Nothing that one node sends reaches the other any more; the other direction goes on.</summary>
     public virtual Task CutAsync(int from, int to) => throw Impossible("cut a direction");
 
-    /// <summary>A node and the two others do not hear each other any more.</summary>
+    /// <summary>A node and the others do not hear each other any more.</summary>
     public virtual async Task IsolateAsync(int node)
     {
         for (int other = 1; other <= NodesCount; other++)

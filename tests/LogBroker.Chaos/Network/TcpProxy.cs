@@ -14,10 +14,15 @@ internal sealed class TcpProxy : IAsyncDisposable
     private readonly Lock _gate = new();
     private readonly IPEndPoint _target;
     private readonly HashSet<CancellationTokenSource> _links = [];
+    private readonly Func<int, Valve?>? _valveOfDialer;
     private Socket? _listener;
 
-    public TcpProxy(int port, int targetPort)
+    /// <param name="port">Where it listens.</param>
+    /// <param name="targetPort">Where it carries to.</param>
+    /// <param name="valveOfDialer">A further valve for both directions, by the port that a connection comes from; null for none.</param>
+    public TcpProxy(int port, int targetPort, Func<int, Valve?>? valveOfDialer = null)
     {
+        _valveOfDialer = valveOfDialer;
         Port = port;
         _target = new IPEndPoint(IPAddress.Loopback, targetPort);
         Listen();
@@ -108,7 +113,9 @@ internal sealed class TcpProxy : IAsyncDisposable
         {
             dialed.NoDelay = true;
             await target.ConnectAsync(_target, end.Token);
-            var first = await Task.WhenAny(PumpAsync(dialed, target, Up, end.Token), PumpAsync(target, dialed, Down, end.Token));
+            Valve[] own = _valveOfDialer?.Invoke(((IPEndPoint)dialed.RemoteEndPoint!).Port) is { } valve ? [valve] : [];
+            var first = await Task.WhenAny(
+                PumpAsync(dialed, target, [Up, .. own], end.Token), PumpAsync(target, dialed, [Down, .. own], end.Token));
             await first;
         }
         catch (Exception e) when (e is SocketException or OperationCanceledException or ObjectDisposedException)
@@ -128,13 +135,17 @@ internal sealed class TcpProxy : IAsyncDisposable
         }
     }
 
-    private static async Task PumpAsync(Socket from, Socket to, Valve valve, CancellationToken end)
+    private static async Task PumpAsync(Socket from, Socket to, Valve[] valves, CancellationToken end)
     {
         byte[] piece = new byte[PieceBytes];
         while (true)
         {
             int count = await from.ReceiveAsync(piece, end);
-            await valve.PassAsync(end);
+            foreach (var valve in valves)
+            {
+                await valve.PassAsync(end);
+            }
+
             if (count == 0)
             {
                 return;

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Security.Cryptography;
 using LogBroker.Protocol;
 using LogBroker.Rpc;
@@ -5,8 +6,8 @@ using LogBroker.Rpc;
 namespace LogBroker.Chaos;
 
 /// <summary>
-/// Three logbrokerd processes, or one, on a network and disks that can be broken. Methods that change a node are not to run at the same
-/// time for the same node; otherwise thread-safe. Ends all processes by their ids.
+/// Three logbrokerd processes, or one, and those that join them, on a network and disks that can be broken. Methods that change a node are
+/// not to run at the same time for the same node; otherwise thread-safe. Ends all processes by their ids.
 /// </summary>
 internal sealed class ChaosCluster : IAsyncDisposable
 {
@@ -15,7 +16,8 @@ internal sealed class ChaosCluster : IAsyncDisposable
 
     private readonly string _directory;
     private readonly string _program;
-    private readonly ChaosNode[] _nodes;
+    private readonly int _foundersCount;
+    private readonly ConcurrentDictionary<int, ChaosNode> _nodes = [];
     private readonly Func<int, IReadOnlyDictionary<string, string>> _environmentOf;
     private volatile bool _isDisposed;
 
@@ -32,7 +34,12 @@ internal sealed class ChaosCluster : IAsyncDisposable
         _environmentOf = environmentOf ?? (_ => new Dictionary<string, string>());
         Network = network;
         Disks = disks;
-        _nodes = [.. Enumerable.Range(1, nodesCount).Select(id => new ChaosNode(id))];
+        _foundersCount = nodesCount;
+        for (int id = 1; id <= nodesCount; id++)
+        {
+            _nodes[id] = new ChaosNode(id);
+        }
+
         File.WriteAllText(SecretFile, Convert.ToHexString(RandomNumberGenerator.GetBytes(32)));
         if (!OperatingSystem.IsWindows())
         {
@@ -44,17 +51,18 @@ internal sealed class ChaosCluster : IAsyncDisposable
 
     public NodeDisks Disks { get; }
 
-    public IReadOnlyList<ChaosNode> Nodes => _nodes;
+    /// <summary>The nodes at this moment, in order of id.</summary>
+    public IReadOnlyList<ChaosNode> Nodes => [.. _nodes.Values.OrderBy(node => node.Id)];
 
     /// <summary>All client addresses, as the SDK takes them.</summary>
-    public string Servers => string.Join(',', _nodes.Select(node => Network.ClientAddress(node.Id)));
+    public string Servers => string.Join(',', Nodes.Select(node => Network.ClientAddress(node.Id)));
 
     /// <summary>All addresses for Kafka clients, as <c>bootstrap.servers</c>.</summary>
-    public string KafkaServers => string.Join(',', _nodes.Select(node => Network.KafkaAddress(node.Id)));
+    public string KafkaServers => string.Join(',', Nodes.Select(node => Network.KafkaAddress(node.Id)));
 
     /// <summary>Ends that nobody asked for, a sentence each.</summary>
     public IReadOnlyList<string> UnexpectedEnds =>
-        [.. _nodes.Where(node => node.Process is { HasEnded: true, IsEndExpected: false })
+        [.. Nodes.Where(node => node.Process is { HasEnded: true, IsEndExpected: false })
             .Select(node => $"node {node.Id} ended by itself with {node.Process!.ExitCode}:\n{node.Process.LastLines}")];
 
     private string SecretFile => Path.Combine(_directory, "peer.secret");
@@ -77,7 +85,7 @@ internal sealed class ChaosCluster : IAsyncDisposable
         var cluster = new ChaosCluster(directory, network, disks, environmentOf, nodesCount, program ?? Programs.Broker);
         try
         {
-            await Task.WhenAll(cluster._nodes.Select(node => cluster.StartAsync(node.Id)));
+            await Task.WhenAll(cluster.Nodes.Select(node => cluster.StartAsync(node.Id)));
             return cluster;
         }
         catch (Exception)
@@ -87,7 +95,22 @@ internal sealed class ChaosCluster : IAsyncDisposable
         }
     }
 
-    public ChaosNode Node(int id) => _nodes[id - 1];
+    public ChaosNode Node(int id) => _nodes[id];
+
+    /// <summary>Starts a new node with an empty directory, which joins through a member.</summary>
+    public Task JoinAsync(int id, int through)
+    {
+        _nodes[id] = new ChaosNode(id) { JoinsThrough = through };
+        return StartAsync(id);
+    }
+
+    /// <summary>Destroys the machine of a node: its process, its disk, and its place among <see cref="Nodes"/>.</summary>
+    public async Task ScrapAsync(int id)
+    {
+        await WipeAsync(id);
+        _nodes.TryRemove(id, out var node);
+        await node!.Process!.DisposeAsync();
+    }
 
     /// <summary>Starts a node that does not run, and waits for its ready line.</summary>
     public async Task StartAsync(int id)
@@ -106,6 +129,7 @@ internal sealed class ChaosCluster : IAsyncDisposable
 
         Network.Opening(id);
         node.Process = NodeProcess.Start([.. Words(id)], _environmentOf(id), LogPath(id));
+        Network.Started(id, node.Process.Id);
         node.Runs++;
         await node.Process.Ready.WaitAsync(StartTime);
     }
@@ -173,7 +197,7 @@ internal sealed class ChaosCluster : IAsyncDisposable
     /// <summary>Starts what does not run and resumes what is paused.</summary>
     public async Task ReviveAsync()
     {
-        foreach (var node in _nodes)
+        foreach (var node in Nodes)
         {
             if (node.Process is { IsPaused: true })
             {
@@ -181,7 +205,7 @@ internal sealed class ChaosCluster : IAsyncDisposable
             }
         }
 
-        await Task.WhenAll(_nodes.Select(node => StartAsync(node.Id)));
+        await Task.WhenAll(Nodes.Select(node => StartAsync(node.Id)));
     }
 
     /// <summary>A producer id, from whichever node hands them out; waits until one does.</summary>
@@ -191,7 +215,7 @@ internal sealed class ChaosCluster : IAsyncDisposable
         await Wait.UntilAsync(
             async () =>
             {
-                foreach (var node in _nodes.Where(node => node.IsUp && producer is null))
+                foreach (var node in Nodes.Where(node => node.IsUp && producer is null))
                 {
                     await using var client = new NodeClient(Network.ClientAddress(node.Id));
                     try
@@ -214,13 +238,16 @@ internal sealed class ChaosCluster : IAsyncDisposable
     /// <summary>The words that start a node.</summary>
     public IEnumerable<string> Words(int id)
     {
-        string members = string.Join(',', _nodes.Select(node => $"{node.Id}@{Network.PeerAddress(id, node.Id)}"));
-        string[] cluster =
-            ["--node-id", $"{id}", "--cluster", members, "--peer", Network.PeerListen(id), "--peer-secret-file", SecretFile];
-        string[] kafka = Network.KafkaAddress(id) is { Length: > 0 } address ? ["--kafka", address] : [];
+        string[] others = Node(id).JoinsThrough is { } through
+            ? ["--join", Network.PeerAddress(id, through)]
+            : ["--cluster", string.Join(',', Enumerable.Range(1, _foundersCount).Select(n => $"{n}@{Network.PeerAddress(id, n)}"))];
+        string[] cluster = ["--node-id", $"{id}", .. others, "--peer", Network.PeerListen(id), "--peer-secret-file", SecretFile];
+
+        // Without the flag a node would take the default port. Programs of the past have neither.
+        string[] kafka = _program == Programs.Broker ? ["--kafka", Network.KafkaAddress(id)] : [];
         return
         [
-            .. Network.Wrapper(id), _program, .. _nodes.Length == 1 ? [] : cluster,
+            .. Network.Wrapper(id), _program, .. _foundersCount == 1 ? [] : cluster,
             "--data-dir", Disks.DataDirectory(id), "--grpc", Network.ClientListen(id), "--http", "127.0.0.1:0",
             "--advertise", Network.ClientAddress(id), "--Storage:FailureBackoff=0", .. kafka, .. Network.Flags,
         ];
@@ -232,7 +259,7 @@ internal sealed class ChaosCluster : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         _isDisposed = true;
-        foreach (var node in _nodes)
+        foreach (var node in Nodes)
         {
             if (node.Process is not null)
             {
@@ -249,6 +276,9 @@ internal sealed class ChaosCluster : IAsyncDisposable
 internal sealed class ChaosNode(int id)
 {
     public int Id => id;
+
+    /// <summary>The member whose address it is started with; null for a node that formed the cluster.</summary>
+    public int? JoinsThrough { get; init; }
 
     /// <summary>How often it was started.</summary>
     public int Runs { get; set; }

@@ -128,7 +128,7 @@ internal sealed class ChaosScene : IAsyncDisposable
         await _stopWriting.CancelAsync();
         await TryAsync(() => Task.WhenAll(_writing), "the end of all writers");
         var replicas = await new FinalReads(Load).ReadAsync(CatchUpTime);
-        await TryAsync(() => CaughtUpAsync(replicas), "readers at the end");
+        await TryAsync(() => ChaosReader.CaughtUpAsync(Readers, replicas, CatchUpTime), "readers at the end");
         await _stopReading.CancelAsync();
         await TryAsync(() => Task.WhenAll(_reading).WaitAsync(CatchUpTime), "the end of all readers");
         foreach (string end in Cluster.UnexpectedEnds)
@@ -166,16 +166,6 @@ internal sealed class ChaosScene : IAsyncDisposable
         _reading.AddRange(Readers.Select(reader => Task.Run(() => reader.RunAsync(_stopReading.Token))));
         _reading.AddRange(Cluster.Nodes.Select(node => Task.Run(() => new ReplicaReader(Load, node.Id).RunAsync(_stopReading.Token))));
         _reading.Add(Task.Run(() => Leaders.RunAsync(_stopReading.Token)));
-    }
-
-    private Task CaughtUpAsync(IReadOnlyList<ReplicaRead> replicas)
-    {
-        var ends = replicas.GroupBy(read => read.Partition).ToDictionary(same => same.Key, same => same.Max(read => read.HighWatermark));
-        return Wait.UntilAsync(
-            () => Readers.All(reader => ends.All(end => reader.NextOf(end.Key) >= end.Value)),
-            CatchUpTime,
-            () => string.Join("; ", Readers.SelectMany(reader => ends.Where(end => reader.NextOf(end.Key) < end.Value)
-                .Select(end => $"{reader.Name} is at {end.Key}@{reader.NextOf(end.Key)}, the end is {end.Value}"))));
     }
 
     private async Task TryAsync(Func<Task> step, string what)

@@ -47,14 +47,18 @@ internal sealed class SyncProbe(LoadContext context)
             () => $"every replica has a vote; not {missing}");
     }
 
-    /// <summary>The high watermarks that a node knows, by partition; null when it does not say.</summary>
+    /// <summary>The high watermarks that a node knows of its partitions, in their order; null when it does not say.</summary>
     public async Task<long[]?> WatermarksAsync(int node)
     {
+        if (context.PartitionsOf(node) is not [_, ..] partitions)
+        {
+            return [];
+        }
+
         await using var client = new NodeClient(context.Cluster.Network.ClientAddress(node));
         try
         {
-            var wanted = Enumerable.Range(0, context.PartitionsCount)
-                .Select(p => new FetchPartition { Topic = context.Topic, Partition = p, Offset = 0, MaxBytes = 1 });
+            var wanted = partitions.Select(p => new FetchPartition { Topic = context.Topic, Partition = p, Offset = 0, MaxBytes = 1 });
             var response = await client.FetchHereAsync(wanted, CallTime, bytesMax: 1);
             return response.Partitions.Any(fetched => fetched.Error is not null)
                 ? null

@@ -21,6 +21,7 @@ internal sealed class StormEnd(StormScene scene, HistoryRecorder recorder, Func<
         var log = Enumerable.Range(0, scene.Settings.Partitions).Select(partition => LogOf(replicas, partition)).ToArray();
         await TryAsync(() => SettleAsync(log), "the group at the end");
         var settled = TimeSpan.FromTicks((GroupHistory.NowNs - startedNs) / 100);
+        await TryAsync(() => ChaosReader.CaughtUpAsync(scene.Readers, replicas, SettleTime), "readers at the end");
         await TryAsync(stopWatching, "the end of the watch");
         await scene.BuryAsync();
         foreach (var member in scene.Members)
@@ -42,8 +43,9 @@ internal sealed class StormEnd(StormScene scene, HistoryRecorder recorder, Func<
         var writes = HistoryChecker.Check(recorder.History, new CheckOptions
         {
             Replicas = replicas,
-            ReplicaReadsMin = scene.Cluster.Nodes.Count * scene.Settings.Partitions,
+            ReplicaReadsMin = scene.Cluster.Nodes.Sum(node => scene.Load.PartitionsOf(node.Id).Length),
             AcksMin = (long)(scene.Settings.Time.TotalSeconds * 20),
+            ReadsMin = (long)(scene.Settings.Time.TotalSeconds * 20 * scene.Readers.Count),
         });
         return new StormOutcome(
             group, writes, scene.Load.Problems, scene.Watch.Forged, scene.Watch.CoordinatorsCount, scene.Said, settled, scene.TailOfLogs());

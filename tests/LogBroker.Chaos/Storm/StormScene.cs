@@ -29,6 +29,7 @@ internal sealed class StormScene : IAsyncDisposable
         Cluster = cluster;
         Load = new LoadContext(cluster, _recorder, Topic, settings.Partitions);
         Watch = new GroupWatch(this);
+        Readers = [.. Enumerable.Range(1, settings.Readers).Select(i => new ChaosReader(Load, $"reader {i}"))];
     }
 
     public StormSettings Settings { get; }
@@ -40,6 +41,8 @@ internal sealed class StormScene : IAsyncDisposable
     public GroupHistory History { get; } = new();
 
     public GroupWatch Watch { get; }
+
+    public IReadOnlyList<ChaosReader> Readers { get; }
 
     /// <summary>Members whose processes run, paused ones included.</summary>
     public IReadOnlyList<StormProcess> Members => [.. _members.Values];
@@ -57,18 +60,22 @@ internal sealed class StormScene : IAsyncDisposable
     }
 
     /// <summary>Starts everything; returns when all members have partitions.</summary>
-    public static async Task<StormScene> StartAsync(StormSettings settings, int members)
+    /// <param name="settings">What the scene is made of.</param>
+    /// <param name="members">How many members it begins with.</param>
+    /// <param name="network">Owned by the scene; null joins the nodes directly.</param>
+    public static async Task<StormScene> StartAsync(StormSettings settings, int members, NodeNetwork? network = null)
     {
         string directory = settings.Directory ?? Directory.CreateTempSubdirectory("logbroker-storm-").FullName;
         var cluster = await ChaosCluster.StartAsync(
-            directory, new DirectNetwork(settings.HasKafkaMembers), new PlainDisks(directory), nodesCount: settings.NodesCount);
+            directory, network ?? new DirectNetwork(settings.HasKafkaMembers), new PlainDisks(directory), nodesCount: settings.NodesCount);
         var scene = new StormScene(settings, directory, cluster);
         try
         {
             await scene.Load.MakeTopicAsync(256 * 1024, StartTime);
             scene._writing = Task.WhenAll(settings.Writers.Select(writer =>
                 Task.Run(() => new ChaosWriter(scene.Load, writer).RunAsync(scene._stopWriting.Token))));
-            scene._watching = Task.Run(() => scene.Watch.RunAsync(scene._stopWatching.Token));
+            scene._watching = Task.WhenAll(scene.Readers.Select(reader => Task.Run(() => reader.RunAsync(scene._stopWatching.Token)))
+                .Append(Task.Run(() => scene.Watch.RunAsync(scene._stopWatching.Token))));
             for (int i = 0; i < members; i++)
             {
                 scene.AddMember();

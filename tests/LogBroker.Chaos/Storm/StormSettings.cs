@@ -33,6 +33,9 @@ internal sealed record StormSettings
     public IReadOnlyList<WriterSettings> Writers { get; init; } =
         [new(1, true, TimeSpan.FromSeconds(60), 150), new(2, true, TimeSpan.FromSeconds(5), 50)];
 
+    /// <summary>Readers that follow the topic without a group.</summary>
+    public int Readers { get; init; }
+
     /// <summary>Where logs and data lie; null for a new temporary one that is removed at the end.</summary>
     public string? Directory { get; init; }
 

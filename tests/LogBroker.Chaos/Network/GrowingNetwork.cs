@@ -1,0 +1,130 @@
+using LogBroker.Testing;
+
+namespace LogBroker.Chaos;
+
+/// <summary>
+/// A network for any number of nodes. Nodes that join learn one address of each other node from the cluster, so each node has one proxy
+/// for all its peers, which finds out who has dialed. A node can be cut off from all others; clients still reach it. Thread-safe.
+/// </summary>
+/// <param name="servesKafka">True gives Kafka clients a port of their own, too.</param>
+internal sealed class GrowingNetwork(bool servesKafka) : NodeNetwork
+{
+    private readonly Lock _gate = new();
+    private readonly Dictionary<int, Plug> _plugs = [];
+
+    private Plug[] Plugs
+    {
+        get
+        {
+            lock (_gate)
+            {
+                return [.. _plugs.Values];
+            }
+        }
+    }
+
+    public override string PeerListen(int node) => Of(node).Address(Port.Peer);
+
+    public override string PeerAddress(int from, int to) => Of(to).Proxy.Address;
+
+    public override string ClientListen(int node) => Of(node).Address(Port.Client);
+
+    public override string ClientAddress(int node) => ClientListen(node);
+
+    public override string KafkaAddress(int node) => servesKafka ? Of(node).Address(Port.Kafka) : "";
+
+    public override void Closing(int node)
+    {
+        Of(node).Proxy.Refuse();
+        Of(node).ProcessId = 0;
+    }
+
+    public override void Opening(int node) => Of(node).Proxy.Listen();
+
+    public override void Started(int node, int processId) => Of(node).ProcessId = processId;
+
+    public override Task IsolateAsync(int node)
+    {
+        Array.ForEach(Of(node).Valves, valve => valve.Close());
+        return Task.CompletedTask;
+    }
+
+    public override Task HealAsync(bool isLate)
+    {
+        foreach (var plug in Plugs)
+        {
+            if (!isLate)
+            {
+                plug.Proxy.Reset();
+            }
+        }
+
+        foreach (var valve in Plugs.SelectMany(plug => plug.Valves))
+        {
+            valve.Open();
+        }
+
+        return Task.CompletedTask;
+    }
+
+    public override async ValueTask DisposeAsync()
+    {
+        foreach (var plug in Plugs)
+        {
+            await plug.DisposeAsync();
+        }
+    }
+
+    private Plug Of(int node)
+    {
+        lock (_gate)
+        {
+            return _plugs.TryGetValue(node, out var plug) ? plug : _plugs[node] = new Plug(ValveOfDialer);
+        }
+    }
+
+    private Valve? ValveOfDialer(int fromPort, int toPort)
+    {
+        Plug[] running = [.. Plugs.Where(plug => plug.ProcessId != 0)];
+        int dialer = SocketOwners.DialerOf(fromPort, toPort, running.Select(plug => plug.ProcessId));
+        return dialer == 0 ? null : running.FirstOrDefault(plug => plug.ProcessId == dialer)?.Dialed;
+    }
+
+    private enum Port
+    {
+        Proxy,
+        Peer,
+        Client,
+        Kafka,
+    }
+
+    /// <summary>The ports of one node, and the valves of all its links.</summary>
+    private sealed class Plug : IAsyncDisposable
+    {
+        private readonly HeldPorts _ports = new(Enum.GetValues<Port>().Length);
+
+        public Plug(Func<int, int, Valve?> valveOfDialer)
+        {
+            int port = _ports.Numbers[(int)Port.Proxy];
+            Proxy = new TcpProxy(port, _ports.Numbers[(int)Port.Peer], fromPort => valveOfDialer(fromPort, port));
+        }
+
+        public TcpProxy Proxy { get; }
+
+        /// <summary>On the connections that this node has dialed.</summary>
+        public Valve Dialed { get; } = new();
+
+        public Valve[] Valves => [Proxy.Up, Proxy.Down, Dialed];
+
+        /// <summary>0 while it does not run.</summary>
+        public int ProcessId { get; set; }
+
+        public string Address(Port port) => $"127.0.0.1:{_ports.Numbers[(int)port]}";
+
+        public async ValueTask DisposeAsync()
+        {
+            await Proxy.DisposeAsync();
+            _ports.Dispose();
+        }
+    }
+}
