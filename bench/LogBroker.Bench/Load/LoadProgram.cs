@@ -49,8 +49,8 @@ internal static class LoadProgram
             LoadKind.FixedRate => FixedRateLoad.RunAsync(target, cancellationToken),
             LoadKind.Singles => SinglesLoad.RunAsync(target, cancellationToken),
             LoadKind.CatchUp => CatchUpLoad.RunAsync(target, cancellationToken),
-            LoadKind.Failover or LoadKind.Rejoin =>
-                throw new Systems.BenchException($"{target.Scenario.Name} ends nodes: it has no load alone"),
+            LoadKind.Failover or LoadKind.Rejoin or LoadKind.Move =>
+                throw new Systems.BenchException($"{target.Scenario.Name} changes the cluster: it has no load alone"),
             LoadKind.Idle => IdleLoad.RunAsync(target, cancellationToken),
             LoadKind.Rebalance => RebalanceLoad.RunAsync(target, cancellationToken),
             LoadKind.TableGet => TableGetLoad.RunAsync(target, cancellationToken),

@@ -53,6 +53,12 @@ public enum LoadKind
 
     /// <summary>A producer as fast as it can, in turn with and without idempotence, <see cref="Scenario.Repeats"/> pairs.</summary>
     Idempotence,
+
+    /// <summary>
+    /// Partitions with <see cref="Scenario.PreloadBytes"/> move from one half of the nodes to the other, <see cref="Scenario.Repeats"/>
+    /// times; an open loop goes on meanwhile.
+    /// </summary>
+    Move,
 }
 
 /// <summary>What a consumer group is measured in.</summary>
@@ -122,7 +128,7 @@ public sealed record Scenario
     /// <summary>Only for <see cref="LoadKind.Rebalance"/>: what is measured.</summary>
     public GroupStep Step { get; init; }
 
-    /// <summary>How often a step or a pair is measured in one run; one more comes before them and is not counted.</summary>
+    /// <summary>How often a step, a pair or a move is measured in one run; one more comes before them and is not counted.</summary>
     public int Repeats { get; init; }
 
     /// <summary>The same for the other systems, some of which need seconds for each.</summary>
@@ -163,8 +169,14 @@ public sealed record Scenario
     /// <summary>Bytes written before the measured part, not measured: what the readers of a catch-up find, or a restart.</summary>
     public long PreloadBytes { get; init; }
 
-    /// <summary>Nodes of the cluster; each has a replica of every partition, and a majority of them acknowledges.</summary>
+    /// <summary>Nodes of the cluster.</summary>
     public int Nodes { get; init; } = 1;
+
+    /// <summary>Replicas of each partition, a majority of which acknowledges: one on each node, or on half where partitions move.</summary>
+    public int Replicas => Kind == LoadKind.Move ? Nodes / 2 : Nodes;
+
+    /// <summary>True when <see cref="PreloadBytes"/> are written before the load; some loads write them at a moment of their own.</summary>
+    public bool IsPreloaded => PreloadBytes > 0 && Kind is not (LoadKind.Rejoin or LoadKind.Move);
 
     /// <summary>
     /// How a node of a cluster is ended: in a failover and a rejoin within the load, otherwise after it, and then the time until every

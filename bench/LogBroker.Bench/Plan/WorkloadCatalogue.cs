@@ -73,6 +73,10 @@ public static class WorkloadCatalogue
         new("W12", "What do more partitions cost?",
             "5 MB/s over 1, 32 and 256 partitions, and the broker idle with them.",
             [Growth(1), Growth(32), Growth(256) with { Restart = RestartKind.Kill }, Idle(256)]),
+        new("MOVE", "What do producers notice when partitions move to other nodes?",
+            "Six nodes. Four partitions with 100 MB move from three of them to the other three and back, 20 times, under 500 records a "
+                + "second: the longest time without an acknowledgement of one partition, and the time of each move.",
+            [Move()]),
         new("KAFKA", "What does the same client of Kafka get from both brokers?",
             "Kafka's own tools, franz-go and Confluent.Kafka against LogBroker and Kafka in turn: what is left is the difference of the "
                 + "brokers. Needs --kafka-home and --kgo-bench.",
@@ -194,6 +198,22 @@ public static class WorkloadCatalogue
             NodeEnd = RestartKind.Kill,
             Warmup = TimeSpan.FromSeconds(10),
             Duration = TimeSpan.FromSeconds(30),
+        };
+
+    private static Scenario Move() =>
+        New("MOVE-B", "MOVE", DurabilityClass.B) with
+        {
+            Kind = LoadKind.Move,
+            Nodes = 6,
+            Partitions = 4,
+            PreloadBytes = 100_000_000,
+            RecordsPerSecond = 500,
+            Linger = NoLinger,
+            InFlightBytesMax = 64 * 1024 * 1024,
+            Repeats = 20,
+            RepeatsOfRivals = 20,
+            Warmup = TimeSpan.FromSeconds(4),
+            Duration = TimeSpan.FromSeconds(1),
         };
 
     private static Scenario Start(RestartKind restart) =>

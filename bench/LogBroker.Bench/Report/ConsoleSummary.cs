@@ -106,6 +106,7 @@ public static class ConsoleSummary
             ("unavailable", Figures.Unavailable, Figures.UnavailableWorst),
             ("leaders moved", Figures.LeadersMoved, Figures.UnavailableWorst),
             ("ack p99 before", Figures.TailP99Before, Figures.TailP99During),
+            ("pause", Figures.MovePause, Figures.MovePauseWorst),
             ("step", Figures.Step, Figures.StepWorst),
             ("get", Figures.GetP50, Figures.GetP99),
         ];

@@ -34,6 +34,9 @@ internal static class Figures
 
     public static readonly Figure BrokerCpuPercent = new("broker CPU, one core", Unit.PercentOfCore, false, r => r.Broker?.CpuPercent);
 
+    public static readonly Figure BusiestNodeCpuPercent =
+        new("CPU of the busiest node, one core", Unit.PercentOfCore, false, r => r.Broker?.CpuPercentOfBusiest);
+
     public static readonly Figure RssAnon = new("peak RssAnon", Unit.Bytes, false, r => r.Broker?.RssAnonBytesPeak);
     public static readonly Figure Restart = new("restart", Unit.Seconds, false, r => r.RestartSeconds);
 
@@ -54,6 +57,11 @@ internal static class Figures
     public static readonly Figure CatchUp = Rate("catch-up, MB/s", Unit.MegabytesPerSecond, r => r.Load?.NodeReturn?.MegabytesPerSecond);
     public static readonly Figure TailP99Before = Time("ack p99 before", r => r.Load?.NodeReturn?.AckP99BeforeMicroseconds);
     public static readonly Figure TailP99During = Time("ack p99 during catch-up", r => r.Load?.NodeReturn?.AckP99DuringMicroseconds);
+
+    public static readonly Figure MovePause = new("pause, median", Unit.Seconds, false, r => Moves(r, m => m.PauseSeconds)?.Median);
+    public static readonly Figure MovePauseWorst = new("pause, worst", Unit.Seconds, false, r => Moves(r, m => m.PauseSeconds)?.Max);
+    public static readonly Figure MoveTime = new("move, median", Unit.Seconds, false, r => Moves(r, m => m.Seconds)?.Median);
+    public static readonly Figure MoveTimeWorst = new("move, worst", Unit.Seconds, false, r => Moves(r, m => m.Seconds)?.Max);
 
     /// <summary>Of the slowest of several consumer groups.</summary>
     public static readonly Figure SlowestGroupP99 = Time(
@@ -80,6 +88,7 @@ internal static class Figures
         LoadKind.Idle => scenario.Restart == RestartKind.None ? [BrokerCpuPercent] : [Restart],
         LoadKind.Failover => [Unavailable],
         LoadKind.Rejoin => [CatchUp],
+        LoadKind.Move => [MovePause],
         LoadKind.Rebalance => [Step],
         LoadKind.Compaction => [Compacted],
         LoadKind.TableGet => [Gets],
@@ -94,6 +103,8 @@ internal static class Figures
         Pairs(run, p => p.WithoutMegabytesPerSecond > 0 ? p.WithMegabytesPerSecond / p.WithoutMegabytesPerSecond : null);
 
     private static Spread? Steps(RunResult run) => Spread.Of(run.Load?.StepSeconds?.Select(s => (double?)s) ?? []);
+
+    private static Spread? Moves(RunResult run, Func<TimedMove, double?> read) => Spread.Of(run.Load?.Moves?.Select(read) ?? []);
 
     private static Spread? Pairs(RunResult run, Func<IdempotencePair, double?> read) =>
         Spread.Of(run.Load?.IdempotencePairs?.Select(read) ?? []);

@@ -51,6 +51,12 @@ public sealed record ClientResult
     /// <summary>How a node that was away came back; null for loads without.</summary>
     public NodeReturn? NodeReturn { get; init; }
 
+    /// <summary>Each move of all partitions, in their order; null for loads without any.</summary>
+    public IReadOnlyList<TimedMove>? Moves { get; init; }
+
+    /// <summary>The longest time without an acknowledgement of one partition in the seconds before the first move.</summary>
+    public double? PauseWithoutMovesSeconds { get; init; }
+
     /// <summary>End-to-end p99 of each consumer group, microseconds; null without groups.</summary>
     public IReadOnlyList<double>? GroupP99Microseconds { get; init; }
 
@@ -97,6 +103,11 @@ public sealed record NodeReturn(
     /// <summary>10^6 bytes of values per second, the start of the process included.</summary>
     public double MegabytesPerSecond => Bytes / (StartSeconds + CatchUpSeconds) / 1e6;
 }
+
+/// <summary>One move of all partitions to other nodes.</summary>
+/// <param name="Seconds">From the request until the cluster said that it was done.</param>
+/// <param name="PauseSeconds">The longest time without an acknowledgement of one partition, from the request to the next one.</param>
+public sealed record TimedMove(double Seconds, double? PauseSeconds);
 
 /// <summary>The same bytes by a producer with idempotence and by one without, next to each other in time.</summary>
 /// <param name="WithMegabytesPerSecond">10^6 bytes of values per second, with it.</param>

@@ -97,6 +97,7 @@ internal static class RunCommand
         bool isOurs = run.System.Name == Report.Contender.Ours;
         double each = (scenario.Step, isOurs) switch
         {
+            _ when scenario.Kind == LoadKind.Move => isOurs ? 3 : 6,
             (GroupStep.None, _) => scenario.Repeats > 0 ? 0.5 : 0,
             (GroupStep.Death, _) => 8,
             (GroupStep.Converge, false) => 10,

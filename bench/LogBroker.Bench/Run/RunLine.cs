@@ -74,6 +74,14 @@ internal static class RunLine
             parts.Add(Text($"in sync {inSync:0.0} s after the start"));
         }
 
+        if (result.Load?.Moves is { } moves)
+        {
+            parts.Add(Text($"pause {Figures.MovePause.Read(result):0.000} s, worst {Figures.MovePauseWorst.Read(result):0.000} s"));
+            parts.Add(Text($"without moves {result.Load.PauseWithoutMovesSeconds:0.000} s"));
+            parts.Add(Text($"move {Figures.MoveTime.Read(result):0.00} s, worst {Figures.MoveTimeWorst.Read(result):0.00} s")
+                + Text($" of {moves.Count}"));
+        }
+
         if (result.Load?.NodeReturn is { } back)
         {
             parts.Add(Text($"caught up at {back.MegabytesPerSecond:0.0} MB/s"));

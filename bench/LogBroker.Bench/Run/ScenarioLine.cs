@@ -32,7 +32,7 @@ internal static class ScenarioLine
             parts.Add(Text($"{scenario.Keys:N0} keys"));
         }
 
-        if (isWriting && scenario.Kind is not (LoadKind.Rebalance or LoadKind.Idempotence))
+        if (isWriting && scenario.Kind is not (LoadKind.Rebalance or LoadKind.Idempotence or LoadKind.Move))
         {
             parts.Add(Text($"linger {scenario.Linger.TotalMilliseconds} ms"));
             parts.Add(Text($"{scenario.Warmup.TotalSeconds} + {scenario.Duration.TotalSeconds} s"));
@@ -61,6 +61,7 @@ internal static class ScenarioLine
         LoadKind.Failover => Text($"{scenario.RecordsPerSecond:N0} records/s, {Signal(scenario)} to the leader {scenario.NodeEnds} times")
             + Text($" ({scenario.NodeEndsOfRivals} for others)"),
         LoadKind.Rejoin => Text($"{scenario.RecordsPerSecond:N0} records/s, a node comes back {scenario.PreloadBytes / 1e9:0.0} GB later"),
+        LoadKind.Move => Text($"{scenario.RecordsPerSecond:N0} records/s, {scenario.Repeats} moves of {scenario.PreloadBytes / 1e6:0} MB"),
         LoadKind.Rebalance => $"{StepOf(scenario)}, {Count(scenario.Repeats, "time")} ({scenario.RepeatsOfRivals} for others)",
         LoadKind.Compaction => Text($"compact {scenario.PreloadBytes / 1e9:0.0} GB"),
         LoadKind.TableGet => $"look up by key, {Count(scenario.RecordsInFlight, "caller")}",

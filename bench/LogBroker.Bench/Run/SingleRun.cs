@@ -26,6 +26,12 @@ internal sealed class SingleRun(PlannedRun run, bool countsSyncs, IProcessStarte
             return scenario.PreloadBytes * scenario.Nodes * 5 / 4;
         }
 
+        if (scenario.Kind is LoadKind.Move)
+        {
+            // Kafka deletes a replica a minute after it has left.
+            return scenario.PreloadBytes * scenario.Replicas * (scenario.Repeats + 1) * 2;
+        }
+
         if (scenario.Kind is LoadKind.TableGet)
         {
             return (long)scenario.Keys * scenario.ValueBytes * 5 / 4;
@@ -66,8 +72,8 @@ internal sealed class SingleRun(PlannedRun run, bool countsSyncs, IProcessStarte
         {
             Failure = isComplete ? null : Incomplete(verify!),
             Load = isComplete ? load : null,
-            // Where processes come and go, what those used that were there at the start says nothing.
-            Broker = isComplete && scenario.Kind is not (LoadKind.Failover or LoadKind.Rejoin) ? usage : null,
+            // Where processes or replicas come and go, what the first processes used says nothing.
+            Broker = isComplete && scenario.Kind is not (LoadKind.Failover or LoadKind.Rejoin or LoadKind.Move) ? usage : null,
             Verify = verify,
             StartSeconds = system.StartTime.TotalSeconds,
             RestartSeconds = scenario.Nodes == 1 ? restart?.TotalSeconds : null,

@@ -34,6 +34,7 @@ public sealed class AckLogTests
         Assert.Equal(TimeSpan.FromSeconds(2), log.LongestGap(afterTicks: 10 * Second));
         Assert.Equal(TimeSpan.FromSeconds(9), log.LongestGap(afterTicks: 5 * Second));
         Assert.Null(log.LongestGap(afterTicks: 12 * Second));
+        Assert.Equal(TimeSpan.FromSeconds(1), log.LongestGap(afterTicks: 9 * Second, untilTicks: 11 * Second));
     }
 
     [Fact]

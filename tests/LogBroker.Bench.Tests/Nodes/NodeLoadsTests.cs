@@ -50,6 +50,18 @@ public sealed class NodeLoadsTests
     }
 
     [Fact]
+    public async Task Partitions_are_placed_before_they_get_data_and_then_move_back_and_forth_under_one_load()
+    {
+        var cluster = new FakeCluster();
+        Scenario move = Failover with { Kind = LoadKind.Move, Nodes = 6, Partitions = 2, Repeats = 3 };
+        ClientResult result = await NodeLoads.MoveAsync(cluster, cluster, move, CancellationToken.None);
+
+        Assert.Equal(["move 123 231", "write", "load", "move 456 564", "move 123 231", "move 456 564", "stop"], cluster.Steps);
+        Assert.Equal([1.5, 1.5, 1.5], result.Moves!.Select(m => m.PauseSeconds));
+        Assert.Equal(1010, result.RecordsAcknowledged);
+    }
+
+    [Fact]
     public async Task A_client_without_a_checksum_leaves_the_sum_without_one()
     {
         var cluster = new FakeCluster { Checksum = null };
@@ -57,7 +69,7 @@ public sealed class NodeLoadsTests
         Assert.Equal((20L, null), (result.RecordsAcknowledged, result.ValuesChecksum));
     }
 
-    private sealed class FakeCluster : INodes, ISteadyLoads, IProcessStarter
+    private sealed class FakeCluster : INodes, IMovingNodes, ISteadyLoads, IProcessStarter
     {
         public List<string> Steps { get; } = [];
 
@@ -75,6 +87,9 @@ public sealed class NodeLoadsTests
             Step($"{(isKilled ? "kill" : "term")} {node}", 0);
 
         public Task<TimeSpan> StartAsync(int node, CancellationToken cancellationToken) => Step($"start {node}", TimeSpan.Zero);
+
+        public Task MoveAsync(IReadOnlyList<int[]> wanted, CancellationToken cancellationToken) =>
+            Step($"move {string.Join(' ', wanted.Select(nodes => string.Concat(nodes)))}", 0);
 
         public Task<ISteadyLoad> StartAsync(Scenario scenario, CancellationToken cancellationToken) =>
             Step<ISteadyLoad>("load", new FakeLoad(this));
@@ -104,7 +119,7 @@ public sealed class NodeLoadsTests
             public Task<SteadyResult> StopAsync(CancellationToken cancellationToken)
             {
                 var client = new ClientResult { Client = "any", RecordsAcknowledged = 10, ValuesChecksum = cluster.Checksum };
-                return cluster.Step("stop", new SteadyResult(client, _ => TimeSpan.FromSeconds(1.5), (_, _) => 300.0));
+                return cluster.Step("stop", new SteadyResult(client, (_, _) => TimeSpan.FromSeconds(1.5), (_, _) => 300.0));
             }
 
             public ValueTask DisposeAsync() => ValueTask.CompletedTask;

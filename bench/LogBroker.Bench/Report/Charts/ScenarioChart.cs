@@ -27,19 +27,27 @@ internal static class ScenarioChart
                 .Where(b => b.Spread is not null)
                 .Select(b => new Bar(b.Contender.ToString(), b.Spread!, Palette.Of(b.Contender, runs.Contenders).Colour)),
         ];
-        string legend = scenario.Kind == LoadKind.Failover
-            ? "bar: median · whisker: shortest to longest of all ends of a node"
-            : "bar: median · whisker: smallest to largest round";
+        string legend = scenario.Kind switch
+        {
+            LoadKind.Failover => "bar: median · whisker: shortest to longest of all ends of a node",
+            LoadKind.Move => "bar: median · whisker: shortest to longest of all moves",
+            _ => "bar: median · whisker: smallest to largest round",
+        };
         string axis = $"{figure.Title} ({(figure.IsHigherBetter ? "more" : "less")} is better)";
         return BarChart.Draw(title, ResultTables.Title(scenario.Class), axis, figure.Unit, bars, legend);
     }
 
-    /// <summary>Where nodes were ended, each end counts for itself.</summary>
-    private static Spread? Rounds(RunSet runs, Scenario scenario, Contender contender, Figure figure) =>
-        scenario.Kind == LoadKind.Failover
-            ? Spread.Of(runs.Succeeded(scenario.Name, contender).SelectMany(r => r.Run.Load?.NodeLosses ?? [])
-                .Select(l => l.UnavailableSeconds))
-            : runs.SpreadOf(scenario.Name, contender, figure);
+    /// <summary>Each end of a node, and each move, counts for itself.</summary>
+    private static Spread? Rounds(RunSet runs, Scenario scenario, Contender contender, Figure figure)
+    {
+        IEnumerable<ClientResult> loads = runs.Succeeded(scenario.Name, contender).Select(r => r.Run.Load).OfType<ClientResult>();
+        return scenario.Kind switch
+        {
+            LoadKind.Failover => Spread.Of(loads.SelectMany(l => l.NodeLosses ?? []).Select(l => l.UnavailableSeconds)),
+            LoadKind.Move => Spread.Of(loads.SelectMany(l => l.Moves ?? []).Select(m => m.PauseSeconds)),
+            _ => runs.SpreadOf(scenario.Name, contender, figure),
+        };
+    }
 
     private static string? Percentiles(RunSet runs, Scenario scenario, string title)
     {

@@ -82,9 +82,9 @@ internal sealed class JavaSteadyLoads(string topic, JavaTools tools, KgoLoads? k
 
         public async ValueTask DisposeAsync() => await Process.DisposeAsync();
 
-        private TimeSpan? LongestLatency(long afterTicks)
+        private TimeSpan? LongestLatency(long afterTicks, long untilTicks)
         {
-            double[] longest = [.. _windows.Where(w => w.AtTicks > afterTicks).Select(w => w.LatencyMaxMs)];
+            double[] longest = [.. _windows.Where(w => w.AtTicks > afterTicks && w.AtTicks <= untilTicks).Select(w => w.LatencyMaxMs)];
             return longest.Length == 0 ? null : TimeSpan.FromMilliseconds(longest.Max());
         }
     }

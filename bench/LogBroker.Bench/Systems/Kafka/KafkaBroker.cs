@@ -6,7 +6,7 @@ using LogBroker.Bench.Systems.Nodes;
 namespace LogBroker.Bench.Systems.Kafka;
 
 /// <summary>A broker that speaks Kafka's protocol, one node or a cluster of them: its processes, and what they answer.</summary>
-internal sealed class KafkaBroker : IAsyncDisposable, INodes
+internal sealed class KafkaBroker : IAsyncDisposable, INodes, IMovingNodes
 {
     /// <summary>For a node alone; several share the memory.</summary>
     private const int HeapMegabytesAlone = 1024;
@@ -112,7 +112,7 @@ internal sealed class KafkaBroker : IAsyncDisposable, INodes
     public async Task CreateTopicAsync(string topic, Scenario scenario, CancellationToken cancellationToken)
     {
         await KafkaQuestions.CreateTopicAsync(
-            AnyNode.Address, topic, scenario.Partitions, scenario.Nodes, TopicConfig, cancellationToken);
+            AnyNode.Address, topic, scenario.Partitions, scenario.Replicas, TopicConfig, cancellationToken);
         await WaitAsync(
             partitions => partitions.Count(p => p.Topic == topic && p.Leader >= 0) >= scenario.Partitions, PollInterval, cancellationToken);
         _watchedTopic = topic;
@@ -192,6 +192,21 @@ internal sealed class KafkaBroker : IAsyncDisposable, INodes
 
     public Task<TimeSpan> StartAsync(int node, CancellationToken cancellationToken) =>
         _nodes[node].StartAsync(m => Task.FromResult(m.Brokers > 0), cancellationToken);
+
+    public async Task MoveAsync(IReadOnlyList<int[]> wanted, CancellationToken cancellationToken)
+    {
+        await KafkaQuestions.ReassignAsync(AnyNode.Address, _watchedTopic!, wanted, cancellationToken);
+        var clock = Stopwatch.StartNew();
+        while (await KafkaQuestions.IsReassigningAsync(AnyNode.Address, cancellationToken))
+        {
+            if (clock.Elapsed > SettleLimit)
+            {
+                throw new BenchException($"Kafka's partitions did not move within {SettleLimit.TotalSeconds:0} s");
+            }
+
+            await Task.Delay(WatchInterval, cancellationToken);
+        }
+    }
 
     public async ValueTask DisposeAsync() => await Task.WhenAll(_nodes.Select(n => n.DisposeAsync().AsTask()));
 

@@ -39,7 +39,7 @@ internal static class KafkaProperties
         int nodes = members.Ports.Count;
         int own = members.Ports[index];
         int controller = members.ControllerPorts[index];
-        int majority = (nodes / 2) + 1;
+        int majority = (scenario.Replicas / 2) + 1;
         string voters = string.Join(',', members.ControllerPorts.Select((port, i) => $"{i + 1}@127.0.0.1:{port}"));
         return string.Join('\n',
         [

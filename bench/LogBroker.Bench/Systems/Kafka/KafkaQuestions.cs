@@ -87,6 +87,34 @@ internal static class KafkaQuestions
         }
     }
 
+    /// <summary>Asks for other nodes of each partition of a topic, as <c>kafka-reassign-partitions --execute</c> does.</summary>
+    /// <exception cref="BenchException">It was refused.</exception>
+    public static async Task ReassignAsync(string address, string name, IReadOnlyList<int[]> wanted, CancellationToken cancellationToken)
+    {
+        var topic = new AlterPartitionReassignmentsRequest.ReassignableTopic
+        {
+            Name = name,
+            Partitions =
+            [
+                .. wanted.Select((nodes, index) =>
+                    new AlterPartitionReassignmentsRequest.ReassignablePartition { PartitionIndex = index, Replicas = nodes }),
+            ],
+        };
+        AlterPartitionReassignmentsResponse answer = await AskAsync<AlterPartitionReassignmentsResponse>(
+            address, new AlterPartitionReassignmentsRequest { Topics = [topic] }, 0, cancellationToken);
+        (short code, string? message) = answer.Responses.SelectMany(t => t.Partitions).Select(p => (p.ErrorCode, p.ErrorMessage))
+            .FirstOrDefault(p => p.ErrorCode != 0, (answer.ErrorCode, answer.ErrorMessage));
+        if (code != 0)
+        {
+            throw new BenchException($"the partitions of {name} were not reassigned: {(KafkaError)code} {message}");
+        }
+    }
+
+    /// <summary>False when the controller says that no partition is moving.</summary>
+    public static async Task<bool> IsReassigningAsync(string address, CancellationToken cancellationToken) =>
+        await AskAsync<ListPartitionReassignmentsResponse>(address, new ListPartitionReassignmentsRequest(), 0, cancellationToken)
+            is not { ErrorCode: 0, Topics: [] };
+
     /// <summary>Such as <c>Stable</c>; empty while the group's coordinator is not there yet.</summary>
     public static async Task<string> GroupStateAsync(string address, string group, CancellationToken cancellationToken)
     {

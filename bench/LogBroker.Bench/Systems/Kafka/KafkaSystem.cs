@@ -50,7 +50,7 @@ public sealed class KafkaSystem(string? kafkaHome, string? kgoBenchFile) : IBenc
         string nodes = scenario.Nodes == 1
             ? "one node, heap 1 GiB"
             : $"{scenario.Nodes} combined nodes, heap {KafkaBroker.HeapMegabytes(scenario)} MiB each, "
-                + $"replication factor {scenario.Nodes}, min.insync.replicas {(scenario.Nodes / 2) + 1}";
+                + $"replication factor {scenario.Replicas}, min.insync.replicas {(scenario.Replicas / 2) + 1}";
         string configuration = $"KRaft, {nodes}, {durability}, acks=all, no compression, one partition of committed offsets"
             + (scenario.Kind == LoadKind.Compaction ? ", log.cleaner.backoff.ms=500" : "");
         return _clients.Attach(broker, VersionIn(home), configuration, data, processes);

@@ -69,7 +69,7 @@ internal sealed class KgoSteadyLoads(KafkaBroker broker, KgoLoads kgo) : ISteady
                 CommandLine = result.CommandLine,
                 Remark = "unavailable: the longest latency of a record from its intended time",
             };
-            return new SteadyResult(client, _ => longest, (_, _) => null);
+            return new SteadyResult(client, (_, _) => longest, (_, _) => null);
         }
 
         public async ValueTask DisposeAsync()

@@ -47,8 +47,7 @@ internal sealed class RunningKafka(
 
         await tools.WritePayloadAsync(scenario, cancellationToken);
         ClientResult? preloaded = null;
-        bool isPreloaded = scenario.PreloadBytes > 0 && scenario.Kind != LoadKind.Rejoin;
-        if (isPreloaded && kgo != null)
+        if (scenario.IsPreloaded && kgo != null)
         {
             preloaded = await kgo.PreloadAsync(scenario, cancellationToken);
             _topic = await broker.TopicNamedAsync(KgoCommands.TopicPrefix, cancellationToken);
@@ -56,7 +55,7 @@ internal sealed class RunningKafka(
         else
         {
             await broker.CreateTopicAsync(_topic, scenario, cancellationToken);
-            if (isPreloaded)
+            if (scenario.IsPreloaded)
             {
                 preloaded = await _java.PreloadAsync(_topic, scenario, cancellationToken);
             }
@@ -81,6 +80,11 @@ internal sealed class RunningKafka(
         if (scenario.ColdCache)
         {
             await PageCache.DropAsync(cancellationToken);
+        }
+
+        if (scenario.Kind == LoadKind.Move)
+        {
+            return await NodeLoads.MoveAsync(broker, new JavaAckLoads(_topic, groups, tools, _java), scenario, cancellationToken);
         }
 
         if (JavaGroups.IsFor(scenario))

@@ -10,7 +10,7 @@ using LogBroker.Client;
 namespace LogBroker.Bench.Systems.LogBroker;
 
 /// <summary>A logbrokerd alone, or several that form a cluster, and what they say of the load's topic.</summary>
-internal sealed class LogBrokerNodes : INodes, IAsyncDisposable
+internal sealed class LogBrokerNodes : INodes, IMovingNodes, IAsyncDisposable
 {
     /// <summary>The topic of all loads.</summary>
     public const string Topic = "bench";
@@ -18,6 +18,9 @@ internal sealed class LogBrokerNodes : INodes, IAsyncDisposable
     private static readonly TimeSpan SettleLimit = TimeSpan.FromMinutes(3);
     private static readonly TimeSpan AskLimit = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);
+
+    /// <summary>For waits of seconds, in which the questions must not take the cores from what is measured. As for Kafka.</summary>
+    private static readonly TimeSpan WatchInterval = TimeSpan.FromMilliseconds(50);
 
     /// <summary>It is asked at once whether anything is to be compacted: that wait is no part of the rate.</summary>
     private static readonly string[] EagerCleaner = ["--storage:cleanerinterval", "50ms"];
@@ -46,6 +49,9 @@ internal sealed class LogBrokerNodes : INodes, IAsyncDisposable
     public TimeSpan StartTime { get; private set; }
 
     public string Version { get; private set; } = "";
+
+    private LogBrokerClient Client =>
+        _client ??= new LogBrokerClient(new LogBrokerClientOptions { Servers = Servers, ConnectTimeout = AskLimit });
 
     /// <exception cref="BenchException">One did not start; the message carries the end of its output.</exception>
     public static async Task<LogBrokerNodes> StartAsync(
@@ -175,6 +181,30 @@ internal sealed class LogBrokerNodes : INodes, IAsyncDisposable
 
     public Task<TimeSpan> StartAsync(int node, CancellationToken cancellationToken) => StartNodeAsync(node, null, cancellationToken);
 
+    public async Task MoveAsync(IReadOnlyList<int[]> wanted, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await Client.Cluster.ReassignAsync(
+                wanted.Select((nodes, partition) => new WantedNodes(Topic, partition, nodes)), cancellationToken: cancellationToken);
+            var clock = Stopwatch.StartNew();
+            while (await Client.Cluster.ListMovesAsync(cancellationToken) is { IsAtRest: false } report)
+            {
+                if (clock.Elapsed > SettleLimit)
+                {
+                    string reasons = string.Join("; ", report.Moves.Where(m => !m.HasEnded).Select(m => m.Reason));
+                    throw new BenchException($"the partitions did not move within {SettleLimit.TotalSeconds:0} s: {reasons}");
+                }
+
+                await Task.Delay(WatchInterval, cancellationToken);
+            }
+        }
+        catch (LogBrokerException e)
+        {
+            throw new BenchException($"the partitions could not be moved: {e.Message}", e);
+        }
+    }
+
     public async ValueTask DisposeAsync()
     {
         _http.Dispose();
@@ -281,13 +311,12 @@ internal sealed class LogBrokerNodes : INodes, IAsyncDisposable
     private async Task<IReadOnlyList<T>> ViewsAsync<T>(
         Func<LogBrokerClient, string, CancellationToken, Task<T>> askAsync, CancellationToken cancellationToken)
     {
-        _client ??= new LogBrokerClient(new LogBrokerClientOptions { Servers = Servers, ConnectTimeout = AskLimit });
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         limit.CancelAfter(AskLimit);
         string[] running = [.. Enumerable.Range(0, Count).Where(i => _nodes[i] is not null).Select(i => _addresses[i])];
         try
         {
-            return await Task.WhenAll(running.Select(a => askAsync(_client, a, limit.Token)));
+            return await Task.WhenAll(running.Select(a => askAsync(Client, a, limit.Token)));
         }
         catch (Exception e) when (e is LogBrokerException or OperationCanceledException)
         {

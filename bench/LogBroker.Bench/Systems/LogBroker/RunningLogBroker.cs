@@ -22,7 +22,7 @@ internal sealed class RunningLogBroker : IRunningSystem, ISteadyLoads
         _processes = processes;
         IReadOnlyDictionary<string, string> config = LoadTarget.TopicConfig(scenario);
         string shown = config.Count == 0 ? "durability=fsync (default)" : string.Join(' ', config.Select(c => $"{c.Key}={c.Value}"));
-        string cluster = scenario.Nodes == 1 ? "" : $"{scenario.Nodes} nodes, {scenario.Nodes} replicas; ";
+        string cluster = scenario.Nodes == 1 ? "" : $"{scenario.Nodes} nodes, {scenario.Replicas} replicas; ";
         Configuration = cluster + FormattableString.Invariant(
             $"topic: {shown}, {scenario.Partitions} partitions; producer: batch {scenario.BatchBytesMax} B, linger ")
             + FormattableString.Invariant(
@@ -50,9 +50,7 @@ internal sealed class RunningLogBroker : IRunningSystem, ISteadyLoads
             await Task.Delay(scenario.Warmup, cancellationToken);
         }
 
-        return scenario.PreloadBytes == 0 || scenario.Kind == LoadKind.Rejoin
-            ? null
-            : await LoadAsync<ClientResult>(LoadPhase.Prepare, scenario, null, cancellationToken);
+        return scenario.IsPreloaded ? await WriteAsync(scenario, cancellationToken) : null;
     }
 
     public async Task<ClientResult> RunAsync(string client, Scenario scenario, CancellationToken cancellationToken)
@@ -68,6 +66,8 @@ internal sealed class RunningLogBroker : IRunningSystem, ISteadyLoads
                 return await NodeLoads.FailoverAsync(_nodes, this, scenario, scenario.NodeEnds, cancellationToken);
             case LoadKind.Rejoin:
                 return await NodeLoads.RejoinAsync(_nodes, this, scenario, _processes, cancellationToken);
+            case LoadKind.Move:
+                return await NodeLoads.MoveAsync(_nodes, this, scenario, cancellationToken);
             case LoadKind.Compaction:
                 return await _nodes.CompactAsync(Path.Combine(_directory, "data", "topics"), cancellationToken);
             case LoadKind.Idle when scenario.Consumers == 0:
@@ -97,7 +97,8 @@ internal sealed class RunningLogBroker : IRunningSystem, ISteadyLoads
     {
         string acksFile = Path.Combine(_directory, "acks");
         IReadOnlyList<string> arguments = [.. await ArgumentsAsync(LoadPhase.Run, scenario, cancellationToken), "--acks-file", acksFile];
-        return await SdkSteadyLoad.StartAsync(LoadFile, arguments, acksFile, _processes, cancellationToken);
+        return await AckLoggingLoad.StartAsync(
+            LoadFile, arguments, acksFile, $"LogBroker.Bench load --topic {Topic} --acks-file acks", _processes, cancellationToken);
     }
 
     public Task<ClientResult> WriteAsync(Scenario scenario, CancellationToken cancellationToken) =>
@@ -115,7 +116,7 @@ internal sealed class RunningLogBroker : IRunningSystem, ISteadyLoads
                 topic =>
                 {
                     topic.Partitions = scenario.Partitions;
-                    topic.ReplicationFactor = scenario.Nodes;
+                    topic.ReplicationFactor = scenario.Replicas;
                     foreach ((string key, string value) in LoadTarget.TopicConfig(scenario))
                     {
                         topic.Config[key] = value;

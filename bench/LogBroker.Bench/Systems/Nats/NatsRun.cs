@@ -44,7 +44,7 @@ internal sealed class NatsRun(NatsCluster cluster, NatsBench bench, TimeSpan sta
             await Task.Delay(scenario.Kind == LoadKind.Idle ? scenario.Warmup : TimeSpan.Zero, cancellationToken);
         }
 
-        if (scenario.PreloadBytes == 0 || scenario.Kind == LoadKind.Rejoin)
+        if (!scenario.IsPreloaded)
         {
             return null;
         }

@@ -29,7 +29,7 @@ public sealed class NatsSystem(string? natsServerFile, string? natsFile) : IBenc
     /// </summary>
     public IReadOnlyList<string> ClientsFor(Scenario scenario) => scenario.Kind switch
     {
-        LoadKind.Rebalance or LoadKind.Compaction or LoadKind.TableGet or LoadKind.Idempotence => [],
+        LoadKind.Rebalance or LoadKind.Compaction or LoadKind.TableGet or LoadKind.Idempotence or LoadKind.Move => [],
         _ when scenario.Groups > 0 => [],
         LoadKind.Ingest when scenario is { Partitions: 1, Nodes: 1 } => [CliClient, FastClient],
         LoadKind.FixedRate when scenario.Nodes == 1 => [],

@@ -47,10 +47,10 @@ internal sealed class AckLog
     }
 
     /// <summary>
-    /// The longest time between two acknowledgements of one partition of which the second came after <paramref name="afterTicks"/>; null
-    /// when there are no two.
+    /// The longest time between two acknowledgements of one partition of which the second came after <paramref name="afterTicks"/> and
+    /// not after <paramref name="untilTicks"/>; null when there are no two.
     /// </summary>
-    public TimeSpan? LongestGap(long afterTicks)
+    public TimeSpan? LongestGap(long afterTicks, long untilTicks = long.MaxValue)
     {
         TimeSpan? longest = null;
         foreach (IGrouping<int, AckEntry> partition in _entries.GroupBy(e => e.Partition))
@@ -59,7 +59,7 @@ internal sealed class AckLog
             for (int i = 1; i < times.Length; i++)
             {
                 TimeSpan gap = Stopwatch.GetElapsedTime(times[i - 1], times[i]);
-                if (times[i] > afterTicks && (longest is null || gap > longest))
+                if (times[i] > afterTicks && times[i] <= untilTicks && (longest is null || gap > longest))
                 {
                     longest = gap;
                 }

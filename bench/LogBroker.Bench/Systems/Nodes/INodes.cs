@@ -30,7 +30,17 @@ internal interface INodes
     Task<TimeSpan> StartAsync(int node, CancellationToken cancellationToken);
 }
 
-/// <summary>Loads that go on while nodes come and go.</summary>
+/// <summary>A running cluster that can move the partitions of the load's topic to other nodes.</summary>
+internal interface IMovingNodes
+{
+    /// <summary>Asks for all moves at once, and returns when the cluster says that they are done.</summary>
+    /// <param name="wanted">For each partition the ids of its nodes, from 1, the preferred leader first.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    /// <exception cref="BenchException">They were refused, or did not end.</exception>
+    Task MoveAsync(IReadOnlyList<int[]> wanted, CancellationToken cancellationToken);
+}
+
+/// <summary>Loads that go on while nodes come and go, or partitions move.</summary>
 internal interface ISteadyLoads
 {
     /// <summary>Starts an open loop at the scenario's rate; returns when records are being acknowledged.</summary>
@@ -52,11 +62,11 @@ internal interface ISteadyLoad : IAsyncDisposable
 /// <summary>What a load saw.</summary>
 /// <param name="Client">As far as the program tells: records acknowledged, their checksum, its command line, its remark.</param>
 /// <param name="LongestGap">
-/// The longest time without an acknowledgement of one partition that ended after a timestamp of <see cref="Stopwatch"/>; null when the
-/// program does not tell.
+/// The longest time without an acknowledgement of one partition that ended between two timestamps of <see cref="Stopwatch"/>; null when
+/// the program does not tell.
 /// </param>
 /// <param name="AckP99">
 /// In microseconds from the intended time, of records due from one timestamp to another; null when the program does not tell.
 /// </param>
 internal sealed record SteadyResult(
-    ClientResult Client, Func<long, TimeSpan?> LongestGap, Func<long, long, double?> AckP99);
+    ClientResult Client, Func<long, long, TimeSpan?> LongestGap, Func<long, long, double?> AckP99);

@@ -4,7 +4,7 @@ using LogBroker.Bench.Results;
 
 namespace LogBroker.Bench.Systems.Nodes;
 
-/// <summary>The loads in which nodes of a cluster come and go; the same course for every system.</summary>
+/// <summary>The loads in which nodes of a cluster come and go, or partitions move; the same course for every system.</summary>
 internal static class NodeLoads
 {
     /// <summary>
@@ -39,7 +39,7 @@ internal static class NodeLoads
             await nodes.StartAsync(lost, cancellationToken);
             await nodes.WaitInSyncAsync(cancellationToken);
             TimeSpan inSync = Stopwatch.GetElapsedTime(startTicks);
-            losses.Add(new NodeLoss(seen.LongestGap(atTicks)?.TotalSeconds, moved.TotalSeconds, inSync.TotalSeconds));
+            losses.Add(new NodeLoss(seen.LongestGap(atTicks, long.MaxValue)?.TotalSeconds, moved.TotalSeconds, inSync.TotalSeconds));
             sum.Add(seen.Client);
         }
 
@@ -93,6 +93,44 @@ internal static class NodeLoads
         };
     }
 
+    /// <summary>
+    /// The empty partitions are put on the first half of the nodes, and data is written. An open loop settles for the warm-up, and goes on
+    /// as long again for comparison. Then all partitions move to the other half and back, again and again, with a rest of the duration
+    /// after each move. A pause in the rest counts for the move: old replicas are deleted then.
+    /// </summary>
+    /// <exception cref="BenchException">A move did not end, or a load failed.</exception>
+    public static async Task<ClientResult> MoveAsync(
+        IMovingNodes nodes, ISteadyLoads loads, Scenario scenario, CancellationToken cancellationToken)
+    {
+        var sum = new AcknowledgedSum();
+        await nodes.MoveAsync(Half(scenario, 0), cancellationToken);
+        sum.Add(await loads.WriteAsync(scenario, cancellationToken));
+
+        await using ISteadyLoad load = await loads.StartAsync(scenario, cancellationToken);
+        await Task.Delay(scenario.Warmup, cancellationToken);
+        long calmTicks = Stopwatch.GetTimestamp();
+        await Task.Delay(scenario.Warmup, cancellationToken);
+        var spans = new List<(long From, TimeSpan Time, long Until)>();
+        long firstTicks = Stopwatch.GetTimestamp();
+        for (long from = firstTicks; spans.Count < scenario.Repeats; from = spans[^1].Until)
+        {
+            await nodes.MoveAsync(Half(scenario, (spans.Count + 1) % 2), cancellationToken);
+            TimeSpan time = Stopwatch.GetElapsedTime(from);
+            await Task.Delay(scenario.Duration, cancellationToken);
+
+            // A pause that has not ended when the last rest is over counts too.
+            spans.Add((from, time, spans.Count == scenario.Repeats - 1 ? long.MaxValue : Stopwatch.GetTimestamp()));
+        }
+
+        SteadyResult seen = await load.StopAsync(cancellationToken);
+        sum.Add(seen.Client);
+        return sum.Result(scenario) with
+        {
+            Moves = [.. spans.Select(s => new TimedMove(s.Time.TotalSeconds, seen.LongestGap(s.From, s.Until)?.TotalSeconds))],
+            PauseWithoutMovesSeconds = seen.LongestGap(calmTicks, firstTicks)?.TotalSeconds,
+        };
+    }
+
     /// <summary>Ends the node that leads the first partition, and returns the time until every partition has a leader elsewhere.</summary>
     public static async Task<TimeSpan> LoseNodeAsync(INodes nodes, bool isKilled, CancellationToken cancellationToken)
     {
@@ -104,6 +142,13 @@ internal static class NodeLoads
         await ended;
         return moved;
     }
+
+    /// <summary>For each partition the first (0) or the second (1) half of the nodes, which take turns in being preferred.</summary>
+    private static int[][] Half(Scenario scenario, int half) =>
+    [
+        .. Enumerable.Range(0, scenario.Partitions).Select(p => (int[])
+            [.. Enumerable.Range(p, scenario.Replicas).Select(i => (half * scenario.Replicas) + (i % scenario.Replicas) + 1)]),
+    ];
 
     /// <summary>Adds up what several programs have written.</summary>
     private sealed class AcknowledgedSum

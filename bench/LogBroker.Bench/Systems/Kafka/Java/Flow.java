@@ -4,7 +4,7 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 
 /** Records at a low fixed rate, partitions in turn. */
-final class Flow extends Thread {
+class Flow extends Thread {
     final AtomicLong acknowledged = new AtomicLong();
     private volatile boolean isOver;
     private volatile Throwable failure;
@@ -29,6 +29,7 @@ final class Flow extends Thread {
                     (metadata, e) -> {
                         if (e == null) {
                             acknowledged.incrementAndGet();
+                            onAcknowledged(metadata.partition(), due);
                         } else {
                             failure = e;
                         }
@@ -37,6 +38,10 @@ final class Flow extends Thread {
 
             producer.flush();
         }
+    }
+
+    /** Called on the producer's thread. */
+    void onAcknowledged(int partition, long dueNanos) {
     }
 
     void end() throws Exception {

@@ -1,32 +1,38 @@
 using LogBroker.Bench.Load;
 using LogBroker.Bench.Results;
-using LogBroker.Bench.Systems.Nodes;
 
-namespace LogBroker.Bench.Systems.LogBroker;
+namespace LogBroker.Bench.Systems.Nodes;
 
-/// <summary>The load program as a process that runs until SIGTERM, and then writes down every acknowledgement.</summary>
-internal sealed class SdkSteadyLoad : ISteadyLoad
+/// <summary>A load program that runs until SIGTERM, and then writes down every acknowledgement.</summary>
+internal sealed class AckLoggingLoad : ISteadyLoad
 {
     private static readonly TimeSpan StartLimit = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);
 
     private readonly IRunningProcess _process;
     private readonly string _acksFile;
+    private readonly string _commandLine;
 
-    private SdkSteadyLoad(IRunningProcess process, string acksFile)
+    private AckLoggingLoad(IRunningProcess process, string acksFile, string commandLine)
     {
+        _commandLine = commandLine;
         _process = process;
         _acksFile = acksFile;
     }
 
     /// <exception cref="BenchException">It ended at once, or nothing was acknowledged.</exception>
-    public static async Task<SdkSteadyLoad> StartAsync(
-        string loadFile, IReadOnlyList<string> arguments, string acksFile, IProcessStarter processes, CancellationToken cancellationToken)
+    public static async Task<AckLoggingLoad> StartAsync(
+        string loadFile,
+        IReadOnlyList<string> arguments,
+        string acksFile,
+        string commandLine,
+        IProcessStarter processes,
+        CancellationToken cancellationToken)
     {
         var steady = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         IRunningProcess process = processes.Start(
             loadFile, arguments, onLine: line => _ = line == SteadyLoad.Steady && steady.TrySetResult());
-        var load = new SdkSteadyLoad(process, acksFile);
+        var load = new AckLoggingLoad(process, acksFile, commandLine);
         try
         {
             using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
@@ -67,10 +73,7 @@ internal sealed class SdkSteadyLoad : ISteadyLoad
         }
 
         File.Delete(_acksFile);
-        return new SteadyResult(
-            client with { CommandLine = "LogBroker.Bench load --topic bench --acks-file acks, until SIGTERM" },
-            acks.LongestGap,
-            acks.AckP99);
+        return new SteadyResult(client with { CommandLine = $"{_commandLine}, until SIGTERM" }, acks.LongestGap, acks.AckP99);
     }
 
     public ValueTask DisposeAsync() => _process.DisposeAsync();
