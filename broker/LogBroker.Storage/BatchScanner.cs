@@ -90,6 +90,11 @@ internal sealed class BatchScanner(IDiskFile file, long from) : IDisposable
             return Bad($"crc expected {batch.Crc:x8}, got {crc:x8}");
         }
 
+        if (batch.IsEpochRow && batch.Check() != BatchFault.None)
+        {
+            return Bad("the voter lists of an epoch row cannot be read");
+        }
+
         _batchBytes = (int)totalBytes;
         return ScanStep.Batch;
     }

@@ -56,6 +56,11 @@ public sealed class LogEnvironment
     /// <summary>How far recoveries are.</summary>
     public ScanProgress Scans { get; } = new();
 
+    /// <summary>
+    /// Called before voter lists are stored: <see cref="DataDirectory.RaiseFormat"/> (R44). Logs outside a data directory need none.
+    /// </summary>
+    public Action? RaiseFormat { get; init; }
+
     /// <summary>Where recovery and damage are reported.</summary>
     public ILogger Log { get; init; } = NullLogger.Instance;
 }

@@ -22,6 +22,9 @@ public sealed class LogEpochs
     /// <summary>Epoch of the last row, with or without records after it.</summary>
     public Epoch Last => _rows.IsEmpty ? Epoch.None : _rows[^1].Epoch;
 
+    /// <summary>The lists of the last row; null while the voters are those of the forming (R31).</summary>
+    public VoterLists? LastLists => _rows.IsEmpty ? null : _rows[^1].Lists;
+
     /// <summary>The rows given, in order.</summary>
     public static LogEpochs Of(IEnumerable<EpochRow> rows)
     {
@@ -34,26 +37,19 @@ public sealed class LogEpochs
         return epochs;
     }
 
-    /// <summary>With one row more.</summary>
+    /// <summary>With one row more. Once a row has lists, all rows behind it must have some (R31).</summary>
     public LogEpochs Add(EpochRow row)
     {
         Invariant.Require(_rows.IsEmpty || (row.Epoch > _rows[^1].Epoch && row.Start >= _rows[^1].Start));
-        return new LogEpochs(_rows.Add(row));
+        Invariant.Require(!LacksLists(row));
+        return new LogEpochs(_rows.Add(row.Lists == LastLists ? row with { Lists = LastLists } : row)); // equal lists are kept once
     }
+
+    /// <summary>The restated row for a place behind a record: epoch and lists of that record (R9, R31).</summary>
+    public EpochRow RestatedAt(Offset offset) => RowAt(offset - 1) with { Start = offset };
 
     /// <summary>Epoch of the record at an offset: of the last row that starts there or before.</summary>
-    public Epoch At(Offset offset)
-    {
-        for (int i = _rows.Length - 1; i >= 0; i--)
-        {
-            if (_rows[i].Start <= offset)
-            {
-                return _rows[i].Epoch;
-            }
-        }
-
-        return Epoch.None;
-    }
+    public Epoch At(Offset offset) => RowAt(offset).Epoch;
 
     /// <summary>The start of the first row after an offset: one read from the offset ends there.</summary>
     public Offset NextStartBehind(Offset offset)
@@ -95,6 +91,9 @@ public sealed class LogEpochs
     /// <summary>True when the table has a row of this epoch.</summary>
     public bool Has(Epoch epoch) => IndexOf(epoch) >= 0;
 
+    /// <summary>True of a row without lists where the last one has some: it cannot follow (R31).</summary>
+    internal bool LacksLists(EpochRow next) => next.Lists is null && LastLists is not null;
+
     /// <summary>The rows that remain after a cut: without those of a higher epoch, and those that start after the position.</summary>
     internal LogEpochs CutTo(LogPosition position) =>
         new([.. _rows.Where(r => r.Epoch <= position.Epoch && r.Start <= position.Offset)]);
@@ -102,6 +101,19 @@ public sealed class LogEpochs
     /// <summary>The rows when the first remaining file begins with this one: earlier rows are replaced by it.</summary>
     internal LogEpochs StartingWith(EpochRow restated) =>
         new([restated, .. _rows.Where(r => r.Epoch > restated.Epoch)]);
+
+    private EpochRow RowAt(Offset offset)
+    {
+        for (int i = _rows.Length - 1; i >= 0; i--)
+        {
+            if (_rows[i].Start <= offset)
+            {
+                return _rows[i];
+            }
+        }
+
+        return default;
+    }
 
     private int IndexOf(Epoch epoch)
     {

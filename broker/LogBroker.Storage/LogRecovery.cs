@@ -61,7 +61,7 @@ internal sealed class LogRecovery
         }
     }
 
-    /// <summary>Removes every file and the state of the _log. The log that opens next is empty and begins at 0.</summary>
+    /// <summary>Removes every file and the state of the log. The log that opens next is empty and begins at 0.</summary>
     public static void RemoveAll(LogEnvironment env, PartitionId id, string directory)
     {
         var batch = new StateBatch();
@@ -85,15 +85,11 @@ internal sealed class LogRecovery
     private RecoveredLog Recover()
     {
         _log.Checkpoint = RecoveryCheckpoint.Load(_log.Env.State, _log.Id);
-        LogPosition? storedStart = RecoveryCheckpoint.LoadLogStart(_log.Env.State, _log.Id);
+        EpochRow? storedStart = StoredLogStart.Load(_log.Env.State, _log.Id);
         List<Offset> bases = ListBases();
+        FinishReset(bases);
         _stateWasLost = _log.Checkpoint is null && storedStart is null && bases.Count > 0;
-        if (LogStartFile.Load(_log.Env.Disk, _log.Directory) is { } again && (storedStart is null || again > storedStart))
-        {
-            storedStart = again;
-        }
-
-        _log.Start = storedStart ?? (bases.Count > 0 && bases[0] > Offset.Zero ? _log.RestatedRowOf(bases[0]) : LogPosition.Zero);
+        _log.StartRow = FindStart(storedStart, bases);
         _log.End = _log.Start.Offset;
         RemoveBelowStart(bases);
         CheckPresence(bases);
@@ -105,6 +101,42 @@ internal sealed class LogRecovery
         LowerCleanedUpto();
         RaiseSupersededUpto();
         return Assemble();
+    }
+
+    /// <summary>Removes the files that a reset had declared void when the process died.</summary>
+    private void FinishReset(List<Offset> bases)
+    {
+        if (!StoredLogStart.IsResetBegun(_log.Env.State, _log.Id))
+        {
+            return;
+        }
+
+        for (int i = bases.Count - 1; i >= 0; i--)
+        {
+            _log.DeleteFiles(bases[i]);
+        }
+
+        bases.Clear();
+        _log.Env.Disk.SyncDirectory(_log.Directory);
+        var batch = new StateBatch();
+        StoredLogStart.EndReset(batch, _log.Id);
+        _log.Env.State.Write(batch, sync: true);
+    }
+
+    /// <summary>
+    /// The greater of the two stored log starts. Without the state store the first file may be further: a log start at which a segment
+    /// begins is not written to <see cref="LogStartFile"/>.
+    /// </summary>
+    private EpochRow FindStart(EpochRow? stored, List<Offset> bases)
+    {
+        EpochRow? again = LogStartFile.Load(_log.Env.Disk, _log.Directory);
+        if (stored is { } known)
+        {
+            return again is { } later && later.Position > known.Position ? later : known;
+        }
+
+        EpochRow start = again ?? default;
+        return bases.Count > 0 && bases[0] > start.Start ? _log.RestatedRowOf(bases[0]) : start;
     }
 
     /// <summary>
@@ -248,7 +280,7 @@ internal sealed class LogRecovery
     {
         if (_log.Segments.Count == 0 && _log.Start.Offset > Offset.Zero)
         {
-            _log.Epochs = LogEpochs.Of([new EpochRow(_log.Start.Epoch, _log.Start.Offset)]);
+            _log.Epochs = LogEpochs.Of([_log.StartRow]);
         }
 
         if (_stateWasLost)

@@ -6,7 +6,7 @@ namespace LogBroker.Storage;
 /// <summary>
 /// The second place of a log start that lies inside a segment: the file <c>log-start</c> beside the segments. The first is the state store;
 /// where that is lost or damaged, what was deleted stays deleted. A log start at which a segment begins needs no second place.
-/// <code>u8 version = 1 | i32 epoch | i64 offset | u32 CRC-32C of all in front</code>
+/// <code>u8 version = 1 | i32 epoch | i64 offset | voter lists, if the epoch has any | u32 CRC-32C of all in front</code>
 /// </summary>
 /// <remarks>A file that is damaged counts as none; the greater of the two places is the log start.</remarks>
 internal static class LogStartFile
@@ -14,9 +14,10 @@ internal static class LogStartFile
     public const string Name = "log-start";
 
     private const byte Version = 1;
-    private const int Bytes = 1 + 4 + 8 + 4;
+    private const int CrcBytes = 4;
+    private const int BytesMax = 1 + 4 + 8 + VoterLists.BytesMax + CrcBytes;
 
-    public static LogPosition? Load(IDisk disk, string directory)
+    public static EpochRow? Load(IDisk disk, string directory)
     {
         string path = directory + "/" + Name;
         if (!disk.FileExists(path))
@@ -25,26 +26,21 @@ internal static class LogStartFile
         }
 
         using IDiskFile file = disk.Open(path, DiskAccess.ReadOnly);
-        var bytes = new byte[Bytes];
-        return file.Read(0, bytes) == Bytes
+        var bytes = new byte[BytesMax];
+        int crcAt = file.Read(0, bytes) - CrcBytes;
+        bool isIntact = crcAt > 0
             && bytes[0] == Version
-            && BinaryPrimitives.ReadUInt32BigEndian(bytes.AsSpan(Bytes - 4)) == Crc32C.Compute(bytes.AsSpan(0, Bytes - 4))
-                ? new LogPosition(
-                    new Epoch(BinaryPrimitives.ReadInt32BigEndian(bytes.AsSpan(1))),
-                    new Offset(BinaryPrimitives.ReadInt64BigEndian(bytes.AsSpan(5))))
-                : null;
+            && BinaryPrimitives.ReadUInt32BigEndian(bytes.AsSpan(crcAt)) == Crc32C.Compute(bytes.AsSpan(0, crcAt));
+        return isIntact ? StoredLogStart.Decode(bytes.AsSpan(1..crcAt)) : null;
     }
 
     /// <summary>Stores it in one step; durable when it returns.</summary>
-    public static void Store(IDisk disk, string directory, LogPosition start)
+    public static void Store(IDisk disk, string directory, EpochRow start)
     {
         string path = directory + "/" + Name;
         string temporary = path + SegmentName.Temporary;
-        var bytes = new byte[Bytes];
-        bytes[0] = Version;
-        BinaryPrimitives.WriteInt32BigEndian(bytes.AsSpan(1), start.Epoch.Value);
-        BinaryPrimitives.WriteInt64BigEndian(bytes.AsSpan(5), start.Offset.Value);
-        BinaryPrimitives.WriteUInt32BigEndian(bytes.AsSpan(Bytes - 4), Crc32C.Compute(bytes.AsSpan(0, Bytes - 4)));
+        byte[] bytes = [Version, .. StoredLogStart.Encode(start), .. new byte[CrcBytes]];
+        BinaryPrimitives.WriteUInt32BigEndian(bytes.AsSpan(^CrcBytes), Crc32C.Compute(bytes.AsSpan(..^CrcBytes)));
         if (disk.FileExists(temporary))
         {
             disk.DeleteFile(temporary); // of a time when there was no room

@@ -167,8 +167,11 @@ public sealed class PartitionLog : IDisposable
     /// Appends the row with which a leader begins its epoch, at the end of the log. Not durable before the next flush. It may use
     /// the headroom of the disk.
     /// </summary>
+    /// <param name="epoch">The new epoch.</param>
+    /// <param name="nowMs">The broker's clock.</param>
+    /// <param name="lists">Who votes in it. Null only while no row has lists (R31).</param>
     /// <returns>Null, or why nothing was written.</returns>
-    public BrokerError? AppendRow(Epoch epoch, long nowMs) => _appender.AppendRow(epoch);
+    public BrokerError? AppendRow(Epoch epoch, long nowMs, VoterLists? lists = null) => _appender.AppendRow(epoch, lists);
 
     /// <summary>
     /// Appends items from the leader: record batches and epoch rows in log order, with the leader's bytes (R10). A batch is accepted only
@@ -268,7 +271,10 @@ public sealed class PartitionLog : IDisposable
     public bool Truncate(Epoch epoch, Offset offset) => _cutter.Truncate(epoch, offset);
 
     /// <summary>Empties the log and begins it at a leader's log start (R26, <em>reset</em>). Durable when it returns.</summary>
-    public void Reset(LogPosition start) => _cutter.Reset(start);
+    /// <param name="start">Where it begins.</param>
+    /// <param name="lists">Those of the epoch of <paramref name="start"/>, if it has any (R31).</param>
+    public void Reset(LogPosition start, VoterLists? lists = null) =>
+        _cutter.Reset(new EpochRow(start.Epoch, start.Offset) { Lists = lists });
 
     /// <summary>
     /// Gives the log up, because the other replicas lost a part of it and go on without that. It is neither read nor written any more, as

@@ -6,10 +6,9 @@ namespace LogBroker.Storage;
 /// <summary>
 /// A past flush of one log: up to here everything was on the disk, so damage below is damage and not a torn tail. With a copy of the
 /// epoch rows up to it and of what is known of the segments. Written unsynced at every flush turn, synced at rolls and at
-/// intervals, lowered and synced before a cut. Three values of the state store in one batch; numbers big-endian:
+/// intervals, lowered and synced before a cut. In one batch with <see cref="StoredRows"/>; numbers big-endian:
 /// <code>
 ///   c  int8 version 1, int32 epoch and int64 offset of the position, int64 base of the file, int64 byte in it
-///   e  int8 version 1, then per row int32 epoch, int64 start
 ///   s  int8 version 1, then per segment int64 base, bytes, largest timestamp, first and last append time (ms, -1 unknown)
 /// </code>
 /// </summary>
@@ -17,7 +16,6 @@ internal sealed record RecoveryCheckpoint(LogPosition Position, Offset FileBase,
 {
     private const byte Version = 1;
     private const int MarkBytes = 1 + 4 + 8 + 8 + 8;
-    private const int RowBytes = 4 + 8;
     private const int SegmentBytes = 5 * 8;
 
     /// <summary>Rows up to the position, or empty when the copy is missing.</summary>
@@ -30,9 +28,9 @@ internal sealed record RecoveryCheckpoint(LogPosition Position, Offset FileBase,
     public static RecoveryCheckpoint? Load(IStateStore state, PartitionId partition)
     {
         byte[]? mark = state.Get(StateKey.Of(partition, StateKind.Checkpoint));
-        byte[]? rows = state.Get(StateKey.Of(partition, StateKind.EpochRows));
         byte[]? segments = state.Get(StateKey.Of(partition, StateKind.Segments));
-        if (mark is not { Length: MarkBytes } || mark[0] != Version || !IsList(rows, RowBytes) || !IsList(segments, SegmentBytes))
+        if (mark is not { Length: MarkBytes } || mark[0] != Version || !IsList(segments, SegmentBytes)
+            || StoredRows.Load(state, partition) is not { } rows)
         {
             return null;
         }
@@ -40,7 +38,7 @@ internal sealed record RecoveryCheckpoint(LogPosition Position, Offset FileBase,
         var position = new LogPosition(new Epoch(ReadInt32(mark, 1)), new Offset(ReadInt64(mark, 5)));
         return new RecoveryCheckpoint(position, new Offset(ReadInt64(mark, 13)), ReadInt64(mark, 21))
         {
-            Epochs = LogEpochs.Of(DecodeRows(rows)).CutTo(position),
+            Epochs = rows.CutTo(position),
             Segments = DecodeSegments(segments),
         };
     }
@@ -54,20 +52,6 @@ internal sealed record RecoveryCheckpoint(LogPosition Position, Offset FileBase,
         BinaryPrimitives.WriteInt64BigEndian(value.AsSpan(13), checkpoint.FileBase.Value);
         BinaryPrimitives.WriteInt64BigEndian(value.AsSpan(21), checkpoint.FileBytes);
         batch.Put(StateKey.Of(partition, StateKind.Checkpoint), value);
-    }
-
-    public static void StoreRows(StateBatch batch, PartitionId partition, LogEpochs epochs)
-    {
-        var value = new byte[1 + (epochs.Rows.Length * RowBytes)];
-        value[0] = Version;
-        for (int i = 0; i < epochs.Rows.Length; i++)
-        {
-            Span<byte> at = value.AsSpan(1 + (i * RowBytes));
-            BinaryPrimitives.WriteInt32BigEndian(at, epochs.Rows[i].Epoch.Value);
-            BinaryPrimitives.WriteInt64BigEndian(at[4..], epochs.Rows[i].Start.Value);
-        }
-
-        batch.Put(StateKey.Of(partition, StateKind.EpochRows), value);
     }
 
     public static void StoreSegments(StateBatch batch, PartitionId partition, IReadOnlyList<SegmentFacts> segments)
@@ -91,6 +75,7 @@ internal sealed record RecoveryCheckpoint(LogPosition Position, Offset FileBase,
     public static void Clear(StateBatch batch, PartitionId partition) => batch
         .Delete(StateKey.Of(partition, StateKind.Checkpoint))
         .Delete(StateKey.Of(partition, StateKind.EpochRows))
+        .Delete(StateKey.Of(partition, StateKind.VoterLists))
         .Delete(StateKey.Of(partition, StateKind.Segments))
         .Delete(StateKey.Of(partition, StateKind.CleanedUpto))
         .Delete(StateKey.Of(partition, StateKind.TombstonesEnd))
@@ -134,22 +119,6 @@ internal sealed record RecoveryCheckpoint(LogPosition Position, Offset FileBase,
     public static void StoreSupersededUpto(StateBatch batch, PartitionId partition, Offset offset) =>
         StoreOffset(batch, partition, StateKind.SupersededUpto, offset);
 
-    public static LogPosition? LoadLogStart(IStateStore state, PartitionId partition)
-    {
-        byte[]? value = state.Get(StateKey.Of(partition, StateKind.LogStart));
-        return value is { Length: 12 }
-            ? new LogPosition(new Epoch(ReadInt32(value, 0)), new Offset(ReadInt64(value, 4)))
-            : null;
-    }
-
-    public static void StoreLogStart(StateBatch batch, PartitionId partition, LogPosition start)
-    {
-        var value = new byte[12];
-        BinaryPrimitives.WriteInt32BigEndian(value, start.Epoch.Value);
-        BinaryPrimitives.WriteInt64BigEndian(value.AsSpan(4), start.Offset.Value);
-        batch.Put(StateKey.Of(partition, StateKind.LogStart), value);
-    }
-
     /// <summary>What it knows of a segment, or null.</summary>
     public SegmentFacts? FactsOf(Offset baseOffset)
     {
@@ -186,14 +155,6 @@ internal sealed record RecoveryCheckpoint(LogPosition Position, Offset FileBase,
 
     private static bool IsList([System.Diagnostics.CodeAnalysis.NotNullWhen(true)] byte[]? value, int entryBytes) =>
         value is { Length: >= 1 } && value[0] == Version && (value.Length - 1) % entryBytes == 0;
-
-    private static IEnumerable<EpochRow> DecodeRows(byte[] value)
-    {
-        for (int at = 1; at < value.Length; at += RowBytes)
-        {
-            yield return new EpochRow(new Epoch(ReadInt32(value, at)), new Offset(ReadInt64(value, at + 4)));
-        }
-    }
 
     private static List<SegmentFacts> DecodeSegments(byte[] value)
     {

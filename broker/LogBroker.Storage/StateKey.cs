@@ -65,6 +65,9 @@ public enum StateKind : byte
     /// <summary>Epoch rows up to the checkpoint. Written by the log, in one batch with it.</summary>
     EpochRows = (byte)'e',
 
+    /// <summary>Voter lists of these rows, where they have any. Written by the log, in one batch with them.</summary>
+    VoterLists = (byte)'v',
+
     /// <summary>Closed segments up to the checkpoint, with lengths and append times. Written by the log, in one batch with it.</summary>
     Segments = (byte)'s',
 
@@ -85,6 +88,9 @@ public enum StateKind : byte
 
     /// <summary>Log start. Written by the log, synced before files go.</summary>
     LogStart = (byte)'l',
+
+    /// <summary>There while a reset removes the files. Written by the log, synced with the new log start.</summary>
+    ResetBegun = (byte)'r',
 
     /// <summary>Raft hard state. Written by the replica.</summary>
     HardState = (byte)'h',

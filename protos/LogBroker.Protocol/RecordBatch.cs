@@ -165,9 +165,14 @@ public readonly ref struct RecordBatch
         return isValid ? BatchFault.None : BatchFault.BadHeader;
     }
 
-    /// <summary>Both checks of a whole batch, header and CRC.</summary>
+    /// <summary>All checks of a whole batch: header and CRC, and the lists of an epoch row.</summary>
     public BatchFault Check()
     {
+        if (IsEpochRow)
+        {
+            return EpochRow.TryRead(_bytes, out _);
+        }
+
         BatchFault fault = CheckHeader();
         return fault != BatchFault.None ? fault : ComputeCrc() == Crc ? BatchFault.None : BatchFault.BadCrc;
     }

@@ -1,8 +1,12 @@
+using System.Buffers.Binary;
+using System.Diagnostics.CodeAnalysis;
+
 namespace LogBroker.Protocol;
 
 /// <summary>
 /// Who votes from an epoch row on (R31): one list, or during a change the old and the new one. Each has the preferred leader first.
-/// Immutable; equal by content.
+/// Immutable; equal by content. On disk, big-endian:
+/// <code>u8 version = 1 | i64 change | u8 count, i32 node ids | u8 count, i32 node ids of the new list</code>
 /// </summary>
 /// <param name="Voters">The list; the old one during a change.</param>
 /// <param name="Next">The new list; empty when there is one list.</param>
@@ -14,6 +18,16 @@ public sealed record VoterLists(IReadOnlyList<NodeId> Voters, IReadOnlyList<Node
 
     /// <summary>The change number of voters that were never changed.</summary>
     public const long NoChange = -1;
+
+    /// <summary>Size on disk of the longest lists, in bytes.</summary>
+    public const int BytesMax = FixedBytes + (2 * NodesMax * NodeBytes);
+
+    private const byte Version = 1;
+    private const int FixedBytes = 1 + 8 + 1 + 1;
+    private const int NodeBytes = 4;
+
+    /// <summary>Size on disk in bytes.</summary>
+    public int Length => FixedBytes + ((Voters.Count + Next.Count) * NodeBytes);
 
     /// <summary>True during a change: whatever needs a majority needs one of each list (R32).</summary>
     public bool IsJoint => Next.Count > 0;
@@ -27,6 +41,47 @@ public sealed record VoterLists(IReadOnlyList<NodeId> Voters, IReadOnlyList<Node
     /// <summary>True when a node is in either list.</summary>
     public bool Contains(NodeId node) => Voters.Contains(node) || Next.Contains(node);
 
+    /// <summary>Writes the lists into the first <see cref="Length"/> bytes of <paramref name="destination"/>.</summary>
+    public void WriteTo(Span<byte> destination)
+    {
+        Invariant.Require(IsValid());
+        destination[0] = Version;
+        BinaryPrimitives.WriteInt64BigEndian(destination[1..], Change);
+        Span<byte> rest = destination[(1 + 8)..];
+        WriteList(ref rest, Voters);
+        WriteList(ref rest, Next);
+    }
+
+    /// <summary>
+    /// Reads the lists that these bytes begin with. False for another version, an empty first list, a node twice in one list, and bytes
+    /// that end too soon.
+    /// </summary>
+    public static bool TryRead(ReadOnlySpan<byte> bytes, [NotNullWhen(true)] out VoterLists? lists)
+    {
+        lists = null;
+        if (bytes.Length < FixedBytes || bytes[0] != Version)
+        {
+            return false;
+        }
+
+        ReadOnlySpan<byte> rest = bytes[(1 + 8)..];
+        if (ReadList(ref rest) is not { } voters || ReadList(ref rest) is not { } next)
+        {
+            return false;
+        }
+
+        var read = new VoterLists(voters, next, BinaryPrimitives.ReadInt64BigEndian(bytes[1..]));
+        lists = read.IsValid() ? read : null;
+        return lists is not null;
+    }
+
+    /// <summary>Reads bytes that are exactly one value of lists, or none at all, which gives null. False for all other bytes.</summary>
+    public static bool TryReadOptional(ReadOnlySpan<byte> bytes, out VoterLists? lists)
+    {
+        lists = null;
+        return bytes.IsEmpty || (TryRead(bytes, out lists) && lists.Length == bytes.Length);
+    }
+
     /// <inheritdoc/>
     public bool Equals(VoterLists? other) =>
         other is not null && Change == other.Change && Voters.SequenceEqual(other.Voters) && Next.SequenceEqual(other.Next);
@@ -36,4 +91,40 @@ public sealed record VoterLists(IReadOnlyList<NodeId> Voters, IReadOnlyList<Node
 
     /// <summary>Such as <c>{1,2,3}</c> or <c>{1,2,3>4,5,6}</c>.</summary>
     public override string ToString() => $"{{{string.Join(',', Voters)}{(IsJoint ? ">" : "")}{string.Join(',', Next)}}}";
+
+    /// <summary>True when lists can have this size on disk.</summary>
+    internal static bool IsLength(long bytes) => bytes is > FixedBytes and <= BytesMax && (bytes - FixedBytes) % NodeBytes == 0;
+
+    private bool IsValid() => Change >= NoChange && Voters.Count > 0 && IsList(Voters) && IsList(Next);
+
+    private static bool IsList(IReadOnlyList<NodeId> nodes) =>
+        nodes.Count <= NodesMax && nodes.All(n => n.Value > 0) && nodes.Distinct().Count() == nodes.Count;
+
+    private static void WriteList(ref Span<byte> rest, IReadOnlyList<NodeId> nodes)
+    {
+        rest[0] = (byte)nodes.Count;
+        for (int i = 0; i < nodes.Count; i++)
+        {
+            BinaryPrimitives.WriteInt32BigEndian(rest[(1 + (i * NodeBytes))..], nodes[i].Value);
+        }
+
+        rest = rest[(1 + (nodes.Count * NodeBytes))..];
+    }
+
+    private static NodeId[]? ReadList(ref ReadOnlySpan<byte> rest)
+    {
+        if (rest.IsEmpty || rest.Length < 1 + (rest[0] * NodeBytes))
+        {
+            return null;
+        }
+
+        var nodes = new NodeId[rest[0]];
+        for (int i = 0; i < nodes.Length; i++)
+        {
+            nodes[i] = new NodeId(BinaryPrimitives.ReadInt32BigEndian(rest[(1 + (i * NodeBytes))..]));
+        }
+
+        rest = rest[(1 + (nodes.Length * NodeBytes))..];
+        return nodes;
+    }
 }

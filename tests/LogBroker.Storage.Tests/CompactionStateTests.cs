@@ -45,7 +45,7 @@ public sealed class CompactionStateTests
         log.World.Commit();
         log.Log.Close();
         var batch = new StateBatch();
-        RecoveryCheckpoint.StoreRows(batch, LogWorld.Id, first);
+        StoredRows.Put(batch, LogWorld.Id, first);
         log.World.State.Write(batch, sync: true);
         log.World.Start();
         Assert.Null(log.World.Opening.Damage);

@@ -44,7 +44,7 @@ internal sealed class LogAppender(PublishedLog log, LogEnd end, SegmentRoller ro
         return outcome;
     }
 
-    public BrokerError? AppendRow(Epoch epoch)
+    public BrokerError? AppendRow(Epoch epoch, VoterLists? lists)
     {
         log.RequireUsable();
         Invariant.Require(epoch > log.Epochs.Last);
@@ -53,8 +53,9 @@ internal sealed class LogAppender(PublishedLog log, LogEnd end, SegmentRoller ro
             return LogErrors.Quarantined(damage);
         }
 
-        var row = new EpochRow(epoch, log.Bounds.End);
-        var bytes = new byte[EpochRow.Bytes];
+        var row = new EpochRow(epoch, log.Bounds.End) { Lists = lists };
+        Invariant.Require(!log.Epochs.LacksLists(row));
+        var bytes = new byte[row.Length];
         row.WriteTo(bytes);
         return AppendRow(row, bytes);
     }
@@ -70,6 +71,11 @@ internal sealed class LogAppender(PublishedLog log, LogEnd end, SegmentRoller ro
         Segment tail;
         try
         {
+            if (row.Lists is not null)
+            {
+                log.RaiseFormat();
+            }
+
             tail = log.Map.Tail is not { } present ? roller.Begin() : present.IsClosed ? roller.Roll() : present;
             end.Write(tail, bytes);
         }

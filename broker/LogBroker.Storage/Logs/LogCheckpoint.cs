@@ -29,7 +29,7 @@ internal sealed class LogCheckpoint(PublishedLog log, AppendTimes appendTimes)
         LogEpochs epochs = log.Epochs.CutTo(mark.Position);
         if (_storedEpochs is null || !_storedEpochs.Rows.SequenceEqual(epochs.Rows))
         {
-            RecoveryCheckpoint.StoreRows(batch, log.Id, epochs);
+            StoredRows.Put(batch, log.Id, epochs);
             _storedEpochs = epochs;
         }
 
@@ -58,7 +58,7 @@ internal sealed class LogCheckpoint(PublishedLog log, AppendTimes appendTimes)
     {
         AddMark(batch, mark);
         _storedEpochs = log.Epochs.CutTo(mark.Position); // a flush turn that nobody was told of yet may have stored more rows
-        RecoveryCheckpoint.StoreRows(batch, log.Id, _storedEpochs);
+        StoredRows.Put(batch, log.Id, _storedEpochs);
         RecoveryCheckpoint.StoreSegments(batch, log.Id, [.. Facts(mark.TailBase).Where(f => !forgotten.Contains(f.Base))]);
     }
 
@@ -72,7 +72,7 @@ internal sealed class LogCheckpoint(PublishedLog log, AppendTimes appendTimes)
         if (isAbove)
         {
             RecoveryCheckpoint.StoreMark(batch, log.Id, new RecoveryCheckpoint(cut, fileBase, fileBytes));
-            RecoveryCheckpoint.StoreRows(batch, log.Id, epochs);
+            StoredRows.Put(batch, log.Id, epochs);
             RecoveryCheckpoint.StoreSegments(batch, log.Id, [.. Facts(fileBase).Where(f => f.Base < fileBase)]);
         }
 

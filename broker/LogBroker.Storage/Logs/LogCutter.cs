@@ -68,9 +68,15 @@ internal sealed class LogCutter(
         }
     }
 
-    public void Reset(LogPosition start)
+    /// <summary>
+    /// Empties the log and begins it at a restated row. With lists the new start is stored first, together with a note that the files are
+    /// void. Otherwise a crash could leave an empty log at the old start, whose voters are those of a time long past: with others who
+    /// slept through the change, it could elect a second leader.
+    /// </summary>
+    public void Reset(EpochRow restated)
     {
         log.RequireUsable();
+        LogPosition start = restated.Position;
         lock (log.FlushGate)
         {
             LogBounds bounds = log.Bounds;
@@ -80,6 +86,12 @@ internal sealed class LogCutter(
             {
                 var batch = new StateBatch();
                 RecoveryCheckpoint.Clear(batch, log.Id);
+                if (restated.Lists is not null)
+                {
+                    log.Env.Space.Insist(log.RaiseFormat);
+                    StoredLogStart.BeginReset(batch, log.Id, restated);
+                }
+
                 log.Env.State.Write(batch, sync: true);
                 SegmentMap old = log.Map;
                 log.Publish(SegmentMap.Empty);
@@ -91,10 +103,10 @@ internal sealed class LogCutter(
 
                 log.Env.Disk.SyncDirectory(log.Directory);
                 batch.Clear();
-                RecoveryCheckpoint.StoreLogStart(batch, log.Id, start);
-                batch.Delete(StateKey.Of(log.Id, StateKind.SupersededUpto));
+                StoredLogStart.Put(batch, log.Id, restated);
+                StoredLogStart.EndReset(batch, log.Id);
                 log.Env.State.Write(batch, sync: true);
-                log.Publish(LogEpochs.Of([new EpochRow(start.Epoch, start.Offset)]));
+                log.Publish(LogEpochs.Of([restated]));
                 log.Publish(new LogBounds(start, start.Offset, start, start, Offset.None, 0));
                 flush.MarkCut(start, Offset.None, 0);
                 checkpoint.Reset(start);

@@ -7,7 +7,7 @@ namespace LogBroker.Storage;
 /// </summary>
 internal sealed class LogRetention(PublishedLog log, SegmentRoller roller, LogFlush flush, LogCheckpoint checkpoint)
 {
-    private bool _mustStoreStartAgain;
+    private EpochRow? _startToStoreAgain;
 
     public void Advance(Offset offset)
     {
@@ -21,9 +21,9 @@ internal sealed class LogRetention(PublishedLog log, SegmentRoller roller, LogFl
         Invariant.RequireAtMost(offset, Offset.Min(bounds.HighWatermark, bounds.Flushed));
         log.GuardedByFatal("advance of the log start", () =>
         {
-            var start = new LogPosition(log.Epochs.At(offset - 1), offset);
+            EpochRow start = log.Epochs.RestatedAt(offset);
             var batch = new StateBatch();
-            RecoveryCheckpoint.StoreLogStart(batch, log.Id, start);
+            StoredLogStart.Put(batch, log.Id, start);
             if (flush.LastMark.TailBase != Offset.None)
             {
                 checkpoint.AddMark(batch, flush.LastMark);
@@ -31,7 +31,7 @@ internal sealed class LogRetention(PublishedLog log, SegmentRoller roller, LogFl
 
             log.Env.State.Write(batch, sync: true);
             StoreStartAgain(start);
-            log.Publish(log.Bounds.With(start: start));
+            log.Publish(log.Bounds.With(start: start.Position));
         });
         _ = RemoveDeleted();
     }
@@ -49,9 +49,9 @@ internal sealed class LogRetention(PublishedLog log, SegmentRoller roller, LogFl
         log.GuardedByFatal("removal of deleted segments", () =>
         {
             RemoveFront(start);
-            if (_mustStoreStartAgain)
+            if (_startToStoreAgain is { } again && again.Position == log.Bounds.Start)
             {
-                StoreStartAgain(log.Bounds.Start);
+                StoreStartAgain(again);
             }
         });
         return log.Map.Segments.Length < before;
@@ -97,10 +97,10 @@ internal sealed class LogRetention(PublishedLog log, SegmentRoller roller, LogFl
     /// <summary>
     /// Stores a log start inside a segment in its second place. If the disk has no room this waits: the deletion itself may make some.
     /// </summary>
-    private void StoreStartAgain(LogPosition start)
+    private void StoreStartAgain(EpochRow start)
     {
-        _mustStoreStartAgain = false;
-        if (log.Map.Segments.Any(s => s.Base == start.Offset))
+        _startToStoreAgain = null;
+        if (log.Map.Segments.Any(s => s.Base == start.Start))
         {
             return;
         }
@@ -111,7 +111,7 @@ internal sealed class LogRetention(PublishedLog log, SegmentRoller roller, LogFl
         }
         catch (DiskException e) when (e is DiskFullException or DiskBusyException)
         {
-            _mustStoreStartAgain = true;
+            _startToStoreAgain = start;
         }
     }
 
@@ -130,7 +130,7 @@ internal sealed class LogRetention(PublishedLog log, SegmentRoller roller, LogFl
         }
 
         Offset first = old.Segments[drop].Base;
-        log.Publish(log.Epochs.StartingWith(new EpochRow(log.Epochs.At(first - 1), first)));
+        log.Publish(log.Epochs.StartingWith(log.Epochs.RestatedAt(first)));
         log.Publish(old.From(drop));
         for (int i = 0; i < drop; i++)
         {

@@ -86,6 +86,21 @@ internal sealed class PublishedLog(LogEnvironment env, PartitionId id, string di
         }
     }
 
+    /// <summary>Makes sure that older programs refuse the data directory, before voter lists are stored (R44).</summary>
+    /// <exception cref="DiskFullException">There was no room; it can be tried again.</exception>
+    /// <exception cref="DiskBusyException">The process is at a limit; it can be tried again.</exception>
+    public void RaiseFormat()
+    {
+        try
+        {
+            Env.RaiseFormat?.Invoke();
+        }
+        catch (DiskFailedException e)
+        {
+            throw EndProcess("raising of the format version for a row", e);
+        }
+    }
+
     public DiskException EndProcess(string what, DiskException cause)
     {
         _isBroken = true;

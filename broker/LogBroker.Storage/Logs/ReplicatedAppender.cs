@@ -90,7 +90,10 @@ internal sealed class ReplicatedAppender(PublishedLog log, LogAppender appender)
             return Refused($"a row of epoch {row.LeaderEpoch} behind epoch {log.Epochs.Last}, at most {epochMax} is known");
         }
 
-        return appender.AppendRow(new EpochRow(row.LeaderEpoch, row.BaseOffset), row.Bytes);
+        EpochRow taken = EpochRow.Of(row);
+        return log.Epochs.LacksLists(taken)
+            ? Refused($"a row of epoch {row.LeaderEpoch} without voter lists behind one with {log.Epochs.LastLists}")
+            : appender.AppendRow(taken, row.Bytes);
     }
 
     private BrokerError? AppendRun(List<Memory<byte>> run, long nowMs, long sinceMs)

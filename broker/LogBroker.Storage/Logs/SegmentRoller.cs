@@ -24,7 +24,7 @@ internal sealed class SegmentRoller(PublishedLog log, LogEnd end, LogFlush flush
     public Segment Begin()
     {
         Offset baseOffset = log.Map.Tail is { } tail ? tail.Next : log.Bounds.End;
-        EpochRow[] rows = baseOffset > Offset.Zero ? [new EpochRow(log.Epochs.Last, baseOffset)] : [];
+        EpochRow[] rows = baseOffset > Offset.Zero ? [new(log.Epochs.Last, baseOffset) { Lists = log.Epochs.LastLists }] : [];
         Segment segment = CreateSegment(SegmentName.PathOf(log.Directory, baseOffset, SegmentName.Log), baseOffset, rows);
         segment.MarkNameUnsynced();
         checkpoint.NoteSegments();
@@ -97,8 +97,8 @@ internal sealed class SegmentRoller(PublishedLog log, LogEnd end, LogFlush flush
             {
                 Offset next = full.Next;
                 EpochRow[] rows = [.. log.Epochs.Rows.Where(r => r.Start == next)];
-                Segment begun = CreateWhole(next, [new EpochRow(log.Epochs.At(next - 1), next), .. rows]);
-                log.GuardedByFatal("roll behind epoch rows", () => MoveRows(full, full.Bytes - (rows.Length * EpochRow.Bytes), begun));
+                Segment begun = CreateWhole(next, [log.Epochs.RestatedAt(next), .. rows]);
+                log.GuardedByFatal("roll behind epoch rows", () => MoveRows(full, full.Bytes - rows.Sum(r => r.Length), begun));
                 return true;
             }
             finally
@@ -166,10 +166,12 @@ internal sealed class SegmentRoller(PublishedLog log, LogEnd end, LogFlush flush
             var segment = new Segment(log.Env.Disk, log.Directory, baseOffset, file, log.SegmentBytesLimit);
             if (rows.Length > 0)
             {
-                var bytes = new byte[rows.Length * EpochRow.Bytes];
-                for (int i = 0; i < rows.Length; i++)
+                var bytes = new byte[rows.Sum(r => r.Length)];
+                int at = 0;
+                foreach (EpochRow row in rows)
                 {
-                    rows[i].WriteTo(bytes.AsSpan(i * EpochRow.Bytes));
+                    row.WriteTo(bytes.AsSpan(at));
+                    at += row.Length;
                 }
 
                 file.Write(0, bytes);

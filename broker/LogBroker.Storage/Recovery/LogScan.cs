@@ -85,7 +85,7 @@ internal sealed class LogScan(RecoveringLog log, RecoveryCut cut, LogOpenOptions
         }
 
         bool hasMore = fault is not null || !segment.EndsWithRecord;
-        if (hasMore && at + 1 < bases.Count && log.End == bases[at + 1] && HasTakenOver(log.End, records.Epochs.Last))
+        if (hasMore && at + 1 < bases.Count && log.End == bases[at + 1] && HasTakenOver(log.End, records.Epochs))
         {
             EndBehindRecords(segment, records.End, records.Epochs);
             fault = null;
@@ -118,14 +118,8 @@ internal sealed class LogScan(RecoveringLog log, RecoveryCut cut, LogOpenOptions
     }
 
     /// <summary>True of a file that begins with the expected restated row. Such a file was complete before it got its name.</summary>
-    private bool HasTakenOver(Offset baseOffset, Epoch due)
-    {
-        using IDiskFile file = log.Env.Disk.Open(log.PathOf(baseOffset), DiskAccess.ReadOnly);
-        var bytes = new byte[EpochRow.Bytes];
-        return file.Read(0, bytes) == bytes.Length
-            && EpochRow.TryRead(bytes, out EpochRow row) == BatchFault.None
-            && row == new EpochRow(due, baseOffset);
-    }
+    private bool HasTakenOver(Offset baseOffset, LogEpochs before) =>
+        log.FindRestatedRow(baseOffset) is { } row && row.Epoch == before.Last && row.Lists == before.LastLists;
 
     /// <summary>
     /// Removes files inside the range of the present one. Compaction merged them into it, and their removal was not durable. It does so
@@ -173,7 +167,13 @@ internal sealed class LogScan(RecoveringLog log, RecoveryCut cut, LogOpenOptions
                 return $"a row of epoch {batch.LeaderEpoch}, above the stored epoch {max}";
             }
 
-            log.Epochs = log.Epochs.Add(new EpochRow(batch.LeaderEpoch, batch.BaseOffset));
+            EpochRow row = EpochRow.Of(batch);
+            if (log.Epochs.LacksLists(row))
+            {
+                return $"a row without voter lists behind one with {log.Epochs.LastLists}";
+            }
+
+            log.Epochs = log.Epochs.Add(row);
             return null;
         }
 
@@ -194,15 +194,19 @@ internal sealed class LogScan(RecoveringLog log, RecoveryCut cut, LogOpenOptions
             return "the segment does not begin with a restated row";
         }
 
+        EpochRow row = EpochRow.Of(batch);
         if (log.Epochs.Rows.IsEmpty)
         {
-            log.Epochs = log.Epochs.Add(new EpochRow(batch.LeaderEpoch, batch.BaseOffset));
+            log.Epochs = log.Epochs.Add(row);
             return null;
         }
 
-        return batch.LeaderEpoch == log.Epochs.Last
-            ? null
-            : $"a restated row of epoch {batch.LeaderEpoch} behind a record of epoch {log.Epochs.Last}";
+        if (row.Epoch != log.Epochs.Last)
+        {
+            return $"a restated row of epoch {row.Epoch} behind a record of epoch {log.Epochs.Last}";
+        }
+
+        return row.Lists == log.Epochs.LastLists ? null : $"a restated row with other voter lists than epoch {row.Epoch} has";
     }
 
     /// <summary>Checks what follows the items of a file: nothing, or, in an earlier file, the beginning of the next one.</summary>

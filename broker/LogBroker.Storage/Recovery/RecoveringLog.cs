@@ -19,8 +19,11 @@ internal sealed class RecoveringLog(LogEnvironment env, PartitionId id, string d
     /// <summary>The last known flush; null when there is none, or none that counts.</summary>
     public RecoveryCheckpoint? Checkpoint { get; set; }
 
+    /// <summary>The log start, with the lists of its epoch.</summary>
+    public EpochRow StartRow { get; set; }
+
     /// <summary>The log start.</summary>
-    public LogPosition Start { get; set; }
+    public LogPosition Start => StartRow.Position;
 
     /// <summary>The segments so far.</summary>
     public List<Segment> Segments { get; } = [];
@@ -31,16 +34,17 @@ internal sealed class RecoveringLog(LogEnvironment env, PartitionId id, string d
     /// <summary>The offset after their last record.</summary>
     public Offset End { get; set; }
 
-    /// <summary>The position before a file, as its restated row says.</summary>
-    public LogPosition RestatedRowOf(Offset baseOffset)
+    /// <summary>The restated row of a file that must have one.</summary>
+    public EpochRow RestatedRowOf(Offset baseOffset) =>
+        FindRestatedRow(baseOffset) ?? throw Damaged(PathOf(baseOffset), 0, "the first segment does not begin with a restated row");
+
+    /// <summary>The restated row of a file; null when it begins with something else.</summary>
+    public EpochRow? FindRestatedRow(Offset baseOffset)
     {
-        string path = PathOf(baseOffset);
-        using IDiskFile file = Env.Disk.Open(path, DiskAccess.ReadOnly);
-        var bytes = new byte[EpochRow.Bytes];
-        _ = file.Read(0, bytes);
-        return EpochRow.TryRead(bytes, out EpochRow row) == BatchFault.None && row.Start == baseOffset
-            ? new LogPosition(row.Epoch, baseOffset)
-            : throw Damaged(path, 0, "the first segment does not begin with a restated row");
+        using IDiskFile file = Env.Disk.Open(PathOf(baseOffset), DiskAccess.ReadOnly);
+        var bytes = new byte[EpochRow.BytesMax];
+        int count = file.Read(0, bytes);
+        return EpochRow.TryRead(bytes.AsSpan(0, count), out EpochRow row) == BatchFault.None && row.Start == baseOffset ? row : null;
     }
 
     public Segment OpenSegment(Offset baseOffset)

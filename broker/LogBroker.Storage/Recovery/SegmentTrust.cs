@@ -121,12 +121,12 @@ internal sealed class SegmentTrust(RecoveringLog log)
             return true;
         }
 
-        Epoch due = checkpoint.Epochs.At(checkpoint.FileBase - 1);
-        if (due == Epoch.None && checkpoint.Epochs.Rows is [{ } first, ..] && first.Start == checkpoint.FileBase)
+        EpochRow due = checkpoint.Epochs.RestatedAt(checkpoint.FileBase);
+        if (due.Epoch == Epoch.None && checkpoint.Epochs.Rows is [{ } first, ..] && first.Start == checkpoint.FileBase)
         {
-            due = first.Epoch;
+            due = first;
         }
 
-        return due != Epoch.None && due == log.RestatedRowOf(checkpoint.FileBase).Epoch;
+        return due.Epoch != Epoch.None && due == log.RestatedRowOf(checkpoint.FileBase);
     }
 }
