@@ -29,12 +29,13 @@ public sealed partial class DataDirectory
     {
         Invariant.Require(!IsNew && !Meta.IsLoneVoter);
         state.Write(new StateBatch().Delete(DirectoryIdKey), sync: true);
-        Meta = Meta with { DirectoryId = new DirectoryId(_newId()) };
-        Meta.Write(_disk, Path);
+        TakeNewDirectoryId();
         var batch = new StateBatch();
         ForgetReplicaIdentities(state, batch);
         state.Write(batch.Put(DirectoryIdKey, Meta.DirectoryId.Value.ToByteArray(bigEndian: true)), sync: true);
     }
+
+    private void TakeNewDirectoryId() => ChangeMeta(meta => meta with { DirectoryId = new DirectoryId(_options.NewId()) });
 
     /// <summary>Forgets readmissions of replicas: they held for the disk that this directory was before.</summary>
     private static void ForgetReplicaIdentities(IStateStore state, StateBatch batch)

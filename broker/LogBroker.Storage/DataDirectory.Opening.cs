@@ -21,19 +21,18 @@ public sealed partial class DataDirectory
                 disk.SyncDirectory(path);
             }
 
-            return new DataDirectory(disk, path, fileLock, meta, options.NewId, isNew: false, wasClean);
+            return new DataDirectory(disk, path, fileLock, meta, options, isNew: false, wasClean);
         }
 
         disk.SyncDirectory(path);
         SyncAncestors(disk, path);
-        bool isAlone = options.Voters.Count == 0;
         var fresh = new MetaFile(
-            MetaFile.CurrentFormatVersion,
-            options.ClusterId ?? (isAlone ? new ClusterId(options.NewId()) : default),
+            MetaFile.FirstFormatVersion,
+            options.ClusterId ?? (options.IsAlone ? new ClusterId(options.NewId()) : default),
             options.NodeId,
             new DirectoryId(options.NewId()),
-            IsLoneVoter: isAlone);
-        return new DataDirectory(disk, path, fileLock, fresh, options.NewId, isNew: true, wasClean: true);
+            IsLoneVoter: options.IsAlone);
+        return new DataDirectory(disk, path, fileLock, fresh, options, isNew: true, wasClean: true);
     }
 
     /// <summary>Why this node may not use the directory, or null, and its identity if it has one. Changes nothing.</summary>
@@ -77,28 +76,37 @@ public sealed partial class DataDirectory
         || VolumeEntry.IsKnown(entry.Name)
         || (entry.Name == TopicsName && entry.IsDirectory && disk.List(path + "/" + TopicsName).All(e => VolumeEntry.IsKnown(e.Name)));
 
+    /// <summary>
+    /// A node of a cluster never starts alone, and a node alone becomes only a cluster of itself. Which other nodes a member names does
+    /// not matter: the metadata log says who belongs to the cluster.
+    /// </summary>
     private static BrokerError? RefusalOfVoters(string path, MetaFile meta, DataDirectoryOptions options)
     {
         string file = $"{path}/{MetaFile.FileName}";
-        string given = string.Join(", ", options.Voters);
         if (meta.IsLoneVoter)
         {
-            return options.Voters.Count == 0 ? null : MetaFile.Refusal(
-                $"{file}: the directory belongs to a node alone and cannot be started as one of the nodes {given}: changing the voters "
-                + "of a cluster is not possible yet; start without --cluster, or with an empty data directory");
+            string wanted = options.Joins ? "join a cluster" : $"be started as one of the nodes {string.Join(", ", options.Voters)}";
+            return options.IsAlone || options.IsClusterOfOne ? null : MetaFile.Refusal(
+                $"{file}: the directory belongs to a node alone and cannot {wanted}; to grow a cluster from it, start with "
+                + $"--cluster {meta.NodeId}=HOST:PORT and add the others with 'logbroker cluster add-node'; to be a node of another "
+                + "cluster, give an empty data directory");
         }
 
-        if (options.Voters.Count == 0)
+        if (!options.IsAlone)
         {
-            string nodes = string.Join(", ", meta.FormedWith.Select(v => v.Node));
-            string others = meta.IsFormed ? $"the nodes {nodes}" : "a cluster to be formed";
-            return MetaFile.Refusal($"{file}: the directory belongs to {others}; start with --cluster and all of them");
+            return null;
         }
 
-        string formed = string.Join(", ", meta.FormedWith.Select(v => v.Node));
-        return !meta.IsFormed || formed == given ? null : MetaFile.Refusal(
-            $"{file}: the cluster was formed of the nodes {formed}, --cluster names {given}: changing the voters of a cluster is not "
-            + "possible yet; give the same nodes (addresses may change)");
+        string nodes = string.Join(", ", meta.FormedWith.Select(v => v.Node));
+        return MetaFile.Refusal(meta.FormedWith switch
+        {
+            [] => $"{file}: the directory belongs to a cluster to be formed or joined; start with --cluster or --join, as before",
+            [var only] when only.Node == meta.NodeId =>
+                $"{file}: the directory belongs to a cluster that began with this node, and cannot be that of a node alone again; "
+                + $"start with --cluster {meta.NodeId}=HOST:PORT",
+            _ => $"{file}: the directory belongs to a cluster that was formed of the nodes {nodes}; start with --cluster and its present "
+                + "nodes, or with --join and the address of one",
+        });
     }
 
     private static void CreateWithParents(IDisk disk, string path)

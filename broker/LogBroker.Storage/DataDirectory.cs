@@ -1,5 +1,3 @@
-using System.Buffers;
-using System.Globalization;
 using LogBroker.Protocol;
 
 namespace LogBroker.Storage;
@@ -12,8 +10,15 @@ public sealed record DataDirectoryOptions(NodeId NodeId, ClusterId? ClusterId = 
     /// <summary>Source of the ids of a new directory; simulations give their own.</summary>
     public Func<Guid> NewId { get; init; } = Guid.NewGuid;
 
-    /// <summary>The node ids of the cluster in order, or empty for a node alone. A formed directory demands the same ones.</summary>
+    /// <summary>The configured nodes of the cluster in order; empty for a node alone. They need not be those of the forming.</summary>
     public IReadOnlyList<NodeId> Voters { get; init; } = [];
+
+    /// <summary>True for a node that is to join a running cluster, or has done so: it never forms one.</summary>
+    public bool Joins { get; init; }
+
+    internal bool IsAlone => Voters.Count == 0 && !Joins;
+
+    internal bool IsClusterOfOne => Voters.SequenceEqual([NodeId]) && !Joins;
 }
 
 /// <summary>What became of the state store since the last start.</summary>
@@ -49,11 +54,12 @@ public sealed record PartitionDirectory(string TopicDirectory, int Index, string
 ///   restored.signal          put there by an operator who restored the whole cluster, removed at start
 ///   state/                   the state store
 ///   tables/                  views of tables, there once one was used; made anew from the logs where it is missing or damaged
-///   topics/NAME~ID8/N/       partition N of a topic; NAME~ID8~deleted is being removed
+///   topics/NAME~ID8/N/       partition N of a topic; NAME~ID8~deleted and N.K~deleted are being removed
 /// </code>
 /// </summary>
 /// <remarks>
-/// Owner: one per process; members may be called from any one thread at a time.
+/// Owner: one per process. <see cref="Meta"/>, its changes, and creating and deleting partitions are for any thread; all else for one
+/// thread at a time.
 /// Failure policy: a directory that is foreign, newer, in use or unreadable is refused with a reason and left as it is. Entries
 /// that a volume has in its root, such as <c>lost+found</c> (<see cref="VolumeEntry"/>), are ignored. Nothing is ever deleted
 /// because something else is missing.
@@ -65,23 +71,25 @@ public sealed partial class DataDirectory : IDisposable
     private const string StateName = "state";
     private const string TablesName = "tables";
     private const string TopicsName = "topics";
-    private const string DeletedSuffix = "~deleted";
 
-    private static readonly SearchValues<char> IdDigits = SearchValues.Create("0123456789abcdef");
     private static readonly byte[] DirectoryIdKey = StateKey.OfNode("directory-id"u8);
 
     private readonly IDisk _disk;
     private readonly IDisposable _lock;
-    private readonly Func<Guid> _newId;
+    private readonly DataDirectoryOptions _options;
+    private readonly Lock _metaGate = new(); // held while meta.json is replaced
+    private readonly TopicDirectories _topics;
+    private volatile MetaFile _meta;
 
     private DataDirectory(
-        IDisk disk, string path, IDisposable fileLock, MetaFile meta, Func<Guid> newId, bool isNew, bool wasClean)
+        IDisk disk, string path, IDisposable fileLock, MetaFile meta, DataDirectoryOptions options, bool isNew, bool wasClean)
     {
         _disk = disk;
-        _newId = newId;
+        _options = options;
         _lock = fileLock;
         Path = path;
-        Meta = meta;
+        _meta = meta;
+        _topics = new TopicDirectories(disk, TopicsPath);
         IsNew = isNew;
         WasCleanShutdown = wasClean;
     }
@@ -89,8 +97,8 @@ public sealed partial class DataDirectory : IDisposable
     /// <summary>The directory.</summary>
     public string Path { get; }
 
-    /// <summary>Its identity.</summary>
-    public MetaFile Meta { get; private set; }
+    /// <summary>Its identity. A change shows once it is durable.</summary>
+    public MetaFile Meta => _meta;
 
     /// <summary>True until <see cref="Attach"/> has made a new directory a whole one.</summary>
     public bool IsNew { get; private set; }
@@ -160,13 +168,7 @@ public sealed partial class DataDirectory : IDisposable
         }
         catch (StateStoreDamagedException e)
         {
-            int number = 1;
-            string movedTo;
-            while (_disk.DirectoryExists(movedTo = string.Create(CultureInfo.InvariantCulture, $"{StatePath}.damaged-{number}")))
-            {
-                number++;
-            }
-
+            string movedTo = DirectoryTree.UnusedName(_disk, StatePath + ".damaged-", "");
             _disk.Rename(StatePath, movedTo);
             _disk.SyncDirectory(Path);
             moved = new MovedStateStore(movedTo, e.Message);
@@ -185,14 +187,14 @@ public sealed partial class DataDirectory : IDisposable
         }
         catch (StateStoreDamagedException)
         {
-            DeleteTree(path);
+            DirectoryTree.Delete(_disk, path);
             return RocksTableStore.Open(path);
         }
     }
 
     /// <summary>
     /// Ties directory and state store to each other: completes a new directory, and checks that the store belongs to it. Removes what a
-    /// crash left of deleted topics.
+    /// crash left of deleted topics and partitions. A node alone that is started as a cluster of one becomes that here.
     /// </summary>
     public StateCondition Attach(IStateStore state)
     {
@@ -202,8 +204,7 @@ public sealed partial class DataDirectory : IDisposable
         if (!isIntact && !IsNew && !Meta.IsLoneVoter)
         {
             // R23: votes are gone, so this is another disk to the others; in that order, for a crash in between finds the same again.
-            Meta = Meta with { DirectoryId = new DirectoryId(_newId()) };
-            Meta.Write(_disk, Path);
+            TakeNewDirectoryId();
             own = Meta.DirectoryId.Value.ToByteArray(bigEndian: true);
             ForgetReplicaIdentities(state, batch);
         }
@@ -211,7 +212,7 @@ public sealed partial class DataDirectory : IDisposable
         if (!isIntact && _disk.DirectoryExists(Path + "/" + TablesName))
         {
             // Which tombstones compaction took out is forgotten: a view may have missed one.
-            DeleteTree(Path + "/" + TablesName);
+            DirectoryTree.Delete(_disk, Path + "/" + TablesName);
         }
 
         // Synced even when it says nothing new: a killed process may have left votes and log starts that only the page cache knows,
@@ -226,30 +227,16 @@ public sealed partial class DataDirectory : IDisposable
             return StateCondition.New;
         }
 
-        if (!Meta.HasChecksum)
+        if (Meta.IsLoneVoter && _options.IsClusterOfOne)
         {
-            Meta = Meta with { HasChecksum = true };
-            Meta.Write(_disk, Path);
+            BecomeClusterOfOne();
+        }
+        else if (!Meta.HasChecksum)
+        {
+            ChangeMeta(meta => meta);
         }
 
-        foreach (DiskEntry entry in _disk.List(TopicsPath))
-        {
-            if (entry.IsDirectory && entry.Name.EndsWith(DeletedSuffix, StringComparison.Ordinal))
-            {
-                DeleteTree(TopicsPath + "/" + entry.Name);
-            }
-            else if (IsOfTopic(entry) && !WasCleanShutdown)
-            {
-                // A process that was killed may have created names here that only the page cache knows.
-                _disk.SyncDirectory(TopicsPath + "/" + entry.Name);
-            }
-        }
-
-        if (!WasCleanShutdown)
-        {
-            _disk.SyncDirectory(TopicsPath);
-        }
-
+        _topics.Tidy(WasCleanShutdown);
         return isIntact ? StateCondition.Intact : StateCondition.Lost;
     }
 
@@ -257,34 +244,39 @@ public sealed partial class DataDirectory : IDisposable
     public void Join(ClusterId cluster, IReadOnlyList<FormedVoter> formedWith)
     {
         Invariant.Require(!Meta.IsFormed && !Meta.IsLoneVoter && !IsNew);
-        Meta = Meta with { ClusterId = cluster, FormedWith = [.. formedWith] };
-        Meta.Write(_disk, Path);
+        ChangeMeta(meta => meta with { ClusterId = cluster, FormedWith = [.. formedWith] });
+    }
+
+    /// <summary>
+    /// Sets the format version to 2, so that older programs refuse the directory (R44). Durable when it returns; cheap once it is done.
+    /// </summary>
+    /// <exception cref="DiskException">The file system refused; after a full disk it can be tried again.</exception>
+    public void RaiseFormat()
+    {
+        if (Meta.FormatVersion >= MetaFile.CurrentFormatVersion)
+        {
+            return;
+        }
+
+        lock (_metaGate)
+        {
+            if (Meta.FormatVersion < MetaFile.CurrentFormatVersion)
+            {
+                Invariant.Require(!IsNew);
+                ChangeMeta(meta => meta with { FormatVersion = MetaFile.CurrentFormatVersion });
+            }
+        }
     }
 
     /// <summary>Name of a topic's directory.</summary>
-    public static string NameOf(string topic, TopicId id) =>
-        string.Concat(topic.AsSpan(0, Math.Min(topic.Length, Limits.TopicNameInDirectoryCharsMax)), "~", id.Short);
+    public static string NameOf(string topic, TopicId id) => TopicDirectories.NameOf(topic, id);
 
     /// <summary>Directory of a partition, whether or not it is there.</summary>
-    public string PathOf(string topic, TopicId id, int partition) =>
-        string.Create(CultureInfo.InvariantCulture, $"{TopicsPath}/{NameOf(topic, id)}/{partition}");
+    public string PathOf(string topic, TopicId id, int partition) => _topics.PathOf(topic, id, partition);
 
     /// <summary>Creates the directory of a partition unless it is there; durable when it returns.</summary>
     /// <exception cref="DiskException">The file system refused; a full disk leaves nothing that matters.</exception>
-    public string CreatePartition(string topic, TopicId id, int partition)
-    {
-        string path = PathOf(topic, id, partition);
-        if (!_disk.DirectoryExists(path))
-        {
-            string topicPath = TopicsPath + "/" + NameOf(topic, id);
-            _disk.CreateDirectory(topicPath);
-            _disk.CreateDirectory(path);
-            _disk.SyncDirectory(topicPath);
-            _disk.SyncDirectory(TopicsPath);
-        }
-
-        return path;
-    }
+    public string CreatePartition(string topic, TopicId id, int partition) => _topics.Create(topic, id, partition);
 
     /// <summary>
     /// Removes a topic whose deletion is committed: its state, then its name, then its files. All its logs must be closed. Durable when it
@@ -292,51 +284,30 @@ public sealed partial class DataDirectory : IDisposable
     /// </summary>
     public void DeleteTopic(string topic, TopicId id, IStateStore state)
     {
-        var batch = new StateBatch();
-        foreach ((byte[] key, _) in state.Scan(StateKey.OfTopic(id)))
-        {
-            batch.Delete(key);
-        }
+        DeleteState(state, StateKey.OfTopic(id), kept: null);
+        _topics.Delete(topic, id);
+    }
 
-        if (batch.Count > 0)
-        {
-            state.Write(batch, sync: true);
-        }
-
-        string path = TopicsPath + "/" + NameOf(topic, id);
-        if (_disk.DirectoryExists(path))
-        {
-            _disk.Rename(path, path + DeletedSuffix);
-            _disk.SyncDirectory(TopicsPath);
-            DeleteTree(path + DeletedSuffix);
-        }
+    /// <summary>
+    /// Removes the replica of a partition that has moved away (R39): its state but for its identity, then its name, then its files. Its log
+    /// must be closed, and its identity must have no vote. Durable when it returns, and safe to repeat.
+    /// </summary>
+    /// <remarks>
+    /// A crash leaves the whole replica, or all its files without state as after a lost state store, or nothing. So no state is ever
+    /// applied to other files than those it was written for.
+    /// </remarks>
+    public void DeletePartition(string topic, TopicId id, int index, IStateStore state)
+    {
+        DeleteState(state, StateKey.OfPartition(new PartitionId(id, index)), kept: StateKind.ReplicaIdentity);
+        _topics.Delete(topic, id, index);
     }
 
     /// <summary>All directories of partitions, in order of name and number.</summary>
-    public IReadOnlyList<PartitionDirectory> ListPartitions() => ListPartitions(_disk, Path);
+    public IReadOnlyList<PartitionDirectory> ListPartitions() => _topics.List();
 
     /// <summary>All directories of partitions of a data directory that need not be locked.</summary>
-    public static IReadOnlyList<PartitionDirectory> ListPartitions(IDisk disk, string dataDirectory)
-    {
-        var found = new List<PartitionDirectory>();
-        string topics = dataDirectory + "/" + TopicsName;
-        foreach (DiskEntry topic in disk.DirectoryExists(topics) ? disk.List(topics) : [])
-        {
-            if (!IsOfTopic(topic))
-            {
-                continue;
-            }
-
-            string path = topics + "/" + topic.Name;
-            found.AddRange(disk.List(path)
-                .Where(e => e.IsDirectory && int.TryParse(e.Name, NumberStyles.None, CultureInfo.InvariantCulture, out _))
-                .Select(e => new PartitionDirectory(
-                    topic.Name, int.Parse(e.Name, NumberStyles.None, CultureInfo.InvariantCulture), path + "/" + e.Name))
-                .OrderBy(p => p.Index));
-        }
-
-        return found;
-    }
+    public static IReadOnlyList<PartitionDirectory> ListPartitions(IDisk disk, string dataDirectory) =>
+        new TopicDirectories(disk, dataDirectory + "/" + TopicsName).List();
 
     /// <summary>Notes that everything was closed in good order. Call last, before <see cref="Dispose"/>.</summary>
     public void MarkCleanShutdown()
@@ -359,35 +330,42 @@ public sealed partial class DataDirectory : IDisposable
     /// <summary>Gives the lock back.</summary>
     public void Dispose() => _lock.Dispose();
 
-    /// <summary>True for <c>NAME~ID8</c>. Volumes and storage boxes put directories of their own beside them.</summary>
-    private static bool IsOfTopic(DiskEntry entry) =>
-        entry.IsDirectory && entry.Name.Length > 9 && entry.Name[^9] == '~' && !entry.Name.AsSpan()[^8..].ContainsAnyExcept(IdDigits);
-
-    /// <summary>
-    /// Removes a directory. If the volume itself has put something into it (an open file on NFS, the index of a storage box), it stays and
-    /// the next start tries again.
-    /// </summary>
-    private void DeleteTree(string path)
+    private static void DeleteState(IStateStore state, byte[] prefix, StateKind? kept)
     {
-        foreach (DiskEntry entry in _disk.List(path).Where(e => !VolumeEntry.IsKnown(e.Name)))
+        var batch = new StateBatch();
+        foreach ((byte[] key, _) in state.Scan(prefix))
         {
-            if (entry.IsDirectory)
+            if (kept is null || StateKey.KindOf(key) != kept)
             {
-                DeleteTree(path + "/" + entry.Name);
-            }
-            else
-            {
-                _disk.DeleteFile(path + "/" + entry.Name);
+                batch.Delete(key);
             }
         }
 
-        try
+        if (batch.Count > 0)
         {
-            _disk.DeleteDirectory(path);
-        }
-        catch (DiskFailedException e) when (e.Errno == LinuxErrno.Enotempty)
-        {
-            // What the volume has in it keeps it.
+            state.Write(batch, sync: true);
         }
     }
+
+    /// <summary>Replaces <c>meta.json</c>; durable before <see cref="Meta"/> shows it.</summary>
+    private void ChangeMeta(Func<MetaFile, MetaFile> change)
+    {
+        lock (_metaGate)
+        {
+            MetaFile changed = change(_meta) with { HasChecksum = true };
+            changed.Write(_disk, Path);
+            _meta = changed;
+        }
+    }
+
+    /// <summary>
+    /// Makes a node alone the only founder of its cluster, in one write. The format rises with it: older programs would find no replicas
+    /// for the topics that were made alone.
+    /// </summary>
+    private void BecomeClusterOfOne() => ChangeMeta(meta => meta with
+    {
+        FormatVersion = MetaFile.CurrentFormatVersion,
+        IsLoneVoter = false,
+        FormedWith = [new FormedVoter(meta.NodeId, meta.DirectoryId)],
+    });
 }

@@ -21,7 +21,10 @@ namespace LogBroker.Storage;
 /// <param name="IsLoneVoter">True while this node alone is the voter set, so that it may rebuild lost state from its log (R30).</param>
 public sealed record MetaFile(int FormatVersion, ClusterId ClusterId, NodeId NodeId, DirectoryId DirectoryId, bool IsLoneVoter)
 {
-    /// <summary>The voters at forming and the directories they had then (R27), in order of id; empty for a node alone.</summary>
+    /// <summary>
+    /// The voters at forming and the directories they had then (R27), in order of id; empty for a node alone. A node that joined later is
+    /// not among them.
+    /// </summary>
     public IReadOnlyList<FormedVoter> FormedWith { get; init; } = [];
 
     /// <summary>False of one that was read without a checksum: to be written again.</summary>
@@ -30,8 +33,11 @@ public sealed record MetaFile(int FormatVersion, ClusterId ClusterId, NodeId Nod
     /// <summary>True when the directory belongs to a cluster, of one node or more.</summary>
     public bool IsFormed => ClusterId != default;
 
-    /// <summary>Version of the formats that this program reads and writes.</summary>
-    public const int CurrentFormatVersion = 1;
+    /// <summary>The format version of a new directory. Every release reads it.</summary>
+    public const int FirstFormatVersion = 1;
+
+    /// <summary>The newest format version that this program reads and writes: that of a cluster whose voters have changed (R44).</summary>
+    public const int CurrentFormatVersion = 2;
 
     /// <summary>Name of the file.</summary>
     public const string FileName = "meta.json";

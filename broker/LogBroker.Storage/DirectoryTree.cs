@@ -1,0 +1,40 @@
+using System.Globalization;
+
+namespace LogBroker.Storage;
+
+/// <summary>Moving a directory aside and removing it with all that it holds. No state; any thread.</summary>
+internal static class DirectoryTree
+{
+    /// <summary>The first path of prefix, number and suffix that no directory has.</summary>
+    public static string UnusedName(IDisk disk, string prefix, string suffix) => Enumerable.Range(1, int.MaxValue - 1)
+        .Select(number => string.Create(CultureInfo.InvariantCulture, $"{prefix}{number}{suffix}"))
+        .First(path => !disk.DirectoryExists(path));
+
+    /// <summary>
+    /// Removes a directory. If the volume itself has put something into it (an open file on NFS, the index of a storage box), it stays and
+    /// the next start tries again.
+    /// </summary>
+    public static void Delete(IDisk disk, string path)
+    {
+        foreach (DiskEntry entry in disk.List(path).Where(e => !VolumeEntry.IsKnown(e.Name)))
+        {
+            if (entry.IsDirectory)
+            {
+                Delete(disk, path + "/" + entry.Name);
+            }
+            else
+            {
+                disk.DeleteFile(path + "/" + entry.Name);
+            }
+        }
+
+        try
+        {
+            disk.DeleteDirectory(path);
+        }
+        catch (DiskFailedException e) when (e.Errno == LinuxErrno.Enotempty)
+        {
+            // What the volume has in it keeps it.
+        }
+    }
+}

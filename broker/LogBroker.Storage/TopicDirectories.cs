@@ -1,0 +1,140 @@
+using System.Buffers;
+using System.Globalization;
+using LogBroker.Protocol;
+
+namespace LogBroker.Storage;
+
+/// <summary>
+/// The directories of topics and partitions under <c>topics/</c>. One that is to go first gets a name that ends in <c>~deleted</c>, so a
+/// crash leaves all of it or a leftover that the next start removes. Thread-safe for different partitions.
+/// </summary>
+internal sealed class TopicDirectories(IDisk disk, string root)
+{
+    private const string DeletedSuffix = "~deleted";
+
+    private static readonly SearchValues<char> IdDigits = SearchValues.Create("0123456789abcdef");
+
+    private readonly Lock _gate = new(); // held while the directory of a topic comes, or goes for being empty
+
+    public static string NameOf(string topic, TopicId id) =>
+        string.Concat(topic.AsSpan(0, Math.Min(topic.Length, Limits.TopicNameInDirectoryCharsMax)), "~", id.Short);
+
+    public string PathOf(string topic, TopicId id, int partition) =>
+        string.Create(CultureInfo.InvariantCulture, $"{PathOf(topic, id)}/{partition}");
+
+    public string Create(string topic, TopicId id, int partition)
+    {
+        string path = PathOf(topic, id, partition);
+        lock (_gate)
+        {
+            if (!disk.DirectoryExists(path))
+            {
+                string topicPath = PathOf(topic, id);
+                disk.CreateDirectory(topicPath);
+                disk.CreateDirectory(path);
+                disk.SyncDirectory(topicPath);
+                disk.SyncDirectory(root);
+            }
+        }
+
+        return path;
+    }
+
+    public void Delete(string topic, TopicId id)
+    {
+        string path = PathOf(topic, id);
+        if (disk.DirectoryExists(path))
+        {
+            disk.Rename(path, path + DeletedSuffix);
+            disk.SyncDirectory(root);
+            DirectoryTree.Delete(disk, path + DeletedSuffix);
+        }
+    }
+
+    public void Delete(string topic, TopicId id, int partition)
+    {
+        string path = PathOf(topic, id, partition);
+        if (disk.DirectoryExists(path))
+        {
+            string deleted = DirectoryTree.UnusedName(disk, path + ".", DeletedSuffix); // the volume may keep that of an earlier replica
+            disk.Rename(path, deleted);
+            disk.SyncDirectory(PathOf(topic, id));
+            DirectoryTree.Delete(disk, deleted);
+            DeleteIfEmpty(PathOf(topic, id));
+        }
+    }
+
+    /// <summary>All directories of partitions, in order of name and number.</summary>
+    public List<PartitionDirectory> List()
+    {
+        var found = new List<PartitionDirectory>();
+        foreach (DiskEntry topic in disk.DirectoryExists(root) ? disk.List(root) : [])
+        {
+            if (!IsOfTopic(topic))
+            {
+                continue;
+            }
+
+            string path = root + "/" + topic.Name;
+            found.AddRange(disk.List(path)
+                .Where(e => e.IsDirectory && int.TryParse(e.Name, NumberStyles.None, CultureInfo.InvariantCulture, out _))
+                .Select(e => new PartitionDirectory(
+                    topic.Name, int.Parse(e.Name, NumberStyles.None, CultureInfo.InvariantCulture), path + "/" + e.Name))
+                .OrderBy(p => p.Index));
+        }
+
+        return found;
+    }
+
+    /// <summary>At a start: finishes the removals that a crash interrupted, and syncs names that only the page cache may know.</summary>
+    public void Tidy(bool wasCleanShutdown)
+    {
+        foreach (DiskEntry entry in disk.List(root))
+        {
+            string path = root + "/" + entry.Name;
+            if (IsDeleted(entry))
+            {
+                DirectoryTree.Delete(disk, path);
+            }
+            else if (IsOfTopic(entry))
+            {
+                if (!wasCleanShutdown)
+                {
+                    disk.SyncDirectory(path);
+                }
+
+                foreach (DiskEntry partition in disk.List(path).Where(IsDeleted))
+                {
+                    DirectoryTree.Delete(disk, path + "/" + partition.Name);
+                }
+
+                DeleteIfEmpty(path);
+            }
+        }
+
+        if (!wasCleanShutdown)
+        {
+            disk.SyncDirectory(root);
+        }
+    }
+
+    /// <summary>True for <c>NAME~ID8</c>. Volumes and storage boxes put directories of their own beside them.</summary>
+    private static bool IsOfTopic(DiskEntry entry) =>
+        entry.IsDirectory && entry.Name.Length > 9 && entry.Name[^9] == '~' && !entry.Name.AsSpan()[^8..].ContainsAnyExcept(IdDigits);
+
+    private static bool IsDeleted(DiskEntry entry) => entry.IsDirectory && entry.Name.EndsWith(DeletedSuffix, StringComparison.Ordinal);
+
+    private string PathOf(string topic, TopicId id) => root + "/" + NameOf(topic, id);
+
+    /// <summary>Removes the directory of a topic that has no partition on this node any more.</summary>
+    private void DeleteIfEmpty(string topicPath)
+    {
+        lock (_gate)
+        {
+            if (disk.DirectoryExists(topicPath) && disk.List(topicPath).Count == 0)
+            {
+                DirectoryTree.Delete(disk, topicPath);
+            }
+        }
+    }
+}
