@@ -94,6 +94,7 @@ public sealed record BrokerSettings
     {
         NewId = NewId,
         Voters = Cluster is null ? [] : [.. Cluster.Nodes.Select(n => n.Node).OrderBy(n => n.Value)],
+        Joins = Cluster is { Join.Count: > 0 },
     };
 
     /// <summary>The first setting that makes no sense, or null.</summary>
@@ -120,6 +121,7 @@ public sealed record BrokerSettings
             ("Groups.OffsetsCheckMs", Groups.OffsetsCheckMs, 1, long.MaxValue / 2),
             ("Groups.MembersMax", Groups.MembersMax, 1, 100_000),
             ("Groups.CommitMsMax", Groups.CommitMsMax, 1, int.MaxValue),
+            ("Cluster.MetadataVoters", Cluster?.MetadataVoters ?? 1, 1, VoterLists.NodesMax),
             ("CleanerIntervalMs", CleanerIntervalMs, 1, int.MaxValue),
             ("CleanerMapBytes", CleanerMapBytes, 1024, 1L << 34),
             ("CleanerBytesPerSecond", CleanerBytesPerSecond, 0, long.MaxValue),

@@ -2,7 +2,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cluster;
 
-/// <summary>A configured node of the cluster.</summary>
+/// <summary>A node of the cluster.</summary>
 /// <param name="Node">Its id.</param>
 /// <param name="PeerAddress">HOST:PORT of its peer API.</param>
 public readonly record struct ClusterNode(NodeId Node, string PeerAddress);
@@ -10,8 +10,32 @@ public readonly record struct ClusterNode(NodeId Node, string PeerAddress);
 /// <summary>How a node takes part in a cluster. Immutable.</summary>
 public sealed record ClusterSettings
 {
-    /// <summary>All nodes, this one among them, in order of id; the voters of the metadata log.</summary>
+    /// <summary>
+    /// The configured nodes, this one among them, in order of id; may be empty with <see cref="Join"/>. Empty nodes form a cluster of
+    /// these. Later the metadata log says who belongs to it, and only the addresses count here.
+    /// </summary>
     public required IReadOnlyList<ClusterNode> Nodes { get; init; }
+
+    /// <summary>Peer addresses of members through which this node joins their cluster. A node with any never forms a cluster.</summary>
+    public IReadOnlyList<string> Join { get; init; } = [];
+
+    /// <summary>Most voters of the metadata log after a node was added, removed or replaced (R43).</summary>
+    public int MetadataVoters { get; init; } = 5;
+
+    /// <summary>The controller evens out replicas and leaders by itself, one move at a time and never during trouble.</summary>
+    public bool AutoBalance { get; init; }
+
+    /// <summary>
+    /// Ticks for which an empty node waits before it helps to form a cluster. It may be a member that lost its disk, and added nodes
+    /// that it does not know need that long to dial it.
+    /// </summary>
+    public int FormingWaitTicks { get; init; }
+
+    /// <summary>
+    /// Called once, with a sentence for the operator, when this node learns that it was removed. It has no links from then on, and is to
+    /// be stopped by another thread. Its directory does not start again.
+    /// </summary>
+    public Action<string> Removed { get; init; } = static _ => { };
 
     /// <summary>HOST:PORT that clients are told; asked when the node registers, for the port is bound by then.</summary>
     public required Func<string> ClientAddress { get; init; }

@@ -14,6 +14,18 @@ public interface IPeerTransport : IAsyncDisposable
     /// <param name="receiver">Takes what comes.</param>
     void Start(PeerIdentity self, ClusterId? cluster, IPeerReceiver receiver);
 
+    /// <summary>
+    /// These are the peers from now on: new ones are dialed and accepted, links to all others are cut. Another address counts from the next
+    /// attempt to dial. Called before <see cref="Start"/> too, and from within <see cref="IPeerReceiver.Meet"/>; one caller at a time.
+    /// </summary>
+    void Follow(PeerList peers);
+
+    /// <summary>
+    /// Makes one handshake with whichever node is at an address, and no link: both ends get <see cref="IPeerReceiver.Meet"/>. Nothing is
+    /// said when it fails.
+    /// </summary>
+    void Visit(string address);
+
     /// <summary>The node belongs to a cluster from now on.</summary>
     void Joined(ClusterId cluster);
 
@@ -32,6 +44,17 @@ public interface IPeerTransport : IAsyncDisposable
 /// <summary>Takes what peers send. Called on the transport's threads: hand over and return, never block or throw.</summary>
 public interface IPeerReceiver
 {
+    /// <summary>What this node tells in a handshake.</summary>
+    PeerCard Card => PeerCard.Blank;
+
+    /// <summary>
+    /// In each handshake, at both ends, also when the other end refuses: a proven node of no other cluster shows its card. The one that
+    /// dials is asked first, and shows its own card after that. A link is made when neither refuses, and each is on the other's list by
+    /// then.
+    /// </summary>
+    /// <returns>Why the node is refused, or null.</returns>
+    string? Meet(PeerIdentity peer, PeerCard card) => null;
+
     /// <summary>A message of a proven peer. Buffers in it belong to the receiver.</summary>
     void Received(PeerIdentity from, PeerMessage message);
 

@@ -60,8 +60,10 @@ public sealed record Heartbeat(
 /// <param name="Epoch">The epoch led.</param>
 public readonly record struct LedPartition(PartitionId Partition, Epoch Epoch)
 {
-    /// <summary>Bit n is set when the nth voter of the partition is not in sync; 0 from older nodes, which do not say.</summary>
-    public uint Lagging { get; init; }
+    /// <summary>
+    /// The replicas that are not in sync; none from older nodes, which do not say. By id, for the receiver may know other voters.
+    /// </summary>
+    public IReadOnlyList<NodeId> Lagging { get => field ?? []; init; }
 }
 
 /// <summary>All that the sender leads; sent when a digest does not match (R28).</summary>
@@ -78,6 +80,9 @@ public sealed record FormingAnswered(bool IsEmpty, ClusterId? Cluster) : PeerMes
 
 /// <summary>A cluster that was formed: offered to those who are in it or want to join (R27).</summary>
 public sealed record ClusterOffered(ClusterId Cluster, IReadOnlyList<FormedVoter> FormedWith) : PeerMessage;
+
+/// <summary>Who belongs to the cluster now. Sent only where it uses <see cref="ClusterFeature.Membership"/>.</summary>
+public sealed record RosterTold(Roster Roster) : PeerMessage;
 
 /// <summary>A node tells the controller who it is; repeated until the metadata says so.</summary>
 public sealed record NodeRegistration(NodeRecord Node) : PeerMessage;

@@ -1,0 +1,73 @@
+using LogBroker.Protocol;
+
+namespace LogBroker.Cluster;
+
+/// <summary>
+/// Who belongs to a cluster, as the committed metadata log said at one offset. Nodes store it and show it to each other when they meet.
+/// So a node knows its peers before it has read that far, and can reach a leader or a candidate that its own log does not name. Immutable.
+/// </summary>
+/// <param name="Cluster">The cluster.</param>
+/// <param name="FormedWith">The nodes of the forming, with the directories that they had then (R27).</param>
+/// <param name="Members">The nodes that belong to it, in order of id. An address is "" while it is not known.</param>
+/// <param name="Removed">The nodes that were removed. One that was added again is among the members too.</param>
+/// <param name="Version">
+/// How far the metadata log was applied: of two rosters the one with the greater version is right. 0 until the cluster uses
+/// <see cref="ClusterFeature.Membership"/>.
+/// </param>
+public sealed record Roster(
+    ClusterId Cluster,
+    IReadOnlyList<FormedVoter> FormedWith,
+    IReadOnlyList<ClusterNode> Members,
+    IReadOnlyList<RemovedDisk> Removed,
+    long Version)
+{
+    /// <summary>Most members, and most removed nodes: of those the last ones are kept.</summary>
+    public const int NodesMax = 4_096;
+
+    /// <summary>True once the nodes may be others than those of the forming.</summary>
+    public bool IsChangeable => Version > 0;
+
+    /// <summary>True for a member.</summary>
+    public bool Has(NodeId node) => Members.Any(m => m.Node == node);
+
+    /// <summary>HOST:PORT of a member's peer API; "" when it is not known.</summary>
+    public string AddressOf(NodeId node) => Members.FirstOrDefault(m => m.Node == node).PeerAddress ?? "";
+
+    /// <summary>True for a node that was removed and not added again, and for the directory that it had then in any case.</summary>
+    public bool IsRemoved(NodeId node, DirectoryId directory) =>
+        Removed.Any(r => r.Node == node && (r.Directory == directory || !Has(node)));
+
+    /// <summary>Why a node may not take part, with the way out; null when it may.</summary>
+    public string? RefusalOf(NodeId node, DirectoryId directory) =>
+        IsRemoved(node, directory)
+            ? $"node {node} was removed from the cluster: it must be started with an empty data directory, and added again with "
+                + $"`logbroker cluster add-node {node} HOST:PORT`"
+        : !Has(node)
+            ? $"node {node} is not a member of the cluster: add it with `logbroker cluster add-node {node} HOST:PORT`, "
+                + "where HOST:PORT is the address at which it will accept the other nodes"
+        : null;
+
+    /// <summary>What a node that is no member may know without a proof of who it is: whether it was removed.</summary>
+    public Roster ForStranger(NodeId node) => this with { FormedWith = [], Members = [], Removed = [.. Removed.Where(r => r.Node == node)] };
+
+    /// <summary>True when both name the same nodes at the same addresses.</summary>
+    public bool HasSameNodes(Roster other) =>
+        IsChangeable == other.IsChangeable && Members.SequenceEqual(other.Members) && Removed.SequenceEqual(other.Removed);
+}
+
+/// <summary>A node that was removed, and the data directory that it had registered last.</summary>
+public readonly record struct RemovedDisk(NodeId Node, DirectoryId Directory);
+
+/// <summary>What a node tells another in a handshake, when both have proven who they are. Immutable.</summary>
+/// <param name="Address">HOST:PORT at which its own configuration says that it is dialed, or "".</param>
+/// <param name="Roster">Who belongs to its cluster; null while it has none.</param>
+public sealed record PeerCard(string Address, Roster? Roster)
+{
+    /// <summary>The card of a node that does not read <see cref="ClusterFeature.Membership"/>.</summary>
+    public static PeerCard Blank { get; } = new("", null);
+}
+
+/// <summary>With whom a transport keeps links. Immutable.</summary>
+/// <param name="OwnAddress">HOST:PORT at which this node is dialed; "" while that is not known.</param>
+/// <param name="Others">The other nodes, in order of id. One whose address is "" is accepted, and not dialed.</param>
+public sealed record PeerList(string OwnAddress, IReadOnlyList<ClusterNode> Others);
