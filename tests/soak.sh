@@ -1,25 +1,31 @@
 #!/usr/bin/env bash
-# Random searches for as many hours as one likes: soak.sh HOURS. Each round takes new seeds: simulated clusters in every mixture, three real
-# brokers under faults, a consumer group in a storm of rebalances, and one whose members are of the SDK and of Confluent.Kafka. Failures are
-# kept in artifacts/soak and do not end it; it exits 1 for them.
+# Random searches for as many hours as one likes: soak.sh HOURS [NAME]. Each round takes new seeds: simulated clusters in every mixture,
+# real brokers under faults and under changes of their nodes, a consumer group in a storm of rebalances, and one whose members are of the SDK
+# and of Confluent.Kafka. With NAME only that search runs: `soak.sh 0.05 membership` is one run of five minutes, for a search that has begun
+# is not cut short. Failures are kept in artifacts/soak and do not end it; it exits 1 for them.
 set -uo pipefail
 cd "$(dirname "$0")/.."
 hours=${1:-}
+only=${2:-}
 if ! [[ $hours =~ ^[0-9]+(\.[0-9]+)?$ ]]; then
-  echo "usage: tests/soak.sh HOURS, such as 8 or 0.5; it is '$hours'" >&2
+  echo "usage: tests/soak.sh HOURS [NAME]; HOURS is a number such as 8 or 0.5, and it is '$hours'" >&2
   exit 2
 fi
-end=$((SECONDS + $(awk -v h="$hours" 'BEGIN { print int(h * 3600) }')))
+if ! [[ $only =~ ^(|simulator|chaos|membership|storm|mixed)$ ]]; then
+  echo "NAME is simulator, chaos, membership, storm or mixed; it is '$only'" >&2
+  exit 2
+fi
 kept=artifacts/soak
 mkdir -p "$kept"
-dotnet build LogBroker.sln -c Release --nologo -v quiet || exit 1
+[ -n "${NO_BUILD:-}" ] || dotnet build LogBroker.sln -c Release --nologo -v quiet || exit 1
+end=$((SECONDS + $(awk -v h="$hours" 'BEGIN { print int(h * 3600) }')))
 failures=0
 seed=$(date +%s)
 
 search() {
   local name=$1 log
   shift
-  [ "$SECONDS" -lt "$end" ] || return 0
+  [ "$SECONDS" -lt "$end" ] && [[ $name = "$only"* ]] || return 0
   log=$kept/${name// /-}-$seed.log
   if "$@" > "$log" 2>&1; then
     rm "$log"
@@ -31,11 +37,13 @@ search() {
 }
 
 while [ "$SECONDS" -lt "$end" ]; do
-  for mixture in '' --groups --tables --compaction --memory --elections --wipes; do
+  for mixture in '' --groups --tables --compaction --memory --elections --wipes --membership; do
     search "simulator ${mixture#--}" dotnet run -c Release --no-build --project tests/LogBroker.Simulator -- \
       --from "$seed" --seeds 500 --quiet ${mixture:+"$mixture"}
   done
   search "chaos" env NO_BUILD=1 bash tests/chaos/run.sh --seconds 300 --seed "$seed" --report "$kept/chaos.md"
+  search "membership" env NO_BUILD=1 bash tests/chaos/run.sh --membership --clients mixed --seconds 300 --seed "$seed" \
+    --report "$kept/membership.md"
   search "storm" env NO_BUILD=1 bash tests/chaos/run.sh --storm --nodes 3 --seconds 300 --seed "$seed" --report "$kept/storm.md"
   search "mixed group" env NO_BUILD=1 bash tests/chaos/run.sh --storm --clients mixed --seconds 300 --seed "$seed" --report "$kept/mixed.md"
   seed=$((seed + 500))

@@ -11,9 +11,14 @@ if (args is ["--storm", .. var storm])
     return await StormProgram.RunAsync(storm);
 }
 
+if (args is ["--membership", .. var membership])
+{
+    return await MembershipProgram.RunAsync(membership);
+}
+
 const string Usage = """
     Breaks a cluster of three logbrokerd for a while, by a seed, and checks everything that clients saw. With --storm as the first word:
-    the members of a consumer group; --storm --help says more.
+    the members of a consumer group. With --membership: nodes come and go, and partitions move. --help behind either says more.
 
       --seconds N      how long faults are made; default 600
       --seed N         what is broken, in which order; default: the time

@@ -62,7 +62,7 @@ internal sealed class ChaosCluster : IAsyncDisposable
 
     /// <summary>Ends that nobody asked for, a sentence each.</summary>
     public IReadOnlyList<string> UnexpectedEnds =>
-        [.. Nodes.Where(node => node.Process is { HasEnded: true, IsEndExpected: false })
+        [.. Nodes.Where(node => node is { IsLeaving: false, Process: { HasEnded: true, IsEndExpected: false } })
             .Select(node => $"node {node.Id} ended by itself with {node.Process!.ExitCode}:\n{node.Process.LastLines}")];
 
     private string SecretFile => Path.Combine(_directory, "peer.secret");
@@ -279,6 +279,9 @@ internal sealed class ChaosNode(int id)
 
     /// <summary>The member whose address it is started with; null for a node that formed the cluster.</summary>
     public int? JoinsThrough { get; init; }
+
+    /// <summary>True once its removal was asked for: it may end by itself.</summary>
+    public bool IsLeaving { get; set; }
 
     /// <summary>How often it was started.</summary>
     public int Runs { get; set; }

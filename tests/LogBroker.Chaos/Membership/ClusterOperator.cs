@@ -1,0 +1,125 @@
+using LogBroker.Client;
+using LogBroker.Protocol;
+
+namespace LogBroker.Chaos;
+
+/// <summary>
+/// Gives orders to a cluster and waits for their end, as a person would. It keeps one client for the whole run, so the nodes that the
+/// client began with may all be gone. Thread-safe.
+/// </summary>
+internal sealed class ClusterOperator(LoadContext context, MembershipTally tally) : IAsyncDisposable
+{
+    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(90);
+
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
+
+    private readonly LogBrokerClient _client = context.NewClient("operator");
+
+    /// <summary>Repeats a call until it is answered without an error: a node is away most of the time.</summary>
+    /// <exception cref="TimeoutException">It was refused to the end.</exception>
+    public async Task<T> AskAsync<T>(string what, Func<ClusterAdmin, Task<T>> call)
+    {
+        T? answer = default;
+        string said = "";
+        await Wait.UntilAsync(
+            async () =>
+            {
+                try
+                {
+                    answer = await call(_client.Cluster);
+                    return true;
+                }
+                catch (LogBrokerException e)
+                {
+                    said = $"{e.Reason}: {e.Message}";
+                    tally.Hear($"refused, {said}");
+                    await Wait.ForAsync(Pause);
+                    return false;
+                }
+            },
+            Patience,
+            () => $"the cluster takes \"{what}\"; it says {said}");
+        return answer!;
+    }
+
+    /// <inheritdoc cref="AskAsync"/>
+    public Task OrderAsync(string what, Func<ClusterAdmin, Task> call) => AskAsync(what, async admin =>
+    {
+        await call(admin);
+        return true;
+    });
+
+    /// <summary>Waits until every move has ended and no node waits for its removal.</summary>
+    public Task RestAsync() => UntilAsync("every move has ended", report => report.IsAtRest);
+
+    /// <summary>Lists the moves until something holds of them. Each that is under way must say why.</summary>
+    /// <exception cref="TimeoutException">It did not hold in time; the message has what the moves said last.</exception>
+    public Task UntilAsync(string what, Func<MovesReport, bool> isSo)
+    {
+        MovesReport? report = null;
+        return Wait.UntilAsync(
+            async () =>
+            {
+                report = await AskAsync("list the moves", admin => admin.ListMovesAsync());
+                foreach (var move in report.Moves.Where(move => !move.HasEnded))
+                {
+                    tally.Hear($"{move.State}: {move.Reason}");
+                    if (string.IsNullOrWhiteSpace(move.Reason))
+                    {
+                        context.AddProblem($"a move has not ended and says no reason: {Describe(move)}");
+                    }
+                }
+
+                if (isSo(report))
+                {
+                    return true;
+                }
+
+                await Wait.ForAsync(Pause);
+                return context.Cluster.UnexpectedEnds is [var end, ..] ? throw new InvalidOperationException(end) : false;
+            },
+            Patience,
+            () => $"{what}; to be removed: [{string.Join(',', report!.RemovingNodeIds)}], from the controller: {report.IsFromController}"
+                + string.Concat(report.Moves.Where(move => !move.HasEnded).Take(10).Select(move => $"\n  {Describe(move)}")));
+    }
+
+    /// <summary>Where everything is, as the controller says.</summary>
+    public async Task<Placement> PlacementAsync()
+    {
+        Placement? placement = null;
+        await Wait.UntilAsync(
+            async () => (placement = await AskAsync("list the partitions", OfControllerAsync)) is not null,
+            Patience,
+            () => "a node says that it is the controller");
+        return placement!;
+    }
+
+    /// <summary>Where everything is, as one node says.</summary>
+    public static async Task<Placement> PlacementAsync(ClusterAdmin admin, string server)
+    {
+        var nodes = await admin.ListNodesAsync(server);
+        var partitions = await admin.ListPartitionsAsync(server: server);
+        return new Placement(
+            [.. nodes.Nodes.Select(node => node.NodeId)],
+            partitions.ToDictionary(p => new TopicPartition(p.Topic, p.Partition), p => p.ReplicaNodeIds));
+    }
+
+    public ValueTask DisposeAsync() => _client.DisposeAsync();
+
+    private static string Describe(PartitionMove move) =>
+        $"{move.Topic}/{move.Partition} from {string.Join(',', move.FromNodeIds)} to {string.Join(',', move.ToNodeIds)}, "
+        + $"led by {move.LeaderNodeId}, {move.State} for {move.TimeInState.TotalSeconds:0} s: {move.Reason}";
+
+    private async Task<Placement?> OfControllerAsync(ClusterAdmin admin)
+    {
+        // A node that is cut off takes itself for the controller a moment longer, so the caller heals first.
+        int controller = (await admin.ListNodesAsync()).ControllerNodeId;
+        if (controller == 0)
+        {
+            return null;
+        }
+
+        string server = context.Cluster.Network.ClientAddress(controller);
+        return (await admin.ListNodesAsync(server)).ControllerNodeId == controller ? await PlacementAsync(admin, server) : null;
+    }
+}

@@ -1,0 +1,167 @@
+namespace LogBroker.Chaos;
+
+/// <summary>
+/// Changes of nodes and replicas by a seed, one after the other, under writers, a reader and a consumer group. It ends when the time is
+/// over and each thing that it counts has come about once, however slow the machine is.
+/// </summary>
+internal sealed class MembershipRun
+{
+    private const int NodesMin = PartitionChanges.Replicas;
+    private const int NodesMax = 5;
+
+    /// <summary>Changes after the time is over, for what is still lacking.</summary>
+    private const int OvertimeChangesMax = 12;
+
+    private readonly StormScene _scene;
+    private readonly ClusterOperator _operator;
+    private readonly MembershipTally _tally;
+    private readonly TextWriter _progress;
+    private readonly Random _random;
+    private readonly Change _removal;
+    private readonly Change[] _kinds;
+    private readonly List<Change> _round = [];
+
+    private MembershipRun(StormScene scene, ClusterOperator op, MembershipTally tally, TextWriter progress)
+    {
+        (_scene, _operator, _tally, _progress) = (scene, op, tally, progress);
+        _random = new Random(scene.Settings.Seed);
+        var faults = new OneNodeFaults(scene.Load, op, tally, new Random(_random.Next()), Note);
+        var nodes = new NodeChanges(scene.Load, op, faults, tally, _random, Note);
+        var partitions = new PartitionChanges(scene.Load, op, faults, tally, _random, Note);
+        var add = new Change("a node is added", nodes.AddAsync, MembershipTally.Added, NodesMax: NodesMax - 1);
+        _removal = new Change("a node is removed", nodes.RemoveAsync, MembershipTally.Removed, NodesMin + 1);
+        _kinds =
+        [
+            add,
+            add,
+            _removal,
+            _removal,
+            new("a dead node is replaced", nodes.ReplaceDeadAsync, MembershipTally.Replaced),
+            new("a living node is replaced", nodes.ReplaceLivingAsync),
+            new("partitions move", partitions.MoveAsync, NodesMin: NodesMin + 1),
+            new("partitions get another number of replicas, and three again", partitions.ResizeAsync),
+            new("the plan that evens out is applied", partitions.EvenOutAsync),
+            new("moves are throttled, and one is cancelled", partitions.ThrottleAndCancelAsync, MembershipTally.Cancelled, NodesMin + 1),
+            new("a move is cancelled while its new node is dead", partitions.CancelWithoutNewNodeAsync, NodesMin: NodesMin + 1),
+            new("a member of the group is replaced", ReplaceMemberAsync),
+        ];
+    }
+
+    /// <summary>Runs from the start of the processes to the verdict.</summary>
+    /// <exception cref="OperationCanceledException">It was told to stop; there is no verdict.</exception>
+    public static async Task<(StormOutcome Outcome, MembershipTally Tally, IReadOnlyList<Unavailability> Pauses)> RunAsync(
+        StormSettings settings, TextWriter progress, CancellationToken cancellation = default)
+    {
+        await using var scene = await StormScene.StartAsync(
+            settings, settings.MemberKinds.Count, new GrowingNetwork(settings.HasKafkaMembers));
+        var tally = new MembershipTally();
+        await using var op = new ClusterOperator(scene.Load, tally);
+        await new MembershipRun(scene, op, tally, progress).ChangeAndSettleAsync(cancellation).WaitAsync(cancellation);
+        long settledNs = scene.Load.Recorder.ElapsedNs;
+
+        // No member is killed or paused here.
+        var minimum = settings.Minimum with { KillsMin = 0, PausesMin = 0, TakeoversMin = 0, AssignmentsMin = settings.Partitions };
+        var outcome = await scene.FinishAsync(minimum).WaitAsync(cancellation);
+        return (outcome, tally, Unavailability.Of(scene.Load.Recorder.History, settledNs));
+    }
+
+    private async Task ChangeAndSettleAsync(CancellationToken cancellation)
+    {
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        var watching = Task.Run(() => new LeaderWatch(_scene.Load).RunAsync(stop.Token), CancellationToken.None);
+        try
+        {
+            await ChangeAsync(cancellation);
+            Note($"{_scene.Load.Acked} records acknowledged; the cluster settles, and all replicas are read");
+            var placement = await new SettledCluster(_scene.Load, _operator).WaitAsync();
+            _scene.Load.Placement = [.. Enumerable.Range(0, _scene.Settings.Partitions).Select(placement.Of)];
+        }
+        catch (Exception e) when (e is TimeoutException or InvalidOperationException)
+        {
+            // Nobody knows where the replicas are, so nothing more can be judged.
+            string[] lines = [_scene.TailOfLogs(), .. _scene.Load.Problems, $"FAILED: {e.Message}"];
+            throw new InvalidOperationException(string.Join('\n', lines), e);
+        }
+        finally
+        {
+            await stop.CancelAsync();
+            await watching;
+        }
+
+        foreach (string lacking in _tally.Lacking)
+        {
+            _scene.Load.AddProblem($"vacuous: no {lacking}");
+        }
+    }
+
+    private async Task ChangeAsync(CancellationToken cancellation)
+    {
+        long endNs = GroupHistory.NowNs + (long)_scene.Settings.Time.TotalNanoseconds;
+        var before = await _operator.PlacementAsync();
+        for (int overtime = 0; GroupHistory.NowNs < endNs || (_tally.Lacking.Length > 0 && overtime++ < OvertimeChangesMax);)
+        {
+            cancellation.ThrowIfCancellationRequested();
+            var change = Next(isOvertime: overtime > 0);
+            Note($"--- {change.Name}");
+            await change.MakeAsync();
+            _tally.CountChange(change.Name);
+            var after = await _operator.PlacementAsync();
+            _tally.Count(MembershipTally.Moved, after.MovedSince(before).Count());
+            before = after;
+            await _scene.BuryAsync();
+            await ServiceAsync();
+        }
+    }
+
+    /// <summary>A round has all kinds, in an order by the seed; first those that bring about what is lacking.</summary>
+    private Change Next(bool isOvertime)
+    {
+        int nodes = _scene.Cluster.Nodes.Count;
+        bool IsPossible(Change change) => nodes >= change.NodesMin && nodes <= change.NodesMax;
+        if (!_round.Any(IsPossible))
+        {
+            Change[] all = [.. _kinds];
+            _random.Shuffle(all);
+            _round.Clear();
+            _round.AddRange(all);
+        }
+
+        // While there is time, a removal waits for the changes that need the fourth node.
+        bool isFourthNeeded = !isOvertime && nodes == NodesMin + 1 && _round.Any(other => other != _removal && other.NodesMin == nodes);
+        string[] lacking = _tally.Lacking;
+        var next = _round.Where(IsPossible)
+            .OrderBy(change => change == _removal && isFourthNeeded)
+            .ThenByDescending(change => lacking.Contains(change.Brings))
+            .First();
+        _round.Remove(next);
+        return next;
+    }
+
+    // Between two changes the writers must be served.
+    private Task ServiceAsync()
+    {
+        long goal = _scene.Load.Acked + (2 * _scene.Settings.Partitions);
+        return Wait.UntilAsync(() => _scene.Load.Acked >= goal, ClusterOperator.Patience, () => "records are acknowledged again");
+    }
+
+    // The next one begins at what was committed, wherever the offsets are by now.
+    private async Task ReplaceMemberAsync()
+    {
+        await _scene.StopAsync(_scene.Members.MinBy(member => member.Id)!);
+        _scene.AddMember();
+    }
+
+    private void Note(string what)
+    {
+        _scene.Load.Recorder.Mark(OpAction.Fault, what);
+        _progress.WriteLine($"{DateTime.UtcNow:HH:mm:ss.fff} {what}");
+    }
+
+    /// <summary>A kind of change.</summary>
+    /// <param name="Name">What is done.</param>
+    /// <param name="MakeAsync">Does it, and waits for its end.</param>
+    /// <param name="Brings">What it adds to the tally, of the things that a run must have; "" for none.</param>
+    /// <param name="NodesMin">It needs so many nodes.</param>
+    /// <param name="NodesMax">It is not done with more.</param>
+    private sealed record Change(string Name, Func<Task> MakeAsync, string Brings = "", int NodesMin = 0, int NodesMax = int.MaxValue);
+}

@@ -1,0 +1,161 @@
+using LogBroker.Client;
+using LogBroker.Protocol;
+
+namespace LogBroker.Chaos;
+
+/// <summary>Moves partitions of the load, throttles and cancels that, and checks where they end. One change at a time.</summary>
+internal sealed class PartitionChanges(
+    LoadContext context, ClusterOperator op, OneNodeFaults faults, MembershipTally tally, Random random, Action<string> note)
+{
+    /// <summary>What each partition has between two changes: it survives a machine that is destroyed.</summary>
+    public const int Replicas = 3;
+
+    /// <summary>Less than the writers send to one partition.</summary>
+    private const int SlowBytesPerSecond = 1024;
+
+    private ChaosCluster Cluster => context.Cluster;
+
+    /// <summary>Some partitions go to other nodes; half of the time a second wish comes before the first is done.</summary>
+    public async Task MoveAsync()
+    {
+        WantedNodes[] first = Wishes(() => Replicas);
+        WantedNodes[] second = random.Next(2) == 0 ? [] : [.. first.Select(wish => wish with { NodeIds = Choose(Replicas) })];
+        var pause = TimeSpan.FromMilliseconds(random.Next(1000));
+        await faults.DuringAsync(async () =>
+        {
+            await ReassignAsync(first);
+            if (second.Length > 0)
+            {
+                await Wait.ForAsync(pause);
+                await ReassignAsync(second);
+            }
+        });
+        await EndsOnAsync(second.Length > 0 ? second : first);
+    }
+
+    /// <summary>Some partitions get from one replica to one on each node, and then three again.</summary>
+    public async Task ResizeAsync()
+    {
+        WantedNodes[] resized = Wishes(() => random.Next(1, Cluster.Nodes.Count + 1));
+        await faults.DuringAsync(() => ReassignAsync(resized));
+        await EndsOnAsync(resized);
+        WantedNodes[] back = [.. resized.Select(wish => wish with { NodeIds = Choose(Replicas) })];
+        await faults.DuringAsync(() => ReassignAsync(back));
+        await EndsOnAsync(back);
+    }
+
+    /// <summary>Carries out the plan that the cluster proposes.</summary>
+    public async Task EvenOutAsync()
+    {
+        WantedNodes[] planned = [.. (await op.AskAsync("reassign", admin => admin.PlanMovesAsync())).Wanted];
+        await faults.DuringAsync(() => ReassignAsync(planned));
+        await EndsOnAsync(planned);
+    }
+
+    /// <summary>Two moves are too slow to end. One is cancelled, and the other ends when the throttle is taken away.</summary>
+    public async Task ThrottleAndCancelAsync()
+    {
+        var before = await op.PlacementAsync();
+        WantedNodes[] both = [.. Shuffled(Enumerable.Range(0, context.PartitionsCount)).Take(2).Select(p => ToNewNode(before, p))];
+        await ThrottleAsync(SlowBytesPerSecond);
+        await ReassignAsync(both);
+        await op.UntilAsync("the throttled move copies", report => report.IsFromController
+            && report.Moves.Any(move => Is(move, both[0]) && move.State != MoveState.Waiting));
+        WantedNodes? cancelled = null;
+        await faults.DuringAsync(async () =>
+        {
+            cancelled = await CancelAsync(before, both[0]);
+            await ThrottleAsync(0);
+        });
+        await EndsOnAsync(cancelled is null ? [both[1]] : [cancelled, both[1]]);
+        tally.Count(MembershipTally.Cancelled, cancelled is null ? 0 : 1);
+    }
+
+    /// <summary>The new node of a move dies. The move says that it waits for that node, and can be cancelled without it.</summary>
+    public async Task CancelWithoutNewNodeAsync()
+    {
+        var before = await op.PlacementAsync();
+        var wish = ToNewNode(before, random.Next(context.PartitionsCount));
+        int node = wish.NodeIds.Except(before.Of(wish.Partition)).Single();
+        await ThrottleAsync(SlowBytesPerSecond);
+        await ReassignAsync([wish]);
+        note($"kill -9 of node {node}");
+        await Cluster.KillAsync(node);
+        await op.UntilAsync($"the move waits for node {node}", report => report.IsFromController && report.Moves.Any(move =>
+            Is(move, wish) && (move.HasEnded || (move.State == MoveState.Waiting && Names(move.Reason, node)))));
+        if (await CancelAsync(before, wish) is { } cancelled)
+        {
+            await EndsOnAsync([cancelled]);
+            tally.Count(MembershipTally.Cancelled);
+        }
+
+        await ThrottleAsync(0);
+        note($"node {node} starts again");
+        await Cluster.StartAsync(node);
+        tally.Count(MembershipTally.Kills);
+        await op.RestAsync();
+    }
+
+    private static bool Is(PartitionMove move, WantedNodes wish) => move.Topic == wish.Topic && move.Partition == wish.Partition;
+
+    private static bool Names(string reason, int node) => reason.Split(' ', ',', ':', ';', '.').Contains($"{node}");
+
+    private static string Describe(WantedNodes wish) => $"{wish.Topic}/{wish.Partition} to {string.Join(',', wish.NodeIds)}";
+
+    /// <summary>Where the partition must end; null when the call found no move: it had ended, or the call was repeated.</summary>
+    private async Task<WantedNodes?> CancelAsync(Placement before, WantedNodes wish)
+    {
+        string command = $"cancel-moves of {wish.Topic}/{wish.Partition}";
+        note(command);
+        var plan = await op.AskAsync(command, admin => admin.CancelMovesAsync([new TopicPartition(wish.Topic, wish.Partition)]));
+        return plan.Moves.Count == 0 ? null : wish with { NodeIds = before.Of(wish.Partition) };
+    }
+
+    private Task ReassignAsync(WantedNodes[] wishes)
+    {
+        string command = $"reassign {string.Join("; ", wishes.Take(context.PartitionsCount).Select(Describe))} ({wishes.Length} in all)";
+        note(command);
+        return op.OrderAsync(command, admin => admin.ReassignAsync(wishes));
+    }
+
+    private Task ThrottleAsync(int bytesPerSecond)
+    {
+        note($"throttle {bytesPerSecond}");
+        return op.OrderAsync("throttle", admin => admin.ThrottleMovesAsync(bytesPerSecond));
+    }
+
+    private async Task EndsOnAsync(WantedNodes[] wishes)
+    {
+        await op.RestAsync();
+        var after = await op.PlacementAsync();
+        foreach (var wish in wishes)
+        {
+            if (after.Partitions[new TopicPartition(wish.Topic, wish.Partition)] is var nodes && !nodes.SequenceEqual(wish.NodeIds))
+            {
+                context.AddProblem($"all moves have ended; the wish was {Describe(wish)}, and it is on {string.Join(',', nodes)}");
+            }
+        }
+    }
+
+    private WantedNodes[] Wishes(Func<int> replicas) =>
+    [
+        .. Shuffled(Enumerable.Range(0, context.PartitionsCount))
+            .Take(random.Next(2, context.PartitionsCount + 1))
+            .Select(partition => new WantedNodes(context.Topic, partition, Choose(replicas()))),
+    ];
+
+    /// <summary>One replica goes to a node that has none.</summary>
+    private WantedNodes ToNewNode(Placement now, int partition) => new(
+        context.Topic,
+        partition,
+        Shuffled([.. Shuffled(now.Of(partition)).Skip(1), Shuffled(now.Nodes.Except(now.Of(partition)))[0]]));
+
+    private int[] Choose(int count) => Shuffled(Cluster.Nodes.Select(node => node.Id))[..count];
+
+    private int[] Shuffled(IEnumerable<int> numbers)
+    {
+        int[] all = [.. numbers];
+        random.Shuffle(all);
+        return all;
+    }
+}
