@@ -88,7 +88,7 @@ public sealed partial class DataDirectory
             string wanted = options.Joins ? "join a cluster" : $"be started as one of the nodes {string.Join(", ", options.Voters)}";
             return options.IsAlone || options.IsClusterOfOne ? null : MetaFile.Refusal(
                 $"{file}: the directory belongs to a node alone and cannot {wanted}; to grow a cluster from it, start with "
-                + $"--cluster {meta.NodeId}=HOST:PORT and add the others with 'logbroker cluster add-node'; to be a node of another "
+                + $"--cluster {meta.NodeId}@HOST:PORT and add the others with 'logbroker cluster add-node'; to be a node of another "
                 + "cluster, give an empty data directory");
         }
 
@@ -103,7 +103,7 @@ public sealed partial class DataDirectory
             [] => $"{file}: the directory belongs to a cluster to be formed or joined; start with --cluster or --join, as before",
             [var only] when only.Node == meta.NodeId =>
                 $"{file}: the directory belongs to a cluster that began with this node, and cannot be that of a node alone again; "
-                + $"start with --cluster {meta.NodeId}=HOST:PORT",
+                + $"start with --cluster {meta.NodeId}@HOST:PORT",
             _ => $"{file}: the directory belongs to a cluster that was formed of the nodes {nodes}; start with --cluster and its present "
                 + "nodes, or with --join and the address of one",
         });

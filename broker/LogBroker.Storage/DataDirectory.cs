@@ -50,6 +50,7 @@ public sealed record PartitionDirectory(string TopicDirectory, int Index, string
 /// <code>
 ///   LOCK                     held while a process uses the directory
 ///   meta.json                <see cref="MetaFile"/>
+///   nodes.json               the members of a cluster whose nodes change, as last known; written by the broker
 ///   clean-shutdown           there after an orderly end, removed at start
 ///   restored.signal          put there by an operator who restored the whole cluster, removed at start
 ///   state/                   the state store

@@ -3,8 +3,8 @@ using LogBroker.Protocol;
 namespace LogBroker.Storage;
 
 /// <summary>
-/// Checks log files offline, reading only: header and checksum of every batch, dense offsets across files, order of epochs, restated
-/// rows, stamps, and the entries of both indexes. Needs no state store.
+/// Checks log files offline, reading only: header and checksum of every batch, dense offsets across files, order of epochs, voter lists,
+/// restated rows, stamps, and the entries of both indexes. Needs no state store.
 /// </summary>
 /// <remarks>
 /// Failure policy: a file that cannot be read is a finding like any other. Nothing is written. It may run beside a broker; a batch that is
@@ -43,18 +43,18 @@ public static class LogVerifier
             .Select(e => SegmentName.TryParse(e.Name, SegmentName.Log))
             .OfType<Offset>()
             .Order()];
-        LogPosition? reached = null;
+        EpochRow? reached = null; // what the next file must restate
         for (int i = 0; i < bases.Count; i++)
         {
-            if (reached is { } inside && bases[i] < inside.Offset && bases.Contains(inside.Offset))
+            if (reached is { } inside && bases[i] < inside.Start && bases.Contains(inside.Start))
             {
                 // What a crash in the middle of a compaction left of merged segments; the next start removes it.
-                yield return Merged(disk, partition, bases[i], inside);
+                yield return Merged(disk, partition, bases[i], inside.Position);
                 continue;
             }
 
             SegmentReport report = VerifySegment(disk, partition, bases[i], reached, i + 1 < bases.Count ? bases[i + 1] : null);
-            reached = new LogPosition(report.LastEpoch, report.NextOffset);
+            reached = new EpochRow(report.LastEpoch, report.NextOffset) { Lists = report.LastLists };
             yield return report;
         }
     }
@@ -80,7 +80,7 @@ public static class LogVerifier
             partition, path, baseOffset, reached.Offset, 0, file.Length, 0, 0, 0, reached.Epoch, -1, [note]);
     }
 
-    private static SegmentReport VerifySegment(IDisk disk, string partition, Offset baseOffset, LogPosition? reached, Offset? nextBase)
+    private static SegmentReport VerifySegment(IDisk disk, string partition, Offset baseOffset, EpochRow? reached, Offset? nextBase)
     {
         string path = SegmentName.PathOf(partition, baseOffset, SegmentName.Log);
         var walk = new SegmentWalk(path, baseOffset, reached);
@@ -109,6 +109,9 @@ public static class LogVerifier
             walk.EpochRows,
             walk.LastEpoch,
             walk.MaxTimestampMs,
-            walk.Findings);
+            walk.Findings)
+        {
+            LastLists = walk.LastLists,
+        };
     }
 }

@@ -13,20 +13,21 @@ internal sealed class SegmentWalk
 {
     private readonly string _path;
     private readonly Offset _base;
-    private readonly LogPosition? _reached;
+    private readonly EpochRow? _reached;
     private readonly List<BatchPlace> _places = [];
-    private Epoch _recordsEpoch; // of the last record
+    private EpochRow _lastRow;
+    private EpochRow _recordsRow; // of the last record
 
     /// <param name="path">The segment file.</param>
     /// <param name="baseOffset">From its name.</param>
     /// <param name="reached">Where the file before it ended; null for the first one.</param>
-    public SegmentWalk(string path, Offset baseOffset, LogPosition? reached)
+    public SegmentWalk(string path, Offset baseOffset, EpochRow? reached)
     {
         _path = path;
         _base = baseOffset;
         _reached = reached;
         NextOffset = baseOffset;
-        LastEpoch = _recordsEpoch = reached?.Epoch ?? Epoch.None;
+        _lastRow = _recordsRow = reached ?? default;
     }
 
     public List<VerifyFinding> Findings { get; } = [];
@@ -36,7 +37,9 @@ internal sealed class SegmentWalk
 
     public Offset NextOffset { get; private set; }
 
-    public Epoch LastEpoch { get; private set; }
+    public Epoch LastEpoch => _lastRow.Epoch;
+
+    public VoterLists? LastLists => _lastRow.Lists;
 
     public long Bytes { get; private set; }
 
@@ -52,9 +55,9 @@ internal sealed class SegmentWalk
     /// <param name="nextBase">Where the file after it begins; null for the last one.</param>
     public void Run(IDiskFile file, Offset? nextBase)
     {
-        if (_reached is { } before && before.Offset != _base)
+        if (_reached is { } before && before.Start != _base)
         {
-            Damage(0, $"the segment begins at {_base} where {before.Offset} is due");
+            Damage(0, $"the segment begins at {_base} where {before.Start} is due");
         }
 
         using var scanner = new BatchScanner(file, 0);
@@ -77,7 +80,7 @@ internal sealed class SegmentWalk
         long recordsEnd = _places.Count > 0 ? _places[^1].End : 0;
         if (nextBase == NextOffset && (fault is not null || Bytes > recordsEnd))
         {
-            LastEpoch = _recordsEpoch;
+            _lastRow = _recordsRow;
             Findings.Add(new VerifyFinding(
                 VerifySeverity.Note,
                 _path,
@@ -115,7 +118,7 @@ internal sealed class SegmentWalk
         bool isRestated = position == 0 && _base > Offset.Zero;
         if (batch.IsEpochRow)
         {
-            return TakeRow(batch, isRestated);
+            return TakeRow(EpochRow.Of(batch), isRestated);
         }
 
         if (isRestated)
@@ -129,7 +132,7 @@ internal sealed class SegmentWalk
         }
 
         _places.Add(new BatchPlace(batch.LastOffset, position, position + batch.TotalBytes, batch.MaxTimestampMs));
-        _recordsEpoch = LastEpoch;
+        _recordsRow = _lastRow;
         Batches++;
         Records += batch.RecordsCount;
         MaxTimestampMs = Math.Max(MaxTimestampMs, batch.MaxTimestampMs);
@@ -137,19 +140,29 @@ internal sealed class SegmentWalk
         return null;
     }
 
-    private string? TakeRow(RecordBatch row, bool isRestated)
+    private string? TakeRow(EpochRow row, bool isRestated)
     {
-        if (isRestated && _reached is not null && row.LeaderEpoch != LastEpoch)
+        if (isRestated && _reached is not null && row.Epoch != LastEpoch)
         {
-            return $"a restated row of epoch {row.LeaderEpoch} behind a record of epoch {LastEpoch}";
+            return $"a restated row of epoch {row.Epoch} behind a record of epoch {LastEpoch}";
         }
 
-        if (!isRestated && row.LeaderEpoch <= LastEpoch)
+        if (isRestated && _reached is not null && row.Lists != LastLists)
         {
-            return $"a row of epoch {row.LeaderEpoch} behind one of epoch {LastEpoch}";
+            return $"a restated row with other voter lists than epoch {row.Epoch} has";
         }
 
-        LastEpoch = row.LeaderEpoch;
+        if (!isRestated && row.Epoch <= LastEpoch)
+        {
+            return $"a row of epoch {row.Epoch} behind one of epoch {LastEpoch}";
+        }
+
+        if (row.Lists is null && LastLists is not null)
+        {
+            return $"a row without voter lists behind one with {LastLists}";
+        }
+
+        _lastRow = row;
         EpochRows++;
         return null;
     }

@@ -48,7 +48,11 @@ public sealed record SegmentReport(
     int EpochRows,
     Epoch LastEpoch,
     long MaxTimestampMs,
-    IReadOnlyList<VerifyFinding> Findings);
+    IReadOnlyList<VerifyFinding> Findings)
+{
+    /// <summary>The voter lists of the last row, if it has any.</summary>
+    public VoterLists? LastLists { get; init; }
+}
 
 /// <summary>One batch or epoch row of a segment file, with memory of its own.</summary>
 /// <param name="Position">The byte it begins at.</param>

@@ -23,7 +23,7 @@ internal static class StorageDumpCommand
             Options = { filter.Topic, filter.Partitions, filter.Internal, records, from, until, count, format },
             Examples =
             [
-                ("storage dump data --topic orders -p 0", "batches and epoch rows of a partition"),
+                ("storage dump data --topic orders -p 0", "batches and epoch rows of a partition, with the voters after a move"),
                 ("storage dump data --topic orders --records -o jsonl", "records, as consume -o jsonl writes them"),
                 ("storage dump data/topics/orders~1a2b3c4d/0/00000000000000000000.log --from 47 -n 1", "one batch"),
             ],
@@ -135,6 +135,7 @@ internal static class StorageDumpCommand
     private static OutputRecord ToRecord(StoragePlace place, DumpedBatch dumped)
     {
         RecordBatch batch = dumped.Batch;
+        VoterLists? lists = batch.IsEpochRow ? EpochRow.Of(batch).Lists : null;
         return new OutputRecord
         {
             { "topic", place.Topic },
@@ -152,8 +153,13 @@ internal static class StorageDumpCommand
             { "producerEpoch", batch.IsEpochRow ? -1 : (int)batch.ProducerEpoch },
             { "baseSequence", batch.IsEpochRow ? -1 : batch.BaseSequence },
             { "crc", batch.Crc.ToString("x8", System.Globalization.CultureInfo.InvariantCulture) },
+            { "voters", Numbers(lists?.Voters) },
+            { "nextVoters", Numbers(lists?.Next) },
+            { "change", lists?.Change ?? VoterLists.NoChange, lists is null ? "" : null },
         };
     }
+
+    private static int[] Numbers(IReadOnlyList<NodeId>? nodes) => [.. (nodes ?? []).Select(n => n.Value)];
 
     /// <summary>What of a segment to dump.</summary>
     private sealed record DumpRange(long From, long Until, long CountMax)
