@@ -1,3 +1,5 @@
+using System.Buffers.Binary;
+
 namespace LogBroker.Protocol.Tests;
 
 public sealed class EpochRowTests
@@ -5,6 +7,13 @@ public sealed class EpochRowTests
     private const string Golden =
         "0000000000000005" + "00000031" + "00000003" + "02" + "61537822" + "0020" + "FFFFFFFF"
         + "FFFFFFFFFFFFFFFF" + "FFFFFFFFFFFFFFFF" + "0000000000000005" + "FFFF" + "00000003" + "00000000";
+
+    private const string GoldenLists = "01" + "000000000000032C" + "03" + "000000010000000200000003" + "02" + "0000000400000001";
+
+    private static readonly EpochRow Joint = new(new Epoch(3), new Offset(5))
+    {
+        Lists = new VoterLists([new(1), new(2), new(3)], [new(4), new(1)], Change: 812),
+    };
 
     [Fact]
     public void A_row_has_the_golden_bytes()
@@ -28,9 +37,50 @@ public sealed class EpochRowTests
     }
 
     [Fact]
-    public void Every_flipped_bit_is_found()
+    public void Lists_stand_behind_the_header_and_read_back()
     {
-        byte[] golden = Convert.FromHexString(Golden);
+        byte[] bytes = BytesOf(Joint);
+        Assert.Equal(GoldenLists, Convert.ToHexString(bytes.AsSpan(EpochRow.Bytes)));
+        Assert.Equal(BatchFault.None, RecordBatch.TryParse([.. bytes, 1, 2, 3], Limits.BatchBytesMax, out RecordBatch batch));
+        Assert.Equal((bytes.Length, 0, new Offset(5)), (batch.TotalBytes, batch.RecordsCount, batch.NextOffset));
+        Assert.Equal(BatchFault.None, new RecordBatch(bytes.AsSpan(0, BatchHeader.Bytes)).CheckHeader());
+        Assert.Equal(BatchFault.None, batch.Check());
+        Assert.Equal(Joint, EpochRow.Of(batch));
+        Assert.Equal(BatchFault.Incomplete, EpochRow.TryRead(bytes.AsSpan(..^1), out _));
+    }
+
+    [Fact]
+    public void The_longest_lists_fill_the_longest_row_and_one_node_more_is_not_written()
+    {
+        NodeId[] nodes = [.. Enumerable.Range(1, VoterLists.NodesMax + 1).Select(n => new NodeId(n))];
+        EpochRow longest = Joint with { Lists = new VoterLists(nodes[1..], nodes[..^1], long.MaxValue) };
+        Assert.Equal(EpochRow.BytesMax, longest.Length);
+        Assert.Equal(longest, EpochRow.Of(new RecordBatch(BytesOf(longest))));
+        Assert.Throws<InvariantViolationException>(() => BytesOf(Joint with { Lists = VoterLists.Of(nodes) }));
+    }
+
+    [Theory]
+    [InlineData("02" + "000000000000032C" + "01" + "00000001" + "00")] // a later version
+    [InlineData("01" + "FFFFFFFFFFFFFFFE" + "01" + "00000001" + "00")] // no change number
+    [InlineData("01" + "000000000000032C" + "00" + "01" + "00000001")] // nobody votes
+    [InlineData("01" + "000000000000032C" + "01" + "00000000" + "00")] // no node
+    [InlineData("01" + "000000000000032C" + "02" + "0000000100000001" + "00")] // a node twice
+    [InlineData("01" + "000000000000032C" + "01" + "00000001" + "01")] // the new list is missing
+    [InlineData("01" + "000000000000032C" + "01" + "00000001" + "00" + "00000002")] // bytes behind the lists
+    public void Lists_that_make_no_sense_are_damage_although_the_checksum_fits(string lists)
+    {
+        byte[] bytes = Convert.FromHexString(Golden + lists);
+        BinaryPrimitives.WriteInt32BigEndian(bytes.AsSpan(BatchHeader.BatchLengthAt), bytes.Length - BatchHeader.LengthPrefixBytes);
+        BatchHeader.StampCrc(bytes);
+        Assert.Equal(BatchFault.BadHeader, new RecordBatch(bytes).Check());
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Every_flipped_bit_is_found(bool hasLists)
+    {
+        byte[] golden = hasLists ? BytesOf(Joint) : Convert.FromHexString(Golden);
         for (int bit = 0; bit < golden.Length * 8; bit++)
         {
             byte[] bytes = [.. golden];
@@ -59,5 +109,12 @@ public sealed class EpochRowTests
         Assert.Equal(BatchFault.Incomplete, EpochRow.TryRead(bytes.AsSpan(0, 60), out _));
         Assert.Equal(BatchFault.Incomplete, RecordBatch.TryParse(bytes.AsSpan(0, 60), Limits.BatchBytesMax, out _));
         Assert.Equal(BatchFault.Incomplete, RecordBatch.TryParse([], Limits.BatchBytesMax, out _));
+    }
+
+    private static byte[] BytesOf(EpochRow row)
+    {
+        var bytes = new byte[row.Length];
+        row.WriteTo(bytes);
+        return bytes;
     }
 }

@@ -7,7 +7,7 @@ namespace LogBroker.Storage.Tests;
 
 /// <summary>
 /// A node's storage life on a simulated machine: produces, rolls, flushes, retention, delete-records, truncation, orderly restarts,
-/// topics created and deleted. What it was promised goes into the model.
+/// topics created and deleted, and voters that change from the third epoch on. What it was promised goes into the model.
 /// </summary>
 internal sealed class CrashScript : IFlushListener
 {
@@ -80,7 +80,10 @@ internal sealed class CrashScript : IFlushListener
         _directory = opened.Value;
         _ = _directory.Attach(_state);
         var guard = new DiskSpaceGuard(_disk, "/data", 0);
-        var env = new LogEnvironment(_disk, _state, Failure, guard, new StorageMetrics(), TimeProvider.System, _openFilesMax);
+        var env = new LogEnvironment(_disk, _state, Failure, guard, new StorageMetrics(), TimeProvider.System, _openFilesMax)
+        {
+            RaiseFormat = _directory.RaiseFormat,
+        };
         _flushes = new FlushQueue(env, withThread: false);
         string path = _directory.CreatePartition("main", MainId, 0);
         Opening = PartitionLog.Open(env, new PartitionId(MainId, 0), path, _config, new LogOpenOptions(NowMs: 1_000));
@@ -102,7 +105,7 @@ internal sealed class CrashScript : IFlushListener
     public void Produce(int groups)
     {
         _epoch = Math.Max(_epoch, Log!.Epochs.Last.Value) + 1;
-        Assert.Null(Log.AppendRow(new Epoch(_epoch), 1_000));
+        Assert.Null(Log.AppendRow(new Epoch(_epoch), 1_000, TestLists.Of(_epoch)));
         for (int i = 0; i < groups; i++)
         {
             var group = new List<Memory<byte>>();
@@ -151,6 +154,8 @@ internal sealed class CrashScript : IFlushListener
         Assert.True(Opening!.Damage is null, $"{when}: {Opening.Damage}");
         Assert.Null(Failure.Cause);
         Model.Check(Log!, ReadAll(), when);
+        TestLists.Check(Log!);
+        Assert.True(Log!.Epochs.LastLists is null || _directory!.Meta.FormatVersion == 2, $"{when}: lists in a directory of version 1");
         bool exists = _directory!.ListPartitions().Any(p => p.TopicDirectory.StartsWith("other~", StringComparison.Ordinal));
         if (Model.Topics.TryGetValue("other", out bool? due) && due is not null)
         {

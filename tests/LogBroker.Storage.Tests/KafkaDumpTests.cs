@@ -4,7 +4,8 @@ using LogBroker.TestKit;
 
 namespace LogBroker.Storage.Tests;
 
-/// <summary>Kafka's own segment dumper reads our closed segments and agrees with our indexes; skipped where there is no Kafka.</summary>
+/// <summary>Kafka's own segment dumper reads our closed segments, voter lists included, and agrees with our indexes.</summary>
+/// <remarks>Skipped where there is no Kafka.</remarks>
 public sealed class KafkaDumpTests : IDisposable
 {
     private readonly string _root = Directory.CreateTempSubdirectory("logbroker-kafka-").FullName;
@@ -65,7 +66,7 @@ public sealed class KafkaDumpTests : IDisposable
         var random = new Random(5);
         for (int epoch = 1; epoch <= 3; epoch++)
         {
-            Assert.Null(log.AppendRow(new Epoch(epoch), 1));
+            Assert.Null(log.AppendRow(new Epoch(epoch), 1, TestLists.Of(epoch + 1)));
             for (int i = 0; i < 40; i++)
             {
                 byte[] batch = TestBatches.Of(5, 150, 1_700_000_000_000 + (epoch * 10_000) + (i * 10) + random.Next(-100, 100), i);

@@ -40,6 +40,9 @@ internal sealed class LogWorld : IFlushListener
     /// <summary>Takes effect at the next start.</summary>
     public TimeProvider Time { get; set; } = TimeProvider.System;
 
+    /// <summary>Stands for the data directory; takes effect at the next start.</summary>
+    public Action? RaiseFormat { get; set; }
+
     public LogEnvironment Env { get; private set; } = null!;
 
     public FlushQueue Flushes { get; private set; } = null!;
@@ -56,7 +59,7 @@ internal sealed class LogWorld : IFlushListener
     public void Start()
     {
         var space = new DiskSpaceGuard(Disk, Directory, HeadroomBytes);
-        Env = new LogEnvironment(Disk, State, Failure, space, new StorageMetrics(), Time, OpenFilesMax);
+        Env = new LogEnvironment(Disk, State, Failure, space, new StorageMetrics(), Time, OpenFilesMax) { RaiseFormat = RaiseFormat };
         Flushes = new FlushQueue(Env, withThread: false);
         Opening = PartitionLog.Open(Env, Id, Directory, Config, new LogOpenOptions(NowMs));
         if (Opening.Log is { } log)
@@ -72,7 +75,7 @@ internal sealed class LogWorld : IFlushListener
         Start();
     }
 
-    public void Row(int epoch) => Assert.Null(Log.AppendRow(new Epoch(epoch), NowMs));
+    public void Row(int epoch, VoterLists? lists = null) => Assert.Null(Log.AppendRow(new Epoch(epoch), NowMs, lists));
 
     /// <summary>Appends batches as one group; the base offset.</summary>
     public Offset Append(params byte[][] batches)

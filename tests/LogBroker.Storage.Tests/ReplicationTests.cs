@@ -14,6 +14,7 @@ public sealed class ReplicationTests
         CopyAll(leader, follower, bytesMax: 900);
         Assert.Equal(leader.Log.Bounds.Appended, follower.Log.Bounds.Appended);
         Assert.Equal(leader.Log.Epochs.Rows, follower.Log.Epochs.Rows);
+        TestLists.Check(follower.Log);
         Assert.NotEqual(leader.Log.SegmentCount, follower.Log.SegmentCount);
         leader.Commit();
         follower.Commit();
@@ -44,12 +45,23 @@ public sealed class ReplicationTests
         Assert.Equal([new EpochRow(new Epoch(1), Offset.Zero), new EpochRow(new Epoch(3), new Offset(3))], world.Log.Epochs.Rows);
     }
 
+    [Fact]
+    public void R31_a_row_without_lists_is_refused_behind_one_with_lists()
+    {
+        var world = new LogWorld();
+        world.Row(3, TestLists.Of(3));
+        Assert.Contains("without voter lists", Take(world, Row(4, 0)).Error!.Message, StringComparison.Ordinal);
+        Assert.Throws<InvariantViolationException>(() => world.Row(4));
+        world.Restart(LossMode.KeepAll);
+        Assert.Equal(new Epoch(3), world.Log.Epochs.Last);
+    }
+
     private static LogWorld Led()
     {
         var leader = new LogWorld();
         for (int epoch = 1; epoch <= 12; epoch++)
         {
-            leader.Row(epoch);
+            leader.Row(epoch, TestLists.Of(epoch));
             for (int i = 0; i < epoch % 4; i++)
             {
                 leader.Append(TestBatches.Of(1 + i, 60, fill: epoch), TestBatches.Of(2, 200, fill: i));

@@ -106,6 +106,20 @@ public sealed class SmallFileDamageTests
         Assert.Equal(74, world.Log.Bounds.LogStart.Value);
     }
 
+    /// <summary>The file kept an old log start after retention had gone further, and the log looked as if a segment were missing.</summary>
+    [Fact]
+    public void An_outdated_log_start_file_is_no_damage_when_the_state_store_is_lost()
+    {
+        LogWorld world = Rolled();
+        world.Log.AdvanceLogStart(new Offset(2));
+        Offset second = LogVerifier.Verify(world.Disk, LogWorld.Directory).ElementAt(1).BaseOffset;
+        world.Log.AdvanceLogStart(second);
+        world.State.Wipe();
+        world.Restart(LossMode.KeepAll);
+        Assert.Null(world.Opening.Damage);
+        Assert.Equal(second, world.Log.Bounds.LogStart);
+    }
+
     private static LogWorld Rolled()
     {
         var world = new LogWorld();

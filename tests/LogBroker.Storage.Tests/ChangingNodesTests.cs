@@ -1,0 +1,197 @@
+using LogBroker.Protocol;
+using LogBroker.TestKit;
+
+namespace LogBroker.Storage.Tests;
+
+/// <summary>The data directory while nodes come and go: who may open it, its format (R44), deleted replicas (R39).</summary>
+public sealed class ChangingNodesTests
+{
+    private static readonly NodeId Self = new(1);
+    private static readonly DataDirectoryOptions Alone = new(Self);
+    private static readonly DataDirectoryOptions OfOne = Alone with { Voters = [Self] };
+    private static readonly DataDirectoryOptions OfThree = Alone with { Voters = [Self, new(2), new(3)] };
+    private static readonly DataDirectoryOptions Joining = Alone with { Joins = true };
+    private static readonly TopicId Topic = new(Guid.Parse("01234567-89ab-cdef-0123-456789abcdef"));
+    private static readonly PartitionId Moved = new(Topic, 1);
+
+    [Fact]
+    public void R44_the_format_rises_once_and_only_when_asked()
+    {
+        var node = new Node();
+        Assert.Equal(1, node.Start(Alone).Meta.FormatVersion);
+        DataDirectory directory = node.Start(Alone);
+        MetaFile before = directory.Meta;
+        Assert.Equal(1, before.FormatVersion);
+        Parallel.For(0, 4, _ => directory.RaiseFormat());
+        long operations = node.Machine.Operations;
+        directory.RaiseFormat();
+        Assert.Equal(operations, node.Machine.Operations);
+        Assert.Equal(before with { FormatVersion = 2 }, node.Start(Alone).Meta);
+    }
+
+    [Fact]
+    public void A_node_that_joined_later_starts_with_any_nodes_but_never_alone()
+    {
+        var node = new Node();
+        DataDirectory directory = node.Start(Joining);
+        Assert.False(directory.Meta.IsFormed || directory.Meta.IsLoneVoter);
+        FormedVoter[] founders = [new(new NodeId(7), new DirectoryId(Guid.NewGuid()))];
+        directory.Join(new ClusterId(Guid.NewGuid()), founders);
+        foreach (DataDirectoryOptions options in (DataDirectoryOptions[])[Joining, OfOne, OfThree])
+        {
+            Assert.Equal(founders, node.Start(options).Meta.FormedWith);
+        }
+
+        Assert.Contains("--join", node.Refusal(Alone), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_node_alone_becomes_no_part_of_another_cluster()
+    {
+        var node = new Node();
+        MetaFile before = node.Start(Alone).Meta;
+        Assert.Contains("--cluster 1@HOST:PORT", node.Refusal(OfThree), StringComparison.Ordinal);
+        Assert.Contains("empty data directory", node.Refusal(OfOne with { Joins = true }), StringComparison.Ordinal);
+        Assert.Equal(before, node.Start(Alone).Meta);
+    }
+
+    [Theory]
+    [InlineData(LossMode.KeepAll)]
+    [InlineData(LossMode.Torn)]
+    [InlineData(LossMode.Reordered)]
+    public void A_node_alone_becomes_a_cluster_of_one_wherever_it_crashes(LossMode mode)
+    {
+        int crashes = 0;
+        for (bool isDone = false; !isDone;)
+        {
+            var node = new Node();
+            MetaFile alone = node.Start(Alone).Meta;
+            isDone = node.Survives(++crashes, mode, () => node.Start(OfOne));
+            MetaFile meta = node.Start(OfOne).Meta;
+            Assert.Equal((alone.ClusterId, false, 2), (meta.ClusterId, meta.IsLoneVoter, meta.FormatVersion));
+            Assert.Equal([new FormedVoter(Self, alone.DirectoryId)], meta.FormedWith);
+            Assert.Equal(alone.DirectoryId, meta.DirectoryId);
+            Assert.Contains("start with --cluster 1@HOST:PORT", node.Refusal(Alone), StringComparison.Ordinal);
+        }
+
+        Assert.InRange(crashes, 6, 30);
+    }
+
+    [Theory]
+    [InlineData(LossMode.KeepAll)]
+    [InlineData(LossMode.LoseUnsynced)]
+    [InlineData(LossMode.Reordered)]
+    public void R39_state_of_a_deleted_replica_never_meets_the_one_that_is_made_anew(LossMode mode)
+    {
+        int crashes = 0;
+        for (bool isDone = false; !isDone;)
+        {
+            var node = new Node();
+            DataDirectory directory = node.Start(OfThree);
+            LogPosition end = node.Write(directory, Moved);
+            node.State.Write(
+                new StateBatch().Put(StateKey.Of(Moved, StateKind.HardState), [1]).Put(StateKey.Of(Moved, StateKind.ReplicaIdentity), [2]),
+                sync: true);
+            isDone = node.Survives(++crashes, mode, () => directory.DeletePartition("orders", Topic, Moved.Index, node.State));
+
+            directory = node.Start(OfThree);
+            bool isThere = directory.ListPartitions().Count > 0;
+            Assert.False(isThere && isDone);
+            Assert.True(isThere || node.KindsOf(Moved) is [StateKind.ReplicaIdentity]);
+            Assert.DoesNotContain(node.Disk.AllFiles, f => f.Contains("~deleted", StringComparison.Ordinal));
+            using (PartitionLog log = node.OpenLog(directory, Moved))
+            {
+                Assert.Equal(isThere ? end : LogPosition.Zero, log.Bounds.Appended);
+            }
+
+            directory.DeletePartition("orders", Topic, Moved.Index, node.State);
+            Assert.Equal([StateKind.ReplicaIdentity], node.KindsOf(Moved));
+            Assert.Empty(node.Disk.List(directory.TopicsPath));
+        }
+
+        Assert.InRange(crashes, 8, 40);
+    }
+
+    [Fact]
+    public void Deleting_a_replica_leaves_the_other_partitions_of_its_topic()
+    {
+        var node = new Node();
+        DataDirectory directory = node.Start(OfThree);
+        var stays = new PartitionId(Topic, 10);
+        LogPosition end = node.Write(directory, stays);
+        StateKind?[] kinds = node.KindsOf(stays);
+        _ = node.Write(directory, Moved);
+        directory.DeletePartition("orders", Topic, Moved.Index, node.State);
+        Assert.Equal(kinds, node.KindsOf(stays));
+        directory = node.Start(OfThree);
+        Assert.Equal(stays.Index, Assert.Single(directory.ListPartitions()).Index);
+        using PartitionLog log = node.OpenLog(directory, stays);
+        Assert.Equal(end, log.Bounds.Appended);
+    }
+
+    /// <summary>A simulated machine with a data directory.</summary>
+    private sealed class Node
+    {
+        public Node()
+        {
+            Disk = new SimDisk(Machine);
+            State = new SimStateStore(Machine);
+        }
+
+        public SimMachine Machine { get; } = new();
+
+        public SimDisk Disk { get; }
+
+        public SimStateStore State { get; }
+
+        /// <summary>Starts after a power cut.</summary>
+        public DataDirectory Start(DataDirectoryOptions options)
+        {
+            DataDirectory directory = Open(options).Value;
+            _ = directory.Attach(State);
+            return directory;
+        }
+
+        public string? Refusal(DataDirectoryOptions options) => Open(options).Error?.Message;
+
+        /// <summary>Runs a step with a crash at one of its operations. True when it has fewer.</summary>
+        public bool Survives(int operation, LossMode mode, Action step)
+        {
+            Machine.CrashAt = Machine.Operations + operation;
+            Exception? thrown = Record.Exception(step);
+            Assert.True(thrown is null or SimulatedCrashException, thrown?.ToString());
+            Machine.Restart(mode, new Random(operation));
+            return thrown is null;
+        }
+
+        public StateKind?[] KindsOf(PartitionId id) => [.. State.Scan(StateKey.OfPartition(id)).Select(e => StateKey.KindOf(e.Key))];
+
+        public PartitionLog OpenLog(DataDirectory directory, PartitionId id)
+        {
+            var space = new DiskSpaceGuard(Disk, directory.Path, 0);
+            var env = new LogEnvironment(Disk, State, new RecordedFailure(), space, new StorageMetrics(), TimeProvider.System);
+            string path = directory.CreatePartition("orders", id.Topic, id.Index);
+            LogOpening opening = PartitionLog.Open(env, id, path, new TopicConfig { SegmentBytesMax = 1024 }, new LogOpenOptions(1));
+            Assert.Null(opening.Damage);
+            return opening.Log!;
+        }
+
+        /// <summary>Writes a log of two segments that begins behind a reset, and closes it; its end.</summary>
+        public LogPosition Write(DataDirectory directory, PartitionId id)
+        {
+            PartitionLog log = OpenLog(directory, id);
+            log.Reset(new LogPosition(new Epoch(3), new Offset(50)), TestLists.Of(3));
+            Assert.Null(log.Append([TestBatches.Of(5, 100), TestBatches.Of(5, 100)], new Epoch(3), 1).Error);
+            log.Close();
+            return log.Bounds.Appended;
+        }
+
+        private Result<DataDirectory> Open(DataDirectoryOptions options)
+        {
+            long? crashAt = Machine.CrashAt;
+            Machine.Restart(LossMode.LoseUnsynced, new Random(0));
+            Machine.CrashAt = crashAt;
+            return DataDirectory.Open(Disk, "/data", options);
+        }
+    }
+}

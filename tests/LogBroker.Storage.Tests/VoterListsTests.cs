@@ -1,0 +1,227 @@
+using LogBroker.Protocol;
+using LogBroker.TestKit;
+
+namespace LogBroker.Storage.Tests;
+
+/// <summary>R31 and R44 in the files: whatever is done to a log, each row has the voter lists of its epoch.</summary>
+public sealed class VoterListsTests
+{
+    private const int Epochs = 9;
+
+    private static readonly LogPosition LeadersStart = new(new Epoch(12), new Offset(7));
+
+    public enum Loss
+    {
+        Nothing,
+        OrderlyEnd,
+        StoredLists,
+        StateStore,
+    }
+
+    [Theory]
+    [InlineData(Loss.Nothing)]
+    [InlineData(Loss.OrderlyEnd)]
+    [InlineData(Loss.StoredLists)]
+    [InlineData(Loss.StateStore)]
+    public void A_start_finds_the_lists_in_the_checkpoint_or_in_the_files(Loss loss)
+    {
+        LogWorld world = Moved();
+        EpochRow[] rows = [.. world.Log.Epochs.Rows];
+        long bytes = world.Log.SizeBytes;
+        if (loss != Loss.OrderlyEnd)
+        {
+            world.Log.Close();
+        }
+
+        if (loss == Loss.StoredLists)
+        {
+            world.State.Write(new StateBatch().Delete(StateKey.Of(LogWorld.Id, StateKind.VoterLists)), sync: true);
+        }
+        else if (loss == Loss.StateStore)
+        {
+            world.State.Wipe();
+        }
+
+        world.Restart(LossMode.KeepAll);
+        Assert.Equal(rows, world.Log.Epochs.Rows);
+        (long least, long most) = loss switch { Loss.Nothing => (0L, 0L), Loss.OrderlyEnd => (1L, 4096L), _ => (bytes, bytes) };
+        Assert.InRange(world.Opening.Report.ScannedBytes, least, most);
+    }
+
+    [Fact]
+    public void R29_readers_get_every_record_and_no_row()
+    {
+        LogWorld world = Moved();
+        Assert.Equal(world.Log.Bounds.End.Value, world.ReadAll(bytesMax: 1 << 20).Count);
+        Assert.Equal(world.Log.Bounds.End.Value, world.ReadAll(bytesMax: 1).Count);
+        Assert.Equal(0, world.Log.FindTimestamp(0, world.Log.Bounds.End).Value!.Value.Offset.Value);
+    }
+
+    [Fact]
+    public void S42_the_lists_stay_when_the_file_with_their_row_goes()
+    {
+        var world = new LogWorld();
+        world.Row(3, TestLists.Of(3));
+        Fill(world, batches: 40);
+        world.Row(4, TestLists.Of(4));
+        world.Commit();
+        world.Log.AdvanceLogStart(world.Log.Bounds.End);
+        EpochRow[] rows = [.. ((int[])[3, 4]).Select(e => new EpochRow(new Epoch(e), world.Log.Bounds.End) { Lists = TestLists.Of(e) })];
+        Assert.Equal(rows, world.Log.Epochs.Rows);
+        Assert.Equal(rows.Sum(r => r.Length), world.Log.SizeBytes);
+        world.State.Wipe();
+        world.Restart(LossMode.LoseUnsynced);
+        Assert.Equal(rows, world.Log.Epochs.Rows);
+        RequireSound(world);
+    }
+
+    [Fact]
+    public void A_cut_that_takes_a_row_takes_its_lists()
+    {
+        var world = new LogWorld();
+        world.Row(2);
+        Fill(world, batches: 2);
+        Offset end = world.Log.Bounds.End;
+        world.Row(3, TestLists.Of(3));
+        world.Row(4, TestLists.Of(4));
+        Fill(world, batches: 30);
+        world.Flush();
+        foreach (int epoch in (int[])[3, 2])
+        {
+            Assert.True(world.Log.Truncate(new Epoch(epoch), end));
+            Assert.Equal(TestLists.Of(epoch), world.Log.Epochs.LastLists);
+            world.Log.Close();
+            world.Restart(LossMode.LoseUnsynced);
+            Assert.Equal(TestLists.Of(epoch), world.Log.Epochs.LastLists);
+        }
+    }
+
+    [Fact]
+    public void Compaction_keeps_the_rows_with_their_lists()
+    {
+        var log = new KeyedLog();
+        for (int epoch = 2; epoch <= 6; epoch++)
+        {
+            log.World.Row(epoch, TestLists.Of(epoch));
+            log.Append(("key", $"of epoch {epoch}"));
+            log.Roll();
+        }
+
+        EpochRow[] rows = [.. log.Log.Epochs.Rows];
+        Assert.NotNull(log.Compact());
+        log.World.State.Wipe();
+        log.Restart(LossMode.LoseUnsynced);
+        Assert.Equal(rows, log.Log.Epochs.Rows);
+        log.RequireSameTable();
+        log.RequireNoDamage();
+    }
+
+    /// <summary>An empty log at the old start would believe in the voters of the forming, and could elect one of them.</summary>
+    [Theory]
+    [InlineData(LossMode.KeepAll)]
+    [InlineData(LossMode.LoseUnsynced)]
+    [InlineData(LossMode.Reordered)]
+    public void A_crash_inside_a_reset_leaves_the_whole_old_log_or_the_new_start_with_its_lists(LossMode mode)
+    {
+        int crashes = 0;
+        for (bool isDone = false; !isDone;)
+        {
+            var world = new LogWorld();
+            world.Row(3, TestLists.Of(3));
+            Fill(world, batches: 25); // reaches behind the leader's log start, with other records
+            world.Flush();
+            LogPosition before = world.Log.Bounds.Appended;
+            world.Machine.CrashAt = world.Machine.Operations + ++crashes;
+            isDone = Record.Exception(() => world.Log.Reset(LeadersStart, TestLists.Of(12))) is not SimulatedCrashException;
+            world.Restart(mode, crashes);
+            Assert.Contains(world.Log.Bounds.Appended, (LogPosition[])(isDone ? [LeadersStart] : [before, LeadersStart]));
+            Assert.NotNull(world.Log.Epochs.LastLists);
+            TestLists.Check(world.Log);
+
+            Fill(world, batches: 1);
+            world.Flush();
+            LogPosition reached = world.Log.Bounds.Appended;
+            world.Restart(LossMode.LoseUnsynced);
+            Assert.Equal(reached, world.Log.Bounds.Appended);
+            TestLists.Check(world.Log);
+        }
+
+        Assert.InRange(crashes, 6, 30);
+    }
+
+    [Fact]
+    public void A_damaged_list_is_found_and_the_intact_front_keeps_the_lists_of_the_log_start()
+    {
+        LogWorld world = Moved();
+        Offset start = world.Log.Epochs.Rows.Single(r => r.Epoch.Value == 7).Start + 1;
+        world.Log.AdvanceLogStart(start);
+        world.Log.Dispose();
+        string first = world.Disk.AllFiles.First(f => f.EndsWith(".log", StringComparison.Ordinal));
+        world.Disk.Corrupt(first, b => b[EpochRow.Bytes + 12] ^= 1);
+        Assert.Contains(Findings(world), f => f is { Severity: VerifySeverity.Damage, Position: 0 } && f.File == first);
+        PartitionLog healed = PartitionLog.OpenDamaged(world.Env, LogWorld.Id, LogWorld.Directory, world.Config, new(world.NowMs)).Log!;
+        Assert.Equal([new EpochRow(new Epoch(7), start) { Lists = TestLists.Of(7) }], healed.Epochs.Rows);
+    }
+
+    [Fact]
+    public void The_verifier_finds_a_restated_row_with_other_lists()
+    {
+        LogWorld world = Moved();
+        RequireSound(world);
+        string last = world.Disk.AllFiles.Last(f => f.EndsWith(".log", StringComparison.Ordinal));
+        EpochRow row = EpochRow.Of(new RecordBatch(world.Disk.ReadAll(last)));
+        world.Disk.Corrupt(last, b => (row with { Lists = row.Lists! with { Change = 999 } }).WriteTo(b));
+        Assert.Contains(Findings(world), f => f.Severity == VerifySeverity.Damage && f.Reason.Contains("other voter lists"));
+        world.Restart(LossMode.KeepAll);
+        Assert.Contains("other voter lists", world.Opening.Damage?.Reason, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void R44_no_lists_are_written_while_the_format_cannot_be_raised()
+    {
+        bool isFull = true;
+        var world = new LogWorld();
+        world.RaiseFormat = () =>
+        {
+            if (isFull)
+            {
+                throw new DiskFullException("write", "meta.json", errno: 0);
+            }
+        };
+        world.Restart(LossMode.KeepAll);
+        world.Row(2);
+        Assert.Equal(ErrorCode.DiskFull, world.Log.AppendRow(new Epoch(3), world.NowMs, TestLists.Of(3))?.Code);
+        Assert.Equal(EpochRow.Bytes, world.Log.SizeBytes);
+        isFull = false;
+        world.Row(3, TestLists.Of(3));
+        Assert.Null(world.Failure.Cause);
+    }
+
+    /// <summary>A log of several segments whose voters changed several times.</summary>
+    private static LogWorld Moved()
+    {
+        var world = new LogWorld();
+        for (int epoch = 1; epoch <= Epochs; epoch++)
+        {
+            world.Row(epoch, TestLists.Of(epoch));
+            Fill(world, batches: epoch == 5 ? 0 : 7);
+        }
+
+        world.Commit();
+        Assert.InRange(world.Log.SegmentCount, 4, 20);
+        return world;
+    }
+
+    private static void Fill(LogWorld world, int batches)
+    {
+        for (int i = 0; i < batches; i++)
+        {
+            world.Append(TestBatches.Of(3, 100, fill: i));
+        }
+    }
+
+    private static IEnumerable<VerifyFinding> Findings(LogWorld world) =>
+        LogVerifier.Verify(world.Disk, LogWorld.Directory).SelectMany(r => r.Findings);
+
+    private static void RequireSound(LogWorld world) => Assert.DoesNotContain(Findings(world), f => f.Severity == VerifySeverity.Damage);
+}
