@@ -98,14 +98,7 @@ internal sealed class BrokerStart
     {
         BrokerSettings settings = around.Settings;
         ILogger log = around.Loggers.CreateLogger("LogBroker.Cluster");
-        MetaFile meta = directory.Meta;
-        string cluster = meta.IsFormed || meta.IsLoneVoter ? meta.ClusterId.ToString() : "not formed yet";
-        BrokerLog.Opened(log, directory.Path, cluster, meta.NodeId.Value, directory.WasCleanShutdown);
-        if (!directory.WasCleanShutdown)
-        {
-            BrokerLog.UncleanStop(log);
-        }
-
+        SayOpened(directory, log);
         IStateStore? ownedState = null;
         if (around.State is null)
         {
@@ -118,7 +111,11 @@ internal sealed class BrokerStart
         }
 
         IStateStore state = around.State ?? ownedState!;
-        bool isNewDisk = Attach(directory, state, settings, log);
+        if (Attach(around, directory, state, log, out bool isNewDisk, out Roster? roster) is { } refusal)
+        {
+            return refusal;
+        }
+
         StorageMetrics storageMetrics = Taken(new StorageMetrics());
         ClusterMetrics metrics = Taken(new ClusterMetrics());
         var logs = new LogEnvironment(
@@ -131,6 +128,7 @@ internal sealed class BrokerStart
             settings.OpenFilesMax)
         {
             Log = around.Loggers.CreateLogger("LogBroker.Storage"),
+            RaiseFormat = directory.RaiseFormat,
         };
         IBrokerThreads threads = isPumped
             ? new PumpedThreads(logs, isOneOfSeveral: settings.Cluster is not null)
@@ -145,11 +143,11 @@ internal sealed class BrokerStart
             Flushes = threads.Flushes,
             HardStates = threads.HardStates,
             Cold = threads.Cold,
-            Peers = PeersOf(around, directory, state, threads.HardStates, isNewDisk),
+            Peers = PeersOf(around, directory, state, threads.HardStates, isNewDisk, roster),
             Tables = tables,
             Budget = new ProduceBudget(settings.ProduceBytesMax),
             Metrics = metrics,
-            Node = meta.NodeId,
+            Node = directory.Meta.NodeId,
             Directory = directory.Meta.DirectoryId,
             Disk = directory.Meta.DirectoryId,
             Log = log,
@@ -159,31 +157,54 @@ internal sealed class BrokerStart
         return error is null ? broker : error;
     }
 
-    /// <summary>Binds directory and state store to each other; true when they are a new disk to other nodes.</summary>
-    private static bool Attach(DataDirectory directory, IStateStore state, BrokerSettings settings, ILogger log)
+    private static void SayOpened(DataDirectory directory, ILogger log)
+    {
+        MetaFile meta = directory.Meta;
+        string cluster = meta.IsFormed || meta.IsLoneVoter ? meta.ClusterId.ToString() : "not formed yet";
+        BrokerLog.Opened(log, directory.Path, cluster, meta.NodeId.Value, directory.WasCleanShutdown);
+        if (!directory.WasCleanShutdown)
+        {
+            BrokerLog.UncleanStop(log);
+        }
+    }
+
+    /// <summary>
+    /// Binds directory and state store to each other. Says whether they are a new disk to other nodes, and who those are; an error for a
+    /// node that was removed.
+    /// </summary>
+    private static BrokerError? Attach(
+        BrokerSurroundings around, DataDirectory directory, IStateStore state, ILogger log, out bool isNewDisk, out Roster? roster)
     {
         StateCondition condition = directory.Attach(state);
+        isNewDisk = condition != StateCondition.Intact;
+        roster = null;
         if (condition == StateCondition.Lost)
         {
             BrokerLog.StateLost(log);
         }
 
-        if (settings.Cluster is not null && RestoredCluster.TakeSignal(directory, state))
+        if (around.Settings.Cluster is null)
+        {
+            return null;
+        }
+
+        BrokerError? refusal = RosterKeeper.Load(around.Disk, directory, log, out roster);
+        if (refusal is null && RestoredCluster.TakeSignal(directory, state))
         {
             BrokerLog.Restored(log);
         }
 
-        return condition != StateCondition.Intact;
+        return refusal;
     }
 
     private static PeerRouter PeersOf(
-        BrokerSurroundings around, DataDirectory directory, IStateStore state, HardStateQueue store, bool isNewDisk)
+        BrokerSurroundings around, DataDirectory directory, IStateStore state, HardStateQueue store, bool isNewDisk, Roster? roster)
     {
         var boot = new BootId(around.Settings.NewId());
-        NodeDisks? disks = around.Settings.Cluster is { } cluster
-            ? NodeDisks.Begin(state, store, boot, cluster, directory, isNewDisk)
-            : null;
-        return new PeerRouter(around.Settings.Cluster, directory.Meta.NodeId, boot, around.Peers ?? new NoPeers(), disks);
+        MetaFile meta = directory.Meta;
+        KnownNodes? nodes = around.Settings.Cluster is { } cluster ? new KnownNodes(cluster, meta.NodeId, meta.DirectoryId, roster) : null;
+        NodeDisks? disks = nodes is null ? null : NodeDisks.Begin(state, store, boot, nodes.Peers, directory, isNewDisk);
+        return new PeerRouter(around.Settings.Cluster, meta.NodeId, boot, around.Peers ?? new NoPeers(), nodes, disks);
     }
 
     private T Taken<T>(T taken)

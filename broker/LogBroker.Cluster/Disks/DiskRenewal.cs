@@ -23,6 +23,11 @@ internal sealed class DiskRenewal(
     /// <summary>Looks what the other nodes have said of the disk, and lets its age rise; on the thread of ticks.</summary>
     public void Tick()
     {
+        if (env.Peers.Nodes!.IsRemoved)
+        {
+            return; // it has no peers any more, and must not take that for their consent
+        }
+
         OwnDisk disk = env.Peers.Disks!.Own;
         if (disk.Accuser != NodeId.None)
         {
@@ -36,7 +41,13 @@ internal sealed class DiskRenewal(
         }
 
         _isRenewing = false;
-        switch (disk.Tick(env.Flushes.Turns + threads.HardStates.Written, mayStore: !env.Logs.Space.IsFull))
+        var witnesses = new DiskWitnesses(env.Node, env.Peers.Nodes!.Peers.Others, [], NodeId.None);
+        if (!disk.MaySpeak && cluster.MetadataIfFormed?.Replica is { } log)
+        {
+            witnesses = witnesses with { Voters = log.Lists.Voters, Controller = env.Peers.Liveness!.LeaderOf(log.Id).Node };
+        }
+
+        switch (disk.Tick(env.Flushes.Turns + threads.HardStates.Written, mayStore: !env.Logs.Space.IsFull, witnesses))
         {
             case DiskTurn.Speaks:
                 env.Peers.BeginToSpeak();

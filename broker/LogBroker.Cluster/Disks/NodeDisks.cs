@@ -8,8 +8,8 @@ internal sealed record NodeDisks(OwnDisk Own, KnownDisks Others)
 {
     /// <summary>At the start of a process, before anybody hears of it.</summary>
     public static NodeDisks Begin(
-        IStateStore state, HardStateQueue store, BootId boot, ClusterSettings cluster, DataDirectory directory, bool isNew) => new(
-            new OwnDisk(state, store, boot, cluster.Nodes.Count - 1, directory, isNew), new KnownDisks(state, store));
+        IStateStore state, HardStateQueue store, BootId boot, PeerList peers, DataDirectory directory, bool isNew) => new(
+            new OwnDisk(state, store, boot, hasPeers: peers.Others.Count > 0, directory, isNew), new KnownDisks(state, store));
 
     /// <summary>A heartbeat came.</summary>
     public void Heard(PeerIdentity from, Heartbeat heartbeat)

@@ -7,9 +7,9 @@ namespace LogBroker.Cluster;
 /// The disk of this node among those of a cluster: its age, and whether the others know it to be a copy of an earlier moment. Until they
 /// have answered, the node says and hears nothing of partitions, as if it had not started yet: an old copy has forgotten votes that it gave
 /// and records that it acknowledged, and a majority with it could elect a leader without them.
-/// It waits for all others, but not for ever: once a majority with it has answered, those that stay silent for <see cref="PatienceTicks"/>
-/// count as down, and so do those that live and do not answer for five times as long: their disk hangs. Where the files are not those that
-/// were here at the last start, somebody copied them, and it does wait for all.
+/// It waits for all others, but not for ever: once enough have answered (<see cref="DiskWitnesses"/>), those that stay silent for
+/// <see cref="PatienceTicks"/> count as down, and so do those that live and do not answer for five times as long: their disk hangs. Where
+/// the files are not those that were here at the last start, somebody copied them, and it does wait for all.
 /// Ownership: thread-safe by one lock; the age is stored by the queue of hard states.
 /// </summary>
 internal sealed class OwnDisk
@@ -22,7 +22,6 @@ internal sealed class OwnDisk
 
     private readonly HardStateQueue _store;
     private readonly BootId _boot;
-    private readonly int _others;
     private readonly long _birth;
     private readonly Lock _lock = new();
     private readonly HashSet<NodeId> _heard = [];
@@ -40,11 +39,10 @@ internal sealed class OwnDisk
     /// <summary>
     /// Notes durably that a disk is started once more, before anybody hears of it. A new one has promised nothing: it waits for nobody.
     /// </summary>
-    public OwnDisk(IStateStore state, HardStateQueue store, BootId boot, int others, DataDirectory directory, bool isNew)
+    public OwnDisk(IStateStore state, HardStateQueue store, BootId boot, bool hasPeers, DataDirectory directory, bool isNew)
     {
         _store = store;
         _boot = boot;
-        _others = others;
         _isNew = isNew;
         _birth = directory.Birth;
         DirectoryId id = directory.Meta.DirectoryId;
@@ -53,7 +51,7 @@ internal sealed class OwnDisk
         _knownBirth = isKnown && birth != 0 ? birth : _birth;
         _age = (isKnown ? before : new DiskAge(id, 0)).Started;
         _startAge = _age.Age;
-        _maySpeak = isNew || others == 0;
+        _maySpeak = isNew || !hasPeers;
         state.Write(new StateBatch().Put(DiskAge.Key, _age.ToValue(_knownBirth)), sync: true);
     }
 
@@ -127,7 +125,8 @@ internal sealed class OwnDisk
     /// <summary>Time passes; what comes of it.</summary>
     /// <param name="written">Rises with everything that is made durable.</param>
     /// <param name="mayStore">False while there is no room.</param>
-    public DiskTurn Tick(long written, bool mayStore)
+    /// <param name="witnesses">Whose answers count.</param>
+    public DiskTurn Tick(long written, bool mayStore, in DiskWitnesses witnesses)
     {
         lock (_lock)
         {
@@ -148,10 +147,9 @@ internal sealed class OwnDisk
                 return DiskTurn.None;
             }
 
-            bool isMajority = _answered.Count + 1 > (_others + 1) / 2;
             int patience = _answered.Count == _heard.Count ? PatienceTicks : 5 * PatienceTicks;
-            bool isOver = _ticks >= patience && isMajority && !IsCopied;
-            if (_isNew || _answered.Count == _others || isOver)
+            bool isOver = _ticks >= patience && witnesses.AreEnough(_answered) && !IsCopied;
+            if (_isNew || witnesses.AreAll(_answered) || isOver)
             {
                 AcceptFiles();
                 _written = -1; // it promises things from here on, so that a copy from before is an old one

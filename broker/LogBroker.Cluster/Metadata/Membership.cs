@@ -4,9 +4,11 @@ using LogBroker.Storage;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// Makes this node a member of its cluster: the node with the lowest id forms it when all are empty, the others join (R27), and each
-/// registers with the controller. What peers say comes on any thread and starts work under <see cref="ChangeLock"/>, which owns
-/// the list of empty peers. What must hold: a node stores durably that it belongs to a cluster before it hosts anything of it.
+/// Makes this node a member of its cluster: the node with the lowest id forms it when all are empty, the others join (R27), and so
+/// does a node that was added, once it is shown a roster that names it. Each registers with the controller. What peers say comes on any
+/// thread and starts work under <see cref="ChangeLock"/>, which owns the list of empty peers.
+/// What must hold: a node stores durably that it belongs to a cluster before it hosts anything of it, and a node that has met a cluster
+/// with other nodes than its founders helps to form no second one.
 /// </summary>
 internal sealed class Membership(
     ReplicaEnvironment env,
@@ -22,10 +24,21 @@ internal sealed class Membership(
     private const int AnswerTicksMax = 40;
 
     private readonly Dictionary<NodeId, (DirectoryId Directory, long Tick)> _emptyPeers = [];
+    private readonly RosterKeeper _keeper = new(env, threads, directory, changes, cluster);
+    private readonly ClusterSearch _search = new(env, cluster);
     private int _isRegistering;
     private long _ticks;
 
-    private NodeId Lowest => env.Settings.Cluster!.Nodes.Min(n => n.Node.Value) is var id ? new NodeId(id) : default;
+    private ClusterSettings Settings => env.Settings.Cluster!;
+
+    private KnownNodes Nodes => env.Peers.Nodes!;
+
+    private NodeId Lowest => new(Settings.Nodes.Min(n => n.Node.Value));
+
+    /// <summary>True for an empty node that knows of no cluster, and has waited long enough for one to call.</summary>
+    private bool MayForm => Settings.Join.Count == 0
+        && Nodes is { Roster: null, Excluding: null }
+        && Volatile.Read(ref _ticks) >= Settings.FormingWaitTicks;
 
     /// <summary>A link to a peer is there: a node without a cluster asks at once.</summary>
     public void LinkUp(PeerIdentity peer)
@@ -42,13 +55,16 @@ internal sealed class Membership(
         MetaFile meta = directory.Meta;
         switch (message)
         {
+            case FormingAsked when Nodes.Roster is { IsChangeable: true } roster:
+                env.Peers.Send(from.Node, new RosterTold(roster));
+                break;
             case FormingAsked when meta.IsFormed:
                 env.Peers.Send(from.Node, new ClusterOffered(meta.ClusterId, meta.FormedWith));
                 break;
-            case FormingAsked:
+            case FormingAsked when MayForm:
                 env.Peers.Send(from.Node, new FormingAnswered(IsEmpty: true, null));
                 break;
-            case FormingAnswered { IsEmpty: true } when !meta.IsFormed && Lowest == env.Node:
+            case FormingAnswered { IsEmpty: true } when MayForm && Lowest == env.Node:
                 threads.Start(() => NoteEmpty(from));
                 break;
             case ClusterOffered offer when !meta.IsFormed:
@@ -67,36 +83,55 @@ internal sealed class Membership(
     public void Tick()
     {
         _ticks++;
-        if (!directory.Meta.IsFormed)
+        _search.Tick();
+        if (cluster.MetadataIfFormed is { } log)
         {
-            if (_ticks % AskTicks == 1)
+            _keeper.Tick();
+            if (_ticks % RegisterTicks == 1)
             {
-                foreach (ClusterNode node in env.Settings.Cluster!.Nodes.Where(n => n.Node != env.Node))
-                {
-                    env.Peers.Send(node.Node, new FormingAsked());
-                }
-
-                if (env.Settings.Cluster.Nodes.Count == 1)
-                {
-                    threads.Start(() => NoteEmpty(null)); // nobody is there to answer
-                }
+                OfferRegistration(log.Replica.View.Leader);
             }
+        }
+        else if (Nodes.Roster is null)
+        {
+            AskWhoIsEmpty();
+        }
+        else if (!directory.Meta.IsFormed)
+        {
+            threads.Start(JoinByRoster);
+        }
+    }
 
+    private void AskWhoIsEmpty()
+    {
+        bool isWaitOver = _ticks == Settings.FormingWaitTicks;
+        if (_ticks % AskTicks != 1 && !isWaitOver)
+        {
             return;
         }
 
-        if (cluster.MetadataIfFormed is { } log && _ticks % RegisterTicks == 1)
+        foreach (ClusterNode node in Nodes.Peers.Others)
         {
-            OfferRegistration(log.Replica.View.Leader);
+            env.Peers.Send(node.Node, new FormingAsked());
+        }
+
+        if (MayForm && Settings.Nodes.Count == 1)
+        {
+            threads.Start(() => NoteEmpty(null)); // nobody is there to answer
+        }
+        else if (MayForm && isWaitOver && Lowest != env.Node)
+        {
+            env.Peers.Send(Lowest, new FormingAnswered(IsEmpty: true, null)); // it has asked in vain until now
         }
     }
 
     /// <summary>Tells the controller what clients and people are to know of this node, while the metadata says something else.</summary>
     private void OfferRegistration(NodeId controllerNode)
     {
-        ClusterSettings settings = env.Settings.Cluster!;
+        ClusterSettings settings = Settings;
         string clients = settings.ClientAddress();
-        if (clients.Length == 0 || controllerNode == NodeId.None)
+        string peers = Nodes.Peers.OwnAddress;
+        if (clients.Length == 0 || peers.Length == 0 || controllerNode == NodeId.None)
         {
             return;
         }
@@ -105,7 +140,7 @@ internal sealed class Membership(
             env.Node,
             env.Directory,
             clients,
-            settings.Nodes.First(n => n.Node == env.Node).PeerAddress,
+            peers,
             settings.Rack,
             NodeRecord.Describe(settings.Version, env.Settings.KafkaAddress(), settings.Reads));
         if (cluster.Nodes.FirstOrDefault(n => n.Node == env.Node) == record)
@@ -134,7 +169,10 @@ internal sealed class Membership(
         {
             _ = await controller.Run<bool>(CancellationToken.None, async () =>
             {
-                if (cluster.Metadata.State.Node(record.Node) == record)
+                cluster.PublishNodes();
+                bool isMember = cluster.Members.Any(m => m.Node == record.Node)
+                    && !cluster.Removed.Any(r => r.Node == record.Node && r.Directory == record.Directory);
+                if (!isMember || cluster.Metadata.State.Node(record.Node) == record)
                 {
                     return true;
                 }
@@ -154,7 +192,7 @@ internal sealed class Membership(
     /// <param name="peer">Who has just said it; null where the node is the only one.</param>
     private Task NoteEmpty(PeerIdentity? peer) => changes.Run(async () =>
     {
-        ClusterSettings settings = env.Settings.Cluster!;
+        ClusterSettings settings = Settings;
         if (directory.Meta.IsFormed || (peer is not null && settings.Nodes.All(n => n.Node != peer.Node)))
         {
             return;
@@ -178,7 +216,12 @@ internal sealed class Membership(
                 .Select(n => new FormedVoter(n.Node, n.Node == env.Node ? env.Directory : _emptyPeers[n.Node].Directory)),
         ];
         var offer = new ClusterOffered(new ClusterId(env.Settings.DirectoryOptions.NewId()), voters);
-        await Belong(offer);
+        if (!Nodes.TryBegin(KnownNodes.OfForming(offer.Cluster, voters)))
+        {
+            return;
+        }
+
+        await Belong();
         BrokerLog.Formed(env.Log, offer.Cluster.ToString(), string.Join(", ", voters.Select(v => v.Node)));
         foreach (FormedVoter voter in voters.Where(v => v.Node != env.Node))
         {
@@ -189,9 +232,9 @@ internal sealed class Membership(
     /// <summary>Joins a cluster that a peer belongs to, if it is made of the nodes that are configured here.</summary>
     private Task Join(ClusterOffered offer) => changes.Run(async () =>
     {
-        NodeId[] configured = [.. env.Settings.Cluster!.Nodes.Select(n => n.Node).Order(ById)];
+        NodeId[] configured = [.. Settings.Nodes.Select(n => n.Node).Order(ById)];
         bool isOurs = offer.FormedWith.Select(v => v.Node).Order(ById).SequenceEqual(configured);
-        if (directory.Meta.IsFormed)
+        if (Nodes is not { Roster: null, Excluding: null })
         {
             return;
         }
@@ -203,22 +246,43 @@ internal sealed class Membership(
             return;
         }
 
-        await Belong(offer);
-        BrokerLog.Joined(env.Log, offer.Cluster.ToString(), string.Join(", ", configured));
-        if (!offer.FormedWith.Contains(new FormedVoter(env.Node, env.Disk)))
+        if (Nodes.TryBegin(KnownNodes.OfForming(offer.Cluster, offer.FormedWith)))
         {
-            BrokerLog.JoinedWiped(env.Log, offer.Cluster.ToString());
+            SayJoined(await Belong());
         }
     });
 
+    /// <summary>Joins the cluster whose roster names this node.</summary>
+    private Task JoinByRoster() => changes.Run(async () =>
+    {
+        if (!directory.Meta.IsFormed)
+        {
+            SayJoined(await Belong());
+        }
+    });
+
+    private void SayJoined(Roster roster)
+    {
+        BrokerLog.Joined(env.Log, roster.Cluster.ToString(), string.Join(", ", roster.Members.Select(m => m.Node)));
+        if (roster.FormedWith.Any(v => v.Node == env.Node && v.Directory != env.Disk))
+        {
+            BrokerLog.JoinedWiped(env.Log, roster.Cluster.ToString());
+        }
+    }
+
     private static readonly Comparer<NodeId> ById = Comparer<NodeId>.Create((a, b) => a.Value.CompareTo(b.Value));
 
-    /// <summary>Stores that this node belongs to a cluster, durably, before anything of it is hosted.</summary>
-    private async Task Belong(ClusterOffered offer)
+    /// <summary>
+    /// Stores that this node belongs to the cluster of its roster, durably, before anything of it is hosted. The roster comes first: of
+    /// any two members, the one that came later can then always dial the other.
+    /// </summary>
+    private async Task<Roster> Belong()
     {
+        Roster roster = Nodes.Roster!;
         try
         {
-            directory.Join(offer.Cluster, offer.FormedWith);
+            _keeper.Store(roster);
+            directory.Join(roster.Cluster, roster.FormedWith);
         }
         catch (DiskException e)
         {
@@ -226,10 +290,12 @@ internal sealed class Membership(
             throw;
         }
 
-        env.Peers.Joined(offer.Cluster);
+        env.Peers.Joined(roster.Cluster);
         if (await metadata.Begin(null, CancellationToken.None) is { } error)
         {
             BrokerLog.MetadataUnreadable(env.Log, error.Message);
         }
+
+        return roster;
     }
 }

@@ -19,6 +19,7 @@ internal sealed class NodeLiveness
     private readonly SortedDictionary<int, Peer> _peers = [];
     private long _tick;
     private long _nowMs;
+    private long _sent;
     private bool _isLeaving;
 
     /// <summary>Those that are heard, made anew whenever that may have changed: it is asked for each partition at each tick.</summary>
@@ -28,12 +29,33 @@ internal sealed class NodeLiveness
     {
         _settings = settings;
         _self = self;
-        foreach (ClusterNode node in settings.Nodes)
+    }
+
+    /// <summary>These are the peers from now on; those that are not any more, and of which all is forgotten.</summary>
+    public NodeId[] Follow(IEnumerable<NodeId> nodes)
+    {
+        lock (_lock)
         {
-            if (node.Node != self)
+            HashSet<NodeId> wanted = [.. nodes];
+            NodeId[] dropped = [.. _peers.Values.Select(p => p.Node).Where(n => !wanted.Contains(n))];
+            Array.ForEach(dropped, n => _peers.Remove(n.Value));
+            foreach (NodeId node in wanted)
             {
-                _peers.Add(node.Node.Value, new Peer(node.Node));
+                // Above every sequence of an earlier peer with this id, whose process may still echo it.
+                _peers.TryAdd(node.Value, new Peer(node) { Sequence = _sent });
             }
+
+            NoteHeard();
+            return dropped;
+        }
+    }
+
+    /// <summary>True for a peer.</summary>
+    public bool Knows(NodeId node)
+    {
+        lock (_lock)
+        {
+            return _peers.ContainsKey(node.Value);
         }
     }
 
@@ -252,12 +274,13 @@ internal sealed class NodeLiveness
     {
         lock (_lock)
         {
-            if (node == _self || !_peers.TryGetValue(node.Value, out Peer? peer) || IsHeard(peer))
+            Peer? peer = _peers.GetValueOrDefault(node.Value);
+            if (node == _self || (peer is not null && IsHeard(peer)))
             {
                 return 0;
             }
 
-            return peer.HeardTick < 0 ? -1 : Math.Max(1, (_tick - peer.HeardTick) * _settings.TickMs);
+            return peer is null || peer.HeardTick < 0 ? -1 : Math.Max(1, (_tick - peer.HeardTick) * _settings.TickMs);
         }
     }
 
@@ -278,6 +301,7 @@ internal sealed class NodeLiveness
     private List<(NodeId To, Heartbeat Heartbeat)> DueNow()
     {
         var due = new List<(NodeId, Heartbeat)>(_peers.Count);
+        _sent++;
         foreach (Peer peer in _peers.Values)
         {
             peer.Sequence++;
@@ -356,8 +380,8 @@ internal readonly record struct HeardHeartbeat(bool IsRestarted, bool IsListDue)
 /// <summary>A leader and its epoch; none when nobody leads.</summary>
 internal readonly record struct LedBy(NodeId Node, Epoch Epoch)
 {
-    /// <summary>Which voters are not in sync, as the leader says; see <see cref="LedPartition.Lagging"/>.</summary>
-    public uint Lagging { get; init; }
+    /// <summary>The replicas that are not in sync, as the leader says; see <see cref="LedPartition.Lagging"/>.</summary>
+    public IReadOnlyList<NodeId> Lagging { get => field ?? []; init; }
 }
 
 /// <summary>A digest over what a node leads, the same in any order. Source of the mixing: the finaliser of SplitMix64.</summary>
@@ -380,7 +404,11 @@ internal static class LedDigest
         ulong sum = 0;
         for (int i = 0; i < partitions.Count; i++)
         {
-            sum += partitions[i].Lagging == 0 ? 0 : Mix(Of(partitions[i]) ^ partitions[i].Lagging);
+            IReadOnlyList<NodeId> lagging = partitions[i].Lagging;
+            for (int j = 0; j < lagging.Count; j++)
+            {
+                sum += Mix(Of(partitions[i]) ^ (uint)lagging[j].Value);
+            }
         }
 
         return sum;

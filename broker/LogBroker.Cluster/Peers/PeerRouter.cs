@@ -34,8 +34,9 @@ internal sealed class PeerRouter : IPeerReceiver
     private ulong _laggingDigest;
     private long _tick;
 
-    public PeerRouter(ClusterSettings? settings, NodeId self, BootId boot, IPeerTransport transport, NodeDisks? disks)
+    public PeerRouter(ClusterSettings? settings, NodeId self, BootId boot, IPeerTransport transport, KnownNodes? nodes, NodeDisks? disks)
     {
+        Nodes = nodes;
         Disks = disks;
         _settings = settings;
         _transport = transport;
@@ -48,6 +49,9 @@ internal sealed class PeerRouter : IPeerReceiver
 
     public BootId Boot { get; }
 
+    /// <summary>Who the peers are; null for a node alone.</summary>
+    public KnownNodes? Nodes { get; }
+
     /// <summary>Who is heard; null for a node alone.</summary>
     public NodeLiveness? Liveness { get; }
 
@@ -57,12 +61,24 @@ internal sealed class PeerRouter : IPeerReceiver
     /// <summary>False until it is known that the disk is no old copy: then nothing of partitions is said or heard.</summary>
     public bool MaySpeak => Disks is null || Disks.Own.MaySpeak;
 
+    public PeerCard Card => Nodes?.Card ?? PeerCard.Blank;
+
     /// <summary>Takes peers' messages to the node itself, from here on.</summary>
     public void Start(PeerIdentity self, ClusterId? cluster, INodeMessages node)
     {
         _node = node;
+        Nodes?.Watch(Follow);
         _transport.Start(self, cluster, this);
+        if (Nodes?.Roster is { IsChangeable: true })
+        {
+            Demand(ClusterFeature.Membership);
+        }
     }
+
+    public string? Meet(PeerIdentity peer, PeerCard card) => Nodes?.Meet(peer, card);
+
+    /// <summary>Exchanges rosters with whichever node is at an address.</summary>
+    public void Visit(string address) => _transport.Visit(address);
 
     public void Joined(ClusterId cluster) => _transport.Joined(cluster);
 
@@ -126,9 +142,9 @@ internal sealed class PeerRouter : IPeerReceiver
     {
         foreach (PartitionReplica replica in All())
         {
-            foreach (NodeId voter in replica.Voters.Where(v => v != Self))
+            foreach (ClusterNode peer in Nodes!.Peers.Others)
             {
-                replica.Inbox.LinkUp(voter);
+                replica.Inbox.LinkUp(peer.Node);
             }
 
             TellLeader(replica, replica.View);
@@ -199,6 +215,9 @@ internal sealed class PeerRouter : IPeerReceiver
             case LedPartitions led:
                 Received(from, led);
                 break;
+            case RosterTold told:
+                Nodes?.Told(told.Roster);
+                break;
             default:
                 _node?.Received(from, message);
                 break;
@@ -259,6 +278,18 @@ internal sealed class PeerRouter : IPeerReceiver
         }
     }
 
+    /// <summary>The peers are others. Liveness comes first: a new link must find its node there.</summary>
+    private void Follow(PeerList peers)
+    {
+        NodeId[] dropped = Liveness!.Follow(peers.Others.Select(n => n.Node));
+        _transport.Follow(peers);
+        foreach (NodeId node in dropped)
+        {
+            LeaderGone(node);
+            Drained(node);
+        }
+    }
+
     private void Send(List<(NodeId To, Heartbeat Heartbeat)> due)
     {
         RefreshLed();
@@ -302,7 +333,7 @@ internal sealed class PeerRouter : IPeerReceiver
 
     private void Received(PeerIdentity from, Heartbeat heartbeat)
     {
-        if (Liveness is null)
+        if (Liveness is null || !Liveness.Knows(from.Node))
         {
             return;
         }
@@ -429,26 +460,4 @@ internal interface INodeMessages
     void Received(PeerIdentity from, PeerMessage message);
 
     void LinkUp(PeerIdentity peer);
-}
-
-/// <summary>The transport of a node alone.</summary>
-internal sealed class NoPeers : IPeerTransport
-{
-    public void Start(PeerIdentity self, ClusterId? cluster, IPeerReceiver receiver)
-    {
-    }
-
-    public void Joined(ClusterId cluster)
-    {
-    }
-
-    public void Demand(ClusterFeature feature)
-    {
-    }
-
-    public void Send(NodeId to, PeerMessage message) => (message as PartitionMessage)?.Items?.Dispose();
-
-    public long QueuedBytes(NodeId to) => 0;
-
-    public ValueTask DisposeAsync() => ValueTask.CompletedTask;
 }

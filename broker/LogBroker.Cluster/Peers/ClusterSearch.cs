@@ -1,0 +1,119 @@
+using LogBroker.Protocol;
+
+namespace LogBroker.Cluster;
+
+/// <summary>
+/// Looks for the cluster while this node is out of touch with it, and says in <see cref="ClusterView.Obstacle"/> what it waits for. An
+/// empty node visits the addresses that it is to join through. A member that hears no controller visits those too, and the configured nodes
+/// that its roster lacks: the nodes that it knows may all be gone. Belongs to the thread of ticks.
+/// </summary>
+internal sealed class ClusterSearch
+{
+    private const int JoinTicks = 10;
+    private const int LostTicks = 20;
+
+    private readonly ReplicaEnvironment _env;
+    private readonly ClusterView _cluster;
+    private long _ticks;
+    private long _lostTicks;
+    private string? _saidRefusal;
+    private bool _hasArrived;
+    private bool _hasHeardController;
+
+    public ClusterSearch(ReplicaEnvironment env, ClusterView cluster)
+    {
+        _env = env;
+        _cluster = cluster;
+        if (!env.IsAlone)
+        {
+            cluster.Obstacle = Obstacle();
+        }
+    }
+
+    private ClusterSettings Settings => _env.Settings.Cluster!;
+
+    private KnownNodes Nodes => _env.Peers.Nodes!;
+
+    public void Tick()
+    {
+        _ticks++;
+        _cluster.Obstacle = Obstacle();
+        if (Nodes.Roster is not { } roster)
+        {
+            SayRefusal();
+            if (_ticks % JoinTicks == 1)
+            {
+                Visit(Settings.Join);
+            }
+
+            return;
+        }
+
+        NodeId controller = _cluster.MetadataIfFormed?.Replica.View.Leader ?? NodeId.None;
+        if (controller != NodeId.None && _env.Peers.IsHeard(controller))
+        {
+            _lostTicks = 0;
+            SayStrangersOnce(roster);
+        }
+        else if (++_lostTicks % LostTicks == 0 && !Nodes.IsRemoved)
+        {
+            Visit(Settings.Join.Union(Settings.Nodes.Where(n => !roster.Has(n.Node)).Select(n => n.PeerAddress)));
+        }
+    }
+
+    private void Visit(IEnumerable<string> addresses)
+    {
+        foreach (string address in addresses.Where(a => a != Nodes.Peers.OwnAddress))
+        {
+            _env.Peers.Visit(address);
+        }
+    }
+
+    private string? Obstacle()
+    {
+        if (Nodes.Roster is not { } roster)
+        {
+            return Nodes.Excluding?.RefusalOf(_env.Node, _env.Directory) ?? (Settings.Join.Count == 0
+                ? null
+                : $"node {_env.Node} is to join a cluster, and has no answer from {string.Join(", ", Settings.Join)} yet");
+        }
+
+        if (Nodes.IsRemoved)
+        {
+            return roster.RefusalOf(_env.Node, _env.Directory);
+        }
+
+        // A replica that has just met its leader knows no high watermark yet, and would take an empty log for the whole.
+        _hasArrived = _hasArrived || (_cluster.MetadataIfFormed is { } metadata
+            && (!roster.IsChangeable || (metadata.Applied.Value >= roster.Version && IsRegistered)));
+        return _hasArrived || (!roster.IsChangeable && Settings.Join.Count == 0)
+            ? null
+            : $"the metadata of the cluster is not known yet: node {_env.Node} reads it from the controller";
+    }
+
+    private bool IsRegistered => _cluster.Nodes.Any(n => n.Node == _env.Node && n.Directory == _env.Directory);
+
+    private void SayRefusal()
+    {
+        if (Nodes.Excluding is { } excluding && excluding.RefusalOf(_env.Node, _env.Directory) is { } refusal && refusal != _saidRefusal)
+        {
+            _saidRefusal = refusal;
+            MembershipLog.NotAdmitted(_env.Log, excluding.Cluster.ToString(), refusal);
+        }
+    }
+
+    /// <summary>Who puts a new node into the configuration may expect that this adds it.</summary>
+    private void SayStrangersOnce(Roster roster)
+    {
+        if (_hasHeardController)
+        {
+            return;
+        }
+
+        _hasHeardController = true;
+        foreach (ClusterNode node in Settings.Nodes.Where(n => !roster.Has(n.Node) && !roster.IsRemoved(n.Node, default)))
+        {
+            MembershipLog.ConfiguredStranger(_env.Log, node.Node.Value, node.Node.Value, node.PeerAddress);
+        }
+    }
+}

@@ -1,0 +1,208 @@
+using LogBroker.Protocol;
+
+namespace LogBroker.Cluster;
+
+/// <summary>
+/// Who this node takes for the members of its cluster, and where it dials them. It keeps the newest roster that its
+/// own metadata log or any peer has shown. A node without a cluster has its configured nodes for peers, until it is shown a roster that
+/// names it. Of addresses, the one configured here counts first, then the one that the node says of itself, then the roster's.
+/// Ownership: thread-safe. Changes are made under one lock, which is held while the watcher is told; reading takes none.
+/// </summary>
+internal sealed class KnownNodes
+{
+    private readonly ClusterSettings _settings;
+    private readonly NodeId _self;
+    private readonly DirectoryId _directory;
+    private readonly Lock _lock = new();
+    private readonly Dictionary<NodeId, string> _said = [];
+    private Action<PeerList>? _watcher;
+    private volatile Roster? _roster;
+    private volatile Roster? _excluding;
+    private volatile PeerList _peers;
+    private volatile bool _isRemoved;
+
+    /// <summary>Begins with the roster that the data directory has; null while it belongs to no cluster.</summary>
+    public KnownNodes(ClusterSettings settings, NodeId self, DirectoryId directory, Roster? roster)
+    {
+        _settings = settings;
+        _self = self;
+        _directory = directory;
+        _roster = roster is null ? null : WithAddresses(roster);
+        _peers = PeersNow();
+    }
+
+    /// <summary>The newest roster; null until the node belongs to a cluster or is about to join one.</summary>
+    public Roster? Roster => _roster;
+
+    /// <summary>The roster of a living cluster that has no place for this empty node, or null.</summary>
+    public Roster? Excluding => _excluding;
+
+    /// <summary>With whom links are kept; another object after each change.</summary>
+    public PeerList Peers => _peers;
+
+    /// <summary>True once this node knows that it was removed; it stays so.</summary>
+    public bool IsRemoved => _isRemoved;
+
+    /// <summary>What this node tells in a handshake.</summary>
+    public PeerCard Card => new(Configured(_self), _roster);
+
+    /// <summary>The roster of a cluster whose nodes were never changed.</summary>
+    public static Roster OfForming(ClusterId cluster, IReadOnlyList<FormedVoter> formedWith) =>
+        new(cluster, formedWith, [.. formedWith.Select(v => new ClusterNode(v.Node, ""))], [], 0);
+
+    /// <summary>HOST:PORT at which a node is dialed, also this one; "" when that is not known.</summary>
+    public string AddressOf(NodeId node) =>
+        node == _self ? _peers.OwnAddress : _peers.Others.FirstOrDefault(n => n.Node == node).PeerAddress ?? "";
+
+    /// <summary>The watcher is told the peers now, and after each change.</summary>
+    public void Watch(Action<PeerList> watcher)
+    {
+        lock (_lock)
+        {
+            _watcher = watcher;
+            watcher(_peers);
+        }
+    }
+
+    /// <summary>See <see cref="IPeerReceiver.Meet"/>.</summary>
+    public string? Meet(PeerIdentity peer, PeerCard card)
+    {
+        lock (_lock)
+        {
+            if (card.Roster is { } shown)
+            {
+                Take(shown);
+            }
+
+            if (_isRemoved)
+            {
+                return _roster!.RefusalOf(_self, _directory);
+            }
+
+            string? refusal = _roster?.RefusalOf(peer.Node, peer.Directory);
+            if (refusal is null && _roster is not null && card.Address != _said.GetValueOrDefault(peer.Node, ""))
+            {
+                _said[peer.Node] = card.Address;
+                Publish();
+            }
+
+            return refusal;
+        }
+    }
+
+    /// <summary>A peer has told a roster.</summary>
+    public void Told(Roster roster)
+    {
+        lock (_lock)
+        {
+            Take(roster);
+        }
+    }
+
+    /// <summary>The metadata log of this node says a roster.</summary>
+    public void Applied(Roster roster)
+    {
+        lock (_lock)
+        {
+            if (!_isRemoved && roster.Version >= _roster!.Version && IsAboutThisNode(roster))
+            {
+                Set(roster);
+            }
+        }
+    }
+
+    /// <summary>This node is about to form a cluster, or to join one as a founder. False when it has met a cluster meanwhile.</summary>
+    public bool TryBegin(Roster roster)
+    {
+        lock (_lock)
+        {
+            if (_roster is not null || _excluding is not null)
+            {
+                return false;
+            }
+
+            Set(roster);
+            return true;
+        }
+    }
+
+    private void Take(Roster shown)
+    {
+        if (_roster is { } own)
+        {
+            if (!_isRemoved && shown.Cluster == own.Cluster && shown.Version > own.Version && IsAboutThisNode(shown))
+            {
+                Set(shown);
+            }
+
+            return;
+        }
+
+        // The founders of a cluster that was never changed join by R27, which compares their configurations.
+        bool isOfFounders = !shown.IsChangeable && _settings.Join.Count == 0;
+        if (isOfFounders || (_excluding is { } known && known.Cluster == shown.Cluster && known.Version > shown.Version))
+        {
+            return;
+        }
+
+        if (shown.RefusalOf(_self, _directory) is null)
+        {
+            Set(shown);
+        }
+        else
+        {
+            _excluding = shown;
+        }
+    }
+
+    /// <summary>False for a roster from before this node was added.</summary>
+    private bool IsAboutThisNode(Roster roster) => roster.Has(_self) || roster.IsRemoved(_self, _directory);
+
+    private void Set(Roster roster)
+    {
+        roster = WithAddresses(roster);
+        foreach (NodeId node in _said.Keys.Where(n => roster.AddressOf(n) != _roster?.AddressOf(n)).ToArray())
+        {
+            _said.Remove(node);
+        }
+
+        _roster = roster;
+        _isRemoved = roster.IsRemoved(_self, _directory);
+        Publish();
+    }
+
+    /// <summary>The metadata log has no address of a founder that has not registered yet.</summary>
+    private Roster WithAddresses(Roster roster) => roster with
+    {
+        Members =
+        [
+            .. roster.Members.Select(m => m with { PeerAddress = First(m.PeerAddress, Configured(m.Node), _roster?.AddressOf(m.Node)) }),
+        ],
+    };
+
+    private void Publish()
+    {
+        PeerList peers = PeersNow();
+        if (peers.OwnAddress != _peers.OwnAddress || !peers.Others.SequenceEqual(_peers.Others))
+        {
+            _peers = peers;
+            _watcher?.Invoke(peers);
+        }
+    }
+
+    private PeerList PeersNow()
+    {
+        IReadOnlyList<ClusterNode> nodes = _isRemoved ? [] : _roster?.Members ?? _settings.Nodes;
+        return new PeerList(
+            First(Configured(_self), _roster?.AddressOf(_self), _peers?.OwnAddress),
+            [
+                .. nodes.Where(n => n.Node != _self).OrderBy(n => n.Node.Value)
+                    .Select(n => n with { PeerAddress = First(Configured(n.Node), _said.GetValueOrDefault(n.Node), n.PeerAddress) }),
+            ]);
+    }
+
+    private string Configured(NodeId node) => _settings.Nodes.FirstOrDefault(n => n.Node == node).PeerAddress ?? "";
+
+    private static string First(string? best, string? next, string? last) =>
+        best is { Length: > 0 } ? best : next is { Length: > 0 } ? next : last ?? "";
+}

@@ -1,0 +1,23 @@
+using Microsoft.Extensions.Logging;
+
+namespace LogBroker.Cluster;
+
+/// <summary>What a node logs about its place among the others; event ids 3090 to 3099, beside those of <see cref="BrokerLog"/>.</summary>
+internal static partial class MembershipLog
+{
+    [LoggerMessage(3090, LogLevel.Warning, "This node waits to join cluster {Cluster}, and forms no other: {Why}")]
+    public static partial void NotAdmitted(ILogger log, string cluster, string why);
+
+    [LoggerMessage(3091, LogLevel.Information, "The cluster has the nodes {Nodes}")]
+    public static partial void Members(ILogger log, string nodes);
+
+    [LoggerMessage(3092, LogLevel.Error, "This node stops: {Why}")]
+    public static partial void Removed(ILogger log, string why);
+
+    [LoggerMessage(3093, LogLevel.Warning, "{Path} is damaged: the nodes of the cluster are taken from the metadata log and the peers")]
+    public static partial void RosterDamaged(ILogger log, string path);
+
+    [LoggerMessage(3094, LogLevel.Warning,
+        "--cluster names node {Node}, which is no member of the cluster: that takes `logbroker cluster add-node {Id} {Address}`")]
+    public static partial void ConfiguredStranger(ILogger log, int node, int id, string address);
+}

@@ -1,0 +1,124 @@
+using System.Globalization;
+using System.Text.Json;
+using LogBroker.Protocol;
+using LogBroker.Storage;
+
+namespace LogBroker.Cluster;
+
+/// <summary>
+/// The last roster that a node knew: the file <c>nodes.json</c> in its data directory, written aside and renamed.
+/// <code>
+/// { "clusterId", "version", "members": [{ "nodeId", "address" }, …], "removed": [{ "nodeId", "directoryId" }, …], "checksum" }
+/// </code>
+/// The checksum is the CRC-32C of the text that this program writes for the rest. It is no part of the state store, because a node that
+/// loses that must still find its peers. Failure policy: a damaged file is taken for lost; the metadata log and the peers say it again.
+/// </summary>
+internal static class RosterFile
+{
+    public const string FileName = "nodes.json";
+
+    private const int BytesMax = 4 * 1024 * 1024;
+
+    /// <summary>The roster of a directory that belongs to a cluster; null when it has none, or a damaged one.</summary>
+    public static Roster? Read(IDisk disk, DataDirectory directory, out bool isDamaged)
+    {
+        string path = PathOf(directory);
+        isDamaged = false;
+        if (!disk.FileExists(path))
+        {
+            return null;
+        }
+
+        using IDiskFile file = disk.Open(path, DiskAccess.ReadOnly);
+        var text = new byte[Math.Min(file.Length, BytesMax)];
+        Roster? roster = Decode(text.AsMemory(0, file.Read(0, text)), directory.Meta.FormedWith);
+        isDamaged = roster is null;
+
+        // Of another cluster: a crash came between this file and meta.json, and the node joined elsewhere after that.
+        return roster?.Cluster == directory.Meta.ClusterId ? roster : null;
+    }
+
+    /// <summary>Makes this the roster of a directory; durable when it returns.</summary>
+    /// <exception cref="DiskException">The file system refused; the file is as it was, or the new one.</exception>
+    public static void Write(IDisk disk, DataDirectory directory, Roster roster)
+    {
+        string path = PathOf(directory);
+        string temporary = path + ".tmp";
+        disk.DeleteFile(temporary);
+        using (IDiskFile file = disk.Open(temporary, DiskAccess.CreateNew))
+        {
+            file.Write(0, Encode(roster, ChecksumOf(roster)));
+            file.Sync();
+        }
+
+        disk.Rename(temporary, path);
+        disk.SyncDirectory(directory.Path);
+    }
+
+    public static string PathOf(DataDirectory directory) => directory.Path + "/" + FileName;
+
+    private static string ChecksumOf(Roster roster) =>
+        Crc32C.Compute(Encode(roster, checksum: null)).ToString("x8", CultureInfo.InvariantCulture);
+
+    private static byte[] Encode(Roster roster, string? checksum)
+    {
+        using var stream = new MemoryStream();
+        using (var json = new Utf8JsonWriter(stream, new JsonWriterOptions { Indented = true, NewLine = "\n" }))
+        {
+            json.WriteStartObject();
+            json.WriteString("clusterId", roster.Cluster.ToString());
+            json.WriteNumber("version", roster.Version);
+            WriteNodes(json, "members", "address", roster.Members.Select(m => (m.Node, m.PeerAddress)));
+            WriteNodes(json, "removed", "directoryId", roster.Removed.Select(r => (r.Node, r.Directory.ToString())));
+            if (checksum is not null)
+            {
+                json.WriteString("checksum", checksum);
+            }
+
+            json.WriteEndObject();
+        }
+
+        stream.Write("\n"u8);
+        return stream.ToArray();
+    }
+
+    private static void WriteNodes(Utf8JsonWriter json, string name, string field, IEnumerable<(NodeId Node, string Text)> nodes)
+    {
+        json.WriteStartArray(name);
+        foreach ((NodeId node, string text) in nodes)
+        {
+            json.WriteStartObject();
+            json.WriteNumber("nodeId", node.Value);
+            json.WriteString(field, text);
+            json.WriteEndObject();
+        }
+
+        json.WriteEndArray();
+    }
+
+    private static Roster? Decode(ReadOnlyMemory<byte> text, IReadOnlyList<FormedVoter> formedWith)
+    {
+        static NodeId NodeOf(JsonElement entry) => new(entry.GetProperty("nodeId").GetInt32());
+        static string TextOf(JsonElement entry, string field) => entry.GetProperty(field).GetString() ?? "";
+        static Guid IdOf(JsonElement entry, string field) => Guid.ParseExact(TextOf(entry, field), "N");
+        try
+        {
+            using JsonDocument document = JsonDocument.Parse(text);
+            JsonElement root = document.RootElement;
+            var roster = new Roster(
+                new ClusterId(IdOf(root, "clusterId")),
+                formedWith,
+                [.. root.GetProperty("members").EnumerateArray().Select(m => new ClusterNode(NodeOf(m), TextOf(m, "address")))],
+                [
+                    .. root.GetProperty("removed").EnumerateArray()
+                        .Select(r => new RemovedDisk(NodeOf(r), new DirectoryId(IdOf(r, "directoryId")))),
+                ],
+                root.GetProperty("version").GetInt64());
+            return TextOf(root, "checksum") == ChecksumOf(roster) ? roster : null;
+        }
+        catch (Exception e) when (e is JsonException or KeyNotFoundException or FormatException or InvalidOperationException)
+        {
+            return null;
+        }
+    }
+}

@@ -1,0 +1,159 @@
+using LogBroker.Protocol;
+using LogBroker.Storage;
+using Microsoft.Extensions.Logging;
+
+namespace LogBroker.Cluster;
+
+/// <summary>
+/// Keeps the roster of a member current: takes what the metadata log says, stores each change, tells it to the peers, and has the node
+/// stopped when it was removed. The ticks run on their thread, everything else under <see cref="ChangeLock"/>.
+/// A roster is used before it is stored. After a crash the node has an older one, and any peer tells it the rest.
+/// </summary>
+internal sealed class RosterKeeper(
+    ReplicaEnvironment env, IBrokerThreads threads, DataDirectory directory, ChangeLock changes, ClusterView cluster)
+{
+    private const int RetryTicks = 20;
+
+    // Written while _isBusy is set, and read by the ticks while it is not.
+    private (object? Members, object? Removed, bool IsInUse) _followed;
+    private Roster? _seen;
+    private Roster? _told = env.Peers.Nodes?.Roster;
+    private bool _isUnstored;
+    private bool _hasEnded;
+    private volatile bool _isBusy;
+    private long _ticks;
+
+    private KnownNodes Nodes => env.Peers.Nodes!;
+
+    private bool IsInUse => cluster.FeaturesInUse.Contains(ClusterFeature.Membership);
+
+    private bool HasMetadataChanged => !ReferenceEquals(cluster.Members, _followed.Members)
+        || !ReferenceEquals(cluster.Removed, _followed.Removed)
+        || IsInUse != _followed.IsInUse;
+
+    /// <summary>
+    /// The roster that a node starts with, or null while it belongs to no cluster; an error for the directory of a node that was removed.
+    /// </summary>
+    public static BrokerError? Load(IDisk disk, DataDirectory directory, ILogger log, out Roster? roster)
+    {
+        MetaFile meta = directory.Meta;
+        roster = null;
+        if (!meta.IsFormed)
+        {
+            return null;
+        }
+
+        roster = RosterFile.Read(disk, directory, out bool isDamaged) ?? KnownNodes.OfForming(meta.ClusterId, meta.FormedWith);
+        if (isDamaged)
+        {
+            MembershipLog.RosterDamaged(log, RosterFile.PathOf(directory));
+        }
+
+        if (roster.IsRemoved(meta.NodeId, meta.DirectoryId))
+        {
+            return new BrokerError(ErrorCode.InvalidConfig, $"{directory.Path}: {roster.RefusalOf(meta.NodeId, meta.DirectoryId)}");
+        }
+
+        if (directory.IsRestored && roster.IsChangeable)
+        {
+            // The restored metadata log may end in front of this roster, and must win over it.
+            RosterFile.Write(disk, directory, roster = roster with { Version = 1 });
+        }
+
+        return null;
+    }
+
+    /// <summary>Looks whether there is something to do; on the thread of ticks, once the node has its metadata log.</summary>
+    public void Tick()
+    {
+        _ticks++;
+        if (!_isBusy && (HasMetadataChanged || !ReferenceEquals(Nodes.Roster, _seen) || (_isUnstored && _ticks % RetryTicks == 0)))
+        {
+            _isBusy = true;
+            threads.Start(() => changes.Run(Keep));
+        }
+    }
+
+    /// <summary>Stores a roster, unless the configuration says all that it does. Under the lock.</summary>
+    /// <exception cref="DiskException">The file system refused.</exception>
+    public void Store(Roster roster)
+    {
+        if (roster.IsChangeable || env.Settings.Cluster!.Join.Count > 0)
+        {
+            RosterFile.Write(env.Logs.Disk, directory, roster);
+        }
+    }
+
+    private Task Keep()
+    {
+        if (HasMetadataChanged)
+        {
+            FollowMetadata();
+        }
+
+        Roster roster = _seen = Nodes.Roster!;
+        bool isChanged = _told is null || !roster.HasSameNodes(_told);
+        if (isChanged || _isUnstored)
+        {
+            TryStore(roster);
+        }
+
+        _told = roster;
+        if (isChanged && roster.IsChangeable && !Nodes.IsRemoved)
+        {
+            Tell(roster);
+        }
+
+        if (Nodes.IsRemoved && ReferenceEquals(Nodes.Roster, roster) && !_hasEnded)
+        {
+            _hasEnded = true;
+            string why = roster.RefusalOf(env.Node, env.Directory)!;
+            MembershipLog.Removed(env.Log, why);
+            env.Settings.Cluster!.Removed(why);
+        }
+
+        _isBusy = false;
+        return Task.CompletedTask;
+    }
+
+    private void FollowMetadata()
+    {
+        cluster.PublishNodes(); // so that the members are those of the offset
+        _followed = (cluster.Members, cluster.Removed, IsInUse);
+        Nodes.Applied(new Roster(
+            directory.Meta.ClusterId,
+            directory.Meta.FormedWith,
+            [.. cluster.Members.OrderBy(m => m.Node.Value)],
+            [.. cluster.Removed.TakeLast(Roster.NodesMax).Select(r => new RemovedDisk(r.Node, r.Directory))],
+            IsInUse ? cluster.Metadata.Applied.Value : 0));
+    }
+
+    private void TryStore(Roster roster)
+    {
+        try
+        {
+            Store(roster);
+            _isUnstored = false;
+        }
+        catch (DiskException e) when (e is DiskFullException or DiskBusyException)
+        {
+            _isUnstored = true;
+        }
+        catch (DiskException e)
+        {
+            env.Logs.Fatal.Fail("the list of the cluster's nodes", e);
+            throw;
+        }
+    }
+
+    /// <summary>Most peers read it in the metadata log as well; one that waits for word of its disk does not.</summary>
+    private void Tell(Roster roster)
+    {
+        MembershipLog.Members(env.Log, string.Join(", ", roster.Members.Select(m => $"{m.Node} at {m.PeerAddress}")));
+        env.Peers.Demand(ClusterFeature.Membership);
+        foreach (ClusterNode peer in Nodes.Peers.Others)
+        {
+            env.Peers.Send(peer.Node, new RosterTold(roster));
+        }
+    }
+}
