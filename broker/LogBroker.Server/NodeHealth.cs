@@ -66,11 +66,6 @@ internal sealed class NodeHealth(HealthServiceImpl grpc)
             return new ProbeAnswer(false, _phase is NodePhase.Draining ? "not ready: draining" : "not ready: starting");
         }
 
-        if (!broker.IsFormed)
-        {
-            return new ProbeAnswer(false, "not ready: the cluster is not formed yet: all its nodes must be started once");
-        }
-
         if (broker.NotReady is { } notReady)
         {
             return new ProbeAnswer(false, "not ready: " + notReady.Message);

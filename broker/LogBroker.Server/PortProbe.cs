@@ -13,17 +13,23 @@ internal static class PortProbe
         ?? (options.IsKafkaChosen ? Check(options, ConfigTable.ListenKafka, options.KafkaEndPoints) : null)
         ?? (options.Cluster is { } cluster ? Check(options, cluster.EndPointsKey, cluster.EndPoints) : null);
 
-    /// <summary>What to say when binding failed.</summary>
-    public static ConfigFault Fault(BrokerOptions options, ConfigKey key, Exception e)
+    /// <summary>Why binding failed, to follow the address in a sentence.</summary>
+    public static string ProblemOf(Exception e)
     {
         var cause = (e as SocketException) ?? (e.InnerException as SocketException) ?? e.InnerException?.InnerException as SocketException;
-        string problem = cause?.SocketErrorCode switch
+        return cause?.SocketErrorCode switch
         {
             SocketError.AddressAlreadyInUse => "is in use by another process",
             SocketError.AddressNotAvailable => "is no address of this machine",
             SocketError.AccessDenied => "may not be bound by this user",
             _ => $"cannot be bound: {(cause ?? e).Message}",
         };
+    }
+
+    /// <summary>What to say when binding failed.</summary>
+    public static ConfigFault Fault(BrokerOptions options, ConfigKey key, Exception e)
+    {
+        string problem = ProblemOf(e);
         if (key == ConfigTable.ClusterPeers)
         {
             problem = "gives this node a peer address that " + problem;

@@ -27,6 +27,6 @@ internal static class ServerExit
         (DiskFailed, "A write or fsync failed. Nothing was acknowledged after it. Restarting at once does not help: see to the disk "
             + "first; a start on the same data directory that fails again waits for a while before it exits."),
         (Configuration, "The configuration or the data directory cannot be used as it is: an unknown key, a bad value, a directory that "
-            + "is read-only, foreign, of a newer version or in use. Nothing was created."),
+            + "is read-only, foreign, of a newer version or in use. Nothing was created. Also: the node was removed from its cluster."),
     ];
 }

@@ -68,7 +68,8 @@ internal static class ServerNode
         }
 
         string advertised = "";
-        var cluster = PeerWiring.ClusterOf(options, () => Volatile.Read(ref advertised));
+        var removed = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var cluster = PeerWiring.ClusterOf(options, () => Volatile.Read(ref advertised), why => removed.TrySetResult(why));
         var (peers, peersFault) = await PeerWiring.ListenAsync(options, cluster, gate, loggers, log);
         await using var peersEnd = peers;
         if (peersFault is not null)
@@ -102,10 +103,10 @@ internal static class ServerNode
         health.Serving(broker);
         SayReady(options, log, broker, grpc, kafka, http, peers, advertised);
         progress.Ready($"serving gRPC on {grpc.BoundEndPoints[0]}");
-        await UntilStoppedAsync(options, log, signals);
+        await UntilStoppedAsync(options, log, signals, removed.Task);
         health.Draining();
         await StopAsync(options, broker, grpc, kafka, log);
-        return ServerExit.Ok;
+        return removed.Task.IsCompleted ? Refuse(ServerExit.Configuration, await removed.Task) : ServerExit.Ok;
     }
 
     private static async Task<string?> OpenDoorsAsync(BrokerOptions options, Broker broker, GrpcServer grpc, KafkaDoor kafka) =>
@@ -155,10 +156,13 @@ internal static class ServerNode
         return null;
     }
 
-    private static async Task UntilStoppedAsync(BrokerOptions options, ILogger log, StopSignals signals)
+    private static async Task UntilStoppedAsync(BrokerOptions options, ILogger log, StopSignals signals, Task removed)
     {
-        await WaitAsync(signals.Asked);
-        Log.Stopping(log, signals.Name);
+        if (await Task.WhenAny(WaitAsync(signals.Asked), removed) != removed)
+        {
+            Log.Stopping(log, signals.Name);
+        }
+
         SystemdNotify.Stopping("finishing what is in flight");
         // Leaderships and calls may take this long each, and logs are flushed behind them.
         SystemdNotify.ExtendTimeout((2 * options.Config.Duration(ConfigTable.NodeStopTimeout)) + FlushTime);
@@ -337,7 +341,7 @@ internal static class ServerNode
 
         string console = ConsoleDoor.PlaceOf(options, advertised, http.BoundEndPoints[0]);
         Log.Serving(log, string.Join(", ", grpc.BoundEndPoints), advertised, string.Join(", ", http.BoundEndPoints), console);
-        string peer = peers is null ? "" : $"peer={peers.BoundEndPoints[0]} ";
+        string peer = peers?.BoundEndPoints is [var bound, ..] ? $"peer={bound} " : "";
         string kafkas = kafka.BoundEndPoints.Count == 0 ? "" : $"kafka={kafka.BoundEndPoints[0]} ";
         Console.Out.WriteLine($"LogBroker ready: grpc={grpc.BoundEndPoints[0]} http={http.BoundEndPoints[0]} {peer}{kafkas}"
             + $"data={options.DataDirectory} node={broker.NodeId} version={ServerVersion.Text}");

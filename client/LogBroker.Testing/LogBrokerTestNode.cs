@@ -1,5 +1,6 @@
 using System.Globalization;
 using LogBroker.Client;
+using LogBroker.Cluster;
 using LogBroker.Protocol;
 using LogBroker.Server;
 using LogBroker.Storage;
@@ -14,7 +15,6 @@ public sealed class LogBrokerTestNode
 {
     private readonly LogBrokerTestServerOptions _options;
     private readonly string _dataDirectory;
-    private readonly string _peers;
     private readonly int _port;
     private readonly int? _kafkaPort;
     private readonly MemoryDisk? _memory;
@@ -28,13 +28,13 @@ public sealed class LogBrokerTestNode
     private TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     internal LogBrokerTestNode(
-        int id, int port, int? kafkaPort, LogBrokerTestServerOptions options, string? directory, string peers)
+        int id, int peerPort, int port, int? kafkaPort, LogBrokerTestServerOptions options, string? directory)
     {
         Id = id;
+        PeerAddress = string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{peerPort}");
         _port = port;
         _kafkaPort = kafkaPort;
         _options = options;
-        _peers = peers;
         _dataDirectory = (directory ?? "/memory") + "/node-" + id.ToString(CultureInfo.InvariantCulture);
         if (directory is null)
         {
@@ -55,7 +55,7 @@ public sealed class LogBrokerTestNode
     /// <summary>True from a start to the next stop, kill or failure.</summary>
     public bool IsRunning => _node is not null;
 
-    /// <summary>Why it ended by itself, such as a failed fsync; null when it did not.</summary>
+    /// <summary>Why it ended by itself, such as a failed fsync or its removal from the cluster; null when it did not.</summary>
     public string? Failure => _failure;
 
     /// <summary>Completes when the node has ended, for any reason.</summary>
@@ -78,12 +78,14 @@ public sealed class LogBrokerTestNode
         }
     }
 
-    internal bool IsReady => _node is { } node && node.Broker is { IsFormed: true, NotReady: null } broker
-        && broker.Status.PartitionsLeaderless == 0
-        && (_peers.Length == 0 || broker.DescribeCluster().Nodes.All(n => n.Registered is not null));
+    internal string PeerAddress { get; }
+
+    /// <summary>How it finds its cluster from its next start on: the key and its value. Null for a node alone.</summary>
+    internal (ConfigKey Key, string Value)? Cluster { get; set; }
+
+    internal Broker? Broker => _node?.Broker;
 
     internal string Condition => _node is not { } node ? $"has ended{(_failure is null ? "" : ": " + _failure)}"
-        : !node.Broker.IsFormed ? "waits for its cluster to be formed"
         : node.Broker.NotReady?.Message ?? $"has {node.Broker.Status.PartitionsLeaderless} partitions without a leader";
 
     /// <summary>Starts it with the data of its earlier life. Does nothing when it runs.</summary>
@@ -148,6 +150,12 @@ public sealed class LogBrokerTestNode
     /// </summary>
     public void FailNextFsync() => _disk?.FailNextSync();
 
+    /// <summary>True when it serves, and knows all of these nodes.</summary>
+    internal bool IsReadyAmong(IEnumerable<LogBrokerTestNode> nodes) => Broker is { IsFormed: true, NotReady: null } broker
+        && broker.Status.PartitionsLeaderless == 0
+        && (Cluster is null || !nodes.Select(n => n.Id)
+            .Except(broker.DescribeCluster().Nodes.Where(n => n.Registered is not null).Select(n => n.Node.Value)).Any());
+
     /// <summary>The broker asks for the end of its process. The rest is done elsewhere, because the caller is one of its threads.</summary>
     internal void Fail(string what, NodeDisk of, NodeState state)
     {
@@ -173,6 +181,7 @@ public sealed class LogBrokerTestNode
         _ended = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         _disk = new NodeDisk(_memory ?? (_options.IsPortable ? new PortableDisk() : HostSystem.Disk)) { IsFull = _isDiskFull };
         _state = new NodeState(_memoryState is null ? OpenState() : _memoryState);
+        NodeDisk disk = _disk;
         var settings = new EmbeddedNodeSettings
         {
             Configuration = Configuration(),
@@ -181,6 +190,11 @@ public sealed class LogBrokerTestNode
             Fatal = new NodeFailure(this, _disk, _state),
             Time = new WallClock(_options.TimeProvider),
             Loggers = _options.LoggerFactory,
+            Removed = why =>
+            {
+                _failure = why;
+                _ = Task.Run(() => EndAsync(static node => node.KillAsync(), isKill: false, disk), CancellationToken.None);
+            },
         };
         Result<EmbeddedNode> started = await EmbeddedNode.StartAsync(settings, cancellationToken).ConfigureAwait(false);
         if (!started.IsOk)
@@ -250,9 +264,9 @@ public sealed class LogBrokerTestNode
             ["Listen:Http"] = "127.0.0.1:0",
             ["Storage:DataDirectory"] = _dataDirectory,
         };
-        if (_peers.Length > 0)
+        if (Cluster is var (key, value))
         {
-            configuration["Cluster:Peers"] = _peers;
+            configuration[key.Name] = value;
         }
 
         // A test that sets its clock forward means it.

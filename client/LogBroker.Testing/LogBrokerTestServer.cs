@@ -1,9 +1,12 @@
+using System.Collections.Concurrent;
 using LogBroker.Client;
+using LogBroker.Protocol;
+using LogBroker.Server;
 
 namespace LogBroker.Testing;
 
 /// <summary>
-/// The real broker inside this process: the code of <c>logbrokerd</c>, with one node or three, on free loopback ports.
+/// The real broker inside this process: the code of <c>logbrokerd</c>, with one node or three at first, on free loopback ports.
 /// <see cref="DisposeAsync"/> removes its data. Thread-safe, except that faults of one node are caused one at a time.
 /// </summary>
 /// <example><code>
@@ -17,30 +20,23 @@ public sealed class LogBrokerTestServer : IAsyncDisposable
 
     private readonly LogBrokerTestServerOptions _options;
     private readonly string? _directory;
-    private readonly HeldPorts _ports;
+    private readonly ConcurrentBag<HeldPorts> _ports = [];
+    private readonly SemaphoreSlim _adding = new(1, 1);
+    private volatile LogBrokerTestNode[] _nodes;
 
     private LogBrokerTestServer(LogBrokerTestServerOptions options)
     {
         _options = options;
         _directory = options.InMemory ? null : Directory.CreateTempSubdirectory("logbroker-test-").FullName;
-        _ports = new HeldPorts((options.ServesKafka ? 3 : 2) * options.Nodes);
-        if (options.IsPortable)
+        _nodes = NewNodes(1, options.Nodes);
+        if (_nodes.Length > 1)
         {
-            _ports.Dispose(); // Windows and macOS let no server listen on a port that is held
+            MakeFounders(_nodes);
         }
-
-        string peers = options.Nodes == 1
-            ? ""
-            : string.Join(',', _ports.Numbers.Take(options.Nodes).Select((port, i) => $"{i + 1}@127.0.0.1:{port}"));
-        Nodes =
-        [
-            .. _ports.Numbers.Skip(options.Nodes).Take(options.Nodes).Select((port, i) => new LogBrokerTestNode(
-                i + 1, port, options.ServesKafka ? _ports.Numbers[(2 * options.Nodes) + i] : null, options, _directory, peers)),
-        ];
     }
 
-    /// <summary>The nodes, in order of id; the first has id 1.</summary>
-    public IReadOnlyList<LogBrokerTestNode> Nodes { get; }
+    /// <summary>The nodes, in order of id; the first has id 1. Those that were removed from the cluster stay in the list.</summary>
+    public IReadOnlyList<LogBrokerTestNode> Nodes => _nodes;
 
     /// <summary>What clients connect to: HOST:PORT of each node, separated by commas.</summary>
     public string Servers => string.Join(',', Nodes.Select(n => n.Server));
@@ -91,14 +87,101 @@ public sealed class LogBrokerTestServer : IAsyncDisposable
 
     /// <summary>Waits until every running node takes part in the cluster and every partition has a leader.</summary>
     /// <exception cref="TimeoutException">That was not so within <see cref="LogBrokerTestServerOptions.StartTimeout"/>.</exception>
-    public async Task UntilReadyAsync(CancellationToken cancellationToken = default)
+    public Task UntilReadyAsync(CancellationToken cancellationToken = default) => UntilAsync(
+        _ => Task.FromResult(Nodes.All(n => !n.IsRunning || n.IsReadyAmong(Nodes.Where(other => other.IsRunning)))), cancellationToken);
+
+    /// <summary>
+    /// Adds a node with the next id to the cluster, starts it, and waits until it takes part. It has no partitions until some are moved to
+    /// it, by <c>client.Cluster.ReassignAsync</c> or <c>ReplaceNodeAsync</c>. A single node is restarted first, as a cluster of one.
+    /// </summary>
+    /// <exception cref="LogBrokerException">The cluster refuses the node, or the node cannot start.</exception>
+    /// <exception cref="TimeoutException">There was no controller, or it did not take part, within the start timeout.</exception>
+    public async Task<LogBrokerTestNode> AddNodeAsync(CancellationToken cancellationToken = default)
+    {
+        await _adding.WaitAsync(cancellationToken).ConfigureAwait(false);
+        try
+        {
+            if (_nodes is [{ Cluster: null } alone])
+            {
+                await alone.StopAsync().ConfigureAwait(false);
+                MakeFounders(_nodes);
+                await alone.StartAsync(cancellationToken).ConfigureAwait(false);
+            }
+
+            LogBrokerTestNode node = NewNodes(_nodes.Length + 1, 1)[0];
+            node.Cluster = (ClusterKeys.Join, string.Join(',', _nodes.Select(n => n.PeerAddress)));
+            await UntilAsync(token => TryAdmitAsync(node, token), cancellationToken).ConfigureAwait(false);
+            _nodes = [.. _nodes, node];
+            await node.StartAsync(cancellationToken).ConfigureAwait(false);
+            await UntilReadyAsync(cancellationToken).ConfigureAwait(false);
+            return node;
+        }
+        finally
+        {
+            _adding.Release();
+        }
+    }
+
+    /// <summary>Ends all nodes, without waiting for what is in flight, and removes their data.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        await Task.WhenAll(Nodes.Select(n => n.CloseAsync())).ConfigureAwait(false);
+        foreach (HeldPorts ports in _ports)
+        {
+            ports.Dispose();
+        }
+
+        if (_directory is not null && Directory.Exists(_directory))
+        {
+            Directory.Delete(_directory, recursive: true);
+        }
+    }
+
+    private static void MakeFounders(LogBrokerTestNode[] nodes)
+    {
+        string peers = string.Join(',', nodes.Select(n => $"{n.Id}@{n.PeerAddress}"));
+        Array.ForEach(nodes, n => n.Cluster = (ConfigTable.ClusterPeers, peers));
+    }
+
+    private LogBrokerTestNode[] NewNodes(int firstId, int count)
+    {
+        var held = new HeldPorts((_options.ServesKafka ? 3 : 2) * count);
+        _ports.Add(held);
+        if (_options.IsPortable)
+        {
+            held.Dispose(); // Windows and macOS let no server listen on a port that is held
+        }
+
+        IReadOnlyList<int> ports = held.Numbers;
+        return
+        [
+            .. Enumerable.Range(0, count).Select(i => new LogBrokerTestNode(
+                firstId + i, ports[i], ports[count + i], _options.ServesKafka ? ports[(2 * count) + i] : null, _options, _directory)),
+        ];
+    }
+
+    /// <summary>False while there is no controller that can take the change.</summary>
+    private async Task<bool> TryAdmitAsync(LogBrokerTestNode node, CancellationToken cancellationToken)
+    {
+        if (Nodes.Select(n => n.Broker).FirstOrDefault(b => b is not null && b.Controller == b.NodeId) is not { } controller)
+        {
+            return false;
+        }
+
+        BrokerError? error = await controller.Moves.AddNode(new NodeId(node.Id), node.PeerAddress, cancellationToken).ConfigureAwait(false);
+        return error is { Code: ErrorCode.InvalidArgument or ErrorCode.LimitExceeded }
+            ? throw new LogBrokerException(error.Code, $"node {node.Id} cannot be added: {error.Message}")
+            : error is null;
+    }
+
+    private async Task UntilAsync(Func<CancellationToken, Task<bool>> isSo, CancellationToken cancellationToken)
     {
         using var timeout = new CancellationTokenSource(_options.StartTimeout);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
         using var timer = new PeriodicTimer(LookInterval);
         try
         {
-            while (Nodes.Any(n => n.IsRunning && !n.IsReady))
+            while (!await isSo(either.Token).ConfigureAwait(false))
             {
                 await timer.WaitForNextTickAsync(either.Token).ConfigureAwait(false);
             }
@@ -107,17 +190,6 @@ public sealed class LogBrokerTestServer : IAsyncDisposable
         {
             throw new TimeoutException($"the test server was not ready within {_options.StartTimeout.TotalSeconds} s: "
                 + string.Join("; ", Nodes.Select(n => $"node {n.Id} {n.Condition}")));
-        }
-    }
-
-    /// <summary>Ends all nodes, without waiting for what is in flight, and removes their data.</summary>
-    public async ValueTask DisposeAsync()
-    {
-        await Task.WhenAll(Nodes.Select(n => n.CloseAsync())).ConfigureAwait(false);
-        _ports.Dispose();
-        if (_directory is not null && Directory.Exists(_directory))
-        {
-            Directory.Delete(_directory, recursive: true);
         }
     }
 }

@@ -22,6 +22,9 @@ public readonly record struct PeerFetchAnswer(
 {
     /// <summary>When the first item was appended, milliseconds since 1970-01-01; 0 when that is not said.</summary>
     public long AppendedMs { get; init; }
+
+    /// <summary>The lists of the target's epoch as <see cref="VoterLists.WriteTo"/> writes them; empty when it has none.</summary>
+    public ReadOnlyMemory<byte> TargetLists { get; init; }
 }
 
 /// <summary>
@@ -49,6 +52,7 @@ public static class PeerFetchAnswerCodec
     private const int ReadmitField = 16;
     private const int ItemsField = 17;
     private const int ItemsIntactField = 18;
+    private const int TargetListsField = 19;
     private const uint BytesWire = WireFormat.LengthDelimited;
 
     /// <summary>Bytes of a true flag with a tag of two bytes.</summary>
@@ -58,11 +62,11 @@ public static class PeerFetchAnswerCodec
     public static int SizeOf(in PeerFetchAnswer answer, int itemsBytes) => PeerFrameCodec.SizeOf(BodyBytes(answer, itemsBytes));
 
     /// <summary>Bytes that <see cref="WriteTail"/> writes behind so many bytes of items; 0 without items.</summary>
-    public static int TailBytes(int itemsBytes) => itemsBytes == 0 ? 0 : FlagBytes;
+    public static int TailBytes(in PeerFetchAnswer answer, int itemsBytes) => itemsBytes == 0 ? 0 : FlagBytes + ListsBytes(answer);
 
     /// <summary>Bytes that <see cref="WriteHead"/> writes in front of the items.</summary>
     public static int HeadBytes(in PeerFetchAnswer answer, int itemsBytes) =>
-        SizeOf(answer, itemsBytes) - itemsBytes - TailBytes(itemsBytes);
+        SizeOf(answer, itemsBytes) - itemsBytes - TailBytes(answer, itemsBytes);
 
     /// <summary>
     /// Writes everything in front of the items into exactly <see cref="HeadBytes"/> bytes; <paramref name="itemsBytes"/> bytes and the
@@ -92,12 +96,16 @@ public static class PeerFetchAnswerCodec
         {
             writer.Length(ItemsField, itemsBytes);
         }
+        else
+        {
+            WriteLists(answer, ref writer);
+        }
 
         Invariant.Require(writer.Written == destination.Length);
     }
 
     /// <summary>Writes what stands behind items, into exactly <see cref="TailBytes"/> bytes; nothing without items.</summary>
-    public static void WriteTail(bool isIntact, Span<byte> destination)
+    public static void WriteTail(in PeerFetchAnswer answer, bool isIntact, Span<byte> destination)
     {
         if (destination.IsEmpty)
         {
@@ -105,10 +113,12 @@ public static class PeerFetchAnswerCodec
         }
 
         // Written by hand: a false flag has to stand there too.
-        Invariant.Require(destination.Length == FlagBytes);
+        Invariant.Require(destination.Length == FlagBytes + ListsBytes(answer));
         destination[0] = ((ItemsIntactField << 3) & 0x7F) | 0x80;
         destination[1] = (ItemsIntactField << 3) >> 7;
         destination[2] = isIntact ? (byte)1 : (byte)0;
+        var writer = new WireWriter(destination[FlagBytes..]);
+        WriteLists(answer, ref writer);
     }
 
     /// <summary>
@@ -132,6 +142,18 @@ public static class PeerFetchAnswerCodec
         return isGood;
     }
 
+    private static int ListsBytes(in PeerFetchAnswer answer) =>
+        answer.TargetLists.IsEmpty ? 0 : WireFormat.MessageSize(answer.TargetLists.Length) + 1;
+
+    private static void WriteLists(in PeerFetchAnswer answer, ref WireWriter writer)
+    {
+        if (!answer.TargetLists.IsEmpty)
+        {
+            writer.Length(TargetListsField, answer.TargetLists.Length);
+            answer.TargetLists.Span.CopyTo(writer.Take(answer.TargetLists.Length));
+        }
+    }
+
     private static int BodyBytes(in PeerFetchAnswer answer, int itemsBytes) =>
         PeerIds.Size(answer.Partition.Topic.Value)
         + WireFormat.FieldSize(answer.Partition.Index)
@@ -149,8 +171,8 @@ public static class PeerFetchAnswerCodec
         + WireFormat.FieldSize(answer.Leader.Value)
         + WireFormat.FieldSize(answer.AppendedMs)
         + (answer.Readmit ? FlagBytes : 0)
-        + (itemsBytes == 0 ? 0 : WireFormat.MessageSize(itemsBytes) + 1)
-        + TailBytes(itemsBytes);
+        + (itemsBytes == 0 ? 0 : WireFormat.MessageSize(itemsBytes) + 1 + FlagBytes)
+        + ListsBytes(answer);
 
     private struct Fields
     {
@@ -171,6 +193,7 @@ public static class PeerFetchAnswerCodec
         private int _leader;
         private bool _readmit;
         private long _appendedMs;
+        private ReadOnlySequence<byte> _targetLists;
 
         public readonly PeerFetchAnswer ToAnswer() => new(
             new PartitionId(new TopicId(_topic), _partition),
@@ -187,6 +210,7 @@ public static class PeerFetchAnswerCodec
             _readmit)
         {
             AppendedMs = _appendedMs,
+            TargetLists = _targetLists.IsEmpty ? default(ReadOnlyMemory<byte>) : _targetLists.ToArray(),
         };
 
         public bool TryRead(uint tag, ref WireReader reader) => tag switch
@@ -208,6 +232,7 @@ public static class PeerFetchAnswerCodec
             AppendedMsField << 3 => reader.TryReadInt64(out _appendedMs),
             ReadmitField << 3 => reader.TryReadBool(out _readmit),
             ItemsIntactField << 3 => reader.TryReadBool(out IsIntact),
+            (TargetListsField << 3) | BytesWire => reader.TryReadBytes(out _targetLists),
             _ => reader.TrySkip(tag),
         };
     }

@@ -13,7 +13,8 @@ public readonly record struct PeerFetch(
     long SeenRound,
     bool IsReadmitted,
     bool WantsItems,
-    Offset LogStart);
+    Offset LogStart,
+    long MadeFor = VoterLists.NoChange);
 
 /// <summary>
 /// The hand codec of <c>Fetch</c> frames: the same bytes as the generated one, without its objects. Pure and thread-safe.
@@ -33,6 +34,7 @@ public static class PeerFetchCodec
     private const int ReadmittedField = 11;
     private const int WantsItemsField = 12;
     private const int LogStartField = 13;
+    private const int MadeForField = 14;
     private const uint IdWire = WireFormat.LengthDelimited;
 
     /// <summary>Bytes of the whole frame.</summary>
@@ -56,6 +58,7 @@ public static class PeerFetchCodec
         writer.Field(ReadmittedField, fetch.IsReadmitted ? 1 : 0);
         writer.Field(WantsItemsField, fetch.WantsItems ? 1 : 0);
         writer.Field(LogStartField, fetch.LogStart.Value);
+        writer.Field(MadeForField, fetch.MadeFor + 1);
         Invariant.Require(writer.Written == destination.Length);
     }
 
@@ -87,7 +90,8 @@ public static class PeerFetchCodec
         + WireFormat.FieldSize(fetch.SeenRound)
         + WireFormat.FieldSize(fetch.IsReadmitted ? 1 : 0)
         + WireFormat.FieldSize(fetch.WantsItems ? 1 : 0)
-        + WireFormat.FieldSize(fetch.LogStart.Value);
+        + WireFormat.FieldSize(fetch.LogStart.Value)
+        + WireFormat.FieldSize(fetch.MadeFor + 1);
 
     private struct Fields
     {
@@ -104,6 +108,7 @@ public static class PeerFetchCodec
         private bool _isReadmitted;
         private bool _wantsItems;
         private long _logStart;
+        private long _madeFor;
 
         public readonly PeerFetch ToFetch() => new(
             new PartitionId(new TopicId(_topic), _partition),
@@ -115,7 +120,8 @@ public static class PeerFetchCodec
             _seenRound,
             _isReadmitted,
             _wantsItems,
-            new Offset(_logStart));
+            new Offset(_logStart),
+            unchecked(_madeFor - 1));
 
         public bool TryRead(uint tag, ref WireReader reader) => tag switch
         {
@@ -132,6 +138,7 @@ public static class PeerFetchCodec
             ReadmittedField << 3 => reader.TryReadBool(out _isReadmitted),
             WantsItemsField << 3 => reader.TryReadBool(out _wantsItems),
             LogStartField << 3 => reader.TryReadInt64(out _logStart),
+            MadeForField << 3 => reader.TryReadInt64(out _madeFor),
             _ => reader.TrySkip(tag),
         };
     }

@@ -64,6 +64,21 @@ public enum PeerFrameKind
 
     /// <summary>What the door of a node answers to that of another.</summary>
     DoorAnswered = 19,
+
+    /// <summary>What a node knows of its cluster, in a handshake.</summary>
+    Card = 20,
+
+    /// <summary>Who belongs to the cluster now.</summary>
+    Roster = 21,
+
+    /// <summary>A leader tells the controller outcomes.</summary>
+    VotersTold = 22,
+
+    /// <summary>Asks for the sizes and the moves of partitions.</summary>
+    LoadsAsked = 23,
+
+    /// <summary>The answer to it.</summary>
+    LoadsTold = 24,
 }
 
 /// <summary>
@@ -105,7 +120,7 @@ public static class PeerFrameCodec
         }
 
         uint field = tag >> 3;
-        if (field is 0 or > (uint)PeerFrameKind.DoorAnswered)
+        if (field is 0 or > (uint)PeerFrameKind.LoadsTold)
         {
             return false;
         }

@@ -69,6 +69,14 @@ public sealed class JoinTests
             GoOn.Wait(WaitMax);
         }
 
+        public void Follow(PeerList peers)
+        {
+        }
+
+        public void Visit(string address)
+        {
+        }
+
         public void Demand(ClusterFeature feature)
         {
         }

@@ -120,7 +120,8 @@ public sealed class DialerTests
         var settings = TestNode.Settings(nodes, 2);
         await using var impostor = await ImpostorAsync(nodes[1], async (stream, cancellationToken) =>
         {
-            await new PeerHandshake(settings, Two, () => null).AcceptAsync(stream, stream, null, cancellationToken);
+            await new PeerHandshake(settings, Two, () => null, () => [], new RecordingReceiver())
+                .AcceptAsync(stream, stream, null, () => { }, cancellationToken);
             await stream.WriteAsync(PeerSwitchboard.Accepted, WriteHint.Flush, cancellationToken);
             if (++links == 3)
             {

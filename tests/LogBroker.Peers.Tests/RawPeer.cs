@@ -55,8 +55,8 @@ internal sealed class RawPeer : IAsyncDisposable
             Secret = _secret,
             Reads = Reads,
         };
-        return await new PeerHandshake(settings, Self, () => cluster)
-            .DialAsync(_target.Self.Node, _call.RequestStream, _call.ResponseStream, _deadline.Token);
+        return await new PeerHandshake(settings, Self, () => cluster, () => [], new RecordingReceiver())
+            .DialAsync(_target.Self.Node, _call.RequestStream, _call.ResponseStream, () => { }, _deadline.Token);
     }
 
     public ValueTask SayAsync(PeerFrame frame) => _call.RequestStream.WriteAsync(frame, WriteHint.Flush, _deadline.Token);

@@ -48,7 +48,8 @@ public sealed record Roster(
         : null;
 
     /// <summary>What a node that is no member may know without a proof of who it is: whether it was removed.</summary>
-    public Roster ForStranger(NodeId node) => this with { FormedWith = [], Members = [], Removed = [.. Removed.Where(r => r.Node == node)] };
+    public Roster ForStranger(NodeId node) =>
+        this with { FormedWith = [], Members = [], Removed = [.. Removed.Where(r => r.Node == node)] };
 
     /// <summary>True when both name the same nodes at the same addresses.</summary>
     public bool HasSameNodes(Roster other) =>

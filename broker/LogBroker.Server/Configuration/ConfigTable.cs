@@ -51,8 +51,8 @@ internal static class ConfigTable
     { ShortFlag = "--http" };
 
     public static readonly ConfigKey ListenPeer = new("Listen:Peer", ConfigType.Endpoint, "",
-        "Where the other nodes of the cluster are accepted (HTTP/2). Empty: the address of this node in Cluster:Peers. Without "
-        + "a certificate or Cluster:PeerSecretFile it must be loopback.")
+        "Where the other nodes of the cluster are accepted (HTTP/2). Empty: the address of this node in Cluster:Peers, or the one "
+        + "with which it was added. Without a certificate or Cluster:PeerSecretFile it must be loopback.")
     { AllowsEmpty = true, ShortFlag = "--peer" };
 
     public static readonly ConfigKey ListenInsecure = new("Listen:Insecure", ConfigType.Flag, "false",
@@ -61,8 +61,10 @@ internal static class ConfigTable
     { ShortFlag = "--insecure" };
 
     public static readonly ConfigKey ClusterPeers = new("Cluster:Peers", ConfigType.Text, "",
-        "All nodes of the cluster, this one included: ID@HOST:PEERPORT, separated by commas; the default port is 7071. Use the same "
-        + "list on every node. At most 9, and an odd number: one more survives no further failure. Empty: a single node.")
+        "The nodes that form the cluster, this one included: ID@HOST:PEERPORT, separated by commas; the default port is 7071. Use the same "
+        + "list on every node. At most 9, and an odd number: one more survives no further failure. After the forming the list may stay or "
+        + "follow the changes of nodes: it adds and removes nobody, and its addresses win over those that the cluster has. Empty: a "
+        + "single node, or one with Cluster:Join.")
     { AllowsEmpty = true, Max = 2048, ShortFlag = "--cluster", HelpName = "ID@HOST:PEERPORT,…" };
 
     public static readonly ConfigKey ClusterPeerSecretFile = new("Cluster:PeerSecretFile", ConfigType.Path, "",
@@ -277,7 +279,7 @@ internal static class ConfigTable
     [
         NodeId, NodeRack, NodeHost, NodeAdvertisedGrpc, NodeAdvertisedKafka, NodeStopTimeout,
         ListenGrpc, ListenKafka, ListenHttp, ListenPeer, ListenInsecure,
-        ClusterPeers, ClusterPeerSecretFile, SecurityKeys.PeerTls,
+        ClusterPeers, ClusterKeys.Join, ClusterPeerSecretFile, SecurityKeys.PeerTls, ClusterKeys.MetadataVoters, ClusterKeys.AutoBalance,
         .. SecurityKeys.Sections,
         ConsoleKeys.Enabled, ConsoleKeys.AllowedHosts,
         DataDirectory, Disk, SegmentBytes, SegmentAge, IndexIntervalBytes, DiskHeadroom, DiskLowWatermark, FailureBackoff,

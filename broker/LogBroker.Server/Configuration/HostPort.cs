@@ -48,6 +48,10 @@ internal readonly record struct HostPort(string Host, int Port)
     /// <summary>The host of a valid HOST:PORT.</summary>
     public static string HostOf(string text) => TryParse(text, out HostPort at) ? at.Host : "";
 
+    /// <summary>True for a valid HOST:PORT that names this machine's loopback and nothing else.</summary>
+    public static bool IsLoopback(string text) =>
+        TryParse(text, out HostPort at) && at.Resolve() is { Count: > 0 } resolved && resolved.All(e => IPAddress.IsLoopback(e.Address));
+
     /// <summary>The addresses to listen on; names are asked of the system's resolver. Empty when the name is unknown.</summary>
     public IReadOnlyList<IPEndPoint> Resolve()
     {

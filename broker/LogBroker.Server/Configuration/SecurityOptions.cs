@@ -105,7 +105,7 @@ internal sealed record SecurityOptions
             FileOf(SecurityKeys.TlsKey, PemFiles.KeyName),
             hasAuthority ? authority : "")
         {
-            Node = cluster is null ? null : (self, HostPort.HostOf(cluster.Nodes.Single(node => node.Node == self).PeerAddress)),
+            Node = cluster is null ? null : (self, cluster.OwnAddress is { } own ? HostPort.HostOf(own) : null),
             ClientHosts = encryptsClients ? [.. hosts.Where(host => Uri.CheckHostName(host) != UriHostNameType.Unknown)] : [],
         };
     }

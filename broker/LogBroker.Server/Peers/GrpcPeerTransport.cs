@@ -9,54 +9,98 @@ namespace LogBroker.Server;
 /// <summary>
 /// Peers over gRPC on a port of their own. Each node dials each other node; on the stream that a node dialed it says everything but
 /// answers, and its answers go down the stream on which they were asked for. What cannot go at once is dropped.
-/// Life: <see cref="ListenAsync"/> binds the port, and refuses everybody; <see cref="Start"/> begins to accept and to dial;
+/// Life: <see cref="ListenAsync"/> binds the port, and refuses everybody; <see cref="Start"/> begins to accept and to dial.
+/// A node dials only while it listens, for a port that refuses connections is taken for a process that has ended.
 /// <see cref="DisposeAsync"/> cuts everything, and nothing is called afterwards. Failure policy: no failure of a peer or of the network
 /// is more than the end of a link. Thread-safe.
 /// </summary>
 internal sealed class GrpcPeerTransport : IPeerTransport
 {
-    private static readonly TimeSpan StopTime = TimeSpan.FromSeconds(1);
+    /// <summary>Each other node has one, and for a moment two.</summary>
+    private const int LinksMax = 1024;
 
     private readonly PeerTransportSettings _settings;
+    private readonly ILoggerFactory _loggers;
     private readonly ILogger _log;
     private readonly PeerFrameMarshaller _marshaller;
     private readonly PeerService _service;
-    private readonly GrpcServer _server;
+    private readonly PeerPort _port;
     private readonly CancellationTokenSource _stop = new();
+
+    // Guarded by the lock: nothing begins once the transport stops.
+    private readonly Lock _lock = new();
+    private readonly List<Task> _running = [];
+    private IReadOnlyList<ClusterNode> _peers;
+    private PeerDialer? _dialer;
+    private PeerVisits? _visits;
+    private bool _isStopped;
     private volatile PeerSwitchboard? _board;
-    private Task _dialing = Task.CompletedTask;
 
     /// <summary>Prepares a transport; nothing listens yet.</summary>
     public GrpcPeerTransport(PeerTransportSettings settings, ILoggerFactory loggers)
     {
         _settings = settings;
+        _loggers = loggers;
         _log = loggers.CreateLogger("LogBroker.Peers");
+        _peers = [.. settings.Nodes.Where(n => n.Node != settings.Self)];
         _marshaller = new PeerFrameMarshaller { ItemsUnreadable = SayUnreadable };
         _service = new PeerService(settings, _marshaller, _log);
-        var services = new GrpcServices();
-        _service.AddTo(services);
-        _server = new GrpcServer(ServerOptions(settings), services, loggers);
+        _port = new PeerPort(settings, ServerAt, _log);
     }
 
-    /// <summary>Where peers are accepted; empty before <see cref="ListenAsync"/>.</summary>
-    public IReadOnlyList<IPEndPoint> BoundEndPoints => _server.BoundEndPoints;
+    /// <summary>Where peers are accepted; empty while they are not.</summary>
+    public IReadOnlyList<IPEndPoint> BoundEndPoints => _port.BoundEndPoints;
 
-    /// <summary>Binds the port. Peers that come before <see cref="Start"/> are told to come again.</summary>
+    /// <summary>Binds the port, where one is configured. Peers that come before <see cref="Start"/> are told to come again.</summary>
     /// <exception cref="IOException">The address cannot be bound.</exception>
-    public Task ListenAsync(CancellationToken cancellationToken = default) => _server.StartAsync(cancellationToken);
+    public Task ListenAsync(CancellationToken cancellationToken = default) => _port.ListenAsync(cancellationToken);
 
     /// <inheritdoc/>
     public void Start(PeerIdentity self, ClusterId? cluster, IPeerReceiver receiver)
     {
-        Invariant.Require(_board is null && self.Node == _settings.Self);
-        PeerNode[] nodes = [.. _settings.Nodes.Where(n => n.Node != self.Node).Select(n => new PeerNode(n, _settings))];
-        var board = new PeerSwitchboard(_settings, nodes, self, cluster, receiver, _log, _stop.Token);
-        _board = board;
-        PeerLog.Started(
-            _log, string.Join(", ", BoundEndPoints), string.Join(", ", nodes.Select(n => $"node {n.Node} at {n.Address}")));
-        _service.Open(board);
-        var method = PeerMethods.Link(_marshaller);
-        _dialing = Task.WhenAll(nodes.Select(n => Task.Run(() => new PeerClient(n, board, method, _settings, _log).RunAsync(_stop.Token))));
+        lock (_lock)
+        {
+            Invariant.Require(_board is null && self.Node == _settings.Self);
+            var board = new PeerSwitchboard(_settings, self, cluster, receiver, _log, _stop.Token);
+            _board = board;
+            _dialer = new PeerDialer(_settings, board.Handshake, PeerMethods.Link(_marshaller));
+            _visits = new PeerVisits(_dialer, _settings, _log);
+            if (BoundEndPoints.Count > 0)
+            {
+                string peers = string.Join(", ", _peers.Select(n => $"node {n.Node} at {n.PeerAddress}").DefaultIfEmpty("nobody"));
+                PeerLog.Started(_log, string.Join(", ", BoundEndPoints), peers);
+            }
+
+            Run(() => _port.RunAsync(_stop.Token));
+            DialNewPeers(board);
+            _service.Open(board);
+        }
+    }
+
+    /// <inheritdoc/>
+    public void Follow(PeerList peers)
+    {
+        lock (_lock)
+        {
+            _peers = peers.Others;
+            _port.MoveTo(peers.OwnAddress);
+            if (_board is { } board && !_isStopped)
+            {
+                DialNewPeers(board);
+            }
+        }
+    }
+
+    /// <inheritdoc/>
+    public void Visit(string address)
+    {
+        lock (_lock)
+        {
+            if (_visits is { } visits && visits.TryBegin(address))
+            {
+                Run(() => visits.RunAsync(address, _stop.Token));
+            }
+        }
     }
 
     /// <inheritdoc/>
@@ -85,20 +129,57 @@ internal sealed class GrpcPeerTransport : IPeerTransport
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
+        Task[] running;
+        lock (_lock)
+        {
+            _isStopped = true;
+            running = [.. _running];
+        }
+
         await _stop.CancelAsync();
         foreach (var node in _board?.Nodes ?? [])
         {
-            node.Stop();
+            node.Stop(PeerRefusals.NotReady("the node is stopping"));
         }
 
-        await _dialing;
+        await Task.WhenAll(running);
         // All links are cut: their calls end by themselves.
-        await _server.StopAsync(StopTime);
+        await _port.StopAsync();
     }
 
-    private GrpcServerOptions ServerOptions(PeerTransportSettings settings) => new()
+    private void DialNewPeers(PeerSwitchboard board)
     {
-        EndPoints = settings.EndPoints,
+        foreach (var node in board.Follow(_peers))
+        {
+            var client = new PeerClient(node, board, _dialer!, _settings, _log);
+            Run(async () =>
+            {
+                using var stop = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token, node.Stopped);
+                await _port.Listening.WaitAsync(stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await client.RunAsync(stop.Token);
+            });
+        }
+    }
+
+    private void Run(Func<Task> work)
+    {
+        _running.RemoveAll(task => task.IsCompletedSuccessfully);
+        if (!_isStopped)
+        {
+            _running.Add(Task.Run(work));
+        }
+    }
+
+    private GrpcServer ServerAt(IReadOnlyList<IPEndPoint> endPoints)
+    {
+        var services = new GrpcServices();
+        _service.AddTo(services);
+        return new GrpcServer(ServerOptions(_settings, endPoints), services, _loggers);
+    }
+
+    private GrpcServerOptions ServerOptions(PeerTransportSettings settings, IReadOnlyList<IPEndPoint> endPoints) => new()
+    {
+        EndPoints = endPoints,
         Guard = settings.Tls is not { } tls ? null : new TlsPort(Door.Peer, tls.Certificates, settings.HandshakeTime, _log)
         {
             AsksForCertificate = true,
@@ -106,8 +187,8 @@ internal sealed class GrpcPeerTransport : IPeerTransport
         }.AddTo,
         ReceiveBytesMax = settings.RequestBytesMax,
         SendBytesMax = settings.AnswerBytesMax,
-        CallsMax = 256,
-        ConnectionsMax = 256,
+        CallsMax = LinksMax,
+        ConnectionsMax = LinksMax,
         Descriptors = DescriptorBudget.Preferred,
         StreamsPerConnectionMax = 4,
         HandshakeTimeout = settings.HandshakeTime,

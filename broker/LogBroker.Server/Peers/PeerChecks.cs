@@ -2,14 +2,23 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Server;
 
-/// <summary>Numbers that a peer sent, as the types of the broker; a number that no such thing can have is nonsense. Pure.</summary>
+/// <summary>Values that a peer sent, as the types of the broker; a value that no such thing can have is nonsense. Pure.</summary>
 internal static class PeerChecks
 {
+    /// <summary>The longest text in a message.</summary>
+    public const int TextCharsMax = 512;
+
     /// <summary>An epoch, also that of an empty log.</summary>
     public static Epoch Epoch(int epoch) => epoch >= 0 ? new Epoch(epoch) : throw PeerNonsense.Because($"epoch {epoch}");
 
     /// <summary>A node, or none.</summary>
     public static NodeId Node(int node) => node >= 0 ? new NodeId(node) : throw PeerNonsense.Because($"node {node}");
+
+    /// <summary>A node, not none.</summary>
+    public static NodeId SomeNode(int node) => node > 0 ? new NodeId(node) : throw PeerNonsense.Because($"node {node}");
+
+    /// <summary>The change number of a wish, or that of the forming.</summary>
+    public static long Change(long change) => change >= VoterLists.NoChange ? change : throw PeerNonsense.Because($"change {change}");
 
     /// <summary>A position.</summary>
     public static LogPosition Position(int epoch, long offset) => Position(new LogPosition(new Epoch(epoch), new Offset(offset)));
@@ -30,4 +39,14 @@ internal static class PeerChecks
 
     /// <summary>A number that cannot be negative.</summary>
     public static long Count(long count, string field) => count >= 0 ? count : throw PeerNonsense.Because($"{field} {count}");
+
+    /// <summary>Entries that are not too many.</summary>
+    public static IReadOnlyCollection<T> AtMost<T>(IReadOnlyCollection<T> items, string field, int max) => items.Count <= max
+        ? items
+        : throw PeerNonsense.Because($"{field} of {items.Count} > {max} entries");
+
+    /// <summary>A text of at most <see cref="TextCharsMax"/> characters.</summary>
+    public static string Text(string text, string field) => text.Length <= TextCharsMax
+        ? text
+        : throw PeerNonsense.Because($"{field} of {text.Length} > {TextCharsMax} characters");
 }

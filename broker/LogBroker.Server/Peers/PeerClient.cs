@@ -1,4 +1,3 @@
-using System.Net.Sockets;
 using System.Security.Authentication;
 using LogBroker.Rpc;
 using Microsoft.Extensions.Logging;
@@ -6,12 +5,11 @@ using Microsoft.Extensions.Logging;
 namespace LogBroker.Server;
 
 /// <summary>
-/// Dials one peer for as long as the transport lives: a link, and after its loss the next, at once at first and then with longer and
-/// longer waits, which end when the peer dials this node. Failure policy: nothing ends the loop but the transport's stop. One flow, no
-/// state for other threads.
+/// Dials one peer for as long as it is one: a link, and after its loss the next, at once at first and then with longer and
+/// longer waits, which end when the peer dials this node. Failure policy: nothing ends the loop but its token. One flow, no state for
+/// other threads.
 /// </summary>
-internal sealed class PeerClient(
-    PeerNode node, PeerSwitchboard board, Method<PeerFrame, PeerFrame> method, PeerTransportSettings settings, ILogger log)
+internal sealed class PeerClient(PeerNode node, PeerSwitchboard board, PeerDialer dialer, PeerTransportSettings settings, ILogger log)
 {
     private TimeSpan _backoff = TimeSpan.Zero;
 
@@ -52,26 +50,25 @@ internal sealed class PeerClient(
         }
 
         var doubled = _backoff * 2;
-        _backoff = doubled < settings.BackoffMin ? settings.BackoffMin : doubled < settings.BackoffMax ? doubled : settings.BackoffMax;
+        var longest = board.IsChangeable ? settings.BackoffMaxChangeable : settings.BackoffMax;
+        _backoff = doubled < settings.BackoffMin ? settings.BackoffMin : doubled < longest ? doubled : longest;
     }
 
     /// <summary>One attempt, and the life of the link when it succeeds.</summary>
     private async Task LinkAsync(CancellationToken stop)
     {
-        // A channel of its own: a lost link leaves no connection behind that the next one would be put on.
-        await using var channel = GrpcChannel.ForAddress((settings.DialsWithTls ? "https://" : "http://") + node.Address, new()
+        string address = node.Address;
+        if (address.Length == 0 || !MayDial(address))
         {
-            Tls = settings.DialsWithTls ? () => settings.Tls!.OptionsFor(node.Node, node.Address) : null,
-            ConnectTimeout = settings.DialsWithTls ? settings.HandshakeTime : settings.ConnectTime,
-            KeepAlivePingDelay = settings.PingDelay,
-            KeepAlivePingTimeout = settings.PingTimeout,
-            ReceiveBytesMax = settings.AnswerBytesMax,
-        });
-        using var call = channel.Duplex(method, new CallOptions(cancellationToken: stop));
+            return;
+        }
+
+        await using var channel = dialer.ChannelTo(node.Node, address);
+        using var call = dialer.Call(channel, stop);
         PeerLink link;
         try
         {
-            link = await HandshakeAsync(call, stop);
+            link = board.Up(node, LinkSide.Dialed, await dialer.HandshakeAsync(node.Node, call, stop));
         }
         catch (Exception e) when (e is RpcException or OperationCanceledException && !stop.IsCancellationRequested)
         {
@@ -95,14 +92,15 @@ internal sealed class PeerClient(
         await board.LostAsync(node, link, end);
     }
 
-    private async Task<PeerLink> HandshakeAsync(AsyncDuplexStreamingCall<PeerFrame, PeerFrame> call, CancellationToken stop)
+    private bool MayDial(string address)
     {
-        using var time = new CancellationTokenSource(settings.HandshakeTime, settings.Time);
-        using var both = CancellationTokenSource.CreateLinkedTokenSource(time.Token, stop);
-        call.ReceiveBytesMax = settings.HandshakeFrameBytesMax;
-        var facts = await board.Handshake.DialAsync(node.Node, call.RequestStream, call.ResponseStream, both.Token);
-        call.ReceiveBytesMax = settings.AnswerBytesMax;
-        return board.Up(node, LinkSide.Dialed, facts);
+        string? refusal = dialer.RefusalOf(address);
+        if (refusal is not null && node.Refused.TryTake(out long more))
+        {
+            PeerLog.DialRefused(log, node.Node.Value, address, refusal, more);
+        }
+
+        return refusal is null;
     }
 
     private void SayUp()
@@ -141,24 +139,11 @@ internal sealed class PeerClient(
         else if (_unreachableAt is null)
         {
             _unreachableAt = settings.Time.GetTimestamp();
-            PeerLog.Unreachable(log, node.Node.Value, node.Address, PeerLog.Plain(WhyUnreachable(e)));
+            PeerLog.Unreachable(log, node.Node.Value, node.Address, PeerLog.Plain(dialer.WhyUnreachable(e)));
         }
         else
         {
-            PeerLog.StillUnreachable(log, node.Node.Value, node.Address, PeerLog.Plain(WhyUnreachable(e)));
+            PeerLog.StillUnreachable(log, node.Node.Value, node.Address, PeerLog.Plain(dialer.WhyUnreachable(e)));
         }
-    }
-
-    private string WhyUnreachable(Exception e)
-    {
-        for (Exception? cause = e; cause is not null; cause = cause.InnerException)
-        {
-            if (cause is SocketException socket)
-            {
-                return socket.Message;
-            }
-        }
-
-        return e is OperationCanceledException ? $"no handshake within {settings.HandshakeTime.TotalSeconds} s" : e.Message;
     }
 }

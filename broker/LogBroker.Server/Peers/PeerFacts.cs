@@ -24,6 +24,9 @@ internal sealed record PeerFacts(int FormatVersion, ClusterId? Cluster, PeerIden
     /// <summary>Names of the features that it reads; not a part of the proof, which version 0.1.0 makes, too.</summary>
     public IReadOnlyCollection<string> Reads { get; init; } = [];
 
+    /// <summary>True for a dialer that expects no node: it wants a handshake, and no link.</summary>
+    public bool IsVisitor { get; init; }
+
     /// <summary>What this node says, with a new nonce.</summary>
     public static PeerFacts Of(PeerIdentity self, ClusterId? cluster) =>
         new(CurrentFormatVersion, cluster, self, RandomNumberGenerator.GetBytes(NonceBytes));
@@ -35,6 +38,7 @@ internal sealed record PeerFacts(int FormatVersion, ClusterId? Cluster, PeerIden
         IdentityOf(hello.NodeId, hello.DirectoryId, hello.BootId), CheckNonce(hello.Nonce.Memory))
     {
         Reads = hello.Reads,
+        IsVisitor = hello.DialedNodeId == 0,
     };
 
     /// <summary>What one that was dialed said.</summary>

@@ -21,9 +21,6 @@ internal sealed record PeerFrame(PeerFrameKind Kind, PeerMessage? Message, IMess
     public bool IsAnswer =>
         Kind is PeerFrameKind.FetchAnswer or PeerFrameKind.DoorAnswered || Message is PartitionMessage { Message: VoteResult };
 
-    /// <summary>True for messages that belong to a handshake and to nothing else.</summary>
-    public bool IsHandshake => Kind is >= PeerFrameKind.Hello and <= PeerFrameKind.Accepted;
-
     /// <summary>A message to send.</summary>
     public static PeerFrame Of(PeerMessage message) => message switch
     {

@@ -72,6 +72,7 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
             PeerFrameKind.Hello => new PeerFrame(kind, null, Parse(Wire.Hello.Parser, member)),
             PeerFrameKind.Challenge => new PeerFrame(kind, null, Parse(Wire.Challenge.Parser, member)),
             PeerFrameKind.Proof => new PeerFrame(kind, null, Parse(Wire.Proof.Parser, member)),
+            PeerFrameKind.Card => new PeerFrame(kind, null, Parse(Wire.Card.Parser, member)),
             PeerFrameKind.Accepted => new PeerFrame(kind, null, Parse(Wire.Accepted.Parser, member)),
             PeerFrameKind.ClusterJoined => new PeerFrame(kind, null, Parse(Wire.ClusterJoined.Parser, member)),
             PeerFrameKind.Replica => Rare(kind, Parse(Wire.Replica.Parser, member)),
@@ -84,6 +85,10 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
             PeerFrameKind.FeatureAsked => Rare(kind, Parse(Wire.FeatureAsked.Parser, member)),
             PeerFrameKind.DoorAnswered => Rare(kind, Parse(Wire.DoorAnswered.Parser, member)),
             PeerFrameKind.ClusterOffered => Rare(kind, Parse(Wire.ClusterOffered.Parser, member)),
+            PeerFrameKind.Roster => Rare(kind, Parse(Wire.Roster.Parser, member)),
+            PeerFrameKind.VotersTold => Rare(kind, Parse(Wire.VotersTold.Parser, member)),
+            PeerFrameKind.LoadsAsked => Rare(kind, Parse(Wire.LoadsAsked.Parser, member)),
+            PeerFrameKind.LoadsTold => Rare(kind, Parse(Wire.LoadsTold.Parser, member)),
             _ => Rare(kind, Parse(Wire.Registration.Parser, member)),
         };
     }
@@ -164,8 +169,9 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
 
     private static void WriteAnswerTail(PeerFrame frame, bool isIntact, IBufferWriter<byte> output)
     {
-        int bytes = PeerFetchAnswerCodec.TailBytes(frame.ItemsBytes);
-        PeerFetchAnswerCodec.WriteTail(isIntact, output.GetSpan(bytes)[..bytes]);
+        var answer = AnswerOf(frame);
+        int bytes = PeerFetchAnswerCodec.TailBytes(answer, frame.ItemsBytes);
+        PeerFetchAnswerCodec.WriteTail(answer, isIntact, output.GetSpan(bytes)[..bytes]);
         output.Advance(bytes);
     }
 
@@ -190,7 +196,7 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
         var fetch = (FetchRequest)message.Message;
         return new PeerFetch(
             message.Partition, message.Directory, fetch.Epoch, fetch.Appended, fetch.Durable, fetch.HighWatermark, fetch.SeenRound,
-            fetch.IsReadmitted, fetch.WantsItems, fetch.LogStart);
+            fetch.IsReadmitted, fetch.WantsItems, fetch.LogStart, fetch.MadeFor);
     }
 
     private static PeerFetchAnswer AnswerOf(PeerFrame frame)
@@ -202,7 +208,20 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
             result.RequesterDirectory, result.Target, result.Round, result.HighWatermark, result.LogStart, result.Leader, result.Readmit)
         {
             AppendedMs = message.AppendedMs,
+            TargetLists = BytesOf(result.TargetLists),
         };
+    }
+
+    private static byte[]? BytesOf(VoterLists? lists)
+    {
+        if (lists is null)
+        {
+            return null;
+        }
+
+        var bytes = new byte[lists.Length];
+        lists.WriteTo(bytes);
+        return bytes;
     }
 
     private static PeerHeartbeat HeartbeatOf(PeerFrame frame)
@@ -236,7 +255,10 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
             PeerChecks.Count(fetch.SeenRound, "seen_round"),
             fetch.IsReadmitted,
             fetch.WantsItems,
-            PeerChecks.Offset(fetch.LogStart)));
+            PeerChecks.Offset(fetch.LogStart))
+        {
+            MadeFor = PeerChecks.Change(fetch.MadeFor),
+        });
     }
 
     private static PartitionMessage? ReadAnswer(in ReadOnlySequence<byte> body)
@@ -252,6 +274,11 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
             throw PeerNonsense.Because($"a FetchAnswer of outcome {answer.Outcome} with {items.Length} bytes of items");
         }
 
+        if (!VoterLists.TryReadOptional(answer.TargetLists.Span, out var lists))
+        {
+            throw PeerNonsense.Because($"target_lists of {answer.TargetLists.Length} bytes that are no lists of voters");
+        }
+
         var message = new PartitionMessage(PeerChecks.Partition(answer.Partition), answer.Directory, new FetchResult(
             PeerChecks.Epoch(answer.Epoch.Value),
             (FetchOutcome)answer.Outcome,
@@ -262,7 +289,10 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
             PeerChecks.Offset(answer.HighWatermark),
             PeerChecks.Offset(answer.LogStart),
             answer.Readmit,
-            PeerChecks.Node(answer.Leader.Value)));
+            PeerChecks.Node(answer.Leader.Value))
+        {
+            TargetLists = lists,
+        });
         if (items.IsEmpty)
         {
             return message;

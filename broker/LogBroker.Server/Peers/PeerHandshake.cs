@@ -8,20 +8,30 @@ using Wire = LogBroker.Protocol.Peer.V1;
 namespace LogBroker.Server;
 
 /// <summary>
-/// The first four frames of a stream: Hello, Challenge, Proof, Accepted. Both ends say who they are and, when there is a secret, prove
-/// that they know it; nothing of the other end goes further before. Whatever is wrong ends the stream with a status of
-/// <see cref="PeerRefusals"/>. No state of its own; thread-safe.
+/// The first frames of a stream: Hello, Challenge, Proof, a Card of each end, Accepted. Both ends say who they are and, when there is a
+/// secret, prove that they know it; nothing of the other end goes further before. Then each shows what it knows of the cluster, and the
+/// receiver says whether the other belongs to it. Whatever is wrong ends the stream with a status of <see cref="PeerRefusals"/>.
+/// No state of its own; thread-safe.
 /// </summary>
-internal sealed class PeerHandshake(PeerTransportSettings settings, PeerIdentity self, Func<ClusterId?> cluster)
+internal sealed class PeerHandshake(
+    PeerTransportSettings settings,
+    PeerIdentity self,
+    Func<ClusterId?> cluster,
+    Func<IReadOnlyCollection<PeerNode>> peers,
+    IPeerReceiver receiver)
 {
-    /// <summary>The end that was dialed: takes Hello, gives Challenge, takes Proof. The caller says Accepted.</summary>
+    /// <summary>The end that was dialed: takes Hello, gives Challenge, takes Proof, trades cards. The caller says Accepted.</summary>
     /// <returns>The dialer, proven by its certificate where the connection has TLS.</returns>
     public async ValueTask<PeerFacts> AcceptAsync(
-        IAsyncStreamReader<PeerFrame> requests, IAsyncStreamWriter<PeerFrame> responses, TlsPeer? tls, CancellationToken cancellationToken)
+        IAsyncStreamReader<PeerFrame> requests,
+        IAsyncStreamWriter<PeerFrame> responses,
+        TlsPeer? tls,
+        Action allowCards,
+        CancellationToken cancellationToken)
     {
         var hello = await NextAsync<Wire.Hello>(requests, cancellationToken);
         var claimed = new NodeId(hello.NodeId);
-        string address = settings.Nodes.FirstOrDefault(n => n.Node == claimed).PeerAddress ?? "";
+        string? address = NodeOf(claimed) is { Address.Length: > 0 } known ? known.Address : null;
         if (tls is not null && PeerTls.ProblemOf(tls, claimed, address) is { } problem)
         {
             throw PeerRefusals.Unproven(problem);
@@ -45,15 +55,37 @@ internal sealed class PeerHandshake(PeerTransportSettings settings, PeerIdentity
         await responses.WriteAsync(new PeerFrame(PeerFrameKind.Challenge, null, challenge), WriteHint.Flush, cancellationToken);
         var proof = await NextAsync<Wire.Proof>(requests, cancellationToken);
         Demand(proof.Mac, MacOf(secret, PeerFacts.DialerRole, there, here, expected), there.Identity.Node);
-        return there;
+
+        // A certificate that names only a host proves no node whose address is not known here.
+        bool isProven = address is not null || tls?.Certificate is not { } certificate || CertificateChecks.NodeOf(certificate) is not null;
+        var card = PeerCard.Blank;
+        if (TradesCards(there.Reads))
+        {
+            CheckVisitor(there);
+            allowCards();
+            var own = isProven ? receiver.Card : new PeerCard("", receiver.Card.Roster?.ForStranger(claimed));
+            await WriteAsync(responses, own, cancellationToken);
+            card = RosterTranslation.ToCard(await NextAsync<Wire.Card>(requests, cancellationToken), there.Cluster);
+        }
+
+        if (receiver.Meet(there.Identity, isProven ? card : PeerCard.Blank) is { } refusal)
+        {
+            throw PeerRefusals.NoMember(refusal);
+        }
+
+        return isProven ? there : throw PeerRefusals.Unproven(
+            $"node {self.Node} does not know the address of node {claimed} yet, and its certificate names only a host");
     }
 
-    /// <summary>The end that dials: says Hello, takes Challenge, says Proof, takes Accepted.</summary>
+    /// <summary>
+    /// The end that dials: says Hello, takes Challenge, says Proof, trades cards, takes Accepted. Who expects no node makes a visit.
+    /// </summary>
     /// <returns>The proven other end.</returns>
     public async ValueTask<PeerFacts> DialAsync(
         NodeId expected,
         IAsyncStreamWriter<PeerFrame> requests,
         IAsyncStreamReader<PeerFrame> responses,
+        Action allowCards,
         CancellationToken cancellationToken)
     {
         var here = PeerFacts.Of(self, cluster());
@@ -77,18 +109,36 @@ internal sealed class PeerHandshake(PeerTransportSettings settings, PeerIdentity
         }
 
         var there = PeerFacts.Of(challenge);
-        if (there.Identity.Node != expected)
+        if (expected != NodeId.None && there.Identity.Node != expected)
         {
             throw PeerRefusals.OtherNode(expected, there.Identity.Node);
         }
 
         CheckCluster(there, here);
-        Demand(challenge.Mac, MacOf(secret, PeerFacts.DialedRole, here, there, expected), expected);
+        Demand(challenge.Mac, MacOf(secret, PeerFacts.DialedRole, here, there, expected), there.Identity.Node);
+        allowCards();
         var proof = new Wire.Proof { Mac = MacOf(secret, PeerFacts.DialerRole, here, there, expected) };
         await requests.WriteAsync(new PeerFrame(PeerFrameKind.Proof, null, proof), WriteHint.Flush, cancellationToken);
+        bool tradesCards = TradesCards(there.Reads);
+        var card = tradesCards
+            ? RosterTranslation.ToCard(await NextAsync<Wire.Card>(responses, cancellationToken), there.Cluster)
+            : PeerCard.Blank;
+        string? refusal = receiver.Meet(there.Identity, card);
+        if (tradesCards)
+        {
+            // Also to one that is refused: that is how a removed node learns it.
+            await WriteAsync(requests, receiver.Card, cancellationToken);
+        }
+
         await NextAsync<Wire.Accepted>(responses, cancellationToken);
-        return there;
+        return refusal is null ? there : throw PeerRefusals.NoMember(refusal);
     }
+
+    /// <summary>The refusal of a node that is no peer.</summary>
+    public RpcException Unknown(NodeId node) => PeerRefusals.Unknown(node, self.Node, peers().Select(n => n.Node).Append(self.Node));
+
+    private static ValueTask WriteAsync(IAsyncStreamWriter<PeerFrame> frames, PeerCard card, CancellationToken cancellationToken) =>
+        frames.WriteAsync(new PeerFrame(PeerFrameKind.Card, null, RosterTranslation.ToWire(card)), WriteHint.Flush, cancellationToken);
 
     private static async ValueTask<T> NextAsync<T>(IAsyncStreamReader<PeerFrame> frames, CancellationToken cancellationToken)
         where T : class, IMessage
@@ -118,7 +168,7 @@ internal sealed class PeerHandshake(PeerTransportSettings settings, PeerIdentity
         }
 
         var there = PeerFacts.Of(hello);
-        if (hello.DialedNodeId != self.Node.Value)
+        if (hello.DialedNodeId != self.Node.Value && !(there.IsVisitor && TradesCards(there.Reads)))
         {
             throw PeerRefusals.OtherNode(new NodeId(hello.DialedNodeId), self.Node);
         }
@@ -129,13 +179,23 @@ internal sealed class PeerHandshake(PeerTransportSettings settings, PeerIdentity
             throw PeerRefusals.Duplicate(self.Node, self.Directory, there.Identity.Directory);
         }
 
-        if (settings.Nodes.All(n => n.Node != there.Identity.Node))
-        {
-            throw PeerRefusals.Unknown(there.Identity.Node, self.Node, settings.Nodes);
-        }
-
-        return there;
+        // One that has a card may bring the news that it belongs here.
+        return TradesCards(there.Reads) || NodeOf(there.Identity.Node) is not null ? there : throw Unknown(there.Identity.Node);
     }
+
+    /// <summary>An empty directory must not join under the id of a node that lives.</summary>
+    private void CheckVisitor(PeerFacts there)
+    {
+        if (there.IsVisitor && NodeOf(there.Identity.Node)?.OtherDirectory(there.Identity.Directory) is { } other)
+        {
+            throw PeerRefusals.Duplicate(there.Identity.Node, other, there.Identity.Directory);
+        }
+    }
+
+    private PeerNode? NodeOf(NodeId node) => peers().FirstOrDefault(n => n.Node == node);
+
+    private bool TradesCards(IReadOnlyCollection<string> reads) =>
+        settings.Reads.Contains(ClusterFeature.Membership) && reads.Contains(ClusterFeatureName.Of(ClusterFeature.Membership));
 
     private void CheckCluster(PeerFacts there, PeerFacts here)
     {

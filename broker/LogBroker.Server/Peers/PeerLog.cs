@@ -23,6 +23,18 @@ internal static partial class PeerLog
     [LoggerMessage(1050, LogLevel.Information, "Accepting peers on {Address}; dialing {Peers}")]
     public static partial void Started(ILogger logger, string address, string peers);
 
+    [LoggerMessage(1064, LogLevel.Information, "Accepting peers on {Bound}, for the cluster knows this node as {Address}")]
+    public static partial void Listening(ILogger logger, string bound, string address);
+
+    [LoggerMessage(1065, LogLevel.Error,
+        "Peers cannot be accepted at {Address}, which the cluster has for this node: {Why}. It is tried again; or say with --peer where "
+            + "to listen, or correct the address with `logbroker cluster add-node`")]
+    public static partial void CannotListen(ILogger logger, string address, string why);
+
+    [LoggerMessage(1066, LogLevel.Warning,
+        "Asked {Address} for the cluster in vain: {Why} ({Suppressed} more attempts since the last such line)")]
+    public static partial void VisitFailed(ILogger logger, string address, string why, long suppressed);
+
     [LoggerMessage(1051, LogLevel.Information, "Link to node {Node} at {Address} is up")]
     public static partial void Dialed(ILogger logger, int node, string address);
 

@@ -1,5 +1,6 @@
 using LogBroker.Cluster;
 using LogBroker.Protocol;
+using LogBroker.Rpc;
 using LogBroker.Rpc.Server;
 
 namespace LogBroker.Server;
@@ -13,14 +14,23 @@ internal sealed class PeerNode(ClusterNode node, PeerTransportSettings settings)
     private readonly Lock _lock = new();
     private PeerLink? _dialed;
     private PeerLink? _accepted;
-    private bool _isStopped;
+    private readonly CancellationTokenSource _stopped = new();
+    private volatile string _address = node.PeerAddress;
+    private RpcException? _stoppedBecause;
     private TaskCompletionSource _nextAccepted = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <summary>The node.</summary>
     public NodeId Node => node.Node;
 
-    /// <summary>HOST:PORT where it is dialed.</summary>
-    public string Address => node.PeerAddress;
+    /// <summary>HOST:PORT where it is dialed; "" while that is not known. Links that are there stay when it changes.</summary>
+    public string Address
+    {
+        get => _address;
+        set => _address = value;
+    }
+
+    /// <summary>Fires when the node is no peer any more, or the transport stops.</summary>
+    public CancellationToken Stopped => _stopped.Token;
 
     /// <summary>Lines about refused attempts of either side.</summary>
     public PeriodicLine Refused { get; } = new(settings.LogPeriod, settings.Time);
@@ -51,6 +61,10 @@ internal sealed class PeerNode(ClusterNode node, PeerTransportSettings settings)
     /// <summary>The link of a direction, or null.</summary>
     public PeerLink? LinkOf(LinkSide side) => side is LinkSide.Dialed ? Volatile.Read(ref _dialed) : Volatile.Read(ref _accepted);
 
+    /// <summary>Another data directory than this one that has a live link as this node, or null.</summary>
+    public DirectoryId? OtherDirectory(DirectoryId directory) =>
+        Links.FirstOrDefault(live => live.IsOpen && live.Peer.Directory != directory)?.Peer.Directory;
+
     /// <summary>
     /// A link was made: it takes the place of an older one of its direction. Refused when a live link says that another data directory has
     /// this node id.
@@ -60,17 +74,14 @@ internal sealed class PeerNode(ClusterNode node, PeerTransportSettings settings)
     {
         lock (_lock)
         {
-            foreach (var live in Links)
+            if (OtherDirectory(link.Peer.Directory) is { } other)
             {
-                if (live.IsOpen && live.Peer.Directory != link.Peer.Directory)
-                {
-                    return live.Peer.Directory;
-                }
+                return other;
             }
 
-            if (_isStopped)
+            if (_stoppedBecause is not null)
             {
-                link.Cut(PeerRefusals.NotReady("the node is stopping"));
+                link.Cut(_stoppedBecause);
                 return null;
             }
 
@@ -109,19 +120,21 @@ internal sealed class PeerNode(ClusterNode node, PeerTransportSettings settings)
     }
 
     /// <summary>Cuts what is there and lets nothing up any more.</summary>
-    public void Stop()
+    public void Stop(RpcException because)
     {
         PeerLink[] links;
         lock (_lock)
         {
-            _isStopped = true;
+            _stoppedBecause ??= because;
             links = [.. Links];
         }
 
         foreach (var link in links)
         {
-            link.Cut(PeerRefusals.NotReady("the node is stopping"));
+            link.Cut(because);
         }
+
+        _ = _stopped.CancelAsync(); // not on this thread, which may be the broker's
     }
 
     private PeerLink? Set(LinkSide side, PeerLink? link) =>

@@ -1,4 +1,3 @@
-using LogBroker.Cluster;
 using LogBroker.Protocol;
 using LogBroker.Rpc;
 
@@ -19,9 +18,12 @@ internal static class PeerRefusals
     public static RpcException OtherNode(NodeId expected, NodeId actual) => Precondition(
         $"this is the address of node {actual}, not of node {expected}");
 
-    /// <summary>The node is not configured here.</summary>
-    public static RpcException Unknown(NodeId node, NodeId self, IEnumerable<ClusterNode> known) => Precondition(
-        $"node {node} is not in the list of node {self}, which has {string.Join(", ", known.Select(n => n.Node))}");
+    /// <summary>The node is no peer of this one.</summary>
+    public static RpcException Unknown(NodeId node, NodeId self, IEnumerable<NodeId> known) => Precondition(
+        $"node {node} is not in the list of node {self}, which has {string.Join(", ", known.Select(n => n.Value).Order())}");
+
+    /// <summary>One end was removed from the cluster, or never added.</summary>
+    public static RpcException NoMember(string why) => Precondition(why);
 
     /// <summary>The cluster uses what a node does not read.</summary>
     public static RpcException Unread(NodeId node, string feature) => Precondition(

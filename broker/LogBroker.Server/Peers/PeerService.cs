@@ -31,8 +31,11 @@ internal sealed class PeerService(PeerTransportSettings settings, PeerFrameMarsh
             throw PeerRefusals.NotReady($"node {settings.Self} is starting");
         }
 
-        var link = await HandshakeAsync(board, stream, context);
-        var node = board.NodeOf(link.Peer.Node)!;
+        if (await HandshakeAsync(board, stream, context) is not var (node, link))
+        {
+            return; // a visit
+        }
+
         PeerLog.Accepted(log, link.Peer.Node.Value, context.Peer);
         var end = await link.RunAsync(stream, stream);
         board.LostInBackground(node, link, end);
@@ -47,26 +50,33 @@ internal sealed class PeerService(PeerTransportSettings settings, PeerFrameMarsh
         }
     }
 
-    private async ValueTask<PeerLink> HandshakeAsync(PeerSwitchboard board, AcceptedStream stream, ServerCallContext context)
+    private async ValueTask<(PeerNode Node, PeerLink Link)?> HandshakeAsync(
+        PeerSwitchboard board, AcceptedStream stream, ServerCallContext context)
     {
         using var time = new CancellationTokenSource(settings.HandshakeTime, settings.Time);
         using var any = CancellationTokenSource.CreateLinkedTokenSource(time.Token, context.CancellationToken, context.Stopping);
-        PeerLink? link = null;
+        (PeerNode Node, PeerLink Link)? made = null;
         try
         {
             context.ReceiveBytesMax = settings.HandshakeFrameBytesMax;
             var tls = Grpc.Core.ServerCallContextExtensions.GetHttpContext(context).Features.Get<TlsPeer>();
-            var facts = await board.Handshake.AcceptAsync(stream, stream, tls, any.Token);
-            context.ReceiveBytesMax = settings.RequestBytesMax;
-            link = board.Up(board.NodeOf(facts.Identity.Node)!, LinkSide.Accepted, facts);
+            void AllowAll() => context.ReceiveBytesMax = settings.RequestBytesMax;
+            var facts = await board.Handshake.AcceptAsync(stream, stream, tls, AllowAll, any.Token);
+            AllowAll();
+            if (!facts.IsVisitor)
+            {
+                var node = board.NodeOf(facts.Identity.Node) ?? throw board.Handshake.Unknown(facts.Identity.Node);
+                made = (node, board.Up(node, LinkSide.Accepted, facts));
+            }
+
             await stream.WriteAsync(PeerSwitchboard.Accepted, WriteHint.Flush, any.Token);
-            return link;
+            return made;
         }
         catch (Exception e)
         {
-            if (link is not null)
+            if (made is { } lost)
             {
-                board.LostInBackground(board.NodeOf(link.Peer.Node)!, link, e);
+                board.LostInBackground(lost.Node, lost.Link, e);
             }
 
             var told = e switch

@@ -18,14 +18,14 @@ internal sealed class PeerSwitchboard
     private readonly IPeerReceiver _receiver;
     private readonly ILogger _log;
     private readonly CancellationToken _stop;
-    private readonly Dictionary<NodeId, PeerNode> _nodes;
+    private readonly Lock _lock = new();
     private readonly PeriodicLine _unreadable;
+    private volatile Dictionary<NodeId, PeerNode> _nodes = []; // replaced, never changed
     private KnownCluster? _cluster;
     private volatile string[] _demanded = [];
 
     public PeerSwitchboard(
         PeerTransportSettings settings,
-        IEnumerable<PeerNode> nodes,
         PeerIdentity self,
         ClusterId? cluster,
         IPeerReceiver receiver,
@@ -37,10 +37,9 @@ internal sealed class PeerSwitchboard
         _receiver = new ReceiverGate(receiver, stop);
         _log = log;
         _stop = stop;
-        _nodes = nodes.ToDictionary(n => n.Node);
         _unreadable = new PeriodicLine(settings.LogPeriod, settings.Time);
         _cluster = cluster is { } known ? new KnownCluster(known) : null;
-        Handshake = new PeerHandshake(settings, self, () => Cluster);
+        Handshake = new PeerHandshake(settings, self, () => Cluster, () => Nodes, _receiver);
     }
 
     /// <summary>The last frame of a handshake.</summary>
@@ -54,8 +53,31 @@ internal sealed class PeerSwitchboard
 
     private ClusterId? Cluster => Volatile.Read(ref _cluster)?.Value;
 
-    /// <summary>Another node that is configured, or null.</summary>
+    /// <summary>True once the cluster may have other nodes than those of its forming.</summary>
+    public bool IsChangeable => _demanded.Contains(ClusterFeatureName.Of(ClusterFeature.Membership));
+
+    /// <summary>A peer, or null.</summary>
     public PeerNode? NodeOf(NodeId node) => _nodes.GetValueOrDefault(node);
+
+    /// <summary>These are the peers from now on, and the links of all others are cut. One caller at a time.</summary>
+    /// <returns>The new ones, which nobody dials yet.</returns>
+    public PeerNode[] Follow(IReadOnlyList<ClusterNode> peers)
+    {
+        var before = _nodes;
+        var now = peers.ToDictionary(p => p.Node, p => before.GetValueOrDefault(p.Node) ?? new PeerNode(p, _settings));
+        foreach (var peer in peers)
+        {
+            now[peer.Node].Address = peer.PeerAddress;
+        }
+
+        _nodes = now;
+        foreach (var dropped in before.Values.Where(n => !now.ContainsKey(n.Node)))
+        {
+            dropped.Stop(PeerRefusals.NoMember($"node {dropped.Node} and node {_self.Node} are no longer members of one cluster"));
+        }
+
+        return [.. now.Values.Where(n => !before.ContainsKey(n.Node))];
+    }
 
     /// <summary>A handshake is done: the link is there, and the receiver knows.</summary>
     /// <exception cref="RpcException">The node id is used twice, or the node does not read what the cluster uses.</exception>
@@ -93,10 +115,14 @@ internal sealed class PeerSwitchboard
         }
     }
 
-    /// <summary>The cluster uses a feature: peers that do not read it are cut off, and not let in again. One caller at a time.</summary>
+    /// <summary>The cluster uses a feature: peers that do not read it are cut off, and not let in again.</summary>
     public void Demand(ClusterFeature feature)
     {
-        _demanded = [.. _demanded, ClusterFeatureName.Of(feature)];
+        lock (_lock)
+        {
+            _demanded = [.. _demanded.Union([ClusterFeatureName.Of(feature)])];
+        }
+
         foreach (var node in _nodes.Values)
         {
             foreach (var link in node.Links)
@@ -116,7 +142,7 @@ internal sealed class PeerSwitchboard
         }
 
         bool isCutHere = link.CutBecause is not null || nonsense is not null;
-        bool isGone = !isCutHere && await PeerProbe.IsRefusedAsync(node.Address, _settings.ProbeTime, _stop);
+        bool isGone = !isCutHere && node.Address.Length > 0 && await PeerProbe.IsRefusedAsync(node.Address, _settings.ProbeTime, _stop);
         if (_stop.IsCancellationRequested)
         {
             return;

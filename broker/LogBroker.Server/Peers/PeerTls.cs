@@ -21,14 +21,14 @@ internal enum PeerTlsMode
 /// <summary>Mutual TLS between nodes: each end proves by its certificate which node it is. Thread-safe.</summary>
 internal sealed record PeerTls(TlsCertificates Certificates, PeerTlsMode Mode)
 {
-    /// <summary>Why the other end of a connection is not this node, or null.</summary>
-    public static string? ProblemOf(TlsPeer peer, NodeId node, string address) =>
+    /// <summary>Why the other end of a connection is not this node, or null. Without an address any host will do.</summary>
+    public static string? ProblemOf(TlsPeer peer, NodeId node, string? address) =>
         peer.Certificate is not { } certificate ? peer.Problem ?? $"node {node} has shown no certificate"
-        : NodeCertificate.ProblemOf(certificate, node, HostPort.HostOf(address)) is { } problem
+        : NodeCertificate.ProblemOf(certificate, node, address is null ? null : HostPort.HostOf(address)) is { } problem
             ? $"the certificate {ShownValue.Of(certificate.Subject)} {problem}"
         : null;
 
-    /// <summary>How a node is dialed, with the certificates of this moment.</summary>
+    /// <summary>How a node is dialed, or with none any node at the address; with the certificates of this moment.</summary>
     public SslClientAuthenticationOptions OptionsFor(NodeId node, string address)
     {
         TlsMaterial material = Certificates.Current;
@@ -43,7 +43,8 @@ internal sealed record PeerTls(TlsCertificates Certificates, PeerTlsMode Mode)
                 // The name that counts is the node's.
                 var peer = new TlsPeer();
                 peer.Shows(certificate as X509Certificate2, chain, errors & ~SslPolicyErrors.RemoteCertificateNameMismatch);
-                return ProblemOf(peer, node, address) is { } problem ? throw new AuthenticationException(problem) : true;
+                NodeId meant = node == NodeId.None && peer.Certificate is { } shown ? CertificateChecks.NodeOf(shown) ?? node : node;
+                return ProblemOf(peer, meant, address) is { } problem ? throw new AuthenticationException(problem) : true;
             },
         };
     }

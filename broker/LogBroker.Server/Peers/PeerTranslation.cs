@@ -10,8 +10,7 @@ namespace LogBroker.Server;
 internal static class PeerTranslation
 {
     private const int IdBytes = 16;
-    private const int VotersMax = 64;
-    private const int TextCharsMax = 512;
+    private const int VotersMax = 2 * VoterLists.NodesMax;
 
     /// <summary>A rare message as a frame.</summary>
     public static PeerFrame ToFrame(PeerMessage message) => message switch
@@ -42,6 +41,11 @@ internal static class PeerTranslation
         }),
         ClusterOffered offered => new PeerFrame(PeerFrameKind.ClusterOffered, message, ToWire(offered)),
         NodeRegistration registration => new PeerFrame(PeerFrameKind.Registration, message, ToWire(registration.Node)),
+        RosterTold told => new PeerFrame(PeerFrameKind.Roster, message, RosterTranslation.ToWire(told.Roster)),
+        VotersTold told => new PeerFrame(PeerFrameKind.VotersTold, message, MoveTranslation.ToWire(told)),
+        LoadsAsked asked => new PeerFrame(
+            PeerFrameKind.LoadsAsked, message, new Wire.LoadsAsked { Round = asked.Round, OnlyMoving = asked.OnlyMoving }),
+        LoadsTold told => new PeerFrame(PeerFrameKind.LoadsTold, message, MoveTranslation.ToWire(told)),
         _ => throw new ArgumentException($"{message.GetType()} has no form on the wire", nameof(message)),
     };
 
@@ -55,7 +59,7 @@ internal static class PeerTranslation
         [
             .. led.Partitions.Select(p => new LedPartition(Partition(p.TopicId, p.Partition), PeerChecks.Epoch(p.Epoch))
             {
-                Lagging = p.Lagging,
+                Lagging = [.. p.LaggingNodes.Select(PeerChecks.SomeNode)],
             }),
         ]),
         Wire.LedAsked { Places.Count: > 0 } asked => ToMessage(asked),
@@ -66,10 +70,15 @@ internal static class PeerTranslation
         Wire.FormingAsked => new FormingAsked(),
         Wire.OffsetsTopicAsked => new OffsetsTopicAsked(),
         Wire.FeatureAsked asked => new FeatureAsked(
-            ClusterFeatureName.Find(asked.Feature) ?? throw PeerNonsense.Because($"the feature {Text(asked.Feature, "feature")}")),
+            ClusterFeatureName.Find(asked.Feature)
+                ?? throw PeerNonsense.Because($"the feature {PeerChecks.Text(asked.Feature, "feature")}")),
         Wire.FormingAnswered answered => new FormingAnswered(answered.Empty, OptionalCluster(answered.ClusterId)),
         Wire.ClusterOffered offered => ToMessage(offered),
         Wire.Registration registration => new NodeRegistration(ToMessage(registration)),
+        Wire.Roster roster => new RosterTold(RosterTranslation.ToRoster(roster)),
+        Wire.VotersTold told => MoveTranslation.ToMessage(told),
+        Wire.LoadsAsked asked => new LoadsAsked(asked.Round, asked.OnlyMoving),
+        Wire.LoadsTold told => MoveTranslation.ToMessage(told),
         _ => throw PeerNonsense.Because($"a {body.Descriptor.Name}, which is no message"),
     };
 
@@ -91,6 +100,11 @@ internal static class PeerTranslation
     /// <exception cref="Rpc.RpcException">A <see cref="PeerNonsense"/>.</exception>
     public static ClusterId? OptionalCluster(ByteString bytes) =>
         bytes.IsEmpty ? null : new ClusterId(Id(bytes, "cluster_id"));
+
+    /// <summary>A partition by id.</summary>
+    /// <exception cref="Rpc.RpcException">A <see cref="PeerNonsense"/>.</exception>
+    public static PartitionId Partition(ByteString topic, int index) =>
+        PeerChecks.Partition(new PartitionId(new TopicId(Id(topic, "topic_id")), index));
 
     private static Wire.Replica ToWire(PartitionMessage message)
     {
@@ -153,7 +167,7 @@ internal static class PeerTranslation
         Wire.Replica.MessageOneofCase.BeginEpoch => new BeginEpoch(PeerChecks.Epoch(replica.BeginEpoch.Epoch)),
         Wire.Replica.MessageOneofCase.EndEpoch => new EndEpoch(
             PeerChecks.Epoch(replica.EndEpoch.Epoch),
-            [.. AtMost(replica.EndEpoch.Successors, "successors").Select(PeerChecks.Node)]),
+            [.. PeerChecks.AtMost(replica.EndEpoch.Successors, "successors", VotersMax).Select(PeerChecks.Node)]),
         _ => throw PeerNonsense.Because("a Replica frame without a message"),
     };
 
@@ -167,7 +181,7 @@ internal static class PeerTranslation
                 TopicId = ToWire(one.Partition.Topic.Value),
                 Partition = one.Partition.Index,
                 Epoch = one.Epoch.Value,
-                Lagging = one.Lagging,
+                LaggingNodes = { one.Lagging.Select(n => n.Value) },
             });
         }
 
@@ -191,7 +205,7 @@ internal static class PeerTranslation
     private static PartitionEndsAsked ToMessage(Wire.LedAsked asked) => new(
         PeerChecks.Count(asked.Round, "round"),
         [
-            .. AtMost(asked.Places, "places", PartitionEndsAsked.PlacesMax).Select(p => new GroupPlace(
+            .. PeerChecks.AtMost(asked.Places, "places", PartitionEndsAsked.PlacesMax).Select(p => new GroupPlace(
                 Partition(p.TopicId, p.Partition), PeerChecks.Offset(new Offset(p.Next)))),
         ]);
 
@@ -212,7 +226,7 @@ internal static class PeerTranslation
     private static PartitionEndsTold ToMessage(Wire.EndsTold told) => new(
         PeerChecks.Count(told.Round, "round"),
         [
-            .. AtMost(told.Ends, "ends", PartitionEndsAsked.PlacesMax).Select(e => new PartitionEnd(
+            .. PeerChecks.AtMost(told.Ends, "ends", PartitionEndsAsked.PlacesMax).Select(e => new PartitionEnd(
                 PeerChecks.Offset(new Offset(e.LogStart)),
                 PeerChecks.Offset(new Offset(e.HighWatermark)),
                 Math.Max(0, e.FirstMs))),
@@ -221,22 +235,11 @@ internal static class PeerTranslation
     private static Wire.ClusterOffered ToWire(ClusterOffered offered) => new()
     {
         ClusterId = ToWire(offered.Cluster.Value),
-        FormedWith =
-        {
-            offered.FormedWith.Select(v => new Wire.ClusterOffered.Types.Voter
-            {
-                NodeId = v.Node.Value,
-                DirectoryId = ToWire(v.Directory.Value),
-            }),
-        },
+        FormedWith = { offered.FormedWith.Select(v => RosterTranslation.ToWire(v.Node, v.Directory)) },
     };
 
     private static ClusterOffered ToMessage(Wire.ClusterOffered offered) => new(
-        new ClusterId(Id(offered.ClusterId, "cluster_id")),
-        [
-            .. AtMost(offered.FormedWith, "formed_with").Select(v => new FormedVoter(
-                PeerChecks.Node(v.NodeId), new DirectoryId(Id(v.DirectoryId, "directory_id")))),
-        ]);
+        new ClusterId(Id(offered.ClusterId, "cluster_id")), RosterTranslation.ToVoters(offered.FormedWith));
 
     private static Wire.Registration ToWire(NodeRecord node) => new()
     {
@@ -251,19 +254,8 @@ internal static class PeerTranslation
     private static NodeRecord ToMessage(Wire.Registration node) => new(
         PeerChecks.Node(node.NodeId),
         new DirectoryId(Id(node.DirectoryId, "directory_id")),
-        Text(node.ClientAddress, "client_address"),
-        Text(node.PeerAddress, "peer_address"),
-        Text(node.Rack, "rack"),
-        Text(node.Version, "version"));
-
-    private static PartitionId Partition(ByteString topic, int index) =>
-        PeerChecks.Partition(new PartitionId(new TopicId(Id(topic, "topic_id")), index));
-
-    private static IReadOnlyCollection<T> AtMost<T>(IReadOnlyCollection<T> items, string field, int max = VotersMax) => items.Count <= max
-        ? items
-        : throw PeerNonsense.Because($"{field} of {items.Count} > {max} entries");
-
-    private static string Text(string text, string field) => text.Length <= TextCharsMax
-        ? text
-        : throw PeerNonsense.Because($"{field} of {text.Length} > {TextCharsMax} characters");
+        PeerChecks.Text(node.ClientAddress, "client_address"),
+        PeerChecks.Text(node.PeerAddress, "peer_address"),
+        PeerChecks.Text(node.Rack, "rack"),
+        PeerChecks.Text(node.Version, "version"));
 }

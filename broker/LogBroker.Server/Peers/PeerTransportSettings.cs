@@ -10,10 +10,10 @@ internal sealed record PeerTransportSettings
     /// <summary>This node.</summary>
     public required NodeId Self { get; init; }
 
-    /// <summary>All configured nodes, this one among them.</summary>
+    /// <summary>The configured nodes: the peers until <see cref="IPeerTransport.Follow"/> names others.</summary>
     public required IReadOnlyList<ClusterNode> Nodes { get; init; }
 
-    /// <summary>Where peers are accepted; port 0 takes a free one.</summary>
+    /// <summary>Where peers are accepted; port 0 takes a free one. Empty: at the address that the cluster has for this node.</summary>
     public required IReadOnlyList<IPEndPoint> EndPoints { get; init; }
 
     /// <summary>What peers prove to each other without TLS, or null: then the addresses must be loopback.</summary>
@@ -24,6 +24,9 @@ internal sealed record PeerTransportSettings
 
     /// <summary>True when the links that this node dials have TLS.</summary>
     public bool DialsWithTls => Tls is { Mode: not PeerTlsMode.Accept };
+
+    /// <summary>True when links prove nothing, so that only this machine may be at the other end.</summary>
+    public bool IsLoopbackOnly { get; init; }
 
     /// <summary>What this node reads.</summary>
     public IReadOnlyList<ClusterFeature> Reads { get; init; } = ClusterFeatureName.All;
@@ -54,6 +57,12 @@ internal sealed record PeerTransportSettings
 
     /// <summary>The longest wait between two attempts.</summary>
     public TimeSpan BackoffMax { get; init; } = TimeSpan.FromSeconds(1);
+
+    /// <summary>
+    /// The same where nodes may have been added. A founder that lost its disk does not know those, and must be dialed by one before it
+    /// forms another cluster (<see cref="ClusterSettings.FormingWaitTicks"/>).
+    /// </summary>
+    public TimeSpan BackoffMaxChangeable { get; init; } = TimeSpan.FromMilliseconds(250);
 
     /// <summary>A link that lived this long is dialed anew without a wait when it is lost.</summary>
     public TimeSpan SteadyTime { get; init; } = TimeSpan.FromSeconds(1);

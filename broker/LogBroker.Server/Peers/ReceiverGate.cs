@@ -7,6 +7,12 @@ namespace LogBroker.Server;
 internal sealed class ReceiverGate(IPeerReceiver receiver, CancellationToken stop) : IPeerReceiver
 {
     /// <inheritdoc/>
+    public PeerCard Card => receiver.Card;
+
+    /// <inheritdoc/>
+    public string? Meet(PeerIdentity peer, PeerCard card) => stop.IsCancellationRequested ? null : receiver.Meet(peer, card);
+
+    /// <inheritdoc/>
     public void Received(PeerIdentity from, PeerMessage message)
     {
         if (stop.IsCancellationRequested)

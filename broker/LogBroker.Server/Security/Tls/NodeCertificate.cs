@@ -11,14 +11,15 @@ internal static class NodeCertificate
 
     /// <summary>
     /// Why a certificate is not that of a node, or null. It names the node by a URI. One without such a URI, as other authorities issue
-    /// them, must name the node's host.
+    /// them, must name the node's host, where that is known.
     /// </summary>
-    public static string? ProblemOf(X509Certificate2 certificate, NodeId node, string host)
+    public static string? ProblemOf(X509Certificate2 certificate, NodeId node, string? host)
     {
         bool lacksUsage = certificate.Extensions.OfType<X509EnhancedKeyUsageExtension>()
             .Any(usage => usage.EnhancedKeyUsages[ServerAuth] is null || usage.EnhancedKeyUsages[ClientAuth] is null);
         return lacksUsage ? "is not that of a node, which needs the extended key usages serverAuth and clientAuth"
-            : CertificateChecks.NodeOf(certificate) is not { } named ? HostProblemOf(certificate, host, allowsWildcards: false)
+            : CertificateChecks.NodeOf(certificate) is not { } named
+                ? host is null ? null : HostProblemOf(certificate, host, allowsWildcards: false)
             : named != node ? $"is that of node {named}, not of node {node}"
             : null;
     }

@@ -10,8 +10,8 @@ namespace LogBroker.Server;
 /// <param name="Authority">The authorities of clients and peers, or "" for none.</param>
 internal sealed record TlsFiles(string Certificate, string Key, string Authority)
 {
-    /// <summary>The node that the certificate must prove to peers, with its peer host; null where peers do not ask.</summary>
-    public (NodeId Id, string Host)? Node { get; init; }
+    /// <summary>The node that the certificate must prove to peers, with its peer host if known; null where peers do not ask.</summary>
+    public (NodeId Id, string? Host)? Node { get; init; }
 
     /// <summary>The hosts that clients are told to connect to.</summary>
     public IReadOnlyList<string> ClientHosts { get; init; } = [];

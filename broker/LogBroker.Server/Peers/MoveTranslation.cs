@@ -1,0 +1,80 @@
+using LogBroker.Cluster;
+using LogBroker.Protocol;
+using Wire = LogBroker.Protocol.Peer.V1;
+using WireMove = LogBroker.Protocol.Peer.V1.LoadsTold.Types.Move;
+
+namespace LogBroker.Server;
+
+/// <summary>Messages about moves in their generated form and back; what is read is checked. Pure.</summary>
+internal static class MoveTranslation
+{
+    public static Wire.VotersTold ToWire(VotersTold told) => new()
+    {
+        Outcomes =
+        {
+            told.Outcomes.Select(o => new Wire.VotersTold.Types.Outcome
+            {
+                TopicId = PeerTranslation.ToWire(o.Partition.Topic.Value),
+                Partition = o.Partition.Index,
+                Epoch = o.Settled.Epoch.Value,
+                Nodes = { o.Settled.Voters.Nodes.Select(n => n.Value) },
+                Change = o.Settled.Voters.Change,
+            }),
+        },
+    };
+
+    public static VotersTold ToMessage(Wire.VotersTold told) => new(
+    [
+        .. PeerChecks.AtMost(told.Outcomes, "outcomes", VotersTold.OutcomesMax).Select(o => new ToldVoters(
+            PeerTranslation.Partition(o.TopicId, o.Partition),
+            new SettledVoters(PeerChecks.Epoch(o.Epoch), new VoterWish(ListOf(o.Nodes), PeerChecks.Change(o.Change))))),
+    ]);
+
+    public static Wire.LoadsTold ToWire(LoadsTold told) => new()
+    {
+        Round = told.Round,
+        Last = told.IsLast,
+        Loads =
+        {
+            told.Loads.Select(l => new Wire.LoadsTold.Types.Load
+            {
+                TopicId = PeerTranslation.ToWire(l.Partition.Topic.Value),
+                Partition = l.Partition.Index,
+                Bytes = l.Bytes,
+                InSync = l.IsInSync,
+                Move = l.Move is { } move ? ToWire(move) : null,
+            }),
+        },
+    };
+
+    public static LoadsTold ToMessage(Wire.LoadsTold told) => new(
+        told.Round,
+        [
+            .. PeerChecks.AtMost(told.Loads, "loads", LoadsTold.LoadsMax).Select(l => new PartitionLoad(
+                PeerTranslation.Partition(l.TopicId, l.Partition), Math.Max(0, l.Bytes), l.InSync, l.Move is null ? null : ToMove(l.Move))),
+        ],
+        told.Last);
+
+    private static NodeId[] ListOf(IReadOnlyCollection<int> nodes) => nodes.Count > 0 && nodes.Distinct().Count() == nodes.Count
+        ? [.. PeerChecks.AtMost(nodes, "nodes", VoterLists.NodesMax).Select(PeerChecks.SomeNode)]
+        : throw PeerNonsense.Because("a list of voters that is empty, or has a node twice");
+
+    private static WireMove ToWire(MoveProgress move) => new()
+    {
+        State = (int)move.State,
+        Reason = move.Reason[..Math.Min(move.Reason.Length, PeerChecks.TextCharsMax)],
+        StateMs = move.StateMs,
+        BytesLeft = move.BytesLeft,
+        BytesPerSecond = move.BytesPerSecond,
+        TimeLeftMs = move.TimeLeftMs,
+    };
+
+    /// <summary>Estimates are for people: one that is out of range must not cost the link.</summary>
+    private static MoveProgress ToMove(WireMove move) => new(
+        Enum.IsDefined((MoveState)move.State) ? (MoveState)move.State : MoveState.Waiting,
+        PeerChecks.Text(move.Reason, "reason"),
+        Math.Max(0, move.StateMs),
+        Math.Max(0, move.BytesLeft),
+        Math.Max(0, move.BytesPerSecond),
+        Math.Max(-1, move.TimeLeftMs));
+}

@@ -1,0 +1,117 @@
+using System.Net;
+using LogBroker.Rpc.Server;
+using Microsoft.Extensions.Logging;
+
+namespace LogBroker.Server;
+
+/// <summary>
+/// The port on which peers are accepted. A configured one is bound before the broker opens, and stays. Otherwise it is bound at the
+/// address that the cluster has for this node, as soon as that is known, and moves with it.
+/// Failure policy: such an address that cannot be bound is said and tried again, for the operator may yet correct it. Thread-safe.
+/// </summary>
+internal sealed class PeerPort(PeerTransportSettings settings, Func<IReadOnlyList<IPEndPoint>, GrpcServer> serverAt, ILogger log)
+{
+    private static readonly TimeSpan StopTime = TimeSpan.FromSeconds(1);
+
+    private readonly TaskCompletionSource _listening = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly SemaphoreSlim _moved = new(0);
+    private readonly PeriodicLine _failed = new(settings.LogPeriod, settings.Time);
+    private volatile GrpcServer? _server;
+    private volatile string _wanted = "";
+
+    /// <summary>Where peers are accepted; empty while they are not.</summary>
+    public IReadOnlyList<IPEndPoint> BoundEndPoints => _server?.BoundEndPoints ?? [];
+
+    /// <summary>Completes when the port is bound for the first time.</summary>
+    public Task Listening => _listening.Task;
+
+    private bool IsConfigured => settings.EndPoints.Count > 0;
+
+    /// <summary>Binds the configured port, if there is one.</summary>
+    /// <exception cref="IOException">The address cannot be bound.</exception>
+    public Task ListenAsync(CancellationToken cancellationToken) =>
+        IsConfigured ? BindAsync(settings.EndPoints, cancellationToken) : Task.CompletedTask;
+
+    /// <summary>The cluster knows this node at an address, or "" at none yet.</summary>
+    public void MoveTo(string address)
+    {
+        if (!IsConfigured && address != _wanted)
+        {
+            _wanted = address;
+            _moved.Release();
+        }
+    }
+
+    /// <summary>Follows <see cref="MoveTo"/> until the token fires.</summary>
+    public async Task RunAsync(CancellationToken stop)
+    {
+        string bound = "";
+        try
+        {
+            while (!IsConfigured)
+            {
+                string wanted = _wanted;
+                if (wanted != bound && wanted.Length > 0)
+                {
+                    bound = await TryMoveAsync(wanted, stop) ? wanted : "";
+                }
+
+                await _moved.WaitAsync(wanted == bound ? Timeout.InfiniteTimeSpan : settings.BackoffMax, stop);
+            }
+        }
+        catch (OperationCanceledException) when (stop.IsCancellationRequested)
+        {
+            // The transport stops.
+        }
+    }
+
+    /// <summary>Closes the port; not while <see cref="RunAsync"/> runs.</summary>
+    public Task StopAsync() => _server?.StopAsync(StopTime) ?? Task.CompletedTask;
+
+    private async Task<bool> TryMoveAsync(string address, CancellationToken stop)
+    {
+        await StopAsync();
+        _server = null;
+        var endPoints = HostPort.TryParse(address, out var at) ? at.Resolve() : [];
+        string? problem = endPoints.Count == 0 ? "this machine cannot resolve the host"
+            : settings.IsLoopbackOnly && !endPoints.All(e => IPAddress.IsLoopback(e.Address))
+                ? "other machines reach it, and peers prove nothing without a secret"
+            : null;
+        try
+        {
+            if (problem is null)
+            {
+                await BindAsync(endPoints, stop);
+                PeerLog.Listening(log, string.Join(", ", BoundEndPoints), address);
+            }
+        }
+        catch (IOException e)
+        {
+            problem = "it " + PortProbe.ProblemOf(e);
+        }
+
+        if (problem is not null && _failed.TryTake(out _))
+        {
+            PeerLog.CannotListen(log, PeerLog.Plain(address), problem);
+        }
+
+        return problem is null;
+    }
+
+    private async Task BindAsync(IReadOnlyList<IPEndPoint> endPoints, CancellationToken cancellationToken)
+    {
+        var server = serverAt(endPoints);
+        try
+        {
+            await server.StartAsync(cancellationToken);
+        }
+        catch
+        {
+            await server.DisposeAsync();
+            throw;
+        }
+
+        _server = server;
+        _listening.TrySetResult();
+    }
+}

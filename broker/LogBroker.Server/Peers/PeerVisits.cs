@@ -1,0 +1,57 @@
+using System.Collections.Concurrent;
+using System.Security.Authentication;
+using LogBroker.Protocol;
+using LogBroker.Rpc;
+using LogBroker.Rpc.Server;
+using Microsoft.Extensions.Logging;
+
+namespace LogBroker.Server;
+
+/// <summary>
+/// Handshakes without a link, by which a node finds its cluster: one at a time to each address. Failure policy: a visit that fails is a
+/// line in the log now and then; whoever asked for it asks again. Thread-safe.
+/// </summary>
+internal sealed class PeerVisits(PeerDialer dialer, PeerTransportSettings settings, ILogger log)
+{
+    private readonly ConcurrentDictionary<string, bool> _visited = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, PeriodicLine> _lines = new(StringComparer.Ordinal);
+
+    /// <summary>False while the address is being visited; else <see cref="RunAsync"/> must follow.</summary>
+    public bool TryBegin(string address) => _visited.TryAdd(address, true);
+
+    public async Task RunAsync(string address, CancellationToken stop)
+    {
+        string? problem = dialer.RefusalOf(address) ?? await VisitAsync(address, stop);
+        if (problem is not null
+            && !stop.IsCancellationRequested
+            && _lines.GetOrAdd(address, _ => new PeriodicLine(settings.LogPeriod, settings.Time)).TryTake(out long more))
+        {
+            PeerLog.VisitFailed(log, address, PeerLog.Plain(problem), more);
+        }
+
+        _visited.TryRemove(address, out _);
+    }
+
+    private async Task<string?> VisitAsync(string address, CancellationToken stop)
+    {
+        try
+        {
+            await using var channel = dialer.ChannelTo(NodeId.None, address);
+            using var call = dialer.Call(channel, stop);
+            await dialer.HandshakeAsync(NodeId.None, call, stop);
+            return null;
+        }
+        catch (Exception e)
+        {
+            return e switch
+            {
+                RpcException { StatusCode: StatusCode.Unimplemented } => "this is a port for clients: give the peer port of a member",
+                RpcException refused when refused.Status.Detail.EndsWith($"not of node {NodeId.None}", StringComparison.Ordinal) =>
+                    "the node there runs a version in which no nodes can be added: upgrade the cluster first",
+                RpcException { StatusCode: StatusCode.FailedPrecondition or StatusCode.PermissionDenied } refused => refused.Status.Detail,
+                _ when e.GetBaseException() is AuthenticationException untrusted => untrusted.Message,
+                _ => dialer.WhyUnreachable(e),
+            };
+        }
+    }
+}

@@ -1,0 +1,64 @@
+using LogBroker.Cluster;
+using LogBroker.Protocol;
+using Wire = LogBroker.Protocol.Peer.V1;
+using WireVoter = LogBroker.Protocol.Peer.V1.ClusterOffered.Types.Voter;
+
+namespace LogBroker.Server;
+
+/// <summary>Rosters and cards in their generated form and back; what is read is checked. Pure.</summary>
+internal static class RosterTranslation
+{
+    public static Wire.Card ToWire(PeerCard card) =>
+        new() { Address = card.Address, Roster = card.Roster is { } roster ? ToWire(roster) : null };
+
+    public static Wire.Roster ToWire(Roster roster) => new()
+    {
+        ClusterId = PeerTranslation.ToWire(roster.Cluster.Value),
+        FormedWith = { roster.FormedWith.Select(v => ToWire(v.Node, v.Directory)) },
+        Members = { roster.Members.Select(m => new Wire.Roster.Types.Member { NodeId = m.Node.Value, Address = m.PeerAddress }) },
+        Removed = { roster.Removed.Select(r => ToWire(r.Node, r.Directory)) },
+        Version = roster.Version,
+    };
+
+    public static WireVoter ToWire(NodeId node, DirectoryId directory) =>
+        new() { NodeId = node.Value, DirectoryId = PeerTranslation.ToWire(directory.Value) };
+
+    /// <summary>The card of a node that has said which cluster it belongs to, if any.</summary>
+    public static PeerCard ToCard(Wire.Card card, ClusterId? cluster)
+    {
+        Roster? roster = card.Roster is null ? null : ToRoster(card.Roster);
+        return roster is null || cluster is null || roster.Cluster == cluster
+            ? new PeerCard(PeerChecks.Text(card.Address, "address"), roster)
+            : throw PeerNonsense.Because($"the roster of cluster {roster.Cluster} as a node of cluster {cluster}");
+    }
+
+    public static Roster ToRoster(Wire.Roster wire)
+    {
+        var roster = new Roster(
+            new ClusterId(PeerTranslation.Id(wire.ClusterId, "cluster_id")),
+            ToVoters(wire.FormedWith),
+            [
+                .. PeerChecks.AtMost(wire.Members, "members", Roster.NodesMax)
+                    .Select(m => new ClusterNode(PeerChecks.SomeNode(m.NodeId), PeerChecks.Text(m.Address, "address"))),
+            ],
+            [
+                .. PeerChecks.AtMost(wire.Removed, "removed", Roster.NodesMax)
+                    .Select(r => new RemovedDisk(PeerChecks.SomeNode(r.NodeId), DirectoryOf(r))),
+            ],
+            PeerChecks.Count(wire.Version, "version"));
+
+        // A node may join by it, and stores it then.
+        bool isWhole = roster.Cluster != default && (roster.Members.Count == 0 || roster.FormedWith.Count > 0);
+        return isWhole && roster.Members.DistinctBy(m => m.Node).Count() == roster.Members.Count
+            ? roster
+            : throw PeerNonsense.Because("a roster without a cluster or its forming, or with a node twice");
+    }
+
+    public static FormedVoter[] ToVoters(IReadOnlyCollection<WireVoter> voters) =>
+    [
+        .. PeerChecks.AtMost(voters, "formed_with", VoterLists.NodesMax)
+            .Select(v => new FormedVoter(PeerChecks.SomeNode(v.NodeId), DirectoryOf(v))),
+    ];
+
+    private static DirectoryId DirectoryOf(WireVoter voter) => new(PeerTranslation.Id(voter.DirectoryId, "directory_id"));
+}
