@@ -1,4 +1,4 @@
-# Sourced by run.sh: starts it again in a network of its own, which has host1, host2 and host3 and ends with it.
+# Sourced by a script: starts it again in a network of its own, which ends with it. It has host1 to host3, or as many as hosts_count says.
 # shellcheck shell=bash
 PATH=$PATH:/usr/sbin
 if [ -z "${IN_OWN_NETWORK:-}" ]; then
@@ -24,7 +24,7 @@ ip link set lo up
 ip link add switch up type bridge
 ip address add 10.18.0.100/24 dev switch
 echo "127.0.0.1 localhost $(hostname)" > /run/hosts
-for node in 1 2 3; do
+for node in $(seq "${hosts_count:-3}"); do
   ip netns add "host$node"
   ip link add "port$node" up master switch type veth peer name eth0 netns "host$node"
   ip -n "host$node" address add "10.18.0.$node/24" dev eth0

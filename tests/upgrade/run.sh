@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # A rolling upgrade from the released version, and back: three nodes are replaced one after the other while records are produced. What the
 # released version cannot read is refused until all are replaced, and from its first use on nodes of that version are refused. That version is
-# built from the repository's history, or is the logbrokerd that RELEASED_SERVER names.
+# built from the repository's history, or is the logbrokerd and the logbroker that RELEASED_SERVER and RELEASED_CLI name.
 set -euo pipefail
 # shellcheck source=tests/smoke/broker.bash
 source "$(dirname "$0")/../smoke/broker.bash"
@@ -10,15 +10,18 @@ count=${RECORDS:-75000}
 cluster=$work/cluster
 end_others() { "$logbroker" dev down --wipe --dir "$cluster" > /dev/null 2>&1 || true; }
 
-if [ -z "${RELEASED_SERVER:-}" ]; then
+if [ -z "${RELEASED_SERVER:-}" ] || [ -z "${RELEASED_CLI:-}" ]; then
   if ! git -C "$root" cat-file -e "$released^{commit}" 2>/dev/null; then
     echo "SKIP: commit $released is not in this clone; \`git fetch --unshallow\` brings it"
     exit 0
   fi
   mkdir "$work/released"
   git -C "$root" archive "$released" | tar -x -C "$work/released"
-  dotnet build "$work/released/broker/LogBroker.Server" -c Release --nologo -v quiet -p:RunAnalyzers=false >&2
+  printf '<Solution><Project Path="%s" /><Project Path="%s" /></Solution>\n' \
+    broker/LogBroker.Server/LogBroker.Server.csproj client/LogBroker.Cli/LogBroker.Cli.csproj > "$work/released/programs.slnx"
+  dotnet build "$work/released/programs.slnx" -c Release --nologo -v quiet -p:RunAnalyzers=false >&2
   RELEASED_SERVER=$work/released/broker/LogBroker.Server/bin/Release/net10.0/logbrokerd
+  RELEASED_CLI=$work/released/client/LogBroker.Cli/bin/Release/net10.0/logbroker
 fi
 
 # `logbroker dev` names a port for Kafka clients, which the released version does not know.
@@ -72,6 +75,24 @@ squeeze_is_refused() {
     || fail "not refused as expected $1: $(cat squeeze.out)"
 }
 
+# Only a controller of this version knows the calls.
+changes_are_refused() {
+  local change peer
+  "$logbroker" cluster transfer-leader __cluster_metadata/0 --to 1 > change.out 2>&1 || fail "node 1 does not lead: $(cat change.out)"
+  peer=$("$logbroker" cluster nodes -o json | grep -Po '"peerAddress": *"127.0.0.1:\K\d+' | sed -n 1p)
+  for change in "add-node 4 127.0.0.4:$peer" "reassign --topic orders --partition 0 --to 1,2 --apply"; do
+    # shellcheck disable=SC2086 # the words of a command
+    if "$logbroker" cluster $change > change.out 2>&1; then fail "\"$change\" was taken while node 3 runs the released version"; fi
+    grep -Eq 'nodes? 3\b' change.out || fail "the refusal of \"$change\" does not name node 3: $(cat change.out)"
+  done
+  pass "changes of nodes and replicas are refused while node 3 runs the released version"
+}
+
+move() {
+  "$logbroker" cluster reassign --topic orders --partition 0 --to "$1" --apply --wait --timeout 60s > change.out 2>&1 \
+    || fail "orders/0 did not move to $1: $(cat change.out)"
+}
+
 # Waits until the log of a node says something since its last start.
 until_logged() {
   local node=$1 what=$2 from=$3 waited=0
@@ -105,6 +126,7 @@ children+=("$producer")
 
 replace_nodes "$logbrokerd" 1 2
 squeeze_is_refused "while node 3 runs the released version"
+changes_are_refused
 replace_nodes "$logbrokerd" 3
 kill -0 "$producer" 2>/dev/null || fail "the producer ended during the upgrade: $(cat produce.err)"
 pass "all nodes run this version"
@@ -134,7 +156,22 @@ return_is_refused 3 'node 3 runs a version that does not read the feature codecs
 return_is_refused 2 'metadata record of unknown kind 9'
 [[ "$("$logbroker" consume squeezed)" = on0* ]] || fail "the record that was compressed by zstd is not there"
 pass "what the released version cannot read is taken after the upgrade, and that version is refused"
+
+# Node 1 gives its replica up, and node 3 copies a new one.
+! grep -q '"formatVersion": *2' "$cluster"/node-?/meta.json || fail "a directory has format 2 before the first move"
+move 1,2
+move 3,2
+"$RELEASED_CLI" consume orders -s "${LOGBROKER_SERVERS%%,*}" > consumed || fail "the released command line cannot read what has moved"
+sort -n consumed | cmp - expected || fail "the released command line read $(wc -l < consumed) records of $count"
+pass "a partition moves after the upgrade, and the released command line reads it"
+
 "$logbroker" dev down --dir "$cluster" > dev.out 2>&1 || fail "the nodes did not stop: $(cat dev.out)"
+status=0
+timeout 60 "$RELEASED_SERVER" --data-dir "$cluster/node-3" --grpc 127.0.0.1:0 --http 127.0.0.1:0 > refusal.out 2>&1 || status=$?
+if [ "$status" -ne 78 ] || ! grep -q 'this program reads up to 1: use a newer program' refusal.out; then
+  fail "the released version ended with $status on a directory of format 2: $(cat refusal.out)"
+fi
+pass "the released version refuses a directory that took part in a move"
 for directory in "$cluster"/*/; do
   [ ! -f "$directory/meta.json" ] || "$logbroker" storage verify "$directory" || fail "damage in $directory"
 done

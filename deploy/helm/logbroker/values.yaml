@@ -1,4 +1,4 @@
-# How many nodes: 1, 3, 5, 7 or 9. It cannot be changed after the first install.
+# How many nodes: 1, 3, 5, 7 or 9. The chart cannot add or remove nodes after the first install.
 nodes: 3
 
 image:

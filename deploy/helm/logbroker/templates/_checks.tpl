@@ -23,7 +23,7 @@
 {{- with lookup "apps/v1" "StatefulSet" .Release.Namespace (include "logbroker.name" .) }}
 {{- $formed := dig "metadata" "annotations" "logbroker/nodes" "" . }}
 {{- if and $formed (ne $formed (toString $.Values.nodes)) }}
-{{- fail (printf "nodes is %v, but the cluster was formed with %s and its nodes cannot be changed: set nodes=%s, or install a new release" $.Values.nodes $formed $formed) }}
+{{- fail (printf "nodes is %v, but the cluster was formed with %s and this chart cannot add or remove nodes: set nodes=%s, or install a new release" $.Values.nodes $formed $formed) }}
 {{- end }}
 {{- end }}
 {{- end }}
