@@ -62,15 +62,19 @@ public static class PeerFetchAnswerCodec
     public static int SizeOf(in PeerFetchAnswer answer, int itemsBytes) => PeerFrameCodec.SizeOf(BodyBytes(answer, itemsBytes));
 
     /// <summary>Bytes that <see cref="WriteTail"/> writes behind so many bytes of items; 0 without items.</summary>
-    public static int TailBytes(in PeerFetchAnswer answer, int itemsBytes) => itemsBytes == 0 ? 0 : FlagBytes + ListsBytes(answer);
+    public static int TailBytes(int itemsBytes) => itemsBytes == 0 ? 0 : FlagBytes;
+
+    /// <summary>Bytes that <see cref="WriteLists"/> writes at the end of the frame; 0 without lists.</summary>
+    public static int ListsBytes(in PeerFetchAnswer answer) =>
+        answer.TargetLists.IsEmpty ? 0 : WireFormat.MessageSize(answer.TargetLists.Length) + 1;
 
     /// <summary>Bytes that <see cref="WriteHead"/> writes in front of the items.</summary>
     public static int HeadBytes(in PeerFetchAnswer answer, int itemsBytes) =>
-        SizeOf(answer, itemsBytes) - itemsBytes - TailBytes(answer, itemsBytes);
+        SizeOf(answer, itemsBytes) - itemsBytes - TailBytes(itemsBytes) - ListsBytes(answer);
 
     /// <summary>
-    /// Writes everything in front of the items into exactly <see cref="HeadBytes"/> bytes; <paramref name="itemsBytes"/> bytes and the
-    /// tail must follow.
+    /// Writes everything in front of the items into exactly <see cref="HeadBytes"/> bytes; <paramref name="itemsBytes"/> bytes, the
+    /// tail and the lists must follow.
     /// </summary>
     public static void WriteHead(in PeerFetchAnswer answer, int itemsBytes, Span<byte> destination)
     {
@@ -96,16 +100,12 @@ public static class PeerFetchAnswerCodec
         {
             writer.Length(ItemsField, itemsBytes);
         }
-        else
-        {
-            WriteLists(answer, ref writer);
-        }
 
         Invariant.Require(writer.Written == destination.Length);
     }
 
     /// <summary>Writes what stands behind items, into exactly <see cref="TailBytes"/> bytes; nothing without items.</summary>
-    public static void WriteTail(in PeerFetchAnswer answer, bool isIntact, Span<byte> destination)
+    public static void WriteTail(bool isIntact, Span<byte> destination)
     {
         if (destination.IsEmpty)
         {
@@ -113,12 +113,21 @@ public static class PeerFetchAnswerCodec
         }
 
         // Written by hand: a false flag has to stand there too.
-        Invariant.Require(destination.Length == FlagBytes + ListsBytes(answer));
+        Invariant.Require(destination.Length == FlagBytes);
         destination[0] = ((ItemsIntactField << 3) & 0x7F) | 0x80;
         destination[1] = (ItemsIntactField << 3) >> 7;
         destination[2] = isIntact ? (byte)1 : (byte)0;
-        var writer = new WireWriter(destination[FlagBytes..]);
-        WriteLists(answer, ref writer);
+    }
+
+    /// <summary>Writes the end of a frame that has lists, into exactly <see cref="ListsBytes"/> bytes.</summary>
+    public static void WriteLists(in PeerFetchAnswer answer, Span<byte> destination)
+    {
+        if (!answer.TargetLists.IsEmpty)
+        {
+            var writer = new WireWriter(destination);
+            writer.Length(TargetListsField, answer.TargetLists.Length);
+            answer.TargetLists.Span.CopyTo(writer.Take(answer.TargetLists.Length));
+        }
     }
 
     /// <summary>
@@ -142,18 +151,6 @@ public static class PeerFetchAnswerCodec
         return isGood;
     }
 
-    private static int ListsBytes(in PeerFetchAnswer answer) =>
-        answer.TargetLists.IsEmpty ? 0 : WireFormat.MessageSize(answer.TargetLists.Length) + 1;
-
-    private static void WriteLists(in PeerFetchAnswer answer, ref WireWriter writer)
-    {
-        if (!answer.TargetLists.IsEmpty)
-        {
-            writer.Length(TargetListsField, answer.TargetLists.Length);
-            answer.TargetLists.Span.CopyTo(writer.Take(answer.TargetLists.Length));
-        }
-    }
-
     private static int BodyBytes(in PeerFetchAnswer answer, int itemsBytes) =>
         PeerIds.Size(answer.Partition.Topic.Value)
         + WireFormat.FieldSize(answer.Partition.Index)
@@ -171,7 +168,8 @@ public static class PeerFetchAnswerCodec
         + WireFormat.FieldSize(answer.Leader.Value)
         + WireFormat.FieldSize(answer.AppendedMs)
         + (answer.Readmit ? FlagBytes : 0)
-        + (itemsBytes == 0 ? 0 : WireFormat.MessageSize(itemsBytes) + 1 + FlagBytes)
+        + (itemsBytes == 0 ? 0 : WireFormat.MessageSize(itemsBytes) + 1)
+        + TailBytes(itemsBytes)
         + ListsBytes(answer);
 
     private struct Fields

@@ -13,8 +13,11 @@ public readonly record struct PeerFetch(
     long SeenRound,
     bool IsReadmitted,
     bool WantsItems,
-    Offset LogStart,
-    long MadeFor = VoterLists.NoChange);
+    Offset LogStart)
+{
+    /// <summary>The change number of the wish that the replica was made for.</summary>
+    public long MadeFor { get; init; } = VoterLists.NoChange;
+}
 
 /// <summary>
 /// The hand codec of <c>Fetch</c> frames: the same bytes as the generated one, without its objects. Pure and thread-safe.
@@ -58,7 +61,7 @@ public static class PeerFetchCodec
         writer.Field(ReadmittedField, fetch.IsReadmitted ? 1 : 0);
         writer.Field(WantsItemsField, fetch.WantsItems ? 1 : 0);
         writer.Field(LogStartField, fetch.LogStart.Value);
-        writer.Field(MadeForField, fetch.MadeFor + 1);
+        writer.Field(MadeForField, unchecked(fetch.MadeFor + 1));
         Invariant.Require(writer.Written == destination.Length);
     }
 
@@ -91,7 +94,7 @@ public static class PeerFetchCodec
         + WireFormat.FieldSize(fetch.IsReadmitted ? 1 : 0)
         + WireFormat.FieldSize(fetch.WantsItems ? 1 : 0)
         + WireFormat.FieldSize(fetch.LogStart.Value)
-        + WireFormat.FieldSize(fetch.MadeFor + 1);
+        + WireFormat.FieldSize(unchecked(fetch.MadeFor + 1));
 
     private struct Fields
     {
@@ -120,8 +123,10 @@ public static class PeerFetchCodec
             _seenRound,
             _isReadmitted,
             _wantsItems,
-            new Offset(_logStart),
-            unchecked(_madeFor - 1));
+            new Offset(_logStart))
+        {
+            MadeFor = unchecked(_madeFor - 1),
+        };
 
         public bool TryRead(uint tag, ref WireReader reader) => tag switch
         {

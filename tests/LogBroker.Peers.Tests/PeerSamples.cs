@@ -13,6 +13,15 @@ internal static class PeerSamples
 
     private static readonly Epoch Seven = new(7);
 
+    private static readonly MoveProgress Copying = new(MoveState.Copying, "node 4 copies", 1200, 1L << 40, 500, -1);
+
+    public static Roster Roster { get; } = new(
+        new ClusterId(Guid.NewGuid()),
+        [new FormedVoter(new NodeId(1), Directory), new FormedVoter(new NodeId(3), Directory)],
+        [new ClusterNode(new NodeId(1), "one:7071"), new ClusterNode(new NodeId(2), "[::1]:7071")],
+        [new RemovedDisk(new NodeId(3), Directory), new RemovedDisk(new NodeId(9), default)],
+        812);
+
     public static PartitionMessage Fetch { get; } = Of(new FetchRequest(
         Seven, new LogPosition(Seven, new Offset(300)), new LogPosition(new Epoch(6), new Offset(290)), new Offset(280), 12,
         IsReadmitted: true, WantsItems: true, LogStart: new Offset(40)));
@@ -27,6 +36,8 @@ internal static class PeerSamples
     [
         Fetch,
         Of(new FetchRequest(Epoch.None, default, default, Offset.Zero, 0, false, false)),
+        Fetch with { Message = (FetchRequest)Fetch.Message with { MadeFor = 0 } },
+        Fetch with { Message = (FetchRequest)Fetch.Message with { MadeFor = 812 } },
         Vote,
         Of(new BeginEpoch(Seven)),
         Of(new EndEpoch(Seven, [new NodeId(3), new NodeId(1)])),
@@ -38,7 +49,7 @@ internal static class PeerSamples
         },
         new Heartbeat(1, default, 0, 0, 0, false),
         new LedPartitions(
-            [new LedPartition(Partition, Seven) { Lagging = 5 }, new LedPartition(Partition with { Index = 0 }, new Epoch(1))]),
+            [new LedPartition(Partition, Seven) { Lagging = Ids(1, 70) }, new LedPartition(Partition with { Index = 0 }, new Epoch(1))]),
         new LedPartitions([]),
         new LedPartitionsAsked(),
         new FormingAsked(),
@@ -52,6 +63,10 @@ internal static class PeerSamples
         new ClusterOffered(
             new ClusterId(Guid.NewGuid()), [new FormedVoter(new NodeId(1), Directory), new FormedVoter(new NodeId(2), Directory)]),
         new NodeRegistration(new NodeRecord(new NodeId(2), Directory, "host:7070", "host:7071", "räck", "1.2")),
+        new RosterTold(Roster),
+        new VotersTold([new ToldVoters(Partition, new SettledVoters(Seven, new VoterWish(Ids(4, 2, 9), 812)))]),
+        new LoadsAsked(3, OnlyMoving: true),
+        new LoadsTold(3, [new PartitionLoad(Partition, 9, true, null), new PartitionLoad(Partition, 0, false, Copying)], IsLast: true),
     ];
 
     public static IEnumerable<PeerMessage> Answers { get; } =
@@ -64,6 +79,11 @@ internal static class PeerSamples
             new Offset(4), Readmit: true, new NodeId(2))),
         Of(new FetchResult(Seven, FetchOutcome.Reset, default, Directory, new LogPosition(Seven, new Offset(9)), 1, Offset.Zero,
             new Offset(4), Readmit: false, new NodeId(2))),
+        Of(new FetchResult(Seven, FetchOutcome.Reset, default, Directory, new LogPosition(Seven, new Offset(9)), 1, Offset.Zero,
+            new Offset(4), Readmit: false, new NodeId(2))
+        {
+            TargetLists = new VoterLists(Ids(1, 2, 3), Ids(4, 5, 6), 812),
+        }),
         Of(new FetchResult(Seven, FetchOutcome.NotLeader, default, Directory, default, 0, Offset.Zero, Offset.Zero, false, NodeId.None)),
     ];
 
@@ -78,7 +98,12 @@ internal static class PeerSamples
         switch (expected)
         {
             case LedPartitions led:
-                Assert.Equal(led.Partitions, Assert.IsType<LedPartitions>(actual).Partitions);
+                static (PartitionId, Epoch, string) Flat(LedPartition p) => (p.Partition, p.Epoch, string.Join(',', p.Lagging));
+                Assert.Equal(led.Partitions.Select(Flat), Assert.IsType<LedPartitions>(actual).Partitions.Select(Flat));
+                break;
+            case RosterTold or VotersTold or LoadsTold:
+                Assert.IsType(expected.GetType(), actual);
+                Assert.Equivalent(expected, actual, strict: true);
                 break;
             case PartitionEndsAsked asked:
                 Assert.Equal(asked.Round, Assert.IsType<PartitionEndsAsked>(actual).Round);
@@ -110,6 +135,8 @@ internal static class PeerSamples
                 break;
         }
     }
+
+    private static NodeId[] Ids(params int[] ids) => [.. ids.Select(id => new NodeId(id))];
 
     private static PartitionMessage Of(RaftMessage message) => new(Partition, Directory, message);
 }

@@ -39,6 +39,13 @@ internal sealed class RecordingReceiver : IPeerReceiver
     /// <summary>Called with each message after it was kept.</summary>
     public Action<PeerIdentity, PeerMessage>? OnMessage { get; set; }
 
+    public PeerCard Card { get; set; } = PeerCard.Blank;
+
+    /// <summary>Called in each handshake; what it returns refuses the peer.</summary>
+    public Func<PeerIdentity, PeerCard, string?>? OnMeet { get; set; }
+
+    public string? Meet(PeerIdentity peer, PeerCard card) => OnMeet?.Invoke(peer, card);
+
     public void Received(PeerIdentity from, PeerMessage message)
     {
         Keep(new ToldMessage(from, message));

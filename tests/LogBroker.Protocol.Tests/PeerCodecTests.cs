@@ -37,9 +37,13 @@ public sealed class PeerCodecTests
         from readmitted in Flags
         from wants in Flags
         from start in Samples.Longs
+        from madeFor in Samples.Longs
         select new PeerFetch(
             partition, new DirectoryId(directory), new Epoch(epoch), appended, durable, new Offset(watermark), round, readmitted, wants,
-            new Offset(start));
+            new Offset(start))
+        {
+            MadeFor = madeFor,
+        };
 
     private static readonly Gen<PeerFetchAnswer> Answers =
         from partition in Partitions
@@ -55,11 +59,13 @@ public sealed class PeerCodecTests
         from leader in Samples.Ints
         from readmit in Flags
         from appended in Samples.Longs
+        from lists in Samples.Bytes
         select new PeerFetchAnswer(
             partition, new DirectoryId(directory), new Epoch(epoch), (Wire.FetchAnswer.Types.Outcome)outcome, echoed,
             new DirectoryId(requester), target, round, new Offset(watermark), new Offset(start), new NodeId(leader), readmit)
         {
             AppendedMs = appended,
+            TargetLists = lists,
         };
 
     private static readonly Gen<PeerHeartbeat> Heartbeats =
@@ -109,7 +115,8 @@ public sealed class PeerCodecTests
                 && PeerFrameCodec.TryOpen(Cut(bytes), out PeerFrameKind kind, out ReadOnlySequence<byte> body)
                 && kind == PeerFrameKind.FetchAnswer
                 && PeerFetchAnswerCodec.TryParse(body, out PeerFetchAnswer read, out ReadOnlySequence<byte> readItems, out bool readIntact)
-                && read == answer
+                && read with { TargetLists = answer.TargetLists } == answer
+                && read.TargetLists.Span.SequenceEqual(answer.TargetLists.Span)
                 && readItems.ToArray().SequenceEqual(items)
                 && readIntact == (isIntact && items.Length > 0);
         }).Check(Runs);
@@ -168,7 +175,8 @@ public sealed class PeerCodecTests
         int headBytes = PeerFetchAnswerCodec.HeadBytes(answer, items.Length);
         PeerFetchAnswerCodec.WriteHead(answer, items.Length, bytes.AsSpan(0, headBytes));
         items.CopyTo(bytes, headBytes);
-        PeerFetchAnswerCodec.WriteTail(isIntact, bytes.AsSpan(headBytes + items.Length));
+        PeerFetchAnswerCodec.WriteTail(isIntact, bytes.AsSpan(headBytes + items.Length, PeerFetchAnswerCodec.TailBytes(items.Length)));
+        PeerFetchAnswerCodec.WriteLists(answer, bytes.AsSpan(bytes.Length - PeerFetchAnswerCodec.ListsBytes(answer)));
         return bytes;
     }
 
@@ -248,6 +256,7 @@ public sealed class PeerCodecTests
         Readmitted = f.IsReadmitted,
         WantsItems = f.WantsItems,
         LogStart = f.LogStart.Value,
+        MadeFor = unchecked(f.MadeFor + 1),
     };
 
     private static Wire.FetchAnswer Generated(PeerFetchAnswer a, byte[] items, bool isIntact)
@@ -271,6 +280,7 @@ public sealed class PeerCodecTests
             AppendedMs = a.AppendedMs,
             Readmit = a.Readmit,
             Items = ByteString.CopyFrom(items),
+            TargetLists = ByteString.CopyFrom(a.TargetLists.Span),
         };
         if (items.Length > 0)
         {

@@ -384,14 +384,13 @@ internal sealed class PeerRouter : IPeerReceiver
 
     /// <summary>
     /// Who leads may have said so before this replica was here, or while it did not listen: a leader does not repeat itself to those
-    /// that have fetched, and a replica without a vote does not ask.
+    /// that have fetched, and a replica without a vote does not ask. A learner in a higher epoch than its leader's answers with that (R41).
     /// </summary>
     private void TellLeader(PartitionReplica replica, ReplicaView view)
     {
         if (view.Leader == NodeId.None
             && Liveness?.LeaderOf(replica.Id) is { } led
             && led.Node != NodeId.None
-            && led.Epoch >= view.Epoch
             && IsHeard(led.Node))
         {
             replica.Inbox.LeaderHeard(led.Node, led.Epoch);

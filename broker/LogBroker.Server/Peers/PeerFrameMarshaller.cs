@@ -108,6 +108,7 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
                 break;
             case PeerFrameKind.FetchAnswer:
                 WriteAnswerHead(frame, output);
+                WriteAnswerLists(frame, output);
                 break;
             case PeerFrameKind.Heartbeat:
                 var heartbeat = HeartbeatOf(frame);
@@ -169,10 +170,21 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
 
     private static void WriteAnswerTail(PeerFrame frame, bool isIntact, IBufferWriter<byte> output)
     {
-        var answer = AnswerOf(frame);
-        int bytes = PeerFetchAnswerCodec.TailBytes(answer, frame.ItemsBytes);
-        PeerFetchAnswerCodec.WriteTail(answer, isIntact, output.GetSpan(bytes)[..bytes]);
+        int bytes = PeerFetchAnswerCodec.TailBytes(frame.ItemsBytes);
+        PeerFetchAnswerCodec.WriteTail(isIntact, output.GetSpan(bytes)[..bytes]);
         output.Advance(bytes);
+        WriteAnswerLists(frame, output);
+    }
+
+    private static void WriteAnswerLists(PeerFrame frame, IBufferWriter<byte> output)
+    {
+        if (frame.Message is PartitionMessage { Message: FetchResult { TargetLists: not null } })
+        {
+            var answer = AnswerOf(frame);
+            int bytes = PeerFetchAnswerCodec.ListsBytes(answer);
+            PeerFetchAnswerCodec.WriteLists(answer, output.GetSpan(bytes)[..bytes]);
+            output.Advance(bytes);
+        }
     }
 
     private static PeerFrame Rare(PeerFrameKind kind, IMessage body) => new(kind, PeerTranslation.ToMessage(body), null);
@@ -196,7 +208,10 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
         var fetch = (FetchRequest)message.Message;
         return new PeerFetch(
             message.Partition, message.Directory, fetch.Epoch, fetch.Appended, fetch.Durable, fetch.HighWatermark, fetch.SeenRound,
-            fetch.IsReadmitted, fetch.WantsItems, fetch.LogStart, fetch.MadeFor);
+            fetch.IsReadmitted, fetch.WantsItems, fetch.LogStart)
+        {
+            MadeFor = fetch.MadeFor,
+        };
     }
 
     private static PeerFetchAnswer AnswerOf(PeerFrame frame)

@@ -30,6 +30,11 @@ public sealed class ClusterConfigurationTests : IDisposable
         { "a secret without a cluster", ["--peer-secret-file", "/dev/null"], "name all nodes with --cluster" },
         { "no secret file", ["--cluster", Three, "--peer-secret-file", "/no/such/file"], "cannot be read" },
         { "an empty secret file", ["--cluster", Three, "--peer-secret-file", "/dev/null"], "has 0 bytes, at least 16" },
+        { "joining without an id", ["--join", "127.0.0.1:17071"], "give --node-id" },
+        { "joining through a wildcard", ["--node-id", "4", "--join", "0.0.0.0:17071"], "cannot be dialed" },
+        { "joining through nothing", ["--node-id", "4", "--join", "127.0.0.1:17071,"], "entry \"\"" },
+        { "joining another machine without a secret", ["--node-id", "4", "--join", "192.0.2.1"], "--peer-secret-file" },
+        { "no metadata voter", ["--cluster", Three, "--cluster:metadatavoters", "0"], "1 to 63" },
         { "the port of clients", ["--cluster", Three, "--grpc", "127.0.0.1:17071"], "a port of its own" },
     };
 
@@ -54,6 +59,18 @@ public sealed class ClusterConfigurationTests : IDisposable
         Assert.Equal("127.0.0.1:0", Assert.Single(apart.EndPoints).ToString());
         Assert.Equal("127.0.0.1:7071", ServerFlags.Read(["--cluster", "1@127.0.0.1"], out _)!.Cluster!.Nodes[0].PeerAddress);
         Assert.Null(ServerFlags.Read([], out _)!.Cluster);
+    }
+
+    [Fact]
+    public void A_node_that_joins_listens_where_the_cluster_says_unless_it_is_said_apart()
+    {
+        var learning = ServerFlags.Read(["--node-id", "4", "--join", "127.0.0.1, 2@localhost:17072,127.0.0.1:7071"], out _)!.Cluster!;
+        Assert.Equal(["127.0.0.1:7071", "localhost:17072"], learning.Join);
+        Assert.Empty(learning.Nodes);
+        Assert.Empty(learning.EndPoints);
+        Assert.Empty(learning.Warnings);
+        var apart = ServerFlags.Read(["--node-id", "4", "--join", "127.0.0.1", "--peer", "127.0.0.1:17074"], out _)!.Cluster!;
+        Assert.Equal("127.0.0.1:17074", Assert.Single(apart.EndPoints).ToString());
     }
 
     [Fact]
