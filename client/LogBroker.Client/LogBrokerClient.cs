@@ -15,6 +15,7 @@ public sealed partial class LogBrokerClient : IAsyncDisposable
 {
     private readonly BrokerCalls _calls;
     private readonly ClusterCalls _clusterCalls;
+    private readonly NodeRefresh _nodeRefresh;
 
     /// <summary>A client of the servers <c>host:port,host:port</c> with default options.</summary>
     /// <exception cref="FormatException">The list is empty or an entry is no <c>host:port</c>.</exception>
@@ -38,6 +39,7 @@ public sealed partial class LogBrokerClient : IAsyncDisposable
         Cluster = new ClusterAdmin(_clusterCalls);
         Groups = new GroupsAdmin(new GroupsCalls(_calls, Metadata, _clusterCalls));
         Access = new AccessAdmin(_calls);
+        _nodeRefresh = new NodeRefresh(_calls);
     }
 
     /// <summary>What it was made with.</summary>
@@ -169,6 +171,7 @@ public sealed partial class LogBrokerClient : IAsyncDisposable
     /// <summary>Closes the connections. Calls that run fail.</summary>
     public ValueTask DisposeAsync()
     {
+        _nodeRefresh.Dispose();
         _calls.Dispose();
         return ValueTask.CompletedTask;
     }

@@ -23,6 +23,9 @@ internal static partial class LogEvents
     [LoggerMessage(104, LogLevel.Error, "a listener of the client's metrics or spans threw; it must not")]
     public static partial void ListenerThrew(ILogger log, Exception exception);
 
+    [LoggerMessage(105, LogLevel.Debug, "the nodes of the cluster could not be asked for: {Message}")]
+    public static partial void NodesNotRefreshed(ILogger log, string message);
+
     [LoggerMessage(200, LogLevel.Information, "producer {ProducerId} with epoch {Epoch} began")]
     public static partial void ProducerBegan(ILogger log, long producerId, int epoch);
 

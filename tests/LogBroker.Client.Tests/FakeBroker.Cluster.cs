@@ -28,6 +28,9 @@ internal sealed partial class FakeBroker
     /// <summary>Addresses of all nodes of the cluster, by number; empty for a node alone.</summary>
     public IReadOnlyDictionary<int, string> Peers { get; set; } = new Dictionary<int, string>();
 
+    /// <summary>The nodes that it knows to be removed.</summary>
+    public IReadOnlyList<int> Removed { get; set; } = [];
+
     /// <summary>True when this node leads a partition, whatever its metadata say.</summary>
     public Func<int, bool> Leads { get; set; } = _ => true;
 

@@ -239,6 +239,7 @@ internal sealed partial class FakeBroker : IAsyncDisposable
         }
 
         response.Nodes.Add(nodes.Select(n => new Node { NodeId = n.Key, GrpcAddress = n.Value, Rack = $"rack{n.Key}" }));
+        response.RemovedNodeIds.Add(Removed);
         Interlocked.Increment(ref _metadataAsked);
         return response;
     }

@@ -42,7 +42,9 @@ internal sealed class ClusterService(IBroker broker, NodeFacts facts)
             ClusterId = broker.ClusterId.ToString(),
             NodeId = broker.NodeId.Value,
         };
-        response.Nodes.Add(KnownNodes(_recent.Get()));
+        ClusterDescription cluster = _recent.Get();
+        response.Nodes.Add(KnownNodes(cluster));
+        response.RemovedNodeIds.Add(cluster.Removed.Select(node => node.Value));
         foreach (string name in request.Topics)
         {
             if (broker.DescribeTopic(name) is { IsOk: true } described)
@@ -135,6 +137,7 @@ internal sealed class ClusterService(IBroker broker, NodeFacts facts)
             ClusterId = cluster.Cluster?.ToString() ?? "",
             NodeId = cluster.Self.Value,
             ControllerNodeId = cluster.Controller.Value,
+            RemovedNodeIds = { cluster.Removed.Select(node => node.Value) },
         };
         response.Nodes.Add(cluster.Nodes.Select(node => ClusterMessages.ToInfo(node, node.Node == cluster.Self ? ThisNode() : null)));
         return Task.FromResult(response);

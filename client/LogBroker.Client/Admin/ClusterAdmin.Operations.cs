@@ -15,7 +15,7 @@ public sealed partial class ClusterAdmin
         return _calls.GetStatusAsync(server, cancellationToken);
     }
 
-    /// <summary>All configured nodes as one node sees them.</summary>
+    /// <summary>All nodes of the cluster as one node sees them.</summary>
     /// <param name="server">The server to ask, once, as <c>host:port</c>; null for any that answers.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     public Task<ClusterNodes> ListNodesAsync(string? server = null, CancellationToken cancellationToken = default) =>

@@ -76,7 +76,7 @@ public sealed record ClusterStatus
     /// <summary>The leader of the metadata log, which alone changes topics; 0 when the node that answered knows none.</summary>
     public int ControllerNodeId { get; init; }
 
-    /// <summary>Configured nodes that the node that answered does not hear, or that do not hear it.</summary>
+    /// <summary>Nodes of the cluster that the node that answered does not hear, or that do not hear it.</summary>
     public IReadOnlyList<int> NodeIdsUnheard { get; init; } = [];
 
     /// <summary>Damaged partitions.</summary>

@@ -16,12 +16,16 @@ public enum NodeState
     NeverHeard = 3,
 }
 
-/// <summary>All configured nodes, as one of them sees them; another may see them differently.</summary>
+/// <summary>All nodes of a cluster, as one of them sees them; another may see them differently.</summary>
 /// <param name="ClusterId">The cluster; empty while it is not formed.</param>
 /// <param name="NodeId">The node that answered.</param>
 /// <param name="ControllerNodeId">The leader of the metadata log, which alone changes topics; 0 when the node knows none.</param>
 /// <param name="Nodes">In order of id; one for a node alone.</param>
-public sealed record ClusterNodes(string ClusterId, int NodeId, int ControllerNodeId, IReadOnlyList<NodeDescription> Nodes);
+public sealed record ClusterNodes(string ClusterId, int NodeId, int ControllerNodeId, IReadOnlyList<NodeDescription> Nodes)
+{
+    /// <summary>Nodes that were removed and not added again.</summary>
+    public IReadOnlyList<int> RemovedNodeIds { get; init; } = [];
+}
 
 /// <summary>A node, as one of them sees it.</summary>
 /// <param name="NodeId">Its number, from 1.</param>

@@ -168,8 +168,21 @@ internal sealed class BrokerCalls : IDisposable
             Elapsed = failure.Elapsed,
         };
 
-    private string? AddressOfController(LogBrokerException failure) =>
-        LeaderHint.TryRead(failure, out LeaderHint hint) ? hint.Address ?? Servers.AddressOf(hint.NodeId) : null;
+    /// <summary>The controller that a refusal names, or null. It may be a new node, so the book of servers learns it.</summary>
+    private string? AddressOfController(LogBrokerException failure)
+    {
+        if (!LeaderHint.TryRead(failure, out LeaderHint hint))
+        {
+            return null;
+        }
+
+        if (hint.Address is not null && Servers.AddressOf(hint.NodeId) is null)
+        {
+            Servers.Learn(hint.NodeId, hint.Address);
+        }
+
+        return hint.Address ?? Servers.AddressOf(hint.NodeId);
+    }
 
     private async Task WaitOrThrow(
         LogBrokerException failure, long begin, int attempt, IReadOnlyCollection<string> servers, CancellationToken cancellation)

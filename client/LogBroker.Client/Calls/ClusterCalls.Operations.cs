@@ -16,9 +16,13 @@ internal sealed partial class ClusterCalls
 
     public async Task<ClusterNodes> ListNodesAsync(string? server, CancellationToken cancellation)
     {
-        ListNodesResponse nodes =
-            await AskAsync(server, ServerMethods.ListNodes, new ListNodesRequest(), cancellation).ConfigureAwait(false);
-        return new ClusterNodes(nodes.ClusterId, nodes.NodeId, nodes.ControllerNodeId, [.. nodes.Nodes.Select(Describe)]);
+        ListNodesResponse nodes = server is null
+            ? (await LearnNodesAsync(cancellation).ConfigureAwait(false)).Nodes
+            : await _leaders.OneAsync(server, ServerMethods.ListNodes, new ListNodesRequest(), cancellation).ConfigureAwait(false);
+        return new ClusterNodes(nodes.ClusterId, nodes.NodeId, nodes.ControllerNodeId, [.. nodes.Nodes.Select(Describe)])
+        {
+            RemovedNodeIds = [.. nodes.RemovedNodeIds],
+        };
     }
 
     public async Task<IReadOnlyList<ClusterPartition>> ListPartitionsAsync(string? topic, string? server, CancellationToken cancellation)
@@ -111,9 +115,20 @@ internal sealed partial class ClusterCalls
     /// <summary>Where a node is, as some server says; null when it does not know.</summary>
     private async Task<string?> AddressAsync(int nodeId, CancellationToken cancellation)
     {
-        (ListNodesResponse nodes, string server) = await calls.AskAsync(
-            ServerMethods.ListNodes, new ListNodesRequest(), Question(null), cancellation).ConfigureAwait(false);
+        (ListNodesResponse nodes, string server) = await LearnNodesAsync(cancellation).ConfigureAwait(false);
         return nodeId == nodes.NodeId ? server : AddressOf(nodes, nodeId);
+    }
+
+    /// <summary>The nodes as some server sees them, and that server; the book of servers learns them.</summary>
+    private async Task<(ListNodesResponse Nodes, string Server)> LearnNodesAsync(CancellationToken cancellation)
+    {
+        (ListNodesResponse said, string server) = await calls.AskAsync(
+            ServerMethods.ListNodes, new ListNodesRequest(), Question(null), cancellation).ConfigureAwait(false);
+        BrokerNode[] nodes =
+            [.. said.Nodes.Where(n => n.GrpcAddress.Length > 0).Select(n => new BrokerNode(n.NodeId, n.GrpcAddress, n.Rack))];
+        calls.Servers.Learn(said.NodeId, server, nodes);
+        calls.Servers.Forget(said.RemovedNodeIds);
+        return (said, server);
     }
 
     private static string? AddressOf(ListNodesResponse nodes, int nodeId) =>

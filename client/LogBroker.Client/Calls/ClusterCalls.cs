@@ -32,6 +32,7 @@ internal sealed partial class ClusterCalls(BrokerCalls calls)
             [.. m.Nodes.Select(Describe)],
             [.. m.Topics.Select(Describe)]);
         calls.Servers.Learn(metadata.NodeId, server, metadata.Nodes);
+        calls.Servers.Forget(m.RemovedNodeIds);
         return (metadata, server);
     }
 

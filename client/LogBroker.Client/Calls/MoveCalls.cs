@@ -37,13 +37,13 @@ internal sealed class MoveCalls(BrokerCalls calls)
     public Task AddNodeAsync(int nodeId, string peerAddress, CancellationToken cancellation) =>
         calls.AskAsync(AddNode, new AddNodeRequest { NodeId = nodeId, PeerAddress = peerAddress }, AtController(true), cancellation);
 
-    public Task<MovePlan> RemoveNodeAsync(int nodeId, bool moveReplicas, bool validateOnly, CancellationToken cancellation) => PlanOfAsync(
+    public Task<MovePlan> RemoveNodeAsync(int nodeId, bool moveReplicas, bool validateOnly, CancellationToken cancellation) => LetGoAsync(
         RemoveNode,
         new RemoveNodeRequest { NodeId = nodeId, MoveReplicas = moveReplicas, ValidateOnly = validateOnly },
         isChange: !validateOnly,
         cancellation);
 
-    public Task<MovePlan> ReplaceNodeAsync(int nodeId, int byNodeId, bool validateOnly, CancellationToken cancellation) => PlanOfAsync(
+    public Task<MovePlan> ReplaceNodeAsync(int nodeId, int byNodeId, bool validateOnly, CancellationToken cancellation) => LetGoAsync(
         ReplaceNode,
         new ReplaceNodeRequest { NodeId = nodeId, ByNodeId = byNodeId, ValidateOnly = validateOnly },
         isChange: !validateOnly,
@@ -86,6 +86,11 @@ internal sealed class MoveCalls(BrokerCalls calls)
             said = await OfControllerAsync(said, cancellation).ConfigureAwait(false) ?? said;
         }
 
+        if (said.RemovingNodeIds.Count > 0)
+        {
+            await NodeRefresh.LearnAsync(calls, cancellation).ConfigureAwait(false);
+        }
+
         return new MovesReport(
             [.. said.Moves.Select(Describe)],
             [.. said.RemovingNodeIds],
@@ -115,6 +120,14 @@ internal sealed class MoveCalls(BrokerCalls calls)
             calls.Servers.Failed(controller);
             return null;
         }
+    }
+
+    /// <summary>The node that leaves may be the only one that this client knows, so the others are learned first.</summary>
+    private async Task<MovePlan> LetGoAsync<TRequest>(
+        Method<TRequest, MovePlanInfo> method, TRequest request, bool isChange, CancellationToken cancellation)
+    {
+        await new ClusterCalls(calls).GetMetadataAsync([], cancellation).ConfigureAwait(false);
+        return await PlanOfAsync(method, request, isChange, cancellation).ConfigureAwait(false);
     }
 
     private async Task<MovePlan> PlanOfAsync<TRequest>(

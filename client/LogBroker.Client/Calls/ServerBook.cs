@@ -4,13 +4,13 @@ namespace LogBroker.Client;
 
 /// <summary>
 /// The known servers, and the order in which to ask them: those of the options, and every node that metadata named. A server that could not
-/// be reached is left alone for a while, so that a dead node costs its connect timeout once and not at every call. Nodes are never
-/// forgotten; when none of them answers, the servers of the options are asked again. Thread-safe: state under one lock, except for the
-/// addresses of nodes, which are read without it.
+/// be reached is left alone for a while, so that a dead node costs its connect timeout once and not at every call. A node is
+/// forgotten only when it was removed; when none answers, the servers of the options are asked again. Thread-safe: state under one lock,
+/// except for the addresses of nodes, which are read without it.
 /// </summary>
 internal sealed class ServerBook
 {
-    private const int NodesMax = 64;
+    private const int NodesMax = 1_024;
 
     private static readonly TimeSpan CoolDownFirst = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan CoolDownMax = TimeSpan.FromSeconds(10);
@@ -35,6 +35,9 @@ internal sealed class ServerBook
 
     /// <summary>True when there is somebody else to ask.</summary>
     public bool HasSeveral => _nodes.Count > 1 || _bootstrap.Length > 1;
+
+    /// <summary>True once any server has answered.</summary>
+    public bool HasAnswered { get; private set; }
 
     /// <summary>
     /// Where a node is reached: the address at which it answered, else the one it advertises; null when it is not known.
@@ -82,6 +85,22 @@ internal sealed class ServerBook
         }
     }
 
+    /// <summary>Forgets nodes that were removed from the cluster. One that is added again is learned like any other.</summary>
+    public void Forget(IEnumerable<int> nodeIds)
+    {
+        lock (_lock)
+        {
+            foreach (int nodeId in nodeIds)
+            {
+                if (_nodes.TryRemove(nodeId, out NodePlace? place) && place.Address is { } server)
+                {
+                    _troubles.Remove(server);
+                    _answeredLast = string.Equals(_answeredLast, server, StringComparison.OrdinalIgnoreCase) ? null : _answeredLast;
+                }
+            }
+        }
+    }
+
     /// <summary>All servers in the order to ask them: those in trouble last.</summary>
     /// <param name="isElsewhere">True to begin with another one than the last time: its answer did not help.</param>
     public List<string> InOrder(bool isElsewhere = false)
@@ -121,6 +140,7 @@ internal sealed class ServerBook
         {
             _troubles.Remove(server);
             _answeredLast = server;
+            HasAnswered = true;
         }
     }
 

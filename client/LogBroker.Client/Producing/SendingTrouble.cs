@@ -20,11 +20,15 @@ internal sealed class SendingTrouble(ProducerCore core)
     /// <summary>True while nothing is to be sent.</summary>
     public bool IsWaiting(long now) => _notBefore != 0 && now < _notBefore;
 
-    /// <summary>Waits before the next attempt: longer each time, and at least as long as the server asks for.</summary>
+    /// <summary>
+    /// Waits before the next attempt: longer each time, and at least as long as the server asks for. Batches that were in flight together
+    /// and are refused together count as one attempt.
+    /// </summary>
     public void Delay(TimeSpan? serverAsks)
     {
-        _failures++;
-        _notBefore = core.Now() + core.Ticks(core.Retry.Wait(_failures, serverAsks));
+        long now = core.Now();
+        _failures += IsWaiting(now) ? 0 : 1;
+        _notBefore = Math.Max(_notBefore, now + core.Ticks(core.Retry.Wait(_failures, serverAsks)));
         core.Sweeper.Arm();
     }
 

@@ -137,8 +137,10 @@ internal sealed class SentBatches(
             default:
                 if (error.IsRetriable)
                 {
-                    trouble.DoubtsLeader |= IsAboutLeader(error.Reason) && !IsLedElsewhere(batch.Server);
-                    Requeue(batch, error, isCause: true);
+                    // A leader that changes the voters begins a new epoch: once that is known, there is nothing to wait for.
+                    bool isOutdated = IsAboutLeader(error.Reason) && core.Metadata.LeaderOf(topic.Name, partition)?.Epoch > _viaEpoch;
+                    trouble.DoubtsLeader |= IsAboutLeader(error.Reason) && !isOutdated && !IsLedElsewhere(batch.Server);
+                    Requeue(batch, error, isCause: !isOutdated);
                 }
                 else
                 {

@@ -1,0 +1,72 @@
+using Microsoft.Extensions.Time.Testing;
+
+namespace LogBroker.Client.Tests;
+
+/// <summary>Clients of a cluster whose nodes and voters change. Their clock stands, so a back-off would never end.</summary>
+public sealed class ChangingClusterTests
+{
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+
+    [Fact]
+    public async Task ANewEpochOfTheSameLeaderCostsNoWait()
+    {
+        await using FakeCluster cluster = await FakeCluster.StartAsync();
+        await using LogBrokerClient client = cluster.Client(new LogBrokerClientOptions { TimeProvider = new FakeTimeProvider() });
+        await using Producer producer = client.CreateProducer();
+        for (int i = 0; i < 3; i++)
+        {
+            Assert.Equal(i, (await producer.ProduceAsync("t", ProducerFaultTests.Record(i, 0)).AsTask().WaitAsync(Patience)).Offset);
+            cluster.Elect(0, 1);
+        }
+    }
+
+    [Fact]
+    public async Task ALeaderThatNoMetadataNamedIsReachedByTheRefusal()
+    {
+        await using FakeCluster cluster = await FakeCluster.StartAsync();
+        await using LogBrokerClient client = OfFirstNodeAlone(cluster, new FakeTimeProvider());
+        await using Producer producer = client.CreateProducer();
+        await producer.ProduceAsync("t", ProducerFaultTests.Record(0, 0)).AsTask().WaitAsync(Patience);
+        Assert.Null(client.Calls.Servers.AddressOf(3));
+        cluster.Elect(0, 3);
+        Assert.Equal(1, (await producer.ProduceAsync("t", ProducerFaultTests.Record(1, 0)).AsTask().WaitAsync(Patience)).Offset);
+    }
+
+    /// <summary>Clients of other brokers had nobody left to ask when all nodes were replaced while they were idle.</summary>
+    [Fact]
+    public async Task AnIdleClientLearnsNewNodesAndForgetsRemovedOnes()
+    {
+        await using FakeCluster cluster = await FakeCluster.StartAsync();
+        var clock = new FakeTimeProvider();
+        IReadOnlyDictionary<int, string> all = cluster.Node(1).Peers;
+        await using LogBrokerClient client = OfFirstNodeAlone(cluster, clock);
+        await client.Cluster.GetMetadataAsync();
+
+        cluster.Node(1).Peers = all;
+        clock.Advance(NodeRefresh.Period);
+        await Wait.UntilAsync(() => client.Calls.Servers.AddressOf(3) is not null);
+        await cluster.Node(1).KillAsync();
+        cluster.Node(2).Peers = all.Where(node => node.Key != 1).ToDictionary();
+        cluster.Node(2).Removed = [1];
+
+        Assert.Equal(2, (await client.Cluster.GetMetadataAsync().WaitAsync(Patience)).NodeId);
+        Assert.Null(client.Calls.Servers.AddressOf(1));
+    }
+
+    [Fact]
+    public async Task ANodeThatOneAnswerLacksIsNotForgotten()
+    {
+        await using FakeCluster cluster = await FakeCluster.StartAsync();
+        await using LogBrokerClient client = cluster.Client();
+        await client.Cluster.GetMetadataAsync();
+        cluster.Node(1).Peers = new Dictionary<int, string>();
+        Assert.Single((await client.Cluster.GetMetadataAsync()).Nodes);
+        Assert.Equal(cluster.Node(3).Address, client.Calls.Servers.AddressOf(3));
+    }
+
+    private static LogBrokerClient OfFirstNodeAlone(FakeCluster cluster, FakeTimeProvider clock)
+    {
+        cluster.Node(1).Peers = new Dictionary<int, string>();
+        return cluster.Client(new LogBrokerClientOptions { Servers = cluster.Node(1).Address, TimeProvider = clock });
+    }
+}
