@@ -34,7 +34,7 @@ internal static class ConsumeCommand
             Arguments = { words.Topics },
             Options =
             {
-                words.From, words.Until, words.Partitions, words.Count, words.Follow, words.FromFollowers, words.Group,
+                words.Range.From, words.Range.Until, words.Range.Partitions, words.Count, words.Follow, words.FromFollowers, words.Group,
                 words.SessionTimeout, words.Format, words.Delimiter, words.KeyDelimiter,
             },
             Examples =
@@ -58,8 +58,8 @@ internal static class ConsumeCommand
     private static Task<ExitCode> RunAsync(CommandContext context, Words words, CancellationToken ct)
     {
         string? group = context.Arguments.GetValue(words.Group);
-        string[] partitions = context.Arguments.GetRequiredValue(words.Partitions);
-        if (group is not null && (context.Arguments.GetValue(words.Until) is not null || partitions.Length > 0))
+        string[] partitions = context.Arguments.GetRequiredValue(words.Range.Partitions);
+        if (group is not null && (context.Arguments.GetValue(words.Range.Until) is not null || partitions.Length > 0))
         {
             throw CliException.Usage("-g gives each member its partitions and has no end: leave out --until and --partition");
         }
@@ -70,7 +70,7 @@ internal static class ConsumeCommand
             throw CliException.Usage($"'{hour}' is no topic", $"quote a date with its time: --from '2026-02-14 {hour}'");
         }
 
-        string? from = context.Arguments.GetValue(words.From);
+        string? from = context.Arguments.GetValue(words.Range.From);
         var options = new ReadOptions { AllowFollowers = context.Arguments.GetValue(words.FromFollowers) };
         string? session = context.Arguments.GetValue(words.SessionTimeout);
         if (group is null && session is not null)
@@ -79,14 +79,7 @@ internal static class ConsumeCommand
         }
 
         ConsumerOptions? member = group is null ? null : GroupOptions(group, names, from, session, options);
-        ConsumePlan plan = ConsumePlan.Parse(
-            from,
-            context.Arguments.GetValue(words.Until),
-            partitions,
-            member is not null || context.Arguments.GetValue(words.Follow),
-            context.Host.Time);
-        ZoneNote.Write(context, "--from", from);
-        ZoneNote.Write(context, "--until", context.Arguments.GetValue(words.Until));
+        ConsumePlan plan = words.Range.Read(context, member is not null || context.Arguments.GetValue(words.Follow));
         RecordSink sink = Sink(
             context,
             context.Arguments.GetValue(words.Format),
@@ -156,12 +149,7 @@ internal static class ConsumeCommand
         public Argument<string[]> Topics { get; } =
             new("topic") { HelpName = "TOPIC", Description = "One or more topics.", Arity = ArgumentArity.OneOrMore };
 
-        public Option<string?> From { get; } = FromOption();
-
-        public Option<string?> Until { get; } =
-            Options.Text("--until", null, "POSITION", "Where to end. Default: the end as it is now; with --follow never.");
-
-        public Option<string[]> Partitions { get; } = Options.Many("--partition", "-p", "N", "Only these partitions: 0, 0,2 or 0-5.");
+        public RangeOptions Range { get; } = new("the end as it is now; with --follow never") { From = { Aliases = { "--offset" } } };
 
         public Option<long?> Count { get; } = Options.Number("--count", "-n", "N", "Stop after so many records.", 1);
 
@@ -185,12 +173,5 @@ internal static class ConsumeCommand
             Options.Text("--key-delimiter", "-K", "DELIM", "Write the key and this in front of the value. As in produce.");
 
         public CsvOutputOptions Csv { get; } = new();
-
-        private static Option<string?> FromOption()
-        {
-            Option<string?> from = Options.Text("--from", null, "POSITION", "Where to begin. Default: start.");
-            from.Aliases.Add("--offset");
-            return from;
-        }
     }
 }

@@ -28,8 +28,8 @@ internal static class SearchCommand
             Arguments = { words.Topic, words.Text },
             Options =
             {
-                words.Where, words.IgnoreCase, words.From, words.Until, words.Partitions, words.Count, words.Format, words.Delimiter,
-                words.KeyDelimiter,
+                words.Where, words.IgnoreCase, words.Range.From, words.Range.Until, words.Range.Partitions, words.Count, words.Format,
+                words.Delimiter, words.KeyDelimiter,
             },
             Examples =
             [
@@ -52,11 +52,7 @@ internal static class SearchCommand
         string[] where = arguments.GetRequiredValue(words.Where);
         CheckQuestion(topic, text, where);
 
-        string? from = arguments.GetValue(words.From);
-        string? until = arguments.GetValue(words.Until);
-        ConsumePlan plan = ConsumePlan.Parse(from, until, arguments.GetRequiredValue(words.Partitions), follows: false, context.Host.Time);
-        ZoneNote.Write(context, "--from", from);
-        ZoneNote.Write(context, "--until", until);
+        ConsumePlan plan = words.Range.Read(context, follows: false);
         var query = new SearchQuery
         {
             Text = text,
@@ -130,11 +126,7 @@ internal static class SearchCommand
 
         public Option<bool> IgnoreCase { get; } = Options.Switch("--ignore-case", "-i", "Upper and lower case are the same.");
 
-        public Option<string?> From { get; } = Options.Text("--from", null, "POSITION", "Where to begin. Default: start.");
-
-        public Option<string?> Until { get; } = Options.Text("--until", null, "POSITION", "Where to end. Default: the end as it is now.");
-
-        public Option<string[]> Partitions { get; } = Options.Many("--partition", "-p", "N", "Only these partitions: 0, 0,2 or 0-5.");
+        public RangeOptions Range { get; } = new();
 
         public Option<long?> Count { get; } = Options.Number("--count", "-n", "N", "Stop after so many matches.", 1);
 

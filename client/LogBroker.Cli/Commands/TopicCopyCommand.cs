@@ -16,9 +16,7 @@ internal sealed class TopicCopyCommand
 
     private readonly Argument<string> _source = new("source") { HelpName = "SOURCE", Description = "The topic to read." };
     private readonly Argument<string> _target = new("target") { HelpName = "TARGET", Description = "The topic to write." };
-    private readonly Option<string?> _from = Options.Text("--from", null, "POSITION", "Where to begin. Default: start.");
-    private readonly Option<string?> _until = Options.Text("--until", null, "POSITION", "Where to end. Default: the end as it is now.");
-    private readonly Option<string[]> _partitions = Options.Many("--partition", "-p", "N", "Only these partitions: 0, 0,2 or 0-5.");
+    private readonly RangeOptions _range = new();
     private readonly Option<bool> _follow = Options.Switch("--follow", "-F", "Copy new records too, until Ctrl-C.");
     private readonly Option<string?> _toProfile = Options.Text("--to-profile", null, "NAME", "The profile of the target's cluster.");
     private readonly Option<string?> _toServers = Options.Text(
@@ -40,8 +38,8 @@ internal sealed class TopicCopyCommand
             Arguments = { it._source, it._target },
             Options =
             {
-                it._from, it._until, it._partitions, it._follow, it._toProfile, it._toServers, it._repartition, it._rate, it._compression,
-                it._yes,
+                it._range.From, it._range.Until, it._range.Partitions, it._follow, it._toProfile, it._toServers, it._repartition, it._rate,
+                it._compression, it._yes,
             },
             Examples =
             [
@@ -57,10 +55,7 @@ internal sealed class TopicCopyCommand
     private async Task<ExitCode> RunAsync(CommandContext context, CancellationToken ct)
     {
         ParseResult given = context.Arguments;
-        var plan = ConsumePlan.Parse(
-            given.GetValue(_from), given.GetValue(_until), given.GetRequiredValue(_partitions), given.GetValue(_follow), context.Host.Time);
-        ZoneNote.Write(context, "--from", given.GetValue(_from));
-        ZoneNote.Write(context, "--until", given.GetValue(_until));
+        ConsumePlan plan = _range.Read(context, given.GetValue(_follow));
         RecordPacer? pacer = given.GetValue(_rate) is { } rate ? new RecordPacer(RecordRate.Parse(rate), context.Host.Time) : null;
         var options = new ProducerOptions
         {

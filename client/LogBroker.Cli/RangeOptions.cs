@@ -1,0 +1,29 @@
+using System.CommandLine;
+
+namespace LogBroker.Cli;
+
+/// <summary>The options that say which records of a topic a command reads.</summary>
+/// <param name="untilDefault">Where it ends without <c>--until</c>, for the help.</param>
+internal sealed class RangeOptions(string untilDefault = "the end as it is now")
+{
+    /// <summary>Where to begin.</summary>
+    public Option<string?> From { get; } = Options.Text("--from", null, "POSITION", "Where to begin. Default: start.");
+
+    /// <summary>Where to end.</summary>
+    public Option<string?> Until { get; } = Options.Text("--until", null, "POSITION", $"Where to end. Default: {untilDefault}.");
+
+    /// <summary>Which partitions.</summary>
+    public Option<string[]> Partitions { get; } = Options.Many("--partition", "-p", "N", "Only these partitions: 0, 0,2 or 0-5.");
+
+    /// <summary>Puts them together, and tells a person in which zone a time was taken.</summary>
+    /// <exception cref="CliException">One is malformed, or two contradict each other.</exception>
+    public ConsumePlan Read(CommandContext context, bool follows)
+    {
+        string? from = context.Arguments.GetValue(From);
+        string? until = context.Arguments.GetValue(Until);
+        var plan = ConsumePlan.Parse(from, until, context.Arguments.GetRequiredValue(Partitions), follows, context.Host.Time);
+        ZoneNote.Write(context, "--from", from);
+        ZoneNote.Write(context, "--until", until);
+        return plan;
+    }
+}
