@@ -27,7 +27,8 @@ internal sealed class AlterConfigsHandler(IBroker broker)
                     caller,
                     same.Key.Type,
                     same.Key.Name,
-                    same.First().Configs.Length == 0,
+                    OfNode(same.First().Configs),
+                    request.ValidateOnly,
                     topic => Plan(topic, same.First().Configs, request.ValidateOnly),
                     cancellation);
             responses.Add(new AlterConfigsResponse.AlterConfigsResourceResponse
@@ -41,6 +42,10 @@ internal sealed class AlterConfigsHandler(IBroker broker)
 
         return new AlterConfigsResponse { Responses = [.. responses] };
     }
+
+    /// <summary>The throttle is taken back unless it is named.</summary>
+    private static IEnumerable<(string Key, string? Value)> OfNode(AlterConfigsRequest.AlterableConfig[] configs) =>
+        ThrottleKeys.All.Select(key => (key, (string?)null)).Concat(configs.Select(c => (c.Name, (string?)(c.Value ?? ""))));
 
     private static Result<AlterTopicCommand> Plan(TopicInfo topic, AlterConfigsRequest.AlterableConfig[] configs, bool validateOnly)
     {

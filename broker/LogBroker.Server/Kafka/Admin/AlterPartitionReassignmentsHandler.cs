@@ -1,57 +1,144 @@
 using LogBroker.Cluster;
 using LogBroker.Kafka;
 using LogBroker.Protocol;
+using static LogBroker.Kafka.AlterPartitionReassignmentsResponse;
 
 namespace LogBroker.Server;
 
-/// <summary>Is asked to move replicas. They stay where their partition was made, so only what is true already is accepted.</summary>
+/// <summary>
+/// Begins and cancels moves. Kafka's clients expect an answer for each partition, and the controller takes all or none. So what is wrong
+/// with one partition is found here, and only the others go to the controller.
+/// </summary>
 internal sealed class AlterPartitionReassignmentsHandler(KafkaCluster cluster)
-    : KafkaHandler<AlterPartitionReassignmentsRequest, AlterPartitionReassignmentsResponse>(KafkaApi.AlterPartitionReassignments, 0, 1)
+    : ControllerHandler<AlterPartitionReassignmentsRequest, AlterPartitionReassignmentsResponse>(
+        KafkaApi.AlterPartitionReassignments, 0, 1, cluster.Broker)
 {
     /// <inheritdoc/>
-    protected override ValueTask<AlterPartitionReassignmentsResponse?> AnswerAsync(
-        AlterPartitionReassignmentsRequest request, KafkaCall call) =>
-        ValueTask.FromResult<AlterPartitionReassignmentsResponse?>(new AlterPartitionReassignmentsResponse
+    protected override async ValueTask<AlterPartitionReassignmentsResponse> CarryOutAsync(
+        AlterPartitionReassignmentsRequest request, Caller caller, BrokerError? refusal, short version, CancellationToken cancellation)
+    {
+        // Of a partition that is named twice the last word counts.
+        var asked = new Dictionary<TopicPartition, int[]?>();
+        foreach (AlterPartitionReassignmentsRequest.ReassignableTopic topic in request.Topics)
+        {
+            Array.ForEach(topic.Partitions, p => asked[new TopicPartition(topic.Name, p.PartitionIndex)] = p.Replicas);
+        }
+
+        var work = new Work([.. Broker.DescribeCluster().Nodes.Select(node => node.Node.Value)], request.AllowReplicationFactorChange);
+        BrokerError? denied = caller.CheckCluster(AccessOperation.Alter);
+        refusal ??= NoController;
+        foreach (IGrouping<string, KeyValuePair<TopicPartition, int[]?>> topic in asked.GroupBy(p => p.Key.Topic, StringComparer.Ordinal))
+        {
+            BrokerError? error = denied ?? caller.CheckTopic(AccessOperation.Describe, topic.Key) ?? refusal;
+            TopicPlaces? places = error is null ? cluster.Locate(topic.Key) : null;
+            foreach ((TopicPartition partition, int[]? replicas) in topic)
+            {
+                work.Errors[partition] = error is null ? work.Take(places, partition, replicas) : AdminErrors.Of(error);
+            }
+        }
+
+        await work.CarryOutAsync(new AuditedMoves(Broker.Moves, caller, cancellation));
+        return Answer(request, work.Errors);
+    }
+
+    private static AlterPartitionReassignmentsResponse Answer(
+        AlterPartitionReassignmentsRequest request, Dictionary<TopicPartition, AdminError> errors)
+    {
+        // Clients look for another controller only when the whole answer says so.
+        AdminError whole = errors.Values.FirstOrDefault(error => error.Code == (short)KafkaError.NotController);
+        return new AlterPartitionReassignmentsResponse
         {
             AllowReplicationFactorChange = request.AllowReplicationFactorChange,
-            Responses = Array.ConvertAll(request.Topics, t => new AlterPartitionReassignmentsResponse.ReassignableTopicResponse
+            ErrorCode = whole.Code,
+            ErrorMessage = whole.Message,
+            Responses = Array.ConvertAll(request.Topics, topic => new ReassignableTopicResponse
             {
-                Name = t.Name,
-                Partitions = Array.ConvertAll(t.Partitions, p => Answer(call.Caller, t.Name, p)),
+                Name = topic.Name,
+                Partitions = Array.ConvertAll(topic.Partitions, p =>
+                {
+                    (short code, string? why) = errors[new TopicPartition(topic.Name, p.PartitionIndex)];
+                    return new ReassignablePartitionResponse { PartitionIndex = p.PartitionIndex, ErrorCode = code, ErrorMessage = why };
+                }),
             }),
-        });
-
-    private AlterPartitionReassignmentsResponse.ReassignablePartitionResponse Answer(
-        Caller caller, string topic, AlterPartitionReassignmentsRequest.ReassignablePartition partition)
-    {
-        AdminError error = (caller.CheckCluster(AccessOperation.Alter) ?? caller.CheckTopic(AccessOperation.Describe, topic)) is { } denied
-            ? AdminErrors.Of(denied)
-            : Judge(topic, partition);
-        return new AlterPartitionReassignmentsResponse.ReassignablePartitionResponse
-        {
-            PartitionIndex = partition.PartitionIndex,
-            ErrorCode = error.Code,
-            ErrorMessage = error.Message,
         };
     }
 
-    private AdminError Judge(string topic, AlterPartitionReassignmentsRequest.ReassignablePartition partition)
+    /// <summary>What one request asks of the controller, and how each partition went.</summary>
+    private sealed class Work(HashSet<int> members, bool allowsOtherCount)
     {
-        if (cluster.Locate(topic) is not { } places || (uint)partition.PartitionIndex >= (uint)places.Partitions.Count)
+        private readonly List<WantedNodes> _wanted = [];
+        private readonly List<TopicPartition> _cancelled = [];
+
+        public Dictionary<TopicPartition, AdminError> Errors { get; } = [];
+
+        /// <summary>Notes what is asked for one partition, or says why it cannot be.</summary>
+        public AdminError Take(TopicPlaces? places, TopicPartition partition, int[]? replicas)
         {
-            return AdminErrors.Because(KafkaError.UnknownTopicOrPartition, "there is no such partition");
+            if (places is null || (uint)partition.Partition >= (uint)places.Partitions.Count)
+            {
+                return AdminErrors.Because(KafkaError.UnknownTopicOrPartition, "there is no such partition");
+            }
+
+            KafkaMove? move = KafkaMove.Of(places, partition.Partition);
+            if (replicas is null && move is null)
+            {
+                return AdminErrors.Because(KafkaError.NoReassignmentInProgress, "no replica is being moved");
+            }
+
+            if (replicas is null)
+            {
+                _cancelled.Add(partition);
+                return AdminError.None;
+            }
+
+            IReadOnlyList<NodeId> heading = move?.To ?? KafkaMove.NodesOf(places, partition.Partition);
+            AdminError error = Judge(replicas, heading.Count);
+            if (!error.IsError && !heading.SequenceEqual(ReplicaLists.Read(replicas)))
+            {
+                _wanted.Add(new WantedNodes(partition, ReplicaLists.Read(replicas)));
+            }
+
+            return error;
         }
 
-        if (partition.Replicas is not { } wanted)
+        public async Task CarryOutAsync(AuditedMoves moves)
         {
-            return AdminErrors.Because(KafkaError.NoReassignmentInProgress, "no replica is being moved");
+            if (_cancelled.Count > 0 && (await moves.Cancel(_cancelled)).Error is { } notCancelled)
+            {
+                _cancelled.ForEach(partition => Errors[partition] = ErrorOf(notCancelled));
+            }
+
+            if (_wanted.Count > 0 && (await moves.Reassign(_wanted, validateOnly: false)).Error is { } notMoved)
+            {
+                _wanted.ForEach(wanted => Errors[wanted.Partition] = ErrorOf(notMoved));
+            }
         }
 
-        PartitionPlace place = places.Partitions[partition.PartitionIndex];
-        return place.Replicas.Select(r => r.Value).SequenceEqual(wanted)
-            ? AdminError.None
-            : AdminErrors.Because(
-                KafkaError.InvalidReplicaAssignment,
-                $"replicas cannot be moved: they stay on the nodes {string.Join(", ", place.Replicas)}, the preferred leader first");
+        private static AdminError ErrorOf(BrokerError error) => error.Code switch
+        {
+            ErrorCode.InvalidArgument or ErrorCode.InvalidReplicationFactor => Wrong(error.Message),
+            ErrorCode.UnsupportedVersion => AdminErrors.Because(KafkaError.UnsupportedVersion, error.Message),
+            _ => AdminErrors.Of(error),
+        };
+
+        private static AdminError Wrong(string why) => AdminErrors.Because(KafkaError.InvalidReplicaAssignment, why);
+
+        private AdminError Judge(int[] replicas, int countNow)
+        {
+            if (replicas.Length == 0)
+            {
+                return Wrong("the list of replicas is empty; a partition needs at least one node");
+            }
+
+            if (Array.FindIndex(replicas, node => !members.Contains(node)) is >= 0 and var stranger)
+            {
+                return Wrong($"there is no node {replicas[stranger]}; the nodes are {string.Join(", ", members.Order())}");
+            }
+
+            return replicas.Distinct().Count() < replicas.Length ? Wrong("a node is in the list of replicas twice")
+                : allowsOtherCount || replicas.Length == countNow ? AdminError.None
+                : AdminErrors.Because(
+                    KafkaError.InvalidReplicationFactor, $"the request forbids a change from {countNow} to {replicas.Length} replicas");
+        }
     }
 }

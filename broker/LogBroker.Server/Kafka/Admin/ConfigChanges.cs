@@ -4,21 +4,23 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Server;
 
-/// <summary>Changes configuration for the two APIs that do it. Only that of topics can change.</summary>
+/// <summary>Changes configuration for the two APIs that do it. That of topics can change, and the throttle of moves.</summary>
 internal sealed class ConfigChanges(IBroker broker)
 {
     /// <summary>Changes one resource.</summary>
     /// <param name="caller">Who asks.</param>
     /// <param name="resource">What it is.</param>
     /// <param name="name">Its name.</param>
-    /// <param name="isClearing">True when values are only taken back.</param>
+    /// <param name="ofNode">For a node: its keys, each with its new value or with null when it is taken back.</param>
+    /// <param name="validateOnly">True when nothing is to change.</param>
     /// <param name="plan">What is to be changed of the topic as it is now.</param>
     /// <param name="cancellation">Nobody waits any more.</param>
     public async ValueTask<AdminError> ApplyAsync(
         Caller caller,
         sbyte resource,
         string name,
-        bool isClearing,
+        IEnumerable<(string Key, string? Value)> ofNode,
+        bool validateOnly,
         Func<TopicInfo, Result<AlterTopicCommand>> plan,
         CancellationToken cancellation)
     {
@@ -31,11 +33,12 @@ internal sealed class ConfigChanges(IBroker broker)
         {
             case KafkaResource.Topic:
                 break;
-            case KafkaResource.Broker when isClearing:
-                return AdminError.None; // nothing is set: tools clear throttles that nobody has set
             case KafkaResource.Broker:
-                return AdminErrors.Because(
-                    KafkaError.InvalidRequest, "the configuration of a node cannot change while it runs: start it with other flags");
+                // Tools set and clear the throttle for each node in turn, also when there is none.
+                Result<long?> rate = ThrottleKeys.Read(ofNode);
+                return AdminErrors.Of(rate.IsOk && rate.Value is { } bytes && !validateOnly && !IsThrottle(bytes)
+                    ? await new AuditedMoves(broker.Moves, caller, cancellation).Throttle(bytes)
+                    : rate.Error);
             default:
                 return AdminErrors.Because(
                     KafkaError.InvalidRequest, $"resources of type {resource} have no configuration that can change: 2 is a topic");
@@ -50,4 +53,6 @@ internal sealed class ConfigChanges(IBroker broker)
         var changes = new AuditedChanges(broker, caller, cancellation);
         return AdminErrors.Of(command.IsOk ? (await changes.AlterTopic(command.Value)).Error : command.Error);
     }
+
+    private bool IsThrottle(long bytesPerSecond) => broker.Controller == broker.NodeId && broker.Moves.BytesPerSecond == bytesPerSecond;
 }

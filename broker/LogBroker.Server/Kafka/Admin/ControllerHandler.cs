@@ -21,6 +21,11 @@ internal abstract class ControllerHandler<TRequest, TResponse>(KafkaApi api, sho
     /// <summary>The broker.</summary>
     protected IBroker Broker => broker;
 
+    /// <summary>For handlers that answer from what this node knows: why it must not, or null when it is the controller.</summary>
+    protected BrokerError? NoController => broker.Controller == broker.NodeId
+        ? broker.NotReady
+        : new BrokerError(ErrorCode.NotLeader, $"node {broker.NodeId} is not the controller; try again");
+
     /// <summary>Has the controller carry a request out, wherever it is.</summary>
     public async ValueTask<TResponse> RunAsync(TRequest request, Caller caller, short version, CancellationToken cancellation)
     {

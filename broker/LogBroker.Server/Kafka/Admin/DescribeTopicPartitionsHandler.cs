@@ -84,14 +84,14 @@ internal sealed class DescribeTopicPartitionsHandler(KafkaCluster cluster)
             Name = name,
             TopicId = places.Topic.Id.Value,
             IsInternal = places.Topic.IsInternal,
-            Partitions = [.. Enumerable.Range(first, count).Select(i => Tell(i, places.Partitions[i], nodes))],
+            Partitions = [.. Enumerable.Range(first, count).Select(i => Tell(places, i, nodes))],
         };
     }
 
     private static DescribeTopicPartitionsResponse.DescribeTopicPartitionsResponsePartition Tell(
-        int index, in PartitionPlace partition, KafkaNode[] nodes)
+        TopicPlaces places, int index, KafkaNode[] nodes)
     {
-        KafkaPlace place = KafkaCluster.PlaceOf(partition, nodes);
+        KafkaPlace place = KafkaCluster.PlaceOf(places, index, nodes);
         return new DescribeTopicPartitionsResponse.DescribeTopicPartitionsResponsePartition
         {
             ErrorCode = (short)place.Error,

@@ -4,7 +4,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Server;
 
-/// <summary>Changes single keys of the configuration of topics.</summary>
+/// <summary>Changes single keys of the configuration of topics, and the throttle of moves.</summary>
 internal sealed class IncrementalAlterConfigsHandler(IBroker broker)
     : ControllerHandler<IncrementalAlterConfigsRequest, IncrementalAlterConfigsResponse>(KafkaApi.IncrementalAlterConfigs, 0, 1, broker)
 {
@@ -48,7 +48,13 @@ internal sealed class IncrementalAlterConfigsHandler(IBroker broker)
             caller,
             resource.ResourceType,
             resource.ResourceName,
-            resource.Configs.All(c => (Operation)c.ConfigOperation == Operation.Delete),
+            resource.Configs.Select(c => (c.Name, (Operation)c.ConfigOperation switch
+            {
+                Operation.Delete => null,
+                Operation.Set => c.Value ?? "",
+                _ => "",
+            })),
+            validateOnly,
             topic => Plan(topic, resource.Configs, validateOnly),
             cancellation);
 

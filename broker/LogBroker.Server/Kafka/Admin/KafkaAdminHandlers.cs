@@ -26,7 +26,7 @@ internal static class KafkaAdminHandlers
             new DescribeQuorumHandler(cluster, settings.Time),
             new ElectLeadersHandler(cluster),
             new AlterPartitionReassignmentsHandler(cluster),
-            new ListPartitionReassignmentsHandler(),
+            new ListPartitionReassignmentsHandler(cluster),
             new DescribeAclsHandler(settings.Broker),
             new CreateAclsHandler(settings.Broker),
             new DeleteAclsHandler(settings.Broker),

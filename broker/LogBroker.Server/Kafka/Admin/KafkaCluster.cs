@@ -54,10 +54,16 @@ internal sealed class KafkaCluster(IBroker broker)
         : IsIn(nodes, broker.NodeId.Value) ? broker.NodeId.Value : -1;
 
     /// <summary>A partition as clients are told of it.</summary>
-    public static KafkaPlace PlaceOf(in PartitionPlace place, KafkaNode[] nodes)
+    public static KafkaPlace PlaceOf(TopicPlaces places, int partition, KafkaNode[] nodes)
     {
+        PartitionPlace place = places.Partitions[partition];
         int[] replicas = Ids(place.Replicas);
         int[] inSync = ReferenceEquals(place.InSync, place.Replicas) ? replicas : Ids(place.InSync);
+        if (KafkaMove.Of(places, partition) is { } move)
+        {
+            replicas = [.. move.Replicas.Union(replicas)];
+        }
+
         bool hasLeader = IsIn(nodes, place.Leader.Value);
         return new KafkaPlace(
             hasLeader ? KafkaError.None : KafkaError.LeaderNotAvailable,

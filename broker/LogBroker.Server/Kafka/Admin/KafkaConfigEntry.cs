@@ -8,6 +8,9 @@ internal enum KafkaConfigSource : sbyte
     /// <summary>It was set on the topic.</summary>
     Topic = 1,
 
+    /// <summary>It was set for the node while that ran.</summary>
+    RunningNode = 2,
+
     /// <summary>The configuration of the node says so.</summary>
     Node = 4,
 

@@ -5,7 +5,7 @@ namespace LogBroker.Server;
 
 /// <summary>
 /// The configuration of this node as Kafka's clients are told of it: first by the names that they look for, then by its own. They can
-/// change nothing of it.
+/// change only the throttle of moves.
 /// </summary>
 internal sealed class KafkaNodeConfigs(IBroker broker, EffectiveConfig config, KafkaTopicConfigs topics, SecurityOptions security)
 {
@@ -13,7 +13,9 @@ internal sealed class KafkaNodeConfigs(IBroker broker, EffectiveConfig config, K
     private const string ProtocolVersion = "4.3";
 
     /// <summary>All keys, in order of name.</summary>
-    public IEnumerable<KafkaConfigEntry> All() => Named().Concat(topics.OfNode()).OrderBy(e => e.Name, StringComparer.Ordinal)
+    public IEnumerable<KafkaConfigEntry> All() => Named().Concat(topics.OfNode())
+        .Concat(ThrottleKeys.EntriesOf(broker.Moves.BytesPerSecond))
+        .OrderBy(e => e.Name, StringComparer.Ordinal)
         .Concat(config.Values.Select(Own));
 
     private IEnumerable<KafkaConfigEntry> Named()

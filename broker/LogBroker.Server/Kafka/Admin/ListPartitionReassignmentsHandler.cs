@@ -1,14 +1,47 @@
+using LogBroker.Cluster;
 using LogBroker.Kafka;
 using LogBroker.Protocol;
+using static LogBroker.Kafka.ListPartitionReassignmentsResponse;
 
 namespace LogBroker.Server;
 
-/// <summary>Lists the replicas that are being moved: none ever is.</summary>
-internal sealed class ListPartitionReassignmentsHandler()
-    : KafkaHandler<ListPartitionReassignmentsRequest, ListPartitionReassignmentsResponse>(KafkaApi.ListPartitionReassignments, 0, 0)
+/// <summary>Lists the partitions that move. The controller answers: another node may not have heard of a move yet.</summary>
+internal sealed class ListPartitionReassignmentsHandler(KafkaCluster cluster)
+    : ControllerHandler<ListPartitionReassignmentsRequest, ListPartitionReassignmentsResponse>(
+        KafkaApi.ListPartitionReassignments, 0, 0, cluster.Broker)
 {
     /// <inheritdoc/>
-    protected override ValueTask<ListPartitionReassignmentsResponse?> AnswerAsync(
-        ListPartitionReassignmentsRequest request, KafkaCall call) =>
-        new(new ListPartitionReassignmentsResponse { ErrorCode = KafkaErrors.CodeOf(call.Caller.CheckCluster(AccessOperation.Describe)) });
+    protected override ValueTask<ListPartitionReassignmentsResponse> CarryOutAsync(
+        ListPartitionReassignmentsRequest request, Caller caller, BrokerError? refusal, short version, CancellationToken cancellation)
+    {
+        if ((caller.CheckCluster(AccessOperation.Describe) ?? refusal ?? NoController) is { } error)
+        {
+            return new(new ListPartitionReassignmentsResponse { ErrorCode = AdminErrors.CodeOf(error), ErrorMessage = error.Message });
+        }
+
+        Dictionary<string, HashSet<int>>? asked = request.Topics?.GroupBy(t => t.Name, StringComparer.Ordinal)
+            .ToDictionary(same => same.Key, same => same.SelectMany(t => t.PartitionIndexes).ToHashSet(), StringComparer.Ordinal);
+        IEnumerable<OngoingTopicReassignment> topics = cluster.TopicsOf(caller)
+            .Where(topic => !topic.Wishes.IsEmpty && asked?.ContainsKey(topic.Name) != false)
+            .Select(topic => new OngoingTopicReassignment { Name = topic.Name, Partitions = [.. MovesOf(topic, asked?[topic.Name])] });
+        return new(new ListPartitionReassignmentsResponse { Topics = [.. topics.Where(topic => topic.Partitions.Length > 0)] });
+    }
+
+    private IEnumerable<OngoingPartitionReassignment> MovesOf(TopicInfo topic, HashSet<int>? asked)
+    {
+        TopicPlaces? places = cluster.Locate(topic.Name);
+        for (int partition = 0; partition < places?.Partitions.Count; partition++)
+        {
+            if (asked?.Contains(partition) != false && KafkaMove.Of(places, partition) is { } move)
+            {
+                yield return new OngoingPartitionReassignment
+                {
+                    PartitionIndex = partition,
+                    Replicas = move.Replicas,
+                    AddingReplicas = move.Adding,
+                    RemovingReplicas = move.Removing,
+                };
+            }
+        }
+    }
 }

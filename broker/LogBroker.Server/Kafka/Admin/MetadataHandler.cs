@@ -131,7 +131,7 @@ internal sealed class MetadataHandler(KafkaCluster cluster, TopicAutoCreation? c
         var partitions = new MetadataResponse.MetadataResponsePartition[places.Partitions.Count];
         for (int i = 0; i < partitions.Length; i++)
         {
-            KafkaPlace place = KafkaCluster.PlaceOf(places.Partitions[i], nodes);
+            KafkaPlace place = KafkaCluster.PlaceOf(places, i, nodes);
             partitions[i] = new MetadataResponse.MetadataResponsePartition
             {
                 ErrorCode = (short)place.Error,

@@ -1,0 +1,56 @@
+using System.Globalization;
+using LogBroker.Cluster;
+using LogBroker.Protocol;
+
+namespace LogBroker.Server;
+
+/// <summary>
+/// The keys of a node by which Kafka's tools throttle moves. Here they are one value, the throttle of the cluster: whichever is set or
+/// deleted, for whichever node, changes it. Pure.
+/// </summary>
+internal static class ThrottleKeys
+{
+    /// <summary>In order of name.</summary>
+    public static IReadOnlyList<string> All { get; } = ["follower.replication.throttled.rate", "leader.replication.throttled.rate"];
+
+    /// <summary>The throttle that changes of a node's keys ask for: the lower rate, 0 for none, null when they leave it alone.</summary>
+    /// <param name="changes">The keys, each with its new value or with null when it is deleted.</param>
+    public static Result<long?> Read(IEnumerable<(string Key, string? Value)> changes)
+    {
+        long? rate = null;
+        foreach ((string key, string? value) in changes)
+        {
+            long bytes = long.MaxValue;
+            if (!All.Contains(key))
+            {
+                // What nobody can set is gone already.
+                if (value is null)
+                {
+                    continue;
+                }
+
+                return new BrokerError(
+                    ErrorCode.InvalidArgument, $"{ShownValue.Of(key)} of a node cannot change while it runs: start it with other flags");
+            }
+
+            if (value is not null && !(long.TryParse(value, NumberStyles.Integer, CultureInfo.InvariantCulture, out bytes) && bytes > 0))
+            {
+                return new BrokerError(
+                    ErrorCode.InvalidConfig, $"{key}: {ShownValue.Of(value)} is no number of bytes above 0; delete the key for no limit");
+            }
+
+            rate = Math.Min(rate ?? bytes, bytes);
+        }
+
+        return rate == long.MaxValue ? (long?)0 : rate;
+    }
+
+    /// <summary>What clients are told of a throttle; nothing when there is none.</summary>
+    public static IEnumerable<KafkaConfigEntry> EntriesOf(long bytesPerSecond) => bytesPerSecond == 0 ? [] : All.Select(key =>
+        new KafkaConfigEntry(
+            key,
+            TopicConfigType.Int64,
+            "Bytes per second that each node copies for moves. It is one value for both keys and all nodes.",
+            IsReadOnly: false,
+            [new KafkaConfigSynonym(key, bytesPerSecond.ToString(CultureInfo.InvariantCulture), KafkaConfigSource.RunningNode)]));
+}
