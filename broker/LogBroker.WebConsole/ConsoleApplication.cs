@@ -109,7 +109,7 @@ public sealed partial class ConsoleApplication : IAsyncDisposable
         switch (failure)
         {
             case LogBrokerException known:
-                return new BrokerError(known.Reason, known.Message);
+                return new BrokerError(known.Reason == ErrorCode.None ? ErrorCode.Busy : known.Reason, known.Message);
             case ArgumentException or FormatException or JsonException or BadHttpRequestException:
                 return new BrokerError(ErrorCode.InvalidArgument, failure.Message);
             case OperationCanceledException:

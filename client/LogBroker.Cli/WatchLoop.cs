@@ -11,6 +11,16 @@ internal static class WatchLoop
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
+    /// <summary>Refuses the one format that cannot be written again and again.</summary>
+    /// <exception cref="CliException">It is asked for.</exception>
+    public static void RefuseDocument(CommandContext context)
+    {
+        if (context.Format == OutputFormat.Json)
+        {
+            throw CliException.Usage("--watch is no single document", "use -o jsonl");
+        }
+    }
+
     /// <summary>Looks again and again.</summary>
     /// <param name="context">The command's.</param>
     /// <param name="look">

@@ -1,27 +1,19 @@
 using LogBroker.Cli;
 using LogBroker.Client;
-using LogBroker.Protocol;
 
 namespace LogBroker.WebConsole;
 
-/// <summary>Nodes, health and the nodes' settings.</summary>
+/// <summary>Nodes, health, moves and the nodes' settings.</summary>
 internal static class ClusterApi
 {
     private const int TroubledMax = 200;
+    private const int MovesMax = 200;
 
-    /// <summary>What <c>logbroker cluster status</c> knows.</summary>
+    /// <summary>What <c>logbroker cluster status</c> and <c>logbroker cluster moves</c> know.</summary>
     public static async Task<object> DescribeAsync(ApiCall call)
     {
-        var (answers, silences) = await ClusterSurvey.AskAllAsync(call.Session.Quick, topic: null, call.Over);
-        if (answers.Count == 0)
-        {
-            // The survey keeps no error codes. These tell a missing right from a slow node.
-            await call.Client.Cluster.ListNodesAsync(server: null, call.Over);
-            await call.Client.Cluster.ListPartitionsAsync(topic: null, server: null, call.Over);
-            throw new LogBrokerException(ErrorCode.Busy, $"no node answers: {silences[0].Server}: {silences[0].Reason}");
-        }
-
-        ClusterView view = ClusterMerge.Merge(answers, silences);
+        Task<object?> moving = MovesAsync(call);
+        ClusterView view = await ClusterSurvey.TakeAsync(call.Session.Quick, call.Client, topic: null, call.Over);
         PartitionView[] own = [.. view.Partitions.Where(p => !p.IsInternal)];
         return new
         {
@@ -33,6 +25,7 @@ internal static class ClusterApi
             Troubled = view.Partitions.Where(p => p.State != PartitionState.Online || p.IsUnderReplicated)
                 .OrderBy(p => p.IsInternal).ThenBy(p => p.State == PartitionState.Online).Take(TroubledMax)
                 .Select(p => new { p.Topic, p.Partition, p.LeaderNodeId, p.ReplicaNodeIds, p.Progress, p.State, p.Detail }),
+            Moving = await moving,
         };
     }
 
@@ -47,5 +40,20 @@ internal static class ClusterApi
         // A client that knows one server cannot turn to another.
         await using var client = new LogBrokerClient(call.Session.Quick.Options with { Servers = node.Address });
         return new { Nodes = nodes.Select(n => n.NodeId), Settings = await client.Cluster.ListConfigAsync(call.Over) };
+    }
+
+    /// <summary>The moves under way; null when nobody tells them, which is no reason to show nothing else.</summary>
+    private static async Task<object?> MovesAsync(ApiCall call)
+    {
+        try
+        {
+            MovesReport report = await call.Session.Quick.Cluster.ListMovesAsync(call.Over);
+            PartitionMove[] open = [.. report.Moves.Where(m => !m.HasEnded).OrderBy(m => m.State == MoveState.Waiting)];
+            return new { Count = open.Length, Moves = open.Take(MovesMax), report.RemovingNodeIds, report.ThrottleBytesPerSecond };
+        }
+        catch (LogBrokerException)
+        {
+            return null;
+        }
     }
 }

@@ -26,7 +26,8 @@ function disk({ nodeId, status }) {
 const nodeColumns = [
     ['Node', node => [h('a', { href: `/console/settings?node=${node.nodeId}` }, `Node ${node.nodeId}`),
         node.isController && h('span.tag', 'controller')], 'nowrap'],
-    ['State', node => [stateBadge(node.presence), node.described.isDraining && badge('warn', 'Draining')]],
+    ['State', node => [stateBadge(node.presence), node.described.isDraining && badge('warn', 'Draining'),
+        node.isLeaving && badge('warn', 'Leaving')]],
     ['Address', node => [h('code', node.described.address || unknown), node.described.rack && h('span.tag', node.described.rack)], 'wide'],
     ['Leads', node => count(node.leads), 'number'],
     ['Replicas', node => count(node.replicas), 'number.wide'],
@@ -43,8 +44,26 @@ const troubleColumns = [
     ['Why', one => one.detail || `node ${one.progress.filter(r => !r.isInSync).map(r => r.nodeId).join(' and ')} is not in sync`, 'wide'],
 ];
 
+const moveColumns = [
+    ['Partition', move => h('a', { href: topicAddress(move.topic, 'partitions') }, `${move.topic}/${move.partition}`), 'name'],
+    ['Nodes', move => `${move.fromNodeIds.join(', ')} → ${move.toNodeIds.join(', ')}`, 'nowrap'],
+    ['State', move => badge(move.state === 'waiting' ? 'warn' : 'note', capital(move.state))],
+    ['Since', move => duration(move.timeInState), 'number.wide'],
+    ['Left', move => size(move.bytesLeft), 'number'],
+    ['Rate', move => `${size(move.bytesPerSecond)}/s`, 'number.wide'],
+    ['Time left', move => duration(move.timeLeft), 'number.wide'],
+    ['Why', move => move.reason, 'wide'],
+];
+
+function moves({ count: all, moves: shown, throttleBytesPerSecond: throttle }) {
+    return section('Partitions that move', table(counted(all, 'move'), moveColumns, shown),
+        h('small', all > shown.length && `These are ${count(shown.length)} of ${count(all)}. `,
+            throttle > 0 && `Each node copies at most ${size(throttle)}/s. `, 'More: ', h('code', 'logbroker cluster moves')));
+}
+
 function draw(cluster) {
     const answering = cluster.nodes.filter(node => node.status);
+    const nodes = cluster.nodes.map(node => ({ ...node, isLeaving: cluster.moving?.removingNodeIds.includes(node.nodeId) }));
     return [
         health(cluster),
         stats(
@@ -52,8 +71,9 @@ function draw(cluster) {
             ['Topics', h('a', { href: '/console/topics' }, count(cluster.topics))],
             ['Partitions', count(cluster.partitions)],
             ['Logs on disk', size(answering.reduce((sum, node) => sum + node.status.logBytes, 0))]),
-        section('Nodes', table('Table of nodes', nodeColumns, cluster.nodes),
+        section('Nodes', table('Table of nodes', nodeColumns, nodes),
             h('small', 'Leads and replicas count the broker’s own topics too. Cluster id: ', h('code', cluster.clusterId || unknown))),
+        cluster.moving?.count > 0 && moves(cluster.moving),
         cluster.troubled.length > 0 && section('Partitions that need attention',
             table(counted(cluster.troubled.length, 'partition'), troubleColumns, cluster.troubled)),
     ];

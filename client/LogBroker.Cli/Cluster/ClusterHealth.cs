@@ -93,14 +93,17 @@ internal sealed record ClusterHealth(IReadOnlyList<ClusterFinding> Findings, str
 
     private static IEnumerable<ClusterFinding> OfFormed(ClusterView view)
     {
-        int silent = view.Nodes.Count(n => n.Presence == NodePresence.Silent);
+        // Of many nodes only some vote for the controller.
+        IReadOnlyList<int> voters = view.Partitions.FirstOrDefault(p => p.Topic == ClusterView.MetadataTopic)?.ReplicaNodeIds
+            ?? [.. view.Nodes.Select(n => n.NodeId)];
+        int silent = view.Nodes.Count(n => n.Presence == NodePresence.Silent && voters.Contains(n.NodeId));
         if (view.ControllerNodeId == 0)
         {
             yield return new ClusterFinding(
                 Severity.Critical,
                 "the cluster has no controller: topics cannot be changed"
-                    + (2 * silent < view.Nodes.Count ? ""
-                        : $"; {silent} of {view.Nodes.Count} nodes are silent, which is no majority left"),
+                    + (2 * silent < voters.Count ? ""
+                        : $"; {silent} of {voters.Count} nodes are silent, which is no majority left"),
                 NodesCommand);
         }
 
@@ -140,6 +143,8 @@ internal sealed record ClusterHealth(IReadOnlyList<ClusterFinding> Findings, str
             string why = node.Failure is null ? "" : $" ({node.Described.Address}: {node.Failure})";
             string? sentence = node.Presence switch
             {
+                NodePresence.Admitted =>
+                    $"node {node.NodeId} was admitted and has never been heard at {node.Described.PeerAddress}: start it, or remove it",
                 NodePresence.Silent when node.Described.Silence is { } silence && silence > TimeSpan.Zero =>
                     $"node {node.NodeId} is silent for {HumanSize.Duration(silence)}{why}",
                 NodePresence.Silent when node.Described.Silence is null => $"node {node.NodeId} was never heard{why}",

@@ -19,10 +19,12 @@ internal static class ClusterMerge
             .. answers.Where(a => a.Nodes.ClusterId.Length == 0 || a.Nodes.ClusterId == clusterId).DistinctBy(a => a.NodeId)
                 .OrderBy(a => a.NodeId),
         ];
+        HashSet<int> removed = Removed(own);
+        own = own.All(a => removed.Contains(a.NodeId)) ? own : [.. own.Where(a => !removed.Contains(a.NodeId))];
         NodeAnswer[] members = [.. own.Where(a => a.Nodes.ClusterId == clusterId)];
         PartitionView[] partitions = Partitions(members);
         int controller = Controller(members, partitions);
-        NodeView[] nodes = [.. Nodes(own, silences, clusterId, controller, partitions)];
+        NodeView[] nodes = [.. Nodes(own, silences, clusterId, controller, partitions).Where(n => !removed.Contains(n.NodeId))];
         var addresses = nodes.Select(n => n.Described.Address).ToHashSet(StringComparer.OrdinalIgnoreCase);
         return new ClusterView
         {
@@ -34,6 +36,11 @@ internal static class ClusterMerge
             SilentServers = [.. silences.Where(s => !addresses.Contains(s.Server))],
         };
     }
+
+    /// <summary>Removed nodes by the controller's word, else by anybody's. One may still answer, and others may still list it.</summary>
+    private static HashSet<int> Removed(NodeAnswer[] answers) =>
+        [.. Array.Find(answers, a => a.Nodes.ControllerNodeId == a.NodeId)?.Nodes.RemovedNodeIds
+            ?? answers.SelectMany(a => a.Nodes.RemovedNodeIds)];
 
     /// <summary>The leader of the metadata log by that log's own view; else what most say.</summary>
     private static int Controller(NodeAnswer[] members, PartitionView[] partitions) =>
@@ -55,11 +62,15 @@ internal static class ClusterMerge
 
             // A node of several is in the metadata before topics are placed on it.
             bool isRegistered = ids.Length == 1 || described.DirectoryId.Length > 0;
+
+            // A cluster forms only when all its nodes were heard, so one that never was has been added later.
+            bool isUnstarted = clusterId.Length > 0 && !isRegistered && others.All(a => Says(a, id)!.Silence is null);
             yield return new NodeView
             {
                 NodeId = id,
                 Presence = itself is not null ? (deaf.Length == 0 ? NodePresence.Online : NodePresence.Partial)
-                    : isHeard ? NodePresence.Unreachable : NodePresence.Silent,
+                    : isHeard ? NodePresence.Unreachable
+                    : isUnstarted ? NodePresence.Admitted : NodePresence.Silent,
                 Described = described with
                 {
                     // The controller is the first to know of it.

@@ -6,38 +6,15 @@ namespace LogBroker.Cli;
 internal static partial class ClusterSurvey
 {
     /// <summary>Asks. When nobody answers, fails as any other command does.</summary>
+    /// <param name="context">The command's.</param>
+    /// <param name="topic">The topic whose partitions are wanted; null for all.</param>
+    /// <param name="ct">Ends it.</param>
+    /// <param name="before">The last look of a command that looks again: its nodes may have replaced those of the command line.</param>
     /// <exception cref="LogBrokerException">Nobody answers, or somebody refuses.</exception>
-    public static async Task<ClusterView> TakeAsync(CommandContext context, string? topic, CancellationToken ct)
+    public static async Task<ClusterView> TakeAsync(CommandContext context, string? topic, CancellationToken ct, ClusterView? before = null)
     {
-        await using LogBrokerClient client = context.CreateImpatientClient();
-        (List<NodeAnswer> answers, List<NodeSilence> silences) = await AskAllAsync(client, topic, ct);
-        if (answers.Count == 0)
-        {
-            // With retries, and with the words for it when they come to nothing.
-            await using LogBrokerClient patient = context.CreateClient();
-            await patient.Cluster.ListNodesAsync(server: null, ct);
-            (answers, silences) = await AskAllAsync(client, topic, ct);
-        }
-
-        return Merged(answers, silences);
+        await using LogBrokerClient quick = context.CreateImpatientClient();
+        await using LogBrokerClient patient = context.CreateClient();
+        return await TakeAsync(quick, patient, topic, ct, before);
     }
-
-    /// <summary>Asks once, with a client that the caller keeps for the next time.</summary>
-    /// <exception cref="LogBrokerException">Nobody answers, or all refuse.</exception>
-    public static async Task<ClusterView> TakeOnceAsync(LogBrokerClient client, CancellationToken ct)
-    {
-        (List<NodeAnswer> answers, List<NodeSilence> silences) = await AskAllAsync(client, topic: null, ct);
-        if (answers.Count == 0)
-        {
-            // The client knows other nodes than the first ones, and the words for a refusal.
-            ClusterNodes known = await client.Cluster.ListNodesAsync(server: null, ct);
-            (answers, silences) = await AskAllAsync(client, topic: null, ct, known.Nodes.Select(n => n.Address).Where(a => a.Length > 0));
-        }
-
-        return Merged(answers, silences);
-    }
-
-    private static ClusterView Merged(List<NodeAnswer> answers, List<NodeSilence> silences) => answers.Count > 0
-        ? ClusterMerge.Merge(answers, silences)
-        : throw new ServerUnreachableException($"cannot reach {silences[0].Server}: {silences[0].Reason}");
 }

@@ -9,16 +9,39 @@ namespace LogBroker.Cli;
 /// </summary>
 internal static partial class ClusterSurvey
 {
-    private const int ServersMax = 64;
+    private const int ServersMax = 1_024;
 
-    /// <summary>Asks once, about one topic or (null) all.</summary>
-    public static async Task<(List<NodeAnswer> Answers, List<NodeSilence> Silences)> AskAllAsync(
-        LogBrokerClient client, string? topic, CancellationToken ct, IEnumerable<string>? more = null)
+    /// <summary>Asks all nodes, and says why when none answers.</summary>
+    /// <param name="quick">Asks each node once.</param>
+    /// <param name="patient">Used when none answers: it retries, may know other nodes, and tells a missing right from a slow node.</param>
+    /// <param name="topic">The topic whose partitions are wanted; null for all.</param>
+    /// <param name="ct">Ends it.</param>
+    /// <param name="before">An earlier look, whose nodes are asked too; or null.</param>
+    /// <exception cref="LogBrokerException">Nobody answers, or all refuse.</exception>
+    public static async Task<ClusterView> TakeAsync(
+        LogBrokerClient quick, LogBrokerClient patient, string? topic, CancellationToken ct, ClusterView? before = null)
+    {
+        (List<NodeAnswer> answers, List<NodeSilence> silences) =
+            await AskAllAsync(quick, topic, before?.Nodes.Select(n => n.Described) ?? [], ct);
+        if (answers.Count == 0)
+        {
+            ClusterNodes known = await patient.Cluster.ListNodesAsync(server: null, ct);
+            await patient.Cluster.ListPartitionsAsync(topic, server: null, ct);
+            (answers, silences) = await AskAllAsync(quick, topic, known.Nodes, ct);
+        }
+
+        return answers.Count > 0
+            ? ClusterMerge.Merge(answers, silences)
+            : throw new ServerUnreachableException($"cannot reach {silences[0].Server}: {silences[0].Reason}");
+    }
+
+    private static async Task<(List<NodeAnswer> Answers, List<NodeSilence> Silences)> AskAllAsync(
+        LogBrokerClient client, string? topic, IEnumerable<NodeDescription> more, CancellationToken ct)
     {
         var answers = new List<NodeAnswer>();
         var silences = new List<NodeSilence>();
         var asked = new HashSet<string>(StringComparer.OrdinalIgnoreCase);
-        string[] next = [.. client.Cluster.Servers.Union(more ?? [])];
+        string[] next = [.. client.Cluster.Servers.Union(more.Select(n => n.Address).Where(a => a.Length > 0))];
         while (next.Length > 0)
         {
             asked.UnionWith(next);

@@ -17,6 +17,9 @@ internal enum NodePresence
 
     /// <summary>It does not answer, and nobody hears it.</summary>
     Silent,
+
+    /// <summary>It was added to the cluster, and has never been started.</summary>
+    Admitted,
 }
 
 /// <summary>A node by all that is known. Immutable.</summary>

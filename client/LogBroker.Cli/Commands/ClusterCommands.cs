@@ -6,15 +6,22 @@ namespace LogBroker.Cli;
 internal static class ClusterCommands
 {
     /// <summary>The group.</summary>
-    public static CliCommand Create() => new("cluster", "Look at the cluster, move leaders, take nodes out.")
+    public static CliCommand Create() => new("cluster", "Look at the cluster, add and remove nodes, move leaders and replicas.")
     {
         Status(),
         Health(),
         ClusterListCommands.Nodes(),
         ClusterListCommands.Partitions(),
-        ClusterMoveCommands.TransferLeader(),
-        ClusterMoveCommands.Drain(),
-        ClusterMoveCommands.Undrain(),
+        ClusterLeaderCommands.TransferLeader(),
+        ClusterLeaderCommands.Drain(),
+        ClusterLeaderCommands.Undrain(),
+        ClusterNodeCommands.Add(),
+        ClusterNodeCommands.Replace(),
+        ClusterNodeCommands.Remove(),
+        ReassignCommand.Create(),
+        ClusterMoveCommands.Moves(),
+        ClusterMoveCommands.Cancel(),
+        ClusterMoveCommands.Throttle(),
     };
 
     private static CliCommand Status()

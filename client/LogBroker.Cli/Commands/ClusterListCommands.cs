@@ -15,7 +15,8 @@ internal static class ClusterListCommands
             ("cluster nodes -o json | jq '.nodes[] | select(.state != \"online\")'", "those that need a look"),
         ],
         Details = "States: online; partial (it answers, but another node does not hear it); unreachable (it does not answer here, but\n"
-            + "another node hears it); silent (nobody hears it); joining (it answers, and the cluster does not know it yet).",
+            + "another node hears it); silent (nobody hears it); joining (it answers, and the cluster does not know it yet);\n"
+            + "admitted (it was added, and never started).",
         Run = async (context, ct) =>
         {
             ClusterView view = await ClusterSurvey.TakeAsync(context, topic: null, ct);

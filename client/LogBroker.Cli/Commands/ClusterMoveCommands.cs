@@ -1,128 +1,174 @@
 using System.CommandLine;
-using System.Globalization;
+using System.Text;
 using LogBroker.Client;
 using LogBroker.Protocol;
 
 namespace LogBroker.Cli;
 
-/// <summary><c>cluster transfer-leader</c>, <c>cluster drain</c> and <c>cluster undrain</c>: leaders move, records do not.</summary>
+/// <summary><c>cluster moves</c>, <c>cluster cancel-moves</c> and <c>cluster throttle</c>: for moves that are under way.</summary>
 internal static class ClusterMoveCommands
 {
-    /// <summary>One partition gets another leader.</summary>
-    public static CliCommand TransferLeader()
+    /// <summary>The moves, once or again and again.</summary>
+    public static CliCommand Moves()
     {
-        var partition = new Argument<string>("partition")
+        Option<bool> watch = Options.Switch("--watch", "-w", "Go on looking, and show whatever changes, until Ctrl-C.");
+        return new CliCommand("moves", "List the partitions that move: how far they are, and what they wait for.")
         {
-            HelpName = "TOPIC/PARTITION",
-            Description = "The partition, such as orders/0.",
-        };
-        Option<long?> to = Options.Number("--to", null, "N", "The node that shall lead; default: the preferred one.", 1, int.MaxValue);
-        return new CliCommand("transfer-leader", "Hand the leadership of a partition to another of its replicas.")
-        {
-            Arguments = { partition },
-            Options = { to },
+            Options = { watch },
             Examples =
             [
-                ("cluster transfer-leader orders/0 --to 2", "node 2 leads it when this returns"),
-                ("cluster transfer-leader orders/0", "back to the preferred node"),
+                ("cluster moves", "those under way, and those that ended lately"),
+                ("cluster moves --watch", "again whenever something changes"),
+                ("cluster moves -o json | jq .atRest", "true when all have ended, for scripts"),
             ],
-            Details = "Nothing is lost: producers and readers follow. The preferred node of a partition is the first of its replicas.",
+            Details = "States: waiting (for what the reason says); copying; changing (the new nodes get their votes); done; cancelled.\n"
+                + "A '?' as the time left says that it is not known yet, or that more is written than is copied.",
             Run = async (context, ct) =>
             {
-                (string topic, int number) = ParsePartition(context.Arguments.GetRequiredValue(partition));
                 await using LogBrokerClient client = context.CreateClient();
-                int leader = await client.Cluster.TransferLeaderAsync(
-                    topic, number, (int)(context.Arguments.GetValue(to) ?? 0), ct);
-                context.Outcome(
-                    new OutputRecord { { "topic", topic }, { "partition", number }, { "leaderNodeId", leader } },
-                    $"node {leader} leads {topic}/{number}");
-                return ExitCode.Ok;
-            },
-        };
-    }
-
-    /// <summary>A node gives all leaders away.</summary>
-    public static CliCommand Drain()
-    {
-        Argument<string> node = NodeArgument();
-        Option<bool> wait = Options.Switch("--wait", null, "Return when it leads nothing, at most after --timeout (default 60s).");
-        return new CliCommand("drain", "Have a node lead nothing, before it is taken away.")
-        {
-            Arguments = { node },
-            Options = { wait },
-            Examples =
-            [
-                ("cluster drain 2 --wait", "node 2 leads nothing when this returns"),
-                ("cluster undrain 2", "it may lead again"),
-            ],
-            Details = "It goes on following and counts for majorities. It stays drained through restarts until it is undrained.\n"
-                + "A partition with one replica has nowhere to go: it stays, and --wait does not wait for it.",
-            Run = async (context, ct) =>
-            {
-                int id = ParseNode(context.Arguments.GetRequiredValue(node));
-                await using LogBrokerClient client = context.CreateClient();
-                await client.Cluster.SetDrainingAsync(id, isDraining: true, ct);
-                int? leads = null;
-                string words = $"node {id} is draining; see: logbroker cluster nodes";
-                if (context.Arguments.GetValue(wait))
+                if (context.Arguments.GetValue(watch))
                 {
-                    (ClusterView drained, _) = await ClusterWatch.UntilAsync(
-                        context, $"lets node {id} lead", (view, _) => ToMove(view, id).Count == 0, (view, _) => LeadsStill(view, id), ct);
-                    string[] stuck = [.. drained.Partitions.Where(p => p.LeaderNodeId == id).Select(p => p.Name)];
-                    leads = stuck.Length;
-                    words = $"node {id} leads nothing"
-                        + (stuck.Length == 0 ? "" : $" that another node could: no other replica have {ClusterHealth.Names(stuck)}");
+                    return await WatchAsync(context, client, ct);
                 }
 
-                context.Outcome(new OutputRecord { { "nodeId", id }, { "draining", true }, { "leads", leads } }, words);
+                Show(context, await client.Cluster.ListMovesAsync(ct), at: null);
                 return ExitCode.Ok;
             },
         };
     }
 
-    /// <summary>A node may lead again.</summary>
-    public static CliCommand Undrain()
+    /// <summary>Moving partitions go back.</summary>
+    public static CliCommand Cancel()
     {
-        Argument<string> node = NodeArgument();
-        return new CliCommand("undrain", "Let a drained node lead again.")
+        Option<string?> topic = Options.Text("--topic", "-t", "TOPIC", "Only the moves of this topic. Default: all.");
+        Option<string[]> partitions = Options.Many("--partition", "-p", "N", "Only these of its partitions: 0, 0,2 or 0-5.");
+        Option<bool> wait = MoveWait.Option("they are back");
+        return new CliCommand("cancel-moves", "Have moving partitions stay on the nodes that they had.")
         {
-            Arguments = { node },
-            Examples = [("cluster undrain 2", "it gets its partitions back by and by")],
+            Options = { topic, partitions, wait },
+            Examples =
+            [
+                ("cluster cancel-moves", "all of them"),
+                ("cluster cancel-moves -t orders -p 3 --wait", "one; it is back when this returns"),
+            ],
+            Details = "This works while new nodes are dead too. What they have copied is deleted. A move that is done stays done.",
             Run = async (context, ct) =>
             {
-                int id = ParseNode(context.Arguments.GetRequiredValue(node));
+                string? name = context.Arguments.GetValue(topic);
+                int[]? chosen = ConsumePlan.ParsePartitions(context.Arguments.GetRequiredValue(partitions));
+                if (name is null && chosen is not null)
+                {
+                    throw CliException.Usage("--partition needs --topic");
+                }
+
                 await using LogBrokerClient client = context.CreateClient();
-                await client.Cluster.SetDrainingAsync(id, isDraining: false, ct);
-                context.Outcome(new OutputRecord { { "nodeId", id }, { "draining", false } }, $"node {id} may lead again");
+                int count = name is null ? 0 : await PartitionCountAsync(client, name, chosen, ct);
+                MovePlan plan = await client.Cluster.CancelMovesAsync(
+                    name is null ? null : (chosen ?? Enumerable.Range(0, count)).Select(p => new TopicPartition(name, p)), ct);
+                if (context.Arguments.GetValue(wait))
+                {
+                    await new MoveWait(context, client).ForMovesAsync(
+                        [.. plan.Wanted], move => name is null || (move.Topic == name && chosen?.Contains(move.Partition) != false), ct);
+                }
+
+                context.Outcome(
+                    MoveRecords.Plan(plan, isApplied: true, context.Format),
+                    plan.Moves.Count == 0 ? "there is no move to cancel" : $"cancelled {HumanSize.Counted(plan.Moves.Count, "move")}");
                 return ExitCode.Ok;
             },
         };
     }
 
-    /// <summary>Splits <c>orders/0</c>.</summary>
-    /// <exception cref="CliException">It is no partition.</exception>
-    internal static (string Topic, int Partition) ParsePartition(string text)
+    /// <summary>Moves get slower or faster.</summary>
+    public static CliCommand Throttle()
     {
-        int slash = text.LastIndexOf('/');
-        return slash > 0 && int.TryParse(text.AsSpan(slash + 1), NumberStyles.None, CultureInfo.InvariantCulture, out int partition)
-            ? (text[..slash], partition)
-            : throw CliException.Usage($"'{text}' is no TOPIC/PARTITION", "for example orders/0");
+        var rate = new Argument<string>("rate") { HelpName = "RATE|off", Description = "Bytes per second, such as 50MiB; or off." };
+        rate.CompletionSources.Add("off");
+        return new CliCommand("throttle", "Limit how fast each node copies replicas that move.")
+        {
+            Arguments = { rate },
+            Examples = [("cluster throttle 50MiB", "at once, also for moves under way"), ("cluster throttle off", "as fast as it goes")],
+            Details = "It limits what a node sends to new replicas, and what its own new replicas fetch; never replicas that vote.\n"
+                + "It stays until it is changed. A partition that is written faster than that never arrives: cluster moves says so.",
+            Run = async (context, ct) =>
+            {
+                long bytes = ParseRate(context.Arguments.GetRequiredValue(rate));
+                await using LogBrokerClient client = context.CreateClient();
+                await client.Cluster.ThrottleMovesAsync(bytes, ct);
+                context.Outcome(
+                    new OutputRecord { { "bytesPerSecond", bytes } },
+                    bytes == 0 ? "moves are not throttled" : $"moves copy at most {MoveWords.Rate(bytes)} per node");
+                return ExitCode.Ok;
+            },
+        };
     }
 
-    private static Argument<string> NodeArgument() => new("node") { HelpName = "N", Description = "The number of the node." };
-
-    private static int ParseNode(string text) =>
-        int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out int id) && id >= 1
-            ? id
-            : throw CliException.Usage($"'{text}' is no number of a node", "they are in: logbroker cluster nodes");
-
-    /// <summary>What a node leads and another one could lead: a partition with one replica stays where it is.</summary>
-    internal static IReadOnlyList<PartitionView> ToMove(ClusterView view, int node) =>
-        [.. view.Partitions.Where(p => p.LeaderNodeId == node && p.ReplicaNodeIds.Count > 1)];
-
-    private static string LeadsStill(ClusterView view, int node)
+    /// <summary>How many partitions a topic has.</summary>
+    /// <exception cref="CliException">One of the chosen ones is not among them.</exception>
+    internal static async Task<int> PartitionCountAsync(LogBrokerClient client, string topic, int[]? chosen, CancellationToken ct)
     {
-        string[] led = [.. ToMove(view, node).Select(p => p.Name)];
-        return $"node {node} leads {HumanSize.Counted(led.Length, "partition")} still: {ClusterHealth.Names(led)}";
+        int count = (await client.Cluster.ListPartitionsAsync(topic, server: null, ct)).Count;
+        if (count == 0)
+        {
+            throw new CliException(ExitCode.NotFound, $"topic {ShownValue.Of(topic)} does not exist", "see: logbroker topic list");
+        }
+
+        return chosen is [.., var last] && last >= count
+            ? throw new CliException(ExitCode.NotFound, ErrorText.NoPartition(topic, last, count))
+            : count;
+    }
+
+    private static long ParseRate(string text) =>
+        text == "off" ? 0
+        : HumanUnits.TryParseBytes(text.EndsWith("/s", StringComparison.Ordinal) ? text[..^2] : text, out long bytes) && bytes > 0 ? bytes
+        : throw CliException.Usage($"'{text}' is no rate above 0", "bytes per second, such as 50MiB or 100MB/s; off for no limit");
+
+    private static async Task<ExitCode> WatchAsync(CommandContext context, LogBrokerClient client, CancellationToken ct)
+    {
+        WatchLoop.RefuseDocument(context);
+        MovesReport? last = null;
+        try
+        {
+            return await WatchLoop.RunAsync(context, LookAsync, ct);
+        }
+        catch (OperationCanceledException) when (ct.IsCancellationRequested && last is { IsAtRest: false })
+        {
+            context.Note("the moves go on");
+            throw;
+        }
+
+        async Task<(string Shape, Func<string, Task> Show)> LookAsync(CancellationToken cancellation)
+        {
+            MovesReport report = last = await client.Cluster.ListMovesAsync(cancellation);
+            string shape = string.Join(
+                '\n',
+                report.Moves.Select(m => $"{m.Topic}/{m.Partition} {string.Join(',', m.ToNodeIds)} {m.State} {m.BytesLeft} {m.Reason}")
+                    .Append($"{string.Join(',', report.RemovingNodeIds)} {report.ThrottleBytesPerSecond} {report.IsFromController}"));
+            return (shape, ShowAt);
+
+            Task ShowAt(string at)
+            {
+                Show(context, report, at);
+                return Task.CompletedTask;
+            }
+        }
+    }
+
+    private static void Show(CommandContext context, MovesReport report, string? at)
+    {
+        if (context.Format == OutputFormat.Json || (context.Format == OutputFormat.Jsonl && at is not null))
+        {
+            context.Output.Single(MoveRecords.Report(report));
+            return;
+        }
+
+        if (at is not null && context.Format == OutputFormat.Table)
+        {
+            context.Host.Stdout.Write(Encoding.UTF8.GetBytes($"\n{at}\n"));
+        }
+
+        context.Output.List("moves", report.Moves.Select(move => MoveRecords.Move(move, context.Format)));
+        context.Host.Stdout.Flush();
+        context.Note(MoveWords.Summary(report));
     }
 }

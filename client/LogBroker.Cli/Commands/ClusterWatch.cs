@@ -33,11 +33,7 @@ internal sealed class ClusterWatch
                 throw CliException.Usage("--watch and --wait-healthy contradict each other");
             }
 
-            if (context.Format == OutputFormat.Json)
-            {
-                throw CliException.Usage("--watch is no single document", "use -o jsonl");
-            }
-
+            WatchLoop.RefuseDocument(context);
             return await WatchAsync(context, show, ct);
         }
 
@@ -121,20 +117,18 @@ internal sealed class ClusterWatch
         }
     }
 
-    private static Task<ExitCode> WatchAsync(CommandContext context, ShowCluster show, CancellationToken ct) => WatchLoop.RunAsync(
-        context,
-        async cancellation =>
+    private static Task<ExitCode> WatchAsync(CommandContext context, ShowCluster show, CancellationToken ct)
+    {
+        ClusterView? last = null;
+        return WatchLoop.RunAsync(context, LookAgainAsync, ct);
+
+        async Task<(string Shape, Func<string, Task> Show)> LookAgainAsync(CancellationToken cancellation)
         {
-            ClusterView view = await ClusterSurvey.TakeAsync(context, topic: null, cancellation);
+            ClusterView view = last = await ClusterSurvey.TakeAsync(context, topic: null, cancellation, last);
             var health = ClusterHealth.Of(view);
-            return (Shape(view, health), at =>
-            {
-                show(view, health, at);
-                return Task.CompletedTask;
-            }
-            );
-        },
-        ct);
+            return (Shape(view, health), at => Task.FromResult(show(view, health, at)));
+        }
+    }
 
     /// <summary>
     /// The part of the view whose changes are shown again: not how long a node has been silent, or how many records a replica is behind.

@@ -65,9 +65,8 @@ internal static class GroupCommands
                     return ExitCode.Ok;
                 }
 
-                return context.Format == OutputFormat.Json
-                    ? throw CliException.Usage("--watch is no single document", "use -o jsonl")
-                    : await WatchAsync(context, client, name, ct);
+                WatchLoop.RefuseDocument(context);
+                return await WatchAsync(context, client, name, ct);
             },
         };
     }

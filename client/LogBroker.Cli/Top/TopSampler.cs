@@ -46,7 +46,7 @@ internal sealed class TopSampler : IAsyncDisposable
             ListAsync(() => GroupsAsync(ct)),
             ListAsync(async () =>
             {
-                ClusterView view = await ClusterSurvey.TakeOnceAsync(_client, ct);
+                ClusterView view = await ClusterSurvey.TakeAsync(_client, _client, topic: null, ct);
                 health = ClusterHealth.Of(view);
                 return [.. view.Nodes.Select(Node)];
             }));

@@ -29,6 +29,15 @@ public sealed class ClusterHealthTests
     }
 
     [Fact]
+    public void A_removed_node_that_still_answers_has_no_say()
+    {
+        NodeAnswer[] answers = Sayings.Healthy;
+        answers[0] = answers[0] with { Nodes = answers[0].Nodes with { Nodes = [Sayings.Node(1), Sayings.Node(2)], RemovedNodeIds = [3] } };
+        answers[2] = Sayings.Answer(3, [Sayings.Node(1, NodeState.Silent, 900), Sayings.Node(3)], [Sayings.Led("orders", 0, 3)]);
+        Assert.Equal("healthy: 2 nodes, 1 topic, 2 partitions, all with a leader and in sync", Sayings.HealthOf(answers).Summary);
+    }
+
+    [Fact]
     public void A_node_alone()
     {
         ClusterHealth health = Sayings.HealthOf([Sayings.Answer(1, [Sayings.Node(1)], [Sayings.Led("orders", 0, 1)])]);

@@ -148,7 +148,7 @@ public sealed class ClusterMergeTests
     {
         ClusterPartition alone = Sayings.Led("alone", 0, 1) with { ReplicaNodeIds = [1] };
         ClusterView view = ClusterMerge.Merge([Sayings.Answer(1, Sayings.Three, [alone, Sayings.Led("orders", 0, 1)])], []);
-        Assert.Equal(["orders/0"], ClusterMoveCommands.ToMove(view, 1).Select(p => p.Name));
+        Assert.Equal(["orders/0"], ClusterLeaderCommands.ToMove(view, 1).Select(p => p.Name));
     }
 
     [Fact]

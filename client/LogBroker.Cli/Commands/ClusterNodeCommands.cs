@@ -1,0 +1,164 @@
+using System.CommandLine;
+using System.Text;
+using LogBroker.Client;
+using LogBroker.Protocol;
+
+namespace LogBroker.Cli;
+
+/// <summary><c>cluster add-node</c>, <c>cluster replace-node</c> and <c>cluster remove-node</c>.</summary>
+internal static class ClusterNodeCommands
+{
+    /// <summary>A node is admitted.</summary>
+    public static CliCommand Add()
+    {
+        Argument<string> node = NodeNumbers.Argument("ID", "The number of the new node.");
+        var address = new Argument<string>("address")
+        {
+            HelpName = "HOST:PORT",
+            Description = "Its peer address: where the other nodes will reach it.",
+        };
+        return new CliCommand("add-node", "Admit a new node, and print the command that starts it.")
+        {
+            Arguments = { node, address },
+            Examples =
+            [
+                ("cluster add-node 4 10.0.0.4:7071", "then start node 4 with the command that is printed"),
+                ("cluster reassign --apply --wait", "gives it its share of the partitions"),
+            ],
+            Details = "The node starts with an empty data directory, and gets no partitions by itself.\n"
+                + "Add to the printed command what is its own: --data-dir, the addresses for clients, its rack.",
+            Run = async (context, ct) =>
+            {
+                int id = NodeNumbers.Parse(context.Arguments.GetRequiredValue(node));
+                string peer = context.Arguments.GetRequiredValue(address);
+                await using LogBrokerClient client = context.CreateClient();
+                await client.Cluster.AddNodeAsync(id, peer, ct);
+                string start = await StartCommand.OfAsync(client, id, ct);
+                context.Outcome(
+                    new OutputRecord { { "nodeId", id }, { "peerAddress", peer }, { "command", start } },
+                    $"node {id} is admitted; start it with an empty --data-dir and its own addresses for clients:");
+                if (!context.HasOutputFormat)
+                {
+                    context.Host.Stdout.Write(Encoding.UTF8.GetBytes(start + "\n"));
+                }
+
+                return ExitCode.Ok;
+            },
+        };
+    }
+
+    /// <summary>One node takes the places of another.</summary>
+    public static CliCommand Replace()
+    {
+        Argument<string> old = NodeNumbers.Argument("OLD", "The node that leaves; it may be dead.", "old");
+        Argument<string> by = NodeNumbers.Argument("NEW", "The node that takes its places; add it first.", "new");
+        var removal = new Removal();
+        return new CliCommand("replace-node", "Give all replicas of a node to another one, and remove the first.")
+        {
+            Arguments = { old, by },
+            Options = { removal.Wait, removal.Change.Yes, removal.Change.DryRun },
+            Examples =
+            [
+                ("cluster replace-node 3 7", "says what will be copied, and asks"),
+                ("cluster replace-node 3 7 --wait -y", "node 3 is removed when this returns"),
+            ],
+            Details = "The new node copies from the leaders, so the old one need not run. A removed node never comes back by itself.",
+            Run = (context, ct) =>
+            {
+                int id = NodeNumbers.Parse(context.Arguments.GetRequiredValue(old));
+                int next = NodeNumbers.Parse(context.Arguments.GetRequiredValue(by));
+                return removal.RunAsync(
+                    context,
+                    id,
+                    $"replace node {id} by node {next}, and remove it for good?",
+                    (cluster, validateOnly) => cluster.ReplaceNodeAsync(id, next, validateOnly, ct),
+                    ct);
+            },
+        };
+    }
+
+    /// <summary>A node leaves.</summary>
+    public static CliCommand Remove()
+    {
+        Argument<string> node = NodeNumbers.Argument("ID");
+        Option<bool> move = Options.Switch("--move", null, "First spread its replicas over the other nodes.");
+        var removal = new Removal();
+        return new CliCommand("remove-node", "Remove a node from the cluster for good.")
+        {
+            Arguments = { node },
+            Options = { move, removal.Wait, removal.Change.Yes, removal.Change.DryRun },
+            Examples =
+            [
+                ("cluster remove-node 4", "one that has no replicas"),
+                ("cluster remove-node 3 --move --wait -y", "node 3 is removed when this returns"),
+            ],
+            Details = "Without --move a node that has replicas is refused, with exit code 4.\n"
+                + "A removed node never comes back by itself: it must be added again, and start with an empty data directory.",
+            Run = (context, ct) =>
+            {
+                int id = NodeNumbers.Parse(context.Arguments.GetRequiredValue(node));
+                return removal.RunAsync(
+                    context,
+                    id,
+                    $"remove node {id} for good?",
+                    (cluster, validateOnly) => cluster.RemoveNodeAsync(id, context.Arguments.GetValue(move), validateOnly, ct),
+                    ct);
+            },
+        };
+    }
+
+    /// <summary>What the two commands that remove a node have in common: show, ask, do, wait.</summary>
+    private sealed class Removal
+    {
+        public Option<bool> Wait { get; } = MoveWait.Option("the node is removed");
+
+        public TopicChange Change { get; } = new();
+
+        public async Task<ExitCode> RunAsync(
+            CommandContext context, int node, string question, Func<ClusterAdmin, bool, Task<MovePlan>> change, CancellationToken ct)
+        {
+            await using LogBrokerClient client = context.CreateClient();
+            MovePlan plan = await change(client.Cluster, true);
+            ShowChange(context, node, plan);
+            if (context.Arguments.GetValue(Change.DryRun))
+            {
+                context.Outcome(Record(context, node, plan, isApplied: false, isRemoved: false), "nothing was changed (dry run)");
+                return ExitCode.Ok;
+            }
+
+            await context.ConfirmAsync(context.Arguments.GetValue(Change.Yes), question, ct);
+            plan = await change(client.Cluster, false);
+            bool isRemoved = context.Arguments.GetValue(Wait);
+            if (isRemoved)
+            {
+                await new MoveWait(context, client).ForRemovalAsync(node, ct);
+            }
+
+            context.Outcome(
+                Record(context, node, plan, isApplied: true, isRemoved),
+                isRemoved ? $"node {node} is removed" : $"node {node} is removed as soon as it has no replicas; {MoveWords.WatchHint}");
+            return ExitCode.Ok;
+        }
+
+        private static void ShowChange(CommandContext context, int node, MovePlan plan)
+        {
+            NodeLoad held = plan.Nodes.FirstOrDefault(n => n.NodeId == node)?.Before ?? default;
+            TopicChange.DiffLine(context, '-', $"node {node}: {Load(held.Replicas, held.SizeBytes)}");
+            foreach (NodeShare other in plan.Nodes.Where(n => n.After.Replicas > n.Before.Replicas))
+            {
+                string more = Load(other.After.Replicas - other.Before.Replicas, other.After.SizeBytes - other.Before.SizeBytes);
+                TopicChange.DiffLine(context, '+', $"node {other.NodeId}: {more}");
+            }
+        }
+
+        private static string Load(int replicas, long bytes) => $"{HumanSize.Counted(replicas, "replica")}, {HumanSize.Bytes(bytes)}";
+
+        private static OutputRecord Record(CommandContext context, int node, MovePlan plan, bool isApplied, bool isRemoved)
+        {
+            OutputRecord record = MoveRecords.Plan(plan, isApplied, context.Format);
+            record.Add("nodeId", node);
+            record.Add("removed", isRemoved, isRemoved ? "yes" : "not yet");
+            return record;
+        }
+    }
+}

@@ -1,0 +1,124 @@
+using System.CommandLine;
+using LogBroker.Client;
+using LogBroker.Protocol;
+
+namespace LogBroker.Cli;
+
+/// <summary><c>cluster reassign</c>: shows a plan, the controller's or the caller's own, and carries it out when told to.</summary>
+internal sealed class ReassignCommand
+{
+    private const string Help =
+        """
+        Without --to the plan has the fewest moves that even out racks, bytes and leaders. Nothing changes without --apply.
+        With --to and one --partition, the first node is the preferred leader. Of several partitions each begins one node later in the
+        list, so that leaders are spread; with --replicas each takes only so many nodes of it.
+        """;
+
+    private readonly Option<string[]> _topics = Options.Many("--topic", "-t", "TOPIC", "Only this topic may move. Default: all.");
+    private readonly Option<string[]> _partitions = Options.Many("--partition", "-p", "N", "With --to: only these: 0, 0,2 or 0-5.");
+    private readonly Option<string?> _to = Options.Text("--to", null, "N,…", "The nodes that they are to be on, such as 4,5,6.");
+    private readonly Option<long?> _replicas =
+        Options.Number("--replicas", "-r", "N", "Replicas that each partition is to have. Default: as now.", 1, int.MaxValue);
+
+    private readonly Option<bool> _apply = Options.Switch("--apply", null, "Begin the moves.");
+    private readonly Option<bool> _wait = MoveWait.Option("the moves are done");
+
+    /// <summary>The command.</summary>
+    public static CliCommand Create()
+    {
+        var it = new ReassignCommand();
+        return new CliCommand("reassign", "Plan moves of replicas between nodes, and begin them.")
+        {
+            Options = { it._topics, it._partitions, it._to, it._replicas, it._apply, it._wait },
+            Examples =
+            [
+                ("cluster reassign", "shows what would even out the nodes"),
+                ("cluster reassign --apply --wait", "does it"),
+                ("cluster reassign --replicas 3 --apply", "three replicas of everything"),
+                ("cluster reassign -t orders --to 4,5,6 --apply", "a whole topic to these nodes"),
+                ("cluster reassign -t orders -p 0 --to 5,4,6 --apply", "one partition; node 5 is to lead it"),
+            ],
+            Details = Help,
+            Run = it.RunAsync,
+        };
+    }
+
+    /// <summary>The nodes of one of several partitions: the list, begun at another place for each.</summary>
+    internal static int[] Rotated(int[] nodes, int turn, int replicas) =>
+        [.. Enumerable.Range(turn, replicas).Select(place => nodes[place % nodes.Length])];
+
+    private async Task<ExitCode> RunAsync(CommandContext context, CancellationToken ct)
+    {
+        ParseResult given = context.Arguments;
+        string[] topics = [.. given.GetRequiredValue(_topics).Distinct()];
+        int[]? partitions = ConsumePlan.ParsePartitions(given.GetRequiredValue(_partitions));
+        int[]? to = given.GetValue(_to) is { } list ? NodeNumbers.ParseList(list, "--to") : null;
+        int replicas = (int)(given.GetValue(_replicas) ?? 0);
+        bool isApplied = given.GetValue(_apply);
+        Check(topics, partitions, to, replicas, waitsInVain: given.GetValue(_wait) && !isApplied);
+
+        await using LogBrokerClient client = context.CreateClient();
+        MovePlan? even = to is null ? await client.Cluster.PlanMovesAsync(topics, replicas, ct) : null;
+        WantedNodes[] wanted = even is not null ? [.. even.Wanted] : await WantedAsync(client, topics, partitions, to!, replicas, ct);
+        MovePlan plan = even is not null && (!isApplied || wanted.Length == 0)
+            ? even
+            : await client.Cluster.ReassignAsync(wanted, validateOnly: !isApplied, ct);
+        context.Output.Single(MoveRecords.Plan(plan, isApplied, context.Format));
+        context.Host.Stdout.Flush();
+        if (!given.GetValue(_wait))
+        {
+            context.Note(plan.Moves.Count == 0 ? "there is nothing to move"
+                : isApplied ? $"moving {MoveWords.Size(plan)}; {MoveWords.WatchHint}"
+                : $"nothing was changed; --apply moves {MoveWords.Size(plan)}");
+            return ExitCode.Ok;
+        }
+
+        // A plan counts moves that are under way as done, so a command that is typed again waits for those too.
+        HashSet<(string, int)> named = [.. wanted.Select(w => (w.Topic, w.Partition))];
+        await new MoveWait(context, client).ForMovesAsync(
+            wanted,
+            move => to is null ? topics.Length == 0 || topics.Contains(move.Topic) : named.Contains((move.Topic, move.Partition)),
+            ct);
+        context.Note(plan.Moves.Count == 0 ? "there is nothing to move" : $"moved {HumanSize.Counted(plan.Moves.Count, "partition")}");
+        return ExitCode.Ok;
+    }
+
+    private static void Check(string[] topics, int[]? partitions, int[]? to, int replicas, bool waitsInVain)
+    {
+        if (waitsInVain)
+        {
+            throw CliException.Usage("--wait: without --apply nothing moves", "add --apply, or " + MoveWords.WatchHint);
+        }
+
+        if (partitions is not null && (to is null || topics.Length != 1))
+        {
+            throw CliException.Usage("--partition needs one --topic, and --to", "for example --topic orders --partition 0 --to 4,5,6");
+        }
+
+        if (to is not null && topics.Length == 0)
+        {
+            throw CliException.Usage("--to needs --topic", "to empty a node, see: logbroker cluster remove-node --help");
+        }
+
+        if (replicas > to?.Length)
+        {
+            throw CliException.Usage($"--replicas {replicas} is more than the {HumanSize.Counted(to.Length, "node")} of --to");
+        }
+    }
+
+    private static async Task<WantedNodes[]> WantedAsync(
+        LogBrokerClient client, string[] topics, int[]? partitions, int[] to, int replicas, CancellationToken ct)
+    {
+        var wanted = new List<WantedNodes>();
+        foreach (string topic in topics)
+        {
+            int count = await ClusterMoveCommands.PartitionCountAsync(client, topic, partitions, ct);
+            foreach (int partition in partitions ?? Enumerable.Range(0, count))
+            {
+                wanted.Add(new WantedNodes(topic, partition, Rotated(to, wanted.Count, replicas == 0 ? to.Length : replicas)));
+            }
+        }
+
+        return [.. wanted];
+    }
+}

@@ -1,0 +1,105 @@
+using LogBroker.Client;
+
+namespace LogBroker.Cli;
+
+/// <summary>Plans and moves as output. Programs get the names of the proto; a table has shorter ones, so that it fits a terminal.</summary>
+internal static class MoveRecords
+{
+    /// <summary>A plan: its moves, and each node before and after.</summary>
+    public static OutputRecord Plan(MovePlan plan, bool isApplied, OutputFormat format) => new()
+    {
+        { "applied", isApplied, isApplied ? "yes" : "no" },
+        { "partitions", plan.Moves.Count, HumanSize.Count(plan.Moves.Count) },
+        { "bytesToCopy", plan.BytesToCopy, HumanSize.Bytes(plan.BytesToCopy) },
+        { "moves", plan.Moves.Select(move => format == OutputFormat.Table ? Shown(move) : Plain(move)).ToArray() },
+        { "nodes", plan.Nodes.Select(node => format == OutputFormat.Table ? Shown(node) : Plain(node)).ToArray() },
+    };
+
+    /// <summary>All that <c>cluster moves</c> knows, as one document.</summary>
+    public static OutputRecord Report(MovesReport report) => new()
+    {
+        { "summary", MoveWords.Summary(report) },
+        { "atRest", report.IsAtRest },
+        { "throttleBytesPerSecond", report.ThrottleBytesPerSecond },
+        { "removingNodeIds", report.RemovingNodeIds },
+        { "moves", report.Moves.Select(Plain).ToArray() },
+    };
+
+    /// <summary>A line of <c>cluster moves</c>.</summary>
+    public static OutputRecord Move(PartitionMove move, OutputFormat format) => format == OutputFormat.Table ? Shown(move) : Plain(move);
+
+    private static OutputRecord Plain(PartitionMove move) => new()
+    {
+        { "topic", move.Topic },
+        { "partition", move.Partition },
+        { "fromNodeIds", move.FromNodeIds },
+        { "toNodeIds", move.ToNodeIds },
+        { "leaderNodeId", move.LeaderNodeId },
+        { "state", Word(move.State) },
+        { "stateMs", (long)move.TimeInState.TotalMilliseconds },
+        { "bytesLeft", move.BytesLeft },
+        { "bytesPerSecond", move.BytesPerSecond },
+        { "timeLeftMs", (long?)move.TimeLeft?.TotalMilliseconds },
+        { "reason", move.Reason },
+    };
+
+    private static OutputRecord Shown(PartitionMove move)
+    {
+        bool isCopying = move.State == MoveState.Copying;
+        return new OutputRecord
+        {
+            { "partition", $"{move.Topic}/{move.Partition}" },
+            { "from", move.FromNodeIds },
+            { "to", move.ToNodeIds },
+            { "state", Word(move.State) },
+            { "since", HumanSize.Duration(move.TimeInState) },
+            { "left", move.BytesLeft, isCopying || move.BytesLeft > 0 ? HumanSize.Bytes(move.BytesLeft) : "" },
+            { "rate", move.BytesPerSecond, isCopying ? MoveWords.Rate(move.BytesPerSecond) : "" },
+            { "timeLeft", !isCopying ? "" : move.TimeLeft is { } left ? HumanSize.Duration(left) : "?" },
+            { "reason", move.Reason },
+        };
+    }
+
+    private static OutputRecord Plain(PlannedMove move) => new()
+    {
+        { "topic", move.Topic },
+        { "partition", move.Partition },
+        { "fromNodeIds", move.FromNodeIds },
+        { "toNodeIds", move.ToNodeIds },
+        { "sizeBytes", move.SizeBytes },
+        { "bytesToCopy", move.BytesToCopy },
+    };
+
+    private static OutputRecord Shown(PlannedMove move) => new()
+    {
+        { "partition", $"{move.Topic}/{move.Partition}" },
+        { "from", move.FromNodeIds },
+        { "to", move.ToNodeIds },
+        { "toCopy", move.BytesToCopy, HumanSize.Bytes(move.BytesToCopy) },
+    };
+
+    private static OutputRecord Plain(NodeShare node) => new()
+    {
+        { "nodeId", node.NodeId },
+        { "rack", node.Rack },
+        { "replicasBefore", node.Before.Replicas },
+        { "replicasAfter", node.After.Replicas },
+        { "leadersBefore", node.Before.Leaders },
+        { "leadersAfter", node.After.Leaders },
+        { "sizeBytesBefore", node.Before.SizeBytes },
+        { "sizeBytesAfter", node.After.SizeBytes },
+    };
+
+    private static OutputRecord Shown(NodeShare node) => new()
+    {
+        { "node", node.NodeId },
+        { "rack", node.Rack },
+        { "replicas", Change(HumanSize.Count(node.Before.Replicas), HumanSize.Count(node.After.Replicas)) },
+        { "leaders", Change(HumanSize.Count(node.Before.Leaders), HumanSize.Count(node.After.Leaders)) },
+        { "size", Change(HumanSize.Bytes(node.Before.SizeBytes), HumanSize.Bytes(node.After.SizeBytes)) },
+    };
+
+    private static string Change(string before, string after) => before == after ? before : $"{before} -> {after}";
+
+    private static string Word(MoveState state) => state.ToString().ToLowerInvariant();
+}

@@ -1,0 +1,49 @@
+using LogBroker.Client;
+
+namespace LogBroker.Cli;
+
+/// <summary>Plans and moves in a sentence. Pure.</summary>
+internal static class MoveWords
+{
+    /// <summary>Where to look while moves go on.</summary>
+    public const string WatchHint = "see: logbroker cluster moves --watch";
+
+    /// <summary><c>12 MiB/s</c>.</summary>
+    public static string Rate(long bytesPerSecond) => HumanSize.Bytes(bytesPerSecond) + "/s";
+
+    /// <summary><c>3 partitions, 1.2 GiB to copy</c>.</summary>
+    public static string Size(MovePlan plan) =>
+        $"{HumanSize.Counted(plan.Moves.Count, "partition")}, {HumanSize.Bytes(plan.BytesToCopy)} to copy";
+
+    /// <summary>What is under way, which nodes leave, and the throttle.</summary>
+    public static string Summary(MovesReport report) => string.Join("; ", new[]
+    {
+        Progress([.. report.Moves.Where(move => !move.HasEnded)]),
+        report.RemovingNodeIds.Count == 0 ? "" : $"to be removed: node {string.Join(" and ", report.RemovingNodeIds)}",
+        report.ThrottleBytesPerSecond == 0 ? "" : $"throttle {Rate(report.ThrottleBytesPerSecond)} per node",
+        report.IsFromController ? "" : "the controller did not answer, so the newest change may be missing",
+    }.Where(part => part.Length > 0));
+
+    /// <summary>How far open moves are. While none gets on, it says what the oldest one waits for.</summary>
+    public static string Progress(IReadOnlyList<PartitionMove> open)
+    {
+        if (open.Count == 0)
+        {
+            return "nothing is moving";
+        }
+
+        string count = $"{HumanSize.Counted(open.Count, "partition")} moving";
+        long rate = open.Sum(move => move.BytesPerSecond);
+        if (rate == 0 || open.All(move => move.TimeLeft is null))
+        {
+            PartitionMove oldest = open.OrderBy(move => move.State != MoveState.Copying).ThenByDescending(move => move.TimeInState).First();
+            return $"{count}; {oldest.Topic}/{oldest.Partition} since {HumanSize.Duration(oldest.TimeInState)}: "
+                + OutputText.Visible(oldest.Reason);
+        }
+
+        long left = open.Sum(move => move.BytesLeft);
+        double seconds = Math.Max((double)left / rate, open.Max(move => move.TimeLeft?.TotalSeconds ?? 0));
+        TimeSpan time = TimeSpan.FromSeconds(Math.Min(seconds, int.MaxValue));
+        return $"{count}, {HumanSize.Bytes(left)} left at {Rate(rate)}, about {HumanSize.Duration(time)}";
+    }
+}
