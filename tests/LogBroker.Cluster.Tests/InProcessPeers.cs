@@ -4,7 +4,10 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cluster.Tests;
 
-/// <summary>Brokers of one process joined by queues: each node has a thread that delivers its messages in order.</summary>
+/// <summary>
+/// Brokers of one process joined by queues: each node has a thread that delivers its messages in order. Nodes meet when one starts, visits,
+/// or has other peers; messages flow between those that have each other for peers.
+/// </summary>
 internal sealed class InProcessPeers
 {
     private readonly ConcurrentDictionary<NodeId, Node> _nodes = new();
@@ -21,19 +24,28 @@ internal sealed class InProcessPeers
         }
     }
 
-    private void Joined(Node node)
+    private void MeetAll(Node node)
     {
-        _nodes[node.Id] = node;
-        foreach (Node other in _nodes.Values.Where(n => n != node))
+        foreach (Node other in _nodes.Values.Where(n => n != node && (node.Lists(n) || n.Lists(node))))
         {
-            other.Receiver!.LinkUp(node.Self!);
-            node.Receiver!.LinkUp(other.Self!);
+            if (Meet(node, other) && node.Lists(other) && other.Lists(node))
+            {
+                other.Receiver!.LinkUp(node.Self!);
+                node.Receiver!.LinkUp(other.Self!);
+            }
         }
+    }
+
+    private static bool Meet(Node dialer, Node dialed)
+    {
+        string? refusal = dialer.Receiver!.Meet(dialed.Self!, dialed.Receiver!.Card);
+        return dialed.Receiver.Meet(dialer.Self!, dialer.Receiver.Card) is null && refusal is null;
     }
 
     private sealed class Node(InProcessPeers hub, NodeId id) : IPeerTransport
     {
-        private readonly BlockingCollection<(PeerIdentity From, PeerMessage Message)> _inbox = [];
+        private readonly BlockingCollection<Action> _inbox = [];
+        private volatile PeerList _peers = new("", []);
 
         public NodeId Id => id;
 
@@ -46,8 +58,28 @@ internal sealed class InProcessPeers
             Self = self;
             Receiver = receiver;
             new Thread(Deliver) { IsBackground = true, Name = $"peers of {id}" }.Start();
-            hub.Joined(this);
+            hub._nodes[id] = this;
+            hub.MeetAll(this);
         }
+
+        public bool Lists(Node other) => _peers.Others.Any(n => n.Node == other.Id);
+
+        public void Follow(PeerList peers)
+        {
+            _peers = peers;
+            if (Receiver is not null)
+            {
+                Post(MeetAllIfAlive); // later: the caller may be in a handshake
+            }
+        }
+
+        public void Visit(string address) => Post(() =>
+        {
+            if (hub._nodes.Values.FirstOrDefault(n => n._peers.OwnAddress == address) is { } other)
+            {
+                _ = Meet(this, other);
+            }
+        });
 
         public void Joined(ClusterId cluster)
         {
@@ -67,9 +99,9 @@ internal sealed class InProcessPeers
                 message = partition with { Items = null, Received = BatchBuffer.CopyOf(new ReadOnlySequence<byte>(bytes)) };
             }
 
-            if (hub._nodes.ContainsKey(id) && hub._nodes.TryGetValue(to, out Node? other))
+            if (hub._nodes.ContainsKey(id) && hub._nodes.TryGetValue(to, out Node? other) && Lists(other) && other.Lists(this))
             {
-                other.Take(Self!, message);
+                other.Post(() => other.Receiver!.Received(Self!, message));
             }
         }
 
@@ -82,11 +114,11 @@ internal sealed class InProcessPeers
             return ValueTask.CompletedTask;
         }
 
-        private void Take(PeerIdentity from, PeerMessage message)
+        private void Post(Action work)
         {
             try
             {
-                _inbox.Add((from, message));
+                _inbox.Add(work);
             }
             catch (InvalidOperationException)
             {
@@ -94,11 +126,19 @@ internal sealed class InProcessPeers
             }
         }
 
+        private void MeetAllIfAlive()
+        {
+            if (hub._nodes.GetValueOrDefault(id) == this)
+            {
+                hub.MeetAll(this);
+            }
+        }
+
         private void Deliver()
         {
-            foreach ((PeerIdentity from, PeerMessage message) in _inbox.GetConsumingEnumerable())
+            foreach (Action work in _inbox.GetConsumingEnumerable())
             {
-                Receiver!.Received(from, message);
+                work();
             }
         }
     }

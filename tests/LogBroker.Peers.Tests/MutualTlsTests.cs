@@ -66,16 +66,43 @@ public sealed class MutualTlsTests : IDisposable
         Assert.Empty(one.Log.Of(1052));
     }
 
+    /// <summary>Any host of the authority could claim any id: its roster is not believed, and it learns no addresses.</summary>
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Only_a_certificate_that_names_the_node_proves_a_stranger(bool namesNode)
+    {
+        await using TestNode one = await StartAsync(1, _authority.Issue("one", Here, node: 1), knowsPeers: false);
+        await using TestNode two = await StartAsync(2, _authority.Issue("two", Here, node: namesNode ? 2 : null), knowsPeers: false);
+        (Task<PeerCard> atOne, Task<PeerCard> atTwo) = (CardShownTo(one), CardShownTo(two));
+        two.Transport.Visit(one.Address);
+        Assert.Equal(namesNode, (await atOne).Roster is not null);
+        Assert.Equal(namesNode, (await atTwo).Roster!.Members.Count > 0);
+    }
+
     public void Dispose() => _directory.Delete(recursive: true);
 
+    private static Task<PeerCard> CardShownTo(TestNode node)
+    {
+        var shown = new TaskCompletionSource<PeerCard>(TaskCreationOptions.RunContinuationsAsynchronously);
+        node.Receiver.Card = new PeerCard("", PeerSamples.Roster);
+        node.Receiver.OnMeet = (_, card) =>
+        {
+            shown.TrySetResult(card);
+            return null;
+        };
+        return shown.Task.WaitAsync(TimeSpan.FromSeconds(60));
+    }
+
     /// <summary>A node that does not check its own certificate, and has the secret until it requires TLS.</summary>
-    private Task<TestNode> StartAsync(int node, X509Certificate2 certificate, string? mode = "Require")
+    private Task<TestNode> StartAsync(int node, X509Certificate2 certificate, string? mode = "Require", bool knowsPeers = true)
     {
         string at = _authority.Write(Path.Combine(_directory.FullName, $"{node}"), certificate);
         var files = new TlsFiles($"{at}/tls.crt", $"{at}/tls.key", $"{at}/ca.crt");
         var certificates = new TlsCertificates(files, files.Read(certificate.NotBefore), new FakeTimeProvider(), NullLogger.Instance);
         return TestNode.StartAsync(_nodes, node, settings => settings with
         {
+            Nodes = knowsPeers ? settings.Nodes : [],
             Tls = mode is null ? null : new PeerTls(certificates, Enum.Parse<PeerTlsMode>(mode)),
             Secret = mode == "Require" ? null : settings.Secret,
         });

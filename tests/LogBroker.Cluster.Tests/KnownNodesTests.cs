@@ -1,0 +1,126 @@
+using LogBroker.Protocol;
+
+namespace LogBroker.Cluster.Tests;
+
+/// <summary>Whom a node takes for its peers, whom it refuses, and whose word a restart waits for.</summary>
+public sealed class KnownNodesTests
+{
+    private static readonly ClusterId Ours = new(Guid.NewGuid());
+    private static readonly FormedVoter[] Founders = [.. Ids(1, 2, 3).Select(n => new FormedVoter(n, DiskOf(n.Value)))];
+
+    /// <summary>Node 1 slept while 4 and 5 took the places of 2 and 3. Its log names neither, and one of them asks for its vote.</summary>
+    [Fact]
+    public void A_stranger_with_a_newer_roster_becomes_a_peer_and_brings_the_others()
+    {
+        KnownNodes one = Node(1, KnownNodes.OfForming(Ours, Founders), configured: [1, 2, 3]);
+        Assert.Null(one.Meet(Peer(4), new PeerCard("", RosterOf(20, [1, 4, 5], removed: [2, 3]))));
+        Assert.Equal([new ClusterNode(new NodeId(4), "logged-4"), new ClusterNode(new NodeId(5), "logged-5")], one.Peers.Others);
+    }
+
+    [Fact]
+    public void An_older_roster_changes_nothing_and_its_removed_bearer_is_told_the_way_out()
+    {
+        KnownNodes one = Node(1, RosterOf(20, [1, 2, 4], removed: [3]));
+        PeerList before = one.Peers;
+        string? refusal = one.Meet(Peer(3), new PeerCard("", RosterOf(10, [1, 2, 3, 4])));
+        Assert.Contains("node 3 was removed", refusal, StringComparison.Ordinal);
+        Assert.Contains("empty data directory", refusal, StringComparison.Ordinal);
+        Assert.Contains("cluster add-node 9", one.Meet(Peer(9), PeerCard.Blank), StringComparison.Ordinal);
+        one.Applied(RosterOf(10, [1, 2, 3, 4]));
+        one.Told(RosterOf(30, [1, 7]) with { Cluster = new ClusterId(Guid.NewGuid()) });
+        Assert.Same(before, one.Peers);
+    }
+
+    [Fact]
+    public void An_id_that_was_added_again_is_refused_with_its_old_directory_only()
+    {
+        KnownNodes one = Node(1, RosterOf(30, [1, 2, 3], removed: [3]));
+        Assert.Contains("was removed", one.Meet(Peer(3), PeerCard.Blank), StringComparison.Ordinal);
+        Assert.Null(one.Meet(Peer(3) with { Directory = new DirectoryId(Guid.NewGuid()) }, PeerCard.Blank));
+    }
+
+    [Fact]
+    public void A_removed_node_has_no_peers_and_no_later_roster_brings_it_back()
+    {
+        KnownNodes three = Node(3, RosterOf(10, [1, 2, 3]), configured: [1, 2, 3]);
+        Assert.NotNull(three.Meet(Peer(1), new PeerCard("", RosterOf(20, [1, 2], removed: [3]).ForStranger(new NodeId(3)))));
+        three.Told(RosterOf(30, [1, 2, 3]));
+        Assert.True(three.IsRemoved);
+        Assert.Empty(three.Peers.Others);
+    }
+
+    [Fact]
+    public void The_configured_address_wins_then_the_one_that_a_node_says_then_the_logged_one()
+    {
+        KnownNodes one = Node(1, RosterOf(20, [1, 2, 4, 5]), configured: [1, 2]);
+        Assert.Null(one.Meet(Peer(2), new PeerCard("said-2", null)));
+        Assert.Null(one.Meet(Peer(4), new PeerCard("said-4", null)));
+        Assert.Equal(["configured-1", "configured-2", "said-4", "logged-5"], Ids(1, 2, 4, 5).Select(one.AddressOf));
+
+        one.Applied(RosterOf(21, [1]) with { Members = [new(new NodeId(1), "logged-1"), new(new NodeId(4), "admitted-anew")] });
+        Assert.Equal("admitted-anew", one.AddressOf(new NodeId(4)));
+    }
+
+    [Fact]
+    public void An_empty_node_joins_by_a_roster_that_names_it_and_not_by_a_stale_one()
+    {
+        KnownNodes four = Node(4, null);
+        _ = four.Meet(Peer(1), new PeerCard("", RosterOf(20, [1, 2, 3], removed: [4]) with { Removed = [new(new NodeId(4), default)] }));
+        _ = four.Meet(Peer(2), new PeerCard("", RosterOf(10, [1, 2, 3, 4])));
+        Assert.Null(four.Roster);
+
+        _ = four.Meet(Peer(1), new PeerCard("", RosterOf(30, [1, 2, 3, 4])));
+        Assert.Equal("logged-4", four.Peers.OwnAddress);
+
+        // It reads the log from the beginning, where it was no member yet.
+        four.Applied(KnownNodes.OfForming(Ours, Founders));
+        Assert.Equal(30, four.Roster!.Version);
+    }
+
+    [Fact]
+    public void A_wiped_founder_that_has_met_the_living_cluster_forms_no_other()
+    {
+        KnownNodes one = Node(1, null, configured: [1, 2, 3]);
+        _ = one.Meet(Peer(2), new PeerCard("", RosterOf(20, [2, 4, 5], removed: [1, 3])));
+        Assert.False(one.TryBegin(KnownNodes.OfForming(new ClusterId(Guid.NewGuid()), Founders)));
+    }
+
+    [Theory]
+    [InlineData(new[] { 2, 3 }, new[] { 1, 2, 3 }, new[] { 2 }, 0, true)]
+    [InlineData(new[] { 2, 3 }, new[] { 1, 2, 3 }, new int[0], 0, false)]
+    [InlineData(new[] { 2, 3, 4, 5 }, new[] { 1, 2, 3, 4, 5 }, new[] { 2 }, 2, false)]
+    [InlineData(new[] { 2, 3 }, new[] { 1 }, new int[0], 0, true)] // two nodes were added and never started
+    [InlineData(new[] { 2, 3, 4, 5, 6 }, new[] { 1, 2, 3 }, new[] { 2 }, 0, true)] // the new nodes are dead
+    [InlineData(new[] { 4, 5, 6, 7 }, new[] { 1, 2, 3 }, new[] { 4 }, 0, false)]
+    [InlineData(new[] { 4, 5, 6, 7 }, new[] { 1, 2, 3 }, new[] { 4 }, 4, true)] // its own log is old
+    public void A_restart_needs_no_more_nodes_than_an_election(int[] others, int[] voters, int[] answered, int controller, bool isEnough)
+    {
+        var witnesses = new DiskWitnesses(
+            new NodeId(1), [.. Ids(others).Select(n => new ClusterNode(n, ""))], Ids(voters), new NodeId(controller));
+        Assert.Equal(isEnough, witnesses.AreEnough([.. Ids(answered)]));
+    }
+
+    private static KnownNodes Node(int id, Roster? roster, int[]? configured = null)
+    {
+        var settings = new ClusterSettings
+        {
+            Nodes = [.. Ids(configured ?? []).Select(n => new ClusterNode(n, $"configured-{n}"))],
+            Join = configured is null ? ["somewhere"] : [],
+            ClientAddress = () => "",
+        };
+        return new KnownNodes(settings, new NodeId(id), DiskOf(id), roster);
+    }
+
+    private static Roster RosterOf(long version, int[] members, int[]? removed = null) => new(
+        Ours,
+        Founders,
+        [.. Ids(members).Select(n => new ClusterNode(n, $"logged-{n}"))],
+        [.. Ids(removed ?? []).Select(n => new RemovedDisk(n, DiskOf(n.Value)))],
+        version);
+
+    private static PeerIdentity Peer(int id) => new(new NodeId(id), DiskOf(id), new BootId(Guid.NewGuid()));
+
+    private static DirectoryId DiskOf(int id) => new(new Guid(id, 0, 0, new byte[8]));
+
+    private static NodeId[] Ids(params int[] ids) => [.. ids.Select(id => new NodeId(id))];
+}

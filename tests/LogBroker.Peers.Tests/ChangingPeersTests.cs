@@ -1,0 +1,132 @@
+using System.Net;
+using System.Net.Sockets;
+using LogBroker.Cluster;
+using LogBroker.Protocol;
+using LogBroker.Rpc;
+using LogBroker.Server;
+
+namespace LogBroker.Peers.Tests;
+
+/// <summary>Peers come and go while a transport runs, and nodes meet without a link.</summary>
+public sealed class ChangingPeersTests
+{
+    private readonly ClusterNode[] _nodes = TestNode.Nodes(3);
+
+    [Fact]
+    public async Task A_stranger_gets_both_links_when_its_card_makes_it_a_peer_and_loses_them_when_it_is_dropped()
+    {
+        await using var one = await TestNode.StartAsync(_nodes, 1, s => s with { Nodes = [] });
+        one.Receiver.OnMeet = (peer, card) =>
+        {
+            if (card.Roster is null)
+            {
+                return "no card";
+            }
+
+            one.Transport.Follow(new PeerList("", [new ClusterNode(peer.Node, card.Address)]));
+            return null;
+        };
+        await using var two = await TestNode.StartAsync(_nodes[..2], 2);
+        two.Receiver.Card = new PeerCard(two.Address, PeerSamples.Roster);
+        await one.Receiver.WaitAsync<ToldUp>(2);
+        await two.Receiver.WaitAsync<ToldUp>(2);
+
+        one.Receiver.OnMeet = (_, _) => "node 2 was removed";
+        one.Transport.Follow(new PeerList("", []));
+        await two.Receiver.WaitAsync<ToldDown>(2);
+    }
+
+    [Fact]
+    public async Task A_node_that_is_refused_has_seen_the_card_and_is_told_why()
+    {
+        await using var one = await TestNode.StartAsync(_nodes, 1, s => s with { Nodes = [] });
+        one.Receiver.Card = new PeerCard("", PeerSamples.Roster);
+        one.Receiver.OnMeet = (_, _) => "node 3 was removed";
+        await using var three = await TestNode.StartAsync(_nodes, 3, s => s with { Nodes = [] });
+        var seen = new TaskCompletionSource<PeerCard>(TaskCreationOptions.RunContinuationsAsynchronously);
+        three.Receiver.OnMeet = (_, card) => seen.TrySetResult(card) ? null : "once is enough";
+        three.Transport.Follow(new PeerList("", [_nodes[0]]));
+
+        Assert.Contains("node 3 was removed", await three.Log.WaitAsync(1056), StringComparison.Ordinal);
+        Assert.Equal(PeerSamples.Roster.Removed, (await seen.Task).Roster!.Removed);
+        Assert.Empty(one.Receiver.All.Concat(three.Receiver.All));
+    }
+
+    [Fact]
+    public async Task A_visitor_learns_a_large_roster_and_then_listens_where_it_is_told_as_soon_as_it_can()
+    {
+        ClusterNode[] members = [.. Enumerable.Range(1, 500).Select(n => new ClusterNode(new NodeId(n), $"node-{n}.rack.example:7071"))];
+        await using var one = await TestNode.StartAsync(_nodes[..2], 1);
+        one.Receiver.Card = new PeerCard("", PeerSamples.Roster with { Members = members });
+        await using var two = await TestNode.StartAsync(
+            _nodes, 2, s => s with { Nodes = [], EndPoints = [], BackoffMax = TimeSpan.FromMilliseconds(20) });
+        var seen = new TaskCompletionSource<PeerCard>(TaskCreationOptions.RunContinuationsAsynchronously);
+        two.Receiver.OnMeet = (_, card) =>
+        {
+            seen.TrySetResult(card);
+            return null;
+        };
+        two.Transport.Visit(one.Address);
+        Assert.Equal(members, (await seen.Task.WaitAsync(TimeSpan.FromSeconds(60), TestContext.Current.CancellationToken)).Roster!.Members);
+
+        using (var taken = new TcpListener(IPAddress.Loopback, 0))
+        {
+            taken.Start();
+            two.Transport.Follow(new PeerList(taken.LocalEndpoint.ToString()!, [_nodes[0]]));
+            Assert.Contains("in use by another process", await two.Log.WaitAsync(1065), StringComparison.Ordinal);
+            Assert.Empty(one.Receiver.All);
+            two.Transport.Follow(new PeerList(_nodes[1].PeerAddress, [_nodes[0]]));
+            await one.Receiver.WaitAsync<ToldUp>(2);
+        }
+
+        Assert.Equal(_nodes[1].PeerAddress, two.Address);
+    }
+
+    [Theory]
+    [InlineData("another secret", "another peer secret")]
+    [InlineData("an older version", "upgrade the cluster first")]
+    [InlineData("the id of a living node", "node id 2 is used twice")]
+    public async Task A_visit_that_must_fail_shows_no_card_and_says_why(string what, string said)
+    {
+        await using var one = await TestNode.StartAsync(_nodes, 1, s => what == "an older version" ? s with { Reads = [] } : s);
+        await using var living = new RawPeer(one, node: 2);
+        await living.ProveAsync();
+        await using var visitor = await TestNode.StartAsync(_nodes, 2, s => s with
+        {
+            Nodes = [],
+            EndPoints = [],
+            Secret = what == "another secret" ? PeerSecret.Of("another secret, as long"u8) : s.Secret,
+        });
+        bool hasMet = false;
+        visitor.Receiver.OnMeet = (_, _) =>
+        {
+            hasMet = true;
+            return null;
+        };
+        visitor.Transport.Visit(one.Address);
+        Assert.Contains(said, await visitor.Log.WaitAsync(1066), StringComparison.Ordinal);
+        Assert.False(hasMet);
+    }
+
+    [Fact]
+    public async Task A_node_without_cards_is_sent_none_and_is_refused_once_nodes_may_change()
+    {
+        await using var one = await TestNode.StartAsync(_nodes, 1);
+        one.Receiver.Card = new PeerCard("", PeerSamples.Roster);
+        await using var old = new RawPeer(one, node: 2) { Reads = [] };
+        await old.ProveAsync();
+        one.Transport.Demand(ClusterFeature.Membership);
+        Status end = await old.EndAsync();
+        Assert.Equal(PeerRefusals.Unread(new NodeId(2), "membership").Status, end);
+    }
+
+    [Fact]
+    public void Without_a_secret_no_other_machine_is_dialed()
+    {
+        PeerTransportSettings settings = TestNode.Settings(_nodes, 1) with { Secret = null, IsLoopbackOnly = true };
+        var handshake = new PeerHandshake(settings, TestNode.Identity(1), () => null, () => [], new RecordingReceiver());
+        var dialer = new PeerDialer(settings, handshake, PeerMethods.Link(new PeerFrameMarshaller()));
+        Assert.Contains("--peer-secret-file", dialer.RefusalOf("192.0.2.1:7071"), StringComparison.Ordinal);
+        Assert.Null(dialer.RefusalOf("localhost:7071"));
+    }
+}
