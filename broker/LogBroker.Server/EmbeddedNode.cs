@@ -32,9 +32,6 @@ internal sealed record EmbeddedNodeSettings
     /// <summary>Milliseconds between two ticks of a node of several.</summary>
     public int TickMs { get; init; } = 20;
 
-    /// <summary>See <see cref="ClusterSettings.FormingWaitTicks"/>. None for a program that knows all nodes, and wipes none.</summary>
-    public int FormingWaitTicks { get; init; }
-
     /// <summary>Told when the node learns that it was removed from its cluster; it is then to be stopped by another thread.</summary>
     public Action<string> Removed { get; init; } = static _ => { };
 }
@@ -207,7 +204,9 @@ internal sealed class EmbeddedNode : IAsyncDisposable
         var log = _loggers.CreateLogger("LogBroker.Server");
         _health.Starting();
         var cluster = PeerWiring.ClusterOf(_options, () => Volatile.Read(ref _advertised), settings.Removed);
-        cluster = cluster is null ? null : cluster with { TickMs = settings.TickMs, FormingWaitTicks = settings.FormingWaitTicks };
+
+        // Whoever embeds the nodes knows all of them: no cluster lives elsewhere that would have to be waited for.
+        cluster = cluster is null ? null : cluster with { TickMs = settings.TickMs, FormingWaitTicks = 0 };
         var (peers, fault) = await PeerWiring.ListenAsync(_options, cluster, _gate, _loggers, log);
         _peers = peers;
         if (fault is not null)
