@@ -22,7 +22,7 @@ internal sealed class SettledCluster(LoadContext context, ClusterOperator op)
     }
 
     /// <summary>The partitions that have a directory in a data directory, but for the metadata log.</summary>
-    public static HashSet<TopicPartition> PartitionsIn(string dataDirectory) =>
+    private static HashSet<TopicPartition> PartitionsIn(string dataDirectory) =>
     [
         .. from topic in new DirectoryInfo(Path.Combine(dataDirectory, "topics")).GetDirectories()
            let name = topic.Name.Split('~')[0]

@@ -72,6 +72,28 @@ public sealed class HarnessTests
     }
 
     [Fact]
+    public async Task A_node_that_is_cut_off_loses_the_links_that_it_has_dialed()
+    {
+        await using var network = new GrowingNetwork(servesKafka: false);
+        network.Started(7, Environment.ProcessId);
+        using var listener = new TcpListener(IPEndPoint.Parse(network.PeerListen(1)));
+        listener.Start();
+        using var near = new TcpClient();
+        await near.ConnectAsync(IPEndPoint.Parse(network.PeerAddress(7, 1)));
+        using var far = await listener.AcceptTcpClientAsync();
+        await network.IsolateAsync(2);
+        await near.GetStream().WriteAsync("before"u8.ToArray());
+        Assert.Equal("before", await ReadAsync(far, 6));
+        await network.IsolateAsync(7);
+        await near.GetStream().WriteAsync("up"u8.ToArray());
+        await far.GetStream().WriteAsync("down"u8.ToArray());
+        Task<string>[] late = [ReadAsync(far, 2), ReadAsync(near, 4)];
+        await Assert.ThrowsAsync<TimeoutException>(() => Task.WhenAny(late).WaitAsync(Silence));
+        await network.HealAsync(isLate: true);
+        Assert.Equal(["up", "down"], await Task.WhenAll(late).WaitAsync(Patience));
+    }
+
+    [Fact]
     public async Task A_power_cut_keeps_what_was_synced_and_forgets_the_rest()
     {
         using var directory = new TestDirectory();
