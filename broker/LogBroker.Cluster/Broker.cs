@@ -62,6 +62,10 @@ public sealed class Broker : IBroker, IAsyncDisposable
         _producerIds = new ProducerIdAllocator(_cluster, controller);
         Access = new AccessCommands(_cluster, controller, _features);
         _leaderships = new Leaderships(env, _cluster, controller, watches);
+        var loads = new LeaderLoads(env, _cluster, watches);
+        var endings = new MoveEndings(env, threads, _cluster, controller);
+        Moves = new BrokerMoves(env, _cluster, controller, _features, loads, new MoveReports(env, _cluster, loads, watches));
+
         // What clients ask.
         var offsetsTopic = new OffsetsTopicCreation(env, _cluster, controller, _topics, watches);
         var coordinatorCalls = new CoordinatorCalls(env, threads, _cluster);
@@ -76,16 +80,20 @@ public sealed class Broker : IBroker, IAsyncDisposable
         var groupLags = new GroupLags(env, threads, _cluster, _coordinators);
         var calls = new NodeCalls(env, _changes);
         NodeCalls = calls;
-        _messages = new NodeMessages(threads, _changes, membership, _features, offsetsTopic, groupLags, calls);
+        _messages = new NodeMessages(threads, _changes, membership, _features, offsetsTopic, groupLags, calls, loads, endings);
         _gauges = new NodeGauges(env, _cluster, _describer, _reader, groupLags);
         _cleaning = new Cleaning(env.Logs, threads, env.Settings);
         var replicas = new ReplicaTicks(env, threads, _changes, _cluster, hosting, renewal);
+        var moves = new MoveTicks(env, threads, _changes, _cluster, hosting, endings);
         _ticks = new NodeTicks(
-            env, _changes, _cluster, membership, _features, renewal, watches, _leaderships, replicas, _coordinators, _cleaning);
+            env, _changes, _cluster, membership, _features, renewal, watches, _leaderships, moves, replicas, _coordinators, _cleaning);
     }
 
     /// <summary>Who runs the partitions; simulations take every step themselves.</summary>
     internal IBrokerThreads Threads => _threads;
+
+    /// <summary>What this node knows of its cluster.</summary>
+    internal ClusterView Cluster => _cluster;
 
     /// <summary>What callers see at this moment.</summary>
     internal HostedTopics Hosted => _cluster.Hosted;
@@ -107,6 +115,9 @@ public sealed class Broker : IBroker, IAsyncDisposable
 
     /// <inheritdoc/>
     public IAccess Access { get; }
+
+    /// <inheritdoc/>
+    public IMoves Moves { get; }
 
     /// <inheritdoc/>
     public INodeCalls NodeCalls { get; }
@@ -160,6 +171,7 @@ public sealed class Broker : IBroker, IAsyncDisposable
     internal async Task<BrokerError?> Start(IProgress<RecoveryProgress>? progress, CancellationToken cancellation)
     {
         _env.ClientAddressOf = _cluster.ClientAddressOf;
+        _env.MoveBytesPerSecond = () => _cluster.MoveBytesPerSecond;
         _env.Tables.IsKnown = topic => _cluster.Hosted.Catalog.Find(topic) is not null;
         bool isMember = _directory.Meta.IsFormed; // one that joins as soon as it is heard hosts the metadata there
         if (!_env.IsAlone)

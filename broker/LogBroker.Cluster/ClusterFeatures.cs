@@ -12,6 +12,9 @@ internal sealed class ClusterFeatures(ReplicaEnvironment env, ClusterView cluste
     private const int AskControllerMax = 5;
     private const int AskControllerWaitMs = 1_000;
 
+    /// <summary>Ticks of silence after which a node counts as dead: five seconds.</summary>
+    private const int DeadTicks = 100;
+
     private readonly HashSet<ClusterFeature> _demanded = [];
     private ReadByAll? _readByAll;
 
@@ -47,26 +50,32 @@ internal sealed class ClusterFeatures(ReplicaEnvironment env, ClusterView cluste
     /// <summary>
     /// Commits that a feature is in use, when every node reads it. Null when it is; an error also on any node but the controller.
     /// </summary>
-    public async Task<BrokerError?> Commit(ClusterFeature feature, CancellationToken cancellation)
+    public async Task<BrokerError?> Commit(ClusterFeature feature, CancellationToken cancellation) =>
+        (await controller.Run<bool>(cancellation, async () => await CommitInTurn(feature) is { } error ? error : true)).Error;
+
+    /// <summary>As <see cref="Commit"/>, within <see cref="Controller.Run{T}"/>.</summary>
+    public async Task<BrokerError?> CommitInTurn(ClusterFeature feature)
     {
-        Result<bool> committed = await controller.Run<bool>(cancellation, async () =>
+        if (cluster.Metadata.State.FeaturesInUse.Contains(feature))
         {
-            if (cluster.Metadata.State.FeaturesInUse.Contains(feature))
-            {
-                return true;
-            }
+            return null;
+        }
 
-            if ((Lacking(feature, cluster.Nodes) ?? await controller.Commit(new MetadataRecord.FeatureUsed(feature))) is { } error)
-            {
-                return error;
-            }
+        cluster.PublishNodes();
+        if ((Refusal(feature) ?? await controller.Commit(new MetadataRecord.FeatureUsed(feature))) is { } error)
+        {
+            return error;
+        }
 
-            cluster.PublishNodes();
-            BrokerLog.FeatureUsed(env.Log, ClusterFeatureName.Of(feature));
-            return true;
-        });
-        return committed.Error;
+        cluster.PublishNodes();
+        BrokerLog.FeatureUsed(env.Log, ClusterFeatureName.Of(feature));
+        return null;
     }
+
+    /// <summary>Null when a feature is in use or can be taken into use now, else who stands in the way.</summary>
+    public BrokerError? Refusal(ClusterFeature feature) => cluster.FeaturesInUse.Contains(feature) ? null
+        : feature == ClusterFeature.Membership ? LackingMembership()
+        : Lacking(feature, cluster.Nodes);
 
     /// <summary>Has peers refused that do not read what is in use. On the thread of ticks.</summary>
     public void Tick()
@@ -85,7 +94,7 @@ internal sealed class ClusterFeatures(ReplicaEnvironment env, ClusterView cluste
         BrokerError? refusal = null;
         for (int attempt = 0; attempt < AskControllerMax && !cluster.FeaturesInUse.Contains(feature); attempt++)
         {
-            refusal = Lacking(feature, cluster.Nodes);
+            refusal = Refusal(feature);
             if (refusal is { Code: not ErrorCode.Busy })
             {
                 return refusal;
@@ -112,19 +121,26 @@ internal sealed class ClusterFeatures(ReplicaEnvironment env, ClusterView cluste
             ErrorCode.Busy, $"the controller has not noted in time that {Describe(feature)} are in use; try again");
     }
 
-    /// <summary>Null when every configured node reads a feature, else one that does not; busy while that is not known.</summary>
+    /// <summary>Null when every member reads a feature, else one that does not; busy while that is not known.</summary>
     private BrokerError? Lacking(ClusterFeature feature, NodeRecord[] registered)
     {
-        if (env.Settings.Cluster is not { } settings)
+        if (env.IsAlone)
         {
             return null;
         }
 
-        foreach (ClusterNode node in settings.Nodes)
+        if (cluster.Members.Count == 0)
+        {
+            return new BrokerError(ErrorCode.Busy, "the nodes of the cluster are not known yet; try again");
+        }
+
+        // Whoever lacks the feature of membership is refused until it is upgraded, and reads all older features then.
+        bool areOldRefused = feature < ClusterFeature.Membership && cluster.FeaturesInUse.Contains(ClusterFeature.Membership);
+        foreach (ClusterNode node in areOldRefused ? [] : cluster.Members)
         {
             if (Array.Find(registered, r => r.Node == node.Node) is not { } record)
             {
-                return new BrokerError(ErrorCode.Busy, $"node {node.Node} has not said yet what it reads; try again");
+                return NotSaid(node.Node);
             }
 
             if (!record.Reads(feature))
@@ -139,10 +155,52 @@ internal sealed class ClusterFeatures(ReplicaEnvironment env, ClusterView cluste
         return null;
     }
 
+    /// <summary>
+    /// Only living nodes count here, for a dead machine must be replaceable whatever it ran (R44). One that fell silent a moment ago may be
+    /// restarting: it is waited for, so that it is not shut out by chance.
+    /// </summary>
+    private BrokerError? LackingMembership()
+    {
+        if (env.Settings.Cluster is not { } settings)
+        {
+            return null;
+        }
+
+        NodeRecord[] registered = cluster.Nodes;
+        var old = new List<string>();
+        BrokerError? unknown = null;
+        foreach (NodeId node in cluster.Members.Select(m => m.Node))
+        {
+            NodeRecord? record = Array.Find(registered, r => r.Node == node);
+            if (record?.Reads(ClusterFeature.Membership) == true)
+            {
+                continue;
+            }
+
+            long silentMs = env.Peers.Liveness!.SilentMs(node);
+            if (silentMs == 0 && record is not null)
+            {
+                old.Add($"node {node} runs version {record.Version}");
+            }
+            else if ((silentMs < 0 ? env.RunningMs : silentMs) < (long)DeadTicks * settings.TickMs)
+            {
+                unknown = NotSaid(node);
+            }
+        }
+
+        return old.Count == 0 ? unknown : new BrokerError(
+            ErrorCode.UnsupportedVersion,
+            $"{Describe(ClusterFeature.Membership)} are taken when every living node reads them, and {string.Join(", ", old)}: "
+                + $"upgrade {(old.Count == 1 ? "it" : "them")}");
+    }
+
+    private static BrokerError NotSaid(NodeId node) => new(ErrorCode.Busy, $"node {node} has not said yet what it reads; try again");
+
     private static string Describe(ClusterFeature feature) => feature switch
     {
         ClusterFeature.Codecs => "batches compressed by snappy, lz4 or zstd",
         ClusterFeature.Access => "users, access rules and quotas",
+        ClusterFeature.Membership => "changes of nodes and replicas",
         _ => "members of Kafka's classic group protocol",
     };
 

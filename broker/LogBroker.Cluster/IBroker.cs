@@ -99,6 +99,9 @@ public interface IBroker
     /// <summary>Users, access rules and quotas.</summary>
     IAccess Access { get; }
 
+    /// <summary>Changes of the nodes, and of the replicas of partitions.</summary>
+    IMoves Moves { get; }
+
     /// <summary>What the doors of nodes ask each other.</summary>
     INodeCalls NodeCalls { get; }
 
@@ -120,7 +123,7 @@ public interface IBroker
     /// <summary>The leader of the metadata log, as far as this node knows, or none.</summary>
     NodeId Controller { get; }
 
-    /// <summary>True when every configured node reads what the feature writes, also those that are down.</summary>
+    /// <summary>True when every member reads what the feature writes, also those that are down.</summary>
     bool Reads(ClusterFeature feature);
 }
 

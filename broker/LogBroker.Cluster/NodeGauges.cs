@@ -23,6 +23,12 @@ internal sealed class NodeGauges(
         Gauge(
             "logbroker_controller_active", null, "1 on the node that leads the metadata log.",
             () => cluster.MetadataIfFormed?.Replica.View.Serves == true ? 1 : 0);
+        Gauge(
+            "logbroker_moving_partitions", null, "Partitions of the cluster that are moving to other nodes.",
+            () => cluster.Hosted.Catalog.Topics.SelectMany(PartitionInfo.MovingOf).Count());
+        Gauge(
+            "logbroker_move_left_bytes", "By", "Bytes that new replicas of partitions led here have still to copy.",
+            () => cluster.Hosted.Replicas.Sum(r => r.Move?.BytesLeft ?? 0));
         Gauge("logbroker_disk_free_bytes", "By", "Room on the disk of the data.", () => env.Logs.Space.Space.FreeBytes);
         Gauge("logbroker_disk_total_bytes", "By", "Size of the disk of the data.", () => env.Logs.Space.Space.TotalBytes);
         Gauge("logbroker_segments", null, "Segments of all logs.", () => cluster.Hosted.Replicas.Sum(r => r.Log.SegmentCount));
@@ -74,10 +80,10 @@ internal sealed class NodeGauges(
 
     private void GaugeOfPeers(string name, string? unit, string description, Func<NodeId, long> value)
     {
-        NodeId[] peers = [.. env.Settings.Cluster!.Nodes.Select(n => n.Node).Where(n => n != env.Node)];
         env.Metrics.Meter.CreateObservableGauge(
             name,
-            () => peers.Select(n => new Measurement<long>(value(n), new KeyValuePair<string, object?>("peer", n.Value))),
+            () => env.Peers.Nodes!.Peers.Others
+                .Select(n => new Measurement<long>(value(n.Node), new KeyValuePair<string, object?>("peer", n.Node.Value))),
             unit,
             description);
     }

@@ -13,6 +13,7 @@ internal sealed class NodeTicks(
     DiskRenewal renewal,
     TickWatches watches,
     Leaderships leaderships,
+    MoveTicks moves,
     ReplicaTicks replicas,
     NodeCoordinators coordinators,
     Cleaning cleaning)
@@ -42,6 +43,7 @@ internal sealed class NodeTicks(
                 env.Peers.Tick(env.RunningMs);
                 watches.Tick();
                 leaderships.Tick();
+                moves.Tick();
             }
 
             replicas.Tick();

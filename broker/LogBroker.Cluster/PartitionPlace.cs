@@ -5,7 +5,7 @@ namespace LogBroker.Cluster;
 /// <summary>Who has a partition at a moment, as far as this node knows.</summary>
 /// <param name="Leader">Its leader, or none.</param>
 /// <param name="LeaderEpoch">The epoch of that leader, or the newest that is known; <see cref="Epoch.None"/> for none.</param>
-/// <param name="Replicas">Its voters, the preferred leader first.</param>
+/// <param name="Replicas">Its nodes by the last outcome, the preferred leader first; near the end of a move also its new leader.</param>
 /// <param name="InSync">Those of them that have what the leader has; the same list when all do.</param>
 public readonly record struct PartitionPlace(
     NodeId Leader, Epoch LeaderEpoch, IReadOnlyList<NodeId> Replicas, IReadOnlyList<NodeId> InSync);

@@ -61,23 +61,24 @@ public sealed class MetadataRecordTests
     [Fact]
     public void RecordsAddUpToTopics()
     {
-        var state = new MetadataState(new TopicConfig());
+        var state = new MetadataState(
+            new TopicConfig(), MetadataLog.TopicWith(Limits.SegmentBytesMin, [new FormedVoter(new NodeId(1), default)]));
         foreach (MetadataRecord record in All[..3])
         {
-            state.Apply(record);
+            state.Apply(record, 0, 0);
         }
 
         TopicInfo topic = state.Catalog.Find("orders")!;
         Assert.Equal(7, topic.PartitionCount);
         Assert.Equal(["a", "b"], topic.Overrides.Keys.Order());
         Assert.Equal(new ProducerId(1), state.NextProducerId);
-        state.Apply(All[4]);
+        state.Apply(All[4], 0, 0);
         Assert.Equal(new ProducerId(0x0102030405060708 + 1000), state.NextProducerId);
-        state.Apply(All[3]);
+        state.Apply(All[3], 0, 0);
         Assert.Empty(state.Catalog.Topics);
         Assert.Equal("orders", state.Deleted[Id]);
-        state.Apply(All[2]);
-        state.Apply(All[3]);
+        state.Apply(All[2], 0, 0);
+        state.Apply(All[3], 0, 0);
         Assert.Empty(state.Catalog.Topics);
     }
 

@@ -51,10 +51,18 @@ internal sealed class ClusterDescriber(ReplicaEnvironment env, DataDirectory dir
         ? [new BrokerNode(env.Node, env.Settings.KafkaAddress(), "")]
         :
         [
-            .. settings.Nodes.Where(n => env.Peers.IsHeard(n.Node)).OrderBy(n => n.Node.Value).Select(n => n.Node == env.Node
+            .. Members(settings).Where(n => env.Peers.IsHeard(n.Node)).Select(n => n.Node == env.Node
                 ? new BrokerNode(n.Node, env.Settings.KafkaAddress(), settings.Rack)
                 : Heard(n.Node)),
         ];
+
+    /// <summary>By the metadata, once that names this node; until then by what its peers or its configuration say.</summary>
+    private IEnumerable<ClusterNode> Members(ClusterSettings settings)
+    {
+        IReadOnlyList<ClusterNode> known = cluster.MemberList.Has(env.Node) ? cluster.Members
+            : env.Peers.Nodes?.Roster?.Members ?? (settings.Nodes.Count > 0 ? settings.Nodes : [new ClusterNode(env.Node, "")]);
+        return known.OrderBy(n => n.Node.Value);
+    }
 
     private BrokerNode Heard(NodeId node) => Array.Find(cluster.Nodes, r => r.Node == node) is { } record
         ? new BrokerNode(node, record.KafkaAddress, record.Rack)
@@ -69,12 +77,17 @@ internal sealed class ClusterDescriber(ReplicaEnvironment env, DataDirectory dir
             .. hosted.Topics.OrderBy(t => t.Info.Name, StringComparer.Ordinal).SelectMany(t => t.Partitions.Select(p => Describe(t, p))),
         ];
         MetadataLog? metadata = cluster.MetadataIfFormed;
+        MemberList members = cluster.MemberList;
+        NodeDescription[] nodes = DescribeNodes();
         return new ClusterDescription(
             metadata is null ? null : directory.Meta.ClusterId,
             env.Node,
             metadata?.Replica.View.Leader ?? NodeId.None,
-            DescribeNodes(),
-            partitions);
+            nodes,
+            partitions)
+        {
+            Removed = [.. members.Removed.Select(r => r.Node).Distinct().Where(n => !members.Has(n) && nodes.All(d => d.Node != n))],
+        };
     }
 
     private NodeDescription[] DescribeNodes()
@@ -87,24 +100,28 @@ internal sealed class ClusterDescriber(ReplicaEnvironment env, DataDirectory dir
         NodeLiveness liveness = env.Peers.Liveness!;
         return
         [
-            .. settings.Nodes.OrderBy(n => n.Node.Value).Select(n => new NodeDescription(
+            .. Members(settings).Select(n => new NodeDescription(
                 n.Node,
                 cluster.Nodes.FirstOrDefault(r => r.Node == n.Node),
-                n.PeerAddress,
+                env.Peers.Nodes!.AddressOf(n.Node) is { Length: > 0 } dialed ? dialed : n.PeerAddress,
                 env.Peers.IsHeard(n.Node),
                 liveness.SilentMs(n.Node),
-                cluster.IsDraining(n.Node))),
+                cluster.IsDraining(n.Node))
+            {
+                IsBeingRemoved = cluster.MemberList.Leaving.Contains(n.Node),
+            }),
         ];
     }
 
     private ClusterPartition Describe(HostedTopic topic, HostedPartition partition)
     {
         PartitionDescription described = partition.Describe();
+        IReadOnlyList<NodeId> outcome = topic.Info.NodesOf(partition.Index);
         return new ClusterPartition(
             new TopicPartition(topic.Info.Name, partition.Index),
             described.Leader,
             described.LeaderEpoch,
-            partition.Voters.Count > 0 ? partition.Voters : [env.Node],
+            described.Leader == NodeId.None || outcome.Contains(described.Leader) ? outcome : [.. outcome, described.Leader],
             env.IsAlone && described.Leader == env.Node
                 ? [new ReplicaProgress(env.Node, true, 0, 0, true)]
                 : partition.Replica?.Progress ?? [],

@@ -15,6 +15,10 @@ internal sealed class ClusterView
     private TopicCatalog? _toHost;
     private bool _wasCaughtUp;
     private NodeRecord[] _nodes = [];
+    private volatile MemberList _members = MemberList.Of([]);
+    private volatile string? _obstacle;
+    private long _moveBytesPerSecond;
+    private long _hostedUpTo;
     private FrozenSet<NodeId> _draining = FrozenSet<NodeId>.Empty;
     private FrozenSet<ClusterFeature> _featuresInUse = FrozenSet<ClusterFeature>.Empty;
     private FrozenDictionary<NodeId, string> _clientAddresses = FrozenDictionary<NodeId, string>.Empty;
@@ -40,6 +44,35 @@ internal sealed class ClusterView
     /// <summary>The nodes that have registered; another object whenever one may have changed.</summary>
     public NodeRecord[] Nodes => Volatile.Read(ref _nodes);
 
+    /// <summary>Who belongs to the cluster and who is leaving it; nobody until the node has its metadata log.</summary>
+    public MemberList MemberList => _members;
+
+    /// <summary>The nodes that formed the cluster or were admitted, and were not removed; another object after each change.</summary>
+    public IReadOnlyList<ClusterNode> Members => _members.Members;
+
+    /// <summary>The nodes that were removed, each with the directory that it had then.</summary>
+    public IReadOnlyList<RemovedDisk> Removed => _members.Removed;
+
+    /// <summary>The nodes that new topics can count on; at least 1.</summary>
+    public int NodeCount => Math.Max(1, _members.CountStaying(Nodes));
+
+    /// <summary>The throttle of moves; 0 for none.</summary>
+    public long MoveBytesPerSecond => Volatile.Read(ref _moveBytesPerSecond);
+
+    /// <summary>This view shows all records in front of this offset.</summary>
+    public Offset HostedUpTo
+    {
+        get => new(Volatile.Read(ref _hostedUpTo));
+        set => Volatile.Write(ref _hostedUpTo, value.Value);
+    }
+
+    /// <summary>Why the node does not serve as a member yet, or any more; else null. Set by the thread of ticks.</summary>
+    public string? Obstacle
+    {
+        get => _obstacle;
+        set => _obstacle = value;
+    }
+
     /// <summary>The features of which something may have been written.</summary>
     public FrozenSet<ClusterFeature> FeaturesInUse => Volatile.Read(ref _featuresInUse);
 
@@ -48,6 +81,11 @@ internal sealed class ClusterView
     {
         get
         {
+            if (_obstacle is { } why)
+            {
+                return new BrokerError(ErrorCode.NotLeader, why);
+            }
+
             if (_metadata is not { } metadata)
             {
                 return new BrokerError(ErrorCode.NotLeader, "the cluster is not formed yet: all its nodes must be started once");
@@ -97,7 +135,8 @@ internal sealed class ClusterView
     public void PublishNodes()
     {
         MetadataState state = Metadata.State;
-        Volatile.Write(ref _nodes, [.. state.Nodes]);
+        _members = state.Members;
+        Volatile.Write(ref _moveBytesPerSecond, state.MoveBytesPerSecond);
         Volatile.Write(ref _draining, state.Draining.ToFrozenSet());
         if (state.FeaturesInUse.Count != _featuresInUse.Count)
         {
@@ -110,5 +149,6 @@ internal sealed class ClusterView
         }
 
         Volatile.Write(ref _clientAddresses, state.Nodes.ToFrozenDictionary(n => n.Node, n => n.ClientAddress));
+        Volatile.Write(ref _nodes, [.. state.Nodes]); // last: who caches by this object has seen all the rest
     }
 }

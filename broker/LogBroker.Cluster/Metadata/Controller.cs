@@ -12,6 +12,17 @@ internal sealed class Controller(ReplicaEnvironment env, ChangeLock changes, Clu
     public Task<Result<T>> Run<T>(CancellationToken cancellation, Func<Task<Result<T>>> change) =>
         changes.Run(cancellation, async () => Refusal() is { } elsewhere ? elsewhere : await change());
 
+    /// <summary>As the other, for a change that is judged by <see cref="ClusterView"/>: that shows every record by then.</summary>
+    public Task<Result<T>> RunOnView<T>(CancellationToken cancellation, Func<Task<Result<T>>> change) => Run(cancellation, async () =>
+    {
+        if (cluster.HostedUpTo < cluster.Metadata.Applied)
+        {
+            await hosting.Reconcile();
+        }
+
+        return await change();
+    });
+
     /// <summary>Commits records that belong together, and applies them. Within <see cref="Run{T}"/>.</summary>
     public Task<BrokerError?> Commit(params IReadOnlyList<MetadataRecord> records) => cluster.Metadata.Change(records, env.WallClockMs);
 

@@ -17,8 +17,9 @@ internal sealed record HostedPartition(int Index, PartitionReplica? Replica, Log
     /// <summary>True when this node should hold it and does not: to be tried again.</summary>
     public bool IsMissing => Replica is null && Damage is null && Elsewhere is null;
 
-    /// <summary>Its voters, the preferred leader first; empty when it could not be opened.</summary>
-    public IReadOnlyList<NodeId> Voters => Replica?.Voters ?? Elsewhere?.Voters ?? [];
+    /// <summary>A partition that this node holds no replica of.</summary>
+    public static HostedPartition Remote(PartitionId id, ReplicaEnvironment env) =>
+        new(id.Index, null, null, "") { Elsewhere = new RemotePartition(id, env) };
 
     public PartitionState State => Damage is not null || Replica?.Log.Damage is not null
         ? PartitionState.Quarantined
@@ -91,6 +92,9 @@ internal sealed class HostedTopics
         _byName.Values.SelectMany(t => t.Partitions).Select(p => p.Replica).OfType<PartitionReplica>();
 
     public HostedTopic? Find(string name) => _byName.GetValueOrDefault(name);
+
+    /// <summary>What this node has of a partition; null while it is not hosted yet.</summary>
+    public HostedPartition? Find(PartitionInfo partition) => Find(partition.Topic.Name)?.Partitions.ElementAtOrDefault(partition.Index);
 
     /// <summary>A partition, or why it cannot be found.</summary>
     public BrokerError? Find(TopicPartition name, out HostedPartition partition)

@@ -4,8 +4,8 @@ using LogBroker.Storage;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// Follows the metadata log: opens the replica of this node, and applies what is committed in it, on every node alike. Runs under
-/// <see cref="ChangeLock"/>, or during the start; only the news that the high watermark has moved comes on the log's loop.
+/// Follows the metadata log: opens the replica of this node, and applies what is committed in it, on voters and learners alike (R43). Runs
+/// under <see cref="ChangeLock"/>, or during the start; only the news that the high watermark has moved comes on the log's loop.
 /// </summary>
 internal sealed class MetadataFollower(
     ReplicaEnvironment env,
@@ -21,11 +21,8 @@ internal sealed class MetadataFollower(
     /// <summary>Opens the metadata log and what it is known to name; a node alone waits until all of it serves.</summary>
     public async Task<BrokerError?> Begin(IProgress<RecoveryProgress>? progress, CancellationToken cancellation)
     {
-        TopicInfo topic = MetadataLog.TopicWith(env.Settings.MetadataSegmentBytes) with
-        {
-            ReplicationFactor = env.IsAlone ? 1 : directory.Meta.FormedWith.Count,
-            Placements = env.IsAlone ? [] : [new PartitionPlacement(directory.Meta.FormedWith)],
-        };
+        TopicInfo topic = MetadataLog.TopicWith(
+            env.Settings.MetadataSegmentBytes, env.IsAlone ? [new FormedVoter(env.Node, env.Directory)] : directory.Meta.FormedWith);
         HostedPartition partition = opener.Open(topic, 0, out _);
         if (partition.Replica is not { } replica)
         {

@@ -24,15 +24,18 @@ internal sealed class MetadataLog(PartitionReplica replica, IBrokerThreads threa
     /// <summary>Its id, the same in every cluster.</summary>
     public static TopicId TopicId { get; } = new(new Guid("00000000-0000-0000-0000-00000000006d"));
 
-    /// <summary>Kept for ever, in small segments, durable.</summary>
-    public static TopicInfo TopicWith(int segmentBytesMax) => new(
+    /// <summary>Kept for ever, in small segments, durable; formed with the founders of the cluster.</summary>
+    public static TopicInfo TopicWith(int segmentBytesMax, IReadOnlyList<FormedVoter> founders) => new(
         TopicName,
         TopicId,
         1,
-        1,
+        founders.Count,
         new Dictionary<string, string>(),
         new TopicConfig { RetentionMs = -1, SegmentBytesMax = segmentBytesMax, SegmentAgeMsMax = long.MaxValue },
-        "");
+        "")
+    {
+        Placements = [new PartitionPlacement(founders)],
+    };
 
     private Offset _applied;
 
@@ -43,7 +46,7 @@ internal sealed class MetadataLog(PartitionReplica replica, IBrokerThreads threa
     public Offset Applied => _applied;
 
     /// <summary>What the records applied so far add up to.</summary>
-    public MetadataState State { get; private init; } = new(settings.TopicDefaults);
+    public MetadataState State { get; private init; } = new(settings.TopicDefaults, replica.Topic);
 
     /// <summary>The same metadata, read on from another replica of the log.</summary>
     public MetadataLog With(PartitionReplica other) => new(other, threads, settings) { State = State, _applied = _applied };
@@ -129,7 +132,7 @@ internal sealed class MetadataLog(PartitionReplica replica, IBrokerThreads threa
                     return record.Error with { Message = $"{TopicName} offset {reader.Current.Offset}: {record.Error.Message}" };
                 }
 
-                State.Apply(record.Value);
+                State.Apply(record.Value, reader.Current.Offset.Value, reader.Current.TimestampMs);
             }
 
             if ((error ?? reader.Error) is { } damage)

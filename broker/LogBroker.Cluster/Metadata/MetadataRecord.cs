@@ -20,6 +20,12 @@ namespace LogBroker.Cluster;
 ///   8 node draining        i32 node | i16 1 or 0
 ///   9 feature used         name; no node of version 0.1.0 reads it, and no later one that lacks the feature
 ///  10 access changed       changes of users, access rules and quotas (see AccessChangeCodec); behind the feature "access"
+///  11 node admitted        i32 node | peer address; this kind and those up to 16 are behind the feature "membership"
+///  12 node leaving         i32 node | i16 1, or 0 when it stays after all
+///  13 node removed         i32 node | 16 bytes directory id
+///  14 nodes wanted         16 bytes topic id | i32 partition | i16 count, then i32 nodes, the preferred leader first
+///  15 move ended           as 14 | i64 change number: the offset of the record of kind 14 that is fulfilled
+///  16 moves throttled      i64 bytes per second, 0 for no limit
 /// </code>
 /// A reader that meets another version or kind stops: the log was written by a newer version. Immutable.
 /// </summary>
@@ -39,6 +45,12 @@ public abstract record MetadataRecord
         NodeDraining = 8,
         FeatureUsed = 9,
         AccessChanged = 10,
+        NodeAdmitted = 11,
+        NodeLeaving = 12,
+        NodeRemoved = 13,
+        NodesWanted = 14,
+        MoveEnded = 15,
+        MovesThrottled = 16,
     }
 
     /// <summary>A topic exists from here on.</summary>
@@ -77,6 +89,24 @@ public abstract record MetadataRecord
     /// <summary>Users, access rules or quotas change, all at once.</summary>
     public sealed record AccessChanged(IReadOnlyList<AccessChange> Changes) : MetadataRecord;
 
+    /// <summary>A node is a member from here on, and may join.</summary>
+    public sealed record NodeAdmitted(NodeId Node, string PeerAddress) : MetadataRecord;
+
+    /// <summary>A node is to be removed as soon as it has no replicas, or stays after all.</summary>
+    public sealed record NodeLeaving(NodeId Node, bool IsLeaving) : MetadataRecord;
+
+    /// <summary>A node is no member any more, and its directory never comes back.</summary>
+    public sealed record NodeRemoved(NodeId Node, DirectoryId Directory) : MetadataRecord;
+
+    /// <summary>A wish: a partition is to have these nodes. The offset of this record is its change number (R42).</summary>
+    public sealed record NodesWanted(PartitionId Partition, IReadOnlyList<NodeId> Nodes) : MetadataRecord;
+
+    /// <summary>An outcome: the wish of this change number is fulfilled (R39).</summary>
+    public sealed record MoveEnded(PartitionId Partition, IReadOnlyList<NodeId> Nodes, long Change) : MetadataRecord;
+
+    /// <summary>Each node copies at most this many bytes a second for moves; 0 for no limit.</summary>
+    public sealed record MovesThrottled(long BytesPerSecond) : MetadataRecord;
+
     /// <summary>The value of the record.</summary>
     public byte[] Write()
     {
@@ -109,8 +139,7 @@ public abstract record MetadataRecord
                 break;
             case ProducerIdsTaken taken:
                 bytes.WriteByte((byte)Kind.ProducerIdsTaken);
-                WriteInt32(bytes, (int)(taken.First.Value >> 32));
-                WriteInt32(bytes, (int)taken.First.Value);
+                WriteInt64(bytes, taken.First.Value);
                 WriteInt32(bytes, taken.Count);
                 break;
             case NodeRegistered registered:
@@ -134,9 +163,47 @@ public abstract record MetadataRecord
                 bytes.WriteByte((byte)Kind.AccessChanged);
                 bytes.Write(AccessChangeCodec.Write(access.Changes));
                 break;
+            default:
+                WriteOfMembership(bytes);
+                break;
         }
 
         return bytes.ToArray();
+    }
+
+    private void WriteOfMembership(MemoryStream bytes)
+    {
+        switch (this)
+        {
+            case NodeAdmitted admitted:
+                bytes.WriteByte((byte)Kind.NodeAdmitted);
+                WriteInt32(bytes, admitted.Node.Value);
+                WriteString(bytes, admitted.PeerAddress);
+                break;
+            case NodeLeaving leaving:
+                bytes.WriteByte((byte)Kind.NodeLeaving);
+                WriteInt32(bytes, leaving.Node.Value);
+                WriteInt16(bytes, leaving.IsLeaving ? 1 : 0);
+                break;
+            case NodeRemoved removed:
+                bytes.WriteByte((byte)Kind.NodeRemoved);
+                WriteInt32(bytes, removed.Node.Value);
+                WriteGuid(bytes, removed.Directory.Value);
+                break;
+            case NodesWanted wanted:
+                bytes.WriteByte((byte)Kind.NodesWanted);
+                WriteNodesOf(bytes, wanted.Partition, wanted.Nodes);
+                break;
+            case MoveEnded ended:
+                bytes.WriteByte((byte)Kind.MoveEnded);
+                WriteNodesOf(bytes, ended.Partition, ended.Nodes);
+                WriteInt64(bytes, ended.Change);
+                break;
+            case MovesThrottled throttled:
+                bytes.WriteByte((byte)Kind.MovesThrottled);
+                WriteInt64(bytes, throttled.BytesPerSecond);
+                break;
+        }
     }
 
     /// <summary>Reads a value, or says why it cannot be read.</summary>
@@ -169,11 +236,16 @@ public abstract record MetadataRecord
             Kind.ConfigChanged => new ConfigChanged(reader.Id(), reader.Config()),
             Kind.PartitionsAdded => new PartitionsAdded(reader.Id(), reader.Int32()),
             Kind.TopicDeleted => new TopicDeleted(reader.Id()),
-            Kind.ProducerIdsTaken => new ProducerIdsTaken(
-                new ProducerId(((long)reader.Int32() << 32) | (uint)reader.Int32()), reader.Int32()),
+            Kind.ProducerIdsTaken => new ProducerIdsTaken(new ProducerId(reader.Int64()), reader.Int32()),
             Kind.NodeRegistered => new NodeRegistered(reader.Node()),
             Kind.PartitionsPlaced => new PartitionsPlaced(reader.Id(), reader.Int32(), reader.Placements()),
             Kind.NodeDraining => new NodeDraining(new NodeId(reader.Int32()), reader.Int16() != 0),
+            Kind.NodeAdmitted => new NodeAdmitted(new NodeId(reader.Int32()), reader.String()),
+            Kind.NodeLeaving => new NodeLeaving(new NodeId(reader.Int32()), reader.Int16() != 0),
+            Kind.NodeRemoved => new NodeRemoved(new NodeId(reader.Int32()), new DirectoryId(reader.Guid())),
+            Kind.NodesWanted => new NodesWanted(new PartitionId(reader.Id(), reader.Int32()), reader.Nodes()),
+            Kind.MoveEnded => new MoveEnded(new PartitionId(reader.Id(), reader.Int32()), reader.Nodes(), reader.Int64()),
+            Kind.MovesThrottled => new MovesThrottled(reader.Int64()),
             _ => null,
         };
         if (record is null)
@@ -234,6 +306,23 @@ public abstract record MetadataRecord
                 WriteGuid(to, voter.Directory.Value);
             }
         }
+    }
+
+    private static void WriteNodesOf(MemoryStream to, PartitionId partition, IReadOnlyList<NodeId> nodes)
+    {
+        WriteId(to, partition.Topic);
+        WriteInt32(to, partition.Index);
+        WriteInt16(to, nodes.Count);
+        foreach (NodeId node in nodes)
+        {
+            WriteInt32(to, node.Value);
+        }
+    }
+
+    private static void WriteInt64(MemoryStream to, long value)
+    {
+        WriteInt32(to, (int)(value >> 32));
+        WriteInt32(to, (int)value);
     }
 
     private static void WriteInt32(MemoryStream to, int value)
@@ -299,6 +388,19 @@ public abstract record MetadataRecord
 
             return placements;
         }
+
+        public List<NodeId> Nodes()
+        {
+            var nodes = new List<NodeId>();
+            for (int left = Int16(); left > 0 && !_isShort; left--)
+            {
+                nodes.Add(new NodeId(Int32()));
+            }
+
+            return nodes;
+        }
+
+        public long Int64() => BinaryPrimitives.ReadInt64BigEndian(Take(8));
 
         public int Int32() => BinaryPrimitives.ReadInt32BigEndian(Take(4));
 

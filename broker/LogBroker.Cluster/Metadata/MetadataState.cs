@@ -7,7 +7,9 @@ namespace LogBroker.Cluster;
 /// What the records of <c>__cluster_metadata</c> add up to. Applying is deterministic: the same records give the same state on every
 /// node. A record that refers to a topic that does not exist changes nothing. Ownership: the metadata log, one thread at a time.
 /// </summary>
-public sealed class MetadataState(TopicConfig topicDefaults)
+/// <param name="topicDefaults">The configuration of topics where they do not override it.</param>
+/// <param name="metadataTopic">The topic of the metadata log itself, placed on the founders of the cluster.</param>
+public sealed class MetadataState(TopicConfig topicDefaults, TopicInfo metadataTopic)
 {
     private readonly Dictionary<TopicId, TopicInfo> _topics = [];
     private readonly HashSet<string> _names = new(StringComparer.Ordinal);
@@ -26,8 +28,20 @@ public sealed class MetadataState(TopicConfig topicDefaults)
     /// <summary>Rises with each record that changes what nodes and clients are told.</summary>
     public long Version { get; private set; }
 
-    /// <summary>The nodes that registered, in order of id.</summary>
+    /// <summary>The members that registered, in order of id.</summary>
     public IReadOnlyCollection<NodeRecord> Nodes => _nodes.Values;
+
+    /// <summary>Who belongs to the cluster, who is leaving, and who was removed.</summary>
+    public MemberList Members { get; private set; } = MemberList.Of(metadataTopic.NodesOf(0));
+
+    /// <summary>The nodes that new partitions may be placed on: registered, and not leaving.</summary>
+    public IReadOnlyList<NodeRecord> Seats => [.. _nodes.Values.Where(n => !Members.Leaving.Contains(n.Node))];
+
+    /// <summary>The topic of the metadata log, with its wishes. It is not in <see cref="Catalog"/>.</summary>
+    public TopicInfo MetadataTopic { get; private set; } = metadataTopic;
+
+    /// <summary>The throttle of moves; 0 for none.</summary>
+    public long MoveBytesPerSecond { get; private set; }
 
     /// <summary>The nodes that are to lead nothing.</summary>
     public IReadOnlySet<NodeId> Draining => _draining;
@@ -37,6 +51,9 @@ public sealed class MetadataState(TopicConfig topicDefaults)
 
     /// <summary>What a node said of itself, or null.</summary>
     public NodeRecord? Node(NodeId node) => _nodes.GetValueOrDefault(node.Value);
+
+    /// <summary>A topic, also that of the metadata log; null when there is none.</summary>
+    public TopicInfo? Topic(TopicId id) => id == MetadataTopic.Id ? MetadataTopic : _topics.GetValueOrDefault(id);
 
     /// <summary>The topics that exist.</summary>
     public TopicCatalog Catalog => _catalog ??= new TopicCatalog(_topics.Values);
@@ -48,55 +65,110 @@ public sealed class MetadataState(TopicConfig topicDefaults)
     public ProducerId NextProducerId { get; private set; } = new(1);
 
     /// <summary>Applies one committed record.</summary>
-    public void Apply(MetadataRecord record)
+    /// <param name="record">The record.</param>
+    /// <param name="offset">Its offset: the change number, if it is a wish.</param>
+    /// <param name="timeMs">Its timestamp.</param>
+    public void Apply(MetadataRecord record, long offset, long timeMs)
     {
         Version++;
         switch (record)
         {
-            case MetadataRecord.TopicCreated created when !_names.Add(created.Name):
-                return; // names are unique: the first one stands, on every node
-            case MetadataRecord.TopicCreated created:
-                _topics[created.Id] = new TopicInfo(
+            case MetadataRecord.ProducerIdsTaken taken:
+                NextProducerId = new ProducerId(Math.Max(NextProducerId.Value, taken.First.Value + taken.Count));
+                break;
+            case MetadataRecord.NodeRegistered { Node: var node } when Members.Has(node.Node):
+                Members = Members.Registered(node, isFirst: !_nodes.ContainsKey(node.Node.Value), offset);
+                _nodes[node.Node.Value] = node;
+                break;
+            case MetadataRecord.NodeDraining draining:
+                _ = draining.IsDraining ? _draining.Add(draining.Node) : _draining.Remove(draining.Node);
+                break;
+            case MetadataRecord.NodeAdmitted admitted:
+                Members = Members.Admit(admitted.Node, admitted.PeerAddress);
+                break;
+            case MetadataRecord.NodeLeaving leaving:
+                Members = Members.Leave(leaving.Node, leaving.IsLeaving, offset);
+                break;
+            case MetadataRecord.NodeRemoved removed:
+                Members = Members.Remove(removed.Node, removed.Directory, offset);
+                _nodes.Remove(removed.Node.Value);
+                _draining.Remove(removed.Node);
+                break;
+            case MetadataRecord.NodesWanted wanted when Find(wanted.Partition) is { } partition:
+                Put(partition.WithWish(new VoterWish(wanted.Nodes, offset), timeMs));
+                break;
+            case MetadataRecord.MoveEnded ended when Find(ended.Partition) is { } partition && ended.Change > partition.Change:
+                Put(partition.WithOutcome(new VoterWish(ended.Nodes, ended.Change), timeMs));
+                break;
+            case MetadataRecord.MovesThrottled throttled:
+                MoveBytesPerSecond = throttled.BytesPerSecond;
+                break;
+            case MetadataRecord.AccessChanged access:
+                _access = _access.With(access.Changes);
+                break;
+            case MetadataRecord.FeatureUsed used:
+                _featuresInUse.Add(used.Feature);
+                break;
+            default:
+                ApplyToTopics(record);
+                break;
+        }
+    }
+
+    /// <summary>A partition, also that of the metadata log; null when there is none.</summary>
+    internal PartitionInfo? Find(PartitionId id) =>
+        Topic(id.Topic) is { } topic && (uint)id.Index < (uint)topic.PartitionCount ? new PartitionInfo(topic, id.Index) : null;
+
+    private void ApplyToTopics(MetadataRecord record)
+    {
+        switch (record)
+        {
+            case MetadataRecord.TopicCreated created when _names.Add(created.Name): // names are unique: the first one stands
+                Put(OnFounders(new TopicInfo(
                     created.Name,
                     created.Id,
                     created.Partitions,
                     created.ReplicationFactor,
                     created.Overrides,
                     Effective(created.Overrides),
-                    created.RequestId);
+                    created.RequestId)));
                 break;
             case MetadataRecord.ConfigChanged changed when _topics.TryGetValue(changed.Id, out TopicInfo? topic):
-                _topics[changed.Id] = topic with { Overrides = changed.Overrides, Config = Effective(changed.Overrides) };
+                Put(topic with { Overrides = changed.Overrides, Config = Effective(changed.Overrides) });
                 break;
             case MetadataRecord.PartitionsAdded added when _topics.TryGetValue(added.Id, out TopicInfo? topic):
-                _topics[added.Id] = topic with { PartitionCount = Math.Max(topic.PartitionCount, added.Partitions) };
+                Put(OnFounders(topic with { PartitionCount = Math.Max(topic.PartitionCount, added.Partitions) }));
+                break;
+            case MetadataRecord.PartitionsPlaced placed when _topics.TryGetValue(placed.Id, out TopicInfo? topic):
+                Put(topic with { Placements = [.. topic.Placements.Take(placed.First), .. placed.Placements] });
                 break;
             case MetadataRecord.TopicDeleted deleted when _topics.Remove(deleted.Id, out TopicInfo? topic):
                 _deleted[deleted.Id] = topic.Name;
                 _names.Remove(topic.Name);
+                _catalog = null;
                 break;
-            case MetadataRecord.ProducerIdsTaken taken:
-                NextProducerId = new ProducerId(Math.Max(NextProducerId.Value, taken.First.Value + taken.Count));
-                return;
-            case MetadataRecord.NodeRegistered registered:
-                _nodes[registered.Node.Node.Value] = registered.Node;
-                return;
-            case MetadataRecord.NodeDraining draining:
-                _ = draining.IsDraining ? _draining.Add(draining.Node) : _draining.Remove(draining.Node);
-                return;
-            case MetadataRecord.AccessChanged access:
-                _access = _access.With(access.Changes);
-                return;
-            case MetadataRecord.FeatureUsed used:
-                _featuresInUse.Add(used.Feature);
-                return;
-            case MetadataRecord.PartitionsPlaced placed when _topics.TryGetValue(placed.Id, out TopicInfo? topic):
-                _topics[placed.Id] = topic with { Placements = [.. topic.Placements.Take(placed.First), .. placed.Placements] };
-                break;
-            default:
-                return;
+        }
+    }
+
+    /// <summary>
+    /// A node alone writes no placements: its partitions are formed with the one founder of the cluster that it may become. In a cluster
+    /// the next record of the batch places them.
+    /// </summary>
+    private TopicInfo OnFounders(TopicInfo topic) => topic with
+    {
+        Placements =
+            [.. topic.Placements, .. Enumerable.Repeat(MetadataTopic.Placements[0], topic.PartitionCount - topic.Placements.Count)],
+    };
+
+    private void Put(TopicInfo topic)
+    {
+        if (topic.Id == MetadataTopic.Id)
+        {
+            MetadataTopic = topic;
+            return;
         }
 
+        _topics[topic.Id] = topic;
         _catalog = null;
     }
 

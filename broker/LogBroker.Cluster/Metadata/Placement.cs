@@ -4,7 +4,7 @@ namespace LogBroker.Cluster;
 
 /// <summary>
 /// Chooses who holds new partitions: leaders and replicas spread evenly over the nodes, replicas over racks where racks are given.
-/// Pure: the same state and request give the same answer.
+/// A partition that moves counts where it is wanted. Pure: the same state and request give the same answer.
 /// </summary>
 internal static class Placement
 {
@@ -15,16 +15,17 @@ internal static class Placement
     /// <param name="state">Nodes and topics as committed.</param>
     /// <param name="isHeard">Whether a node is heard at this moment.</param>
     /// <param name="count">New partitions.</param>
-    /// <param name="replicas">Replicas of each; at most the nodes that registered.</param>
+    /// <param name="replicas">Replicas of each; at most <see cref="MetadataState.Seats"/>.</param>
     public static IReadOnlyList<PartitionPlacement> Choose(MetadataState state, Func<NodeId, bool> isHeard, int count, int replicas)
     {
-        Invariant.Require(replicas > 0 && replicas <= state.Nodes.Count);
-        Seat[] seats = [.. state.Nodes.Select(n => new Seat(n, isHeard(n.Node), state.Draining.Contains(n.Node)))];
-        foreach (PartitionPlacement placed in state.Catalog.Topics.SelectMany(t => t.Placements))
+        Seat[] seats = [.. state.Seats.Select(n => new Seat(n, isHeard(n.Node), state.Draining.Contains(n.Node)))];
+        Invariant.Require(replicas > 0 && replicas <= seats.Length);
+        Dictionary<NodeId, Seat> seatOf = seats.ToDictionary(s => s.Node.Node);
+        foreach (IReadOnlyList<NodeId> nodes in state.Catalog.Topics.SelectMany(PartitionInfo.AllOf).Select(p => p.Wanted))
         {
-            for (int i = 0; i < placed.Voters.Count; i++)
+            for (int i = 0; i < nodes.Count; i++)
             {
-                if (Array.Find(seats, s => s.Node.Node == placed.Voters[i].Node) is { } seat)
+                if (seatOf.TryGetValue(nodes[i], out Seat? seat))
                 {
                     seat.Replicas++;
                     seat.Leaders += i == 0 ? 1 : 0;

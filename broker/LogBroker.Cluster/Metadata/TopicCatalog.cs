@@ -9,7 +9,7 @@ namespace LogBroker.Cluster;
 /// <param name="Name">Its name.</param>
 /// <param name="Id">Its id.</param>
 /// <param name="PartitionCount">Partitions 0 to this minus 1 exist.</param>
-/// <param name="ReplicationFactor">Replicas per partition.</param>
+/// <param name="ReplicationFactor">Replicas per partition; where moves have made them differ, those of partition 0.</param>
 /// <param name="Overrides">Configuration keys that were set on the topic.</param>
 /// <param name="Config">The effective configuration.</param>
 /// <param name="RequestId">The request that created it, or "".</param>
@@ -22,10 +22,10 @@ public sealed record TopicInfo(
     TopicConfig Config,
     string RequestId)
 {
-    /// <summary>Who holds each partition; empty where a node alone holds all.</summary>
+    /// <summary>Who held each partition when it was made. Never changed by a move (R27).</summary>
     public IReadOnlyList<PartitionPlacement> Placements { get; init; } = [];
 
-    /// <summary>The voters of a partition; empty where a node alone holds all.</summary>
+    /// <summary>The voters of a partition's forming.</summary>
     public IReadOnlyList<FormedVoter> VotersOf(int partition) => partition < Placements.Count ? Placements[partition].Voters : [];
 
     /// <summary>Wishes and outcomes, of those partitions that ever had a wish.</summary>
@@ -33,7 +33,11 @@ public sealed record TopicInfo(
 
     /// <summary>Who has a replica of a partition: the last outcome, or else the voters of its forming.</summary>
     public VoterWish OutcomeOf(int partition) =>
-        Wishes.GetValueOrDefault(partition)?.Outcome ?? new VoterWish([.. VotersOf(partition).Select(v => v.Node)], VoterLists.NoChange);
+        Wishes.GetValueOrDefault(partition)?.Outcome ?? new VoterWish(NodesOf(partition), VoterLists.NoChange);
+
+    /// <summary>The nodes of <see cref="OutcomeOf"/>, the preferred leader first. Allocates nothing.</summary>
+    public IReadOnlyList<NodeId> NodesOf(int partition) =>
+        Wishes.GetValueOrDefault(partition)?.Outcome?.Nodes ?? (partition < Placements.Count ? Placements[partition].Nodes : []);
 
     /// <summary>The newest wish that has no outcome yet, or null.</summary>
     public VoterWish? WishOf(int partition) => Wishes.GetValueOrDefault(partition) is { Open: [.., var newest] } ? newest : null;
@@ -43,7 +47,11 @@ public sealed record TopicInfo(
 }
 
 /// <summary>The voters of one partition, the preferred leader first, with the directories they had when it was made (R27).</summary>
-public sealed record PartitionPlacement(IReadOnlyList<FormedVoter> Voters);
+public sealed record PartitionPlacement(IReadOnlyList<FormedVoter> Voters)
+{
+    /// <summary>The nodes of the voters.</summary>
+    public IReadOnlyList<NodeId> Nodes { get; } = [.. Voters.Select(v => v.Node)];
+}
 
 /// <summary>All topics as of one metadata record. Immutable, thread-safe.</summary>
 public sealed class TopicCatalog

@@ -155,7 +155,7 @@ internal static class TopicChecks
     /// <param name="replicas">The nodes of each partition, or null when nobody has chosen.</param>
     /// <param name="partitions">New partitions.</param>
     /// <param name="replicationFactor">Replicas of each.</param>
-    /// <param name="isNode">Whether a node is one of the cluster.</param>
+    /// <param name="isNode">Whether a node is one of the cluster, and stays.</param>
     public static BrokerError? Replicas(
         IReadOnlyList<IReadOnlyList<NodeId>>? replicas, int partitions, int replicationFactor, Func<NodeId, bool> isNode)
     {

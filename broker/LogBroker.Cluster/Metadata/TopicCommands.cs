@@ -33,7 +33,7 @@ internal sealed class TopicCommands(
         }
 
         // By the nodes that there are, not by those that registered so far: a topic made early has its replicas too.
-        Result<TopicInfo> planned = TopicChecks.Plan(command, env.Settings, env.Settings.Cluster?.Nodes.Count ?? 1);
+        Result<TopicInfo> planned = TopicChecks.Plan(command, env.Settings, cluster.NodeCount);
         if (!planned.IsOk)
         {
             return planned.Error;
@@ -68,7 +68,7 @@ internal sealed class TopicCommands(
     /// <summary>The partitions that a topic would have if it were created now, each with the node that would lead it first.</summary>
     private PartitionDescription[] Planned(TopicInfo topic, IReadOnlyList<IReadOnlyList<NodeId>>? replicas)
     {
-        bool hasNodes = !env.IsAlone && topic.ReplicationFactor <= cluster.Metadata.State.Nodes.Count;
+        bool hasNodes = !env.IsAlone && topic.ReplicationFactor <= cluster.Metadata.State.Seats.Count;
         IReadOnlyList<PartitionPlacement> placed = hasNodes ? Place(topic, topic.PartitionCount, replicas) : [];
         return
         [
@@ -91,12 +91,9 @@ internal sealed class TopicCommands(
     /// <summary>Commits and hosts a new topic, which was checked. Within <see cref="Controller.Run{T}"/>.</summary>
     public async Task<BrokerError?> Add(TopicInfo topic, IReadOnlyList<IReadOnlyList<NodeId>>? replicas = null)
     {
-        if (!env.IsAlone && topic.ReplicationFactor > cluster.Metadata.State.Nodes.Count)
+        if (TooFewNodes(topic) is { } tooFew)
         {
-            return new BrokerError(
-                ErrorCode.NotLeader,
-                $"topic {ShownValue.Of(topic.Name)} needs {topic.ReplicationFactor} nodes; "
-                    + $"{cluster.Metadata.State.Nodes.Count} have registered so far");
+            return tooFew;
         }
 
         topic = topic with { Id = NewTopicId(topic.Name) };
@@ -183,7 +180,8 @@ internal sealed class TopicCommands(
             BrokerError? refusal = TopicChecks.Growth(info, partitions)
                 ?? TopicChecks.Room(cluster.Hosted.PartitionCount, more)
                 ?? TopicChecks.Replicas(command.Replicas, more, info.ReplicationFactor, IsNode)
-                ?? Unregistered(command.Replicas);
+                ?? Unregistered(command.Replicas)
+                ?? (more > 0 ? TooFewNodes(info) : null);
             if (refusal is not null)
             {
                 return refusal;
@@ -274,7 +272,19 @@ internal sealed class TopicCommands(
         return cluster.Hosted.Find(topic) is { } hosted ? hosted : PartitionErrors.UnknownTopic(topic);
     }
 
-    private bool IsNode(NodeId node) => env.Settings.Cluster is { } settings ? settings.Nodes.Any(n => n.Node == node) : node == env.Node;
+    private bool IsNode(NodeId node) => cluster.Metadata.State.Members.Stays(node);
+
+    /// <summary>Null when there is a node for each replica of a new partition; who asks before they registered may try again.</summary>
+    private BrokerError? TooFewNodes(TopicInfo topic)
+    {
+        MetadataState state = cluster.Metadata.State;
+        int seats = state.Seats.Count;
+        int staying = state.Members.CountStaying(state.Nodes);
+        string needs = $"topic {ShownValue.Of(topic.Name)} needs {topic.ReplicationFactor} nodes";
+        return env.IsAlone || topic.ReplicationFactor <= seats ? null
+            : topic.ReplicationFactor <= staying ? new BrokerError(ErrorCode.NotLeader, $"{needs}; {seats} have registered so far")
+            : new BrokerError(ErrorCode.InvalidReplicationFactor, $"{needs}; the cluster has {staying} that are not being removed");
+    }
 
     /// <summary>Null when all nodes that are to hold replicas have registered; who asks before that may try again.</summary>
     private BrokerError? Unregistered(IReadOnlyList<IReadOnlyList<NodeId>>? replicas)

@@ -5,8 +5,9 @@ namespace LogBroker.Cluster;
 
 /// <summary>
 /// Makes what this node hosts equal to what the committed metadata says: opens new partitions, configures those that changed, closes
-/// deleted topics and removes their files. Runs under <see cref="ChangeLock"/>, or during the start.
-/// What must hold: files go only where a committed deletion names their topic; that a topic is missing deletes nothing.
+/// deleted topics and removes their files. <see cref="MovedReplicas"/> does what moves ask of open replicas. Runs under
+/// <see cref="ChangeLock"/>, or during the start.
+/// What must hold: files go only for a committed deletion of their topic or a committed outcome; that something is missing deletes nothing.
 /// </summary>
 internal sealed class TopicHosting(
     ReplicaEnvironment env,
@@ -16,12 +17,18 @@ internal sealed class TopicHosting(
     PartitionOpener opener,
     NodeCoordinators coordinators)
 {
+    private readonly MovedReplicas _moved = new(env, threads, directory, cluster);
+
+    /// <summary>True while a full disk has kept a replica from following its move: the next <see cref="Reconcile"/> tries again.</summary>
+    public bool HasWorkLeft => _moved.HasWorkLeft;
+
     /// <summary>
     /// Brings what is hosted in line with the committed metadata, and shows it in <see cref="ClusterView"/>.
     /// </summary>
     public async Task Reconcile(IProgress<RecoveryProgress>? progress = null, CancellationToken cancellation = default)
     {
-        TopicCatalog catalog = cluster.Metadata.State.Catalog;
+        MetadataState state = cluster.Metadata.State;
+        TopicCatalog catalog = state.Catalog;
         cluster.Announce(catalog);
         foreach (HostedTopic gone in cluster.Hosted.Topics.Where(t => !t.Info.IsInternal && catalog.Find(t.Info.Id) is null).ToArray())
         {
@@ -30,44 +37,62 @@ internal sealed class TopicHosting(
 
         cluster.PublishNodes();
         HostedTopics hosted = cluster.Hosted;
-        TopicInfo[] changed = [.. catalog.Topics.Where(t => IsChanged(t, hosted))];
-        if (changed.Length == 0)
+        HashSet<PartitionId> left = _moved.TakeWorkLeft();
+        TopicInfo[] changed = [.. catalog.Topics.Append(state.MetadataTopic).Where(t => left.Count > 0 || IsChanged(t, hosted))];
+        if (changed.Length > 0)
         {
-            coordinators.KnowTopics();
-            return;
+            PartitionInfo[] touched = [.. changed.SelectMany(PartitionInfo.AllOf).Where(p => IsTouched(p, hosted) || left.Contains(p.Id))];
+            await Host(changed, touched, progress, cancellation);
+            await _moved.Follow(touched);
         }
 
-        var missing = new List<(TopicInfo Topic, int Index)>();
-        foreach (TopicInfo topic in changed)
-        {
-            HostedPartition[] now = hosted.Find(topic.Name)?.Partitions ?? [];
-            IEnumerable<int> all = Enumerable.Range(0, topic.PartitionCount);
-            missing.AddRange(all.Where(i => i >= now.Length || now[i].IsMissing).Select(i => (topic, i)));
-        }
+        cluster.HostedUpTo = cluster.Metadata.Applied;
+        coordinators.KnowTopics();
+    }
 
-        Dictionary<(TopicId, int), HostedPartition> opened = await opener.OpenAll(missing, progress, cancellation);
-        await opener.Lead([.. missing.Select(m => opened[(m.Topic.Id, m.Index)].Replica).OfType<PartitionReplica>()]);
+    /// <summary>
+    /// Opens what is to be here and is not, and tells open replicas what has changed for them. A wish concerns its own partition only: the
+    /// others of a large topic are left alone.
+    /// </summary>
+    private async Task Host(
+        TopicInfo[] changed, PartitionInfo[] touched, IProgress<RecoveryProgress>? progress, CancellationToken cancellation)
+    {
+        HostedTopics hosted = cluster.Hosted;
+        List<PartitionInfo> closed = [.. touched.Where(p => !p.IsMetadata && hosted.Find(p) is null or { Replica: null, Damage: null })];
+        Dictionary<PartitionId, HostedPartition> opened = await opener.OpenAll(closed, progress, cancellation);
+        await opener.Lead([.. closed.Select(p => opened[p.Id].Replica).OfType<PartitionReplica>()]);
         var topics = new List<HostedTopic>(changed.Length);
         foreach (TopicInfo topic in changed)
         {
-            HostedPartition[] now = hosted.Find(topic.Name)?.Partitions ?? [];
-            foreach (PartitionReplica replica in now.Select(p => p.Replica).OfType<PartitionReplica>())
+            HostedTopic? now = hosted.Find(topic.Name);
+            bool isForAll = !ReferenceEquals(now?.Info.Overrides, topic.Overrides) || now?.Info.PartitionCount != topic.PartitionCount;
+            foreach (HostedPartition partition in now?.Partitions ?? [])
             {
-                replica.Configure(topic);
+                if (isForAll || HasOtherWishes(now!.Info, topic, partition.Index))
+                {
+                    partition.Replica?.Configure(topic);
+                }
             }
 
             topics.Add(new HostedTopic(
-                topic,
-                [.. Enumerable.Range(0, topic.PartitionCount).Select(i => opened.GetValueOrDefault((topic.Id, i)) ?? now[i])]));
+                topic, [.. PartitionInfo.AllOf(topic).Select(p => opened.GetValueOrDefault(p.Id) ?? now!.Partitions[p.Index])]));
         }
 
         cluster.Hosted = cluster.Hosted.With(topics);
-        coordinators.KnowTopics();
     }
 
     private static bool IsChanged(TopicInfo topic, HostedTopics hosted) => hosted.Find(topic.Name) is not { } now
         || !ReferenceEquals(now.Info, topic)
         || now.Partitions.Any(p => p.IsMissing);
+
+    /// <summary>True for a partition that is new here, could not be opened, or has another wish or outcome.</summary>
+    private static bool IsTouched(PartitionInfo partition, HostedTopics hosted) => hosted.Find(partition.Topic.Name) is not { } now
+        || partition.Index >= now.Partitions.Length
+        || now.Partitions[partition.Index].IsMissing
+        || HasOtherWishes(now.Info, partition.Topic, partition.Index);
+
+    private static bool HasOtherWishes(TopicInfo before, TopicInfo after, int index) => !ReferenceEquals(before.Wishes, after.Wishes)
+        && !ReferenceEquals(before.Wishes.GetValueOrDefault(index), after.Wishes.GetValueOrDefault(index));
 
     /// <summary>
     /// Removes what a crash left of deleted topics. A directory that no record of the metadata names is reported and left alone.

@@ -8,8 +8,6 @@ namespace LogBroker.Cluster;
 /// </summary>
 internal sealed class TopicLocator(ReplicaEnvironment env, ClusterView cluster)
 {
-    private readonly NodeId[] _self = [env.Node];
-
     /// <summary>See <see cref="IBroker.Locate"/>.</summary>
     public TopicPlaces? Locate(string topic)
     {
@@ -29,18 +27,11 @@ internal sealed class TopicLocator(ReplicaEnvironment env, ClusterView cluster)
 
     private PartitionPlace PlaceOf(TopicInfo topic, HostedPartition partition)
     {
-        IReadOnlyList<NodeId> replicas = partition.Voters;
-        if (replicas.Count == 0)
-        {
-            // It could not be opened here.
-            IReadOnlyList<FormedVoter> placed = topic.VotersOf(partition.Index);
-            replicas = placed.Count == 0 ? _self : [.. placed.Select(v => v.Node)];
-        }
-
+        IReadOnlyList<NodeId> replicas = topic.NodesOf(partition.Index);
         LedBy led = env.Peers.Liveness?.LeaderOf(new PartitionId(topic.Id, partition.Index)) ?? default;
         if (partition.Replica is not { Log.Damage: null } replica)
         {
-            return new PartitionPlace(led.Node, led.Epoch, replicas, InSync(replicas, led));
+            return PlaceOf(replicas, led);
         }
 
         // This replica may know of a newer leader, or of none, before that has said anything.
@@ -48,12 +39,19 @@ internal sealed class TopicLocator(ReplicaEnvironment env, ClusterView cluster)
         LedBy known = view.Leader == env.Node ? new LedBy(view.Leader, view.Epoch) { Lagging = replica.Lagging }
             : view.Leader == led.Node && view.Epoch == led.Epoch ? led
             : new LedBy(view.Leader, view.Epoch);
-        return new PartitionPlace(view.Leader, view.Epoch, replicas, InSync(replicas, known));
+        return PlaceOf(replicas, known);
+    }
+
+    /// <summary>Near the end of a move a node leads that the last outcome does not name.</summary>
+    private PartitionPlace PlaceOf(IReadOnlyList<NodeId> outcome, LedBy led)
+    {
+        IReadOnlyList<NodeId> replicas = led.Node == NodeId.None || outcome.Contains(led.Node) ? outcome : [.. outcome, led.Node];
+        return new PartitionPlace(led.Node, led.Epoch, replicas, InSync(replicas, led));
     }
 
     /// <summary>The replicas that are in sync as the leader says, and are heard: that one is gone is known here sooner.</summary>
     private IReadOnlyList<NodeId> InSync(IReadOnlyList<NodeId> replicas, LedBy led) =>
-        led.Lagging == 0 && env.Peers.CountHeard(replicas) == replicas.Count
+        led.Lagging.Count == 0 && env.Peers.CountHeard(replicas) == replicas.Count
             ? replicas
-            : [.. replicas.Where((node, i) => node == led.Node || ((led.Lagging >> i & 1) == 0 && env.Peers.IsHeard(node)))];
+            : [.. replicas.Where(node => node == led.Node || (!led.Lagging.Contains(node) && env.Peers.IsHeard(node)))];
 }

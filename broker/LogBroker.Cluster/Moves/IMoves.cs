@@ -9,7 +9,12 @@ namespace LogBroker.Cluster;
 /// </summary>
 public interface IMoves
 {
-    /// <summary>Admits a node, so that it can join with an empty directory. It gets no partitions by itself.</summary>
+    /// <summary>The throttle as this node knows it; 0 for none.</summary>
+    long BytesPerSecond { get; }
+
+    /// <summary>
+    /// Admits a node, so that it can join with an empty directory. It gets no partitions by itself. A node that is being removed stays.
+    /// </summary>
     Task<BrokerError?> AddNode(NodeId node, string peerAddress, CancellationToken cancellation);
 
     /// <summary>
@@ -27,7 +32,10 @@ public interface IMoves
     /// <summary>Wishes for other nodes of partitions, all or none. A wish takes the place of the one before.</summary>
     Task<Result<MovePlan>> Reassign(IReadOnlyList<WantedNodes> wanted, bool validateOnly, CancellationToken cancellation);
 
-    /// <summary>Wants the old nodes again, for the named partitions that are moving; null names all of them.</summary>
+    /// <summary>
+    /// Wants the old nodes again, for the named partitions that are moving; null names all of them. A node that is being removed and gets
+    /// a replica back stays.
+    /// </summary>
     Task<Result<MovePlan>> Cancel(IReadOnlyList<TopicPartition>? partitions, CancellationToken cancellation);
 
     /// <summary>Limits what each node sends to learners, and what its learners fetch; 0 for no limit.</summary>

@@ -154,26 +154,39 @@ internal sealed class Leaderships(ReplicaEnvironment env, ClusterView cluster, C
                 continue;
             }
 
-            NodeId preferred = replica.Voters[0];
-            if (isDraining)
-            {
-                // To one that keeps it: another that drains would hand it back.
-                NodeId successor = replica.Voters.FirstOrDefault(v => !cluster.IsDraining(v) && MayLead(replica, v), NodeId.None);
-                if (successor != NodeId.None)
-                {
-                    moves++;
-                    _ = replica.Leave(successor, LeaveWaitMs, must: false);
-                }
-            }
-            else if (preferred != env.Node
-                && !cluster.IsDraining(preferred)
-                && liveness.HeardForMs(preferred) >= PreferredHeardMsMin
-                && MayLead(replica, preferred))
+            NodeId successor = isDraining ? SuccessorOfDraining(replica) : PreferredIfDue(replica, liveness);
+            if (successor != NodeId.None)
             {
                 moves++;
-                _ = replica.Leave(preferred, LeaveWaitMs, must: false);
+                _ = replica.Leave(successor, LeaveWaitMs, must: false);
             }
         }
+    }
+
+    /// <summary>
+    /// One that keeps the leadership, or none: another that drains would hand it back, and so would one that a move takes away while this
+    /// node stays (R42).
+    /// </summary>
+    private NodeId SuccessorOfDraining(PartitionReplica replica)
+    {
+        IReadOnlyList<NodeId> wanted = replica.Topic.WishOf(replica.Index)?.Nodes ?? replica.Voters;
+        IEnumerable<NodeId> successors = replica.Lists.IsJoint ? []
+            : wanted.Contains(env.Node) ? replica.Voters.Intersect(wanted)
+            : replica.Voters.OrderBy(v => !wanted.Contains(v));
+        return successors.FirstOrDefault(v => !cluster.IsDraining(v) && MayLead(replica, v), NodeId.None);
+    }
+
+    /// <summary>The preferred leader when it is to lead again, or none. While a partition moves, the move decides who leads it.</summary>
+    private NodeId PreferredIfDue(PartitionReplica replica, NodeLiveness liveness)
+    {
+        NodeId preferred = replica.Voters[0];
+        bool isDue = preferred != env.Node
+            && !replica.Lists.IsJoint
+            && replica.Topic.WishOf(replica.Index) is null
+            && !cluster.IsDraining(preferred)
+            && liveness.HeardForMs(preferred) >= PreferredHeardMsMin
+            && MayLead(replica, preferred);
+        return isDue ? preferred : NodeId.None;
     }
 
     private bool MayLead(PartitionReplica replica, NodeId node) =>

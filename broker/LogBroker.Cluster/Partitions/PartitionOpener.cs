@@ -6,11 +6,13 @@ namespace LogBroker.Cluster;
 /// <summary>
 /// Opens the partitions of this node: recovers the log, finds the replica's directory id and whether it has a vote, and registers it with
 /// <see cref="PeerRouter"/>. Logs are opened side by side on several threads; everything shared is guarded here.
-/// What must hold: a replica that gives up its vote has stored that before it is opened, and it has its companion before it is polled.
+/// What must hold: a replica that gives up its vote, or is made for a wish, has stored that before it is opened; and it has its companion
+/// before it is polled.
 /// </summary>
 internal sealed class PartitionOpener(
     ReplicaEnvironment env, IBrokerThreads threads, DataDirectory directory, NodeCoordinators coordinators)
 {
+    private readonly ReplicaIdentities _identities = new(env, directory);
     private int _opened;
 
     /// <summary>Recovers one partition. A full disk leaves it for later, damage quarantines it.</summary>
@@ -19,16 +21,16 @@ internal sealed class PartitionOpener(
         scannedBytes = 0;
         var name = new TopicPartition(topic.Name, index);
         var id = new PartitionId(topic.Id, index);
-        IReadOnlyList<FormedVoter> formedWith = env.IsAlone ? [new FormedVoter(env.Node, env.Directory)] : topic.VotersOf(index);
-        NodeId[] voters = [.. formedWith.Select(v => v.Node)];
-        if (!voters.Contains(env.Node))
+        var partition = new PartitionInfo(topic, index);
+        if (!IsHere(partition))
         {
-            return new HostedPartition(index, null, null, "") { Elsewhere = new RemotePartition(id, voters, env) };
+            return HostedPartition.Remote(id, env);
         }
 
         string path;
         try
         {
+            _identities.MakeForWishes([partition]);
             path = CreateDirectory(topic, index);
         }
         catch (DiskException e) when (e is DiskFullException or DiskBusyException)
@@ -37,7 +39,7 @@ internal sealed class PartitionOpener(
             return new HostedPartition(index, null, null, e.Message);
         }
 
-        ReplicaIdentity identity = ReplicaIdentityStore.Load(env.Logs.State, id, env.Node, env.Disk, formedWith);
+        ReplicaIdentity identity = _identities.Of(partition);
         LogOpening opening = OpenLog(topic, id, path, name, damage, ref identity);
         scannedBytes = opening.Report.ScannedBytes;
         if (opening.Damage is { IsForRoom: true } full)
@@ -55,6 +57,7 @@ internal sealed class PartitionOpener(
         LowerHighWatermark(topic, id, log);
         log.MayUseHeadroom = topic.IsInternal; // a topic can be deleted on a full disk
         int number = Interlocked.Increment(ref _opened) - 1;
+        IReadOnlyList<NodeId> voters = topic.Placements[index].Nodes;
         var replica = new PartitionReplica(env, threads.SchedulerOf(number), number, topic, index, log, identity, voters);
         coordinators.Accompany(replica);
         env.Peers.Add(replica);
@@ -62,9 +65,18 @@ internal sealed class PartitionOpener(
     }
 
     /// <summary>Recovers partitions, several at once where there are threads for it, and tells how far it is.</summary>
-    public async Task<Dictionary<(TopicId, int), HostedPartition>> OpenAll(
-        List<(TopicInfo Topic, int Index)> wanted, IProgress<RecoveryProgress>? progress, CancellationToken cancellation)
+    public async Task<Dictionary<PartitionId, HostedPartition>> OpenAll(
+        List<PartitionInfo> wanted, IProgress<RecoveryProgress>? progress, CancellationToken cancellation)
     {
+        try
+        {
+            _identities.MakeForWishes(wanted); // one sync for all
+        }
+        catch (DiskException e) when (e is DiskFullException or DiskBusyException)
+        {
+            // Each of them tries again below, and says why it cannot be opened.
+        }
+
         var opened = new HostedPartition[wanted.Count];
         long bytes = 0;
         int count = 0;
@@ -75,13 +87,13 @@ internal sealed class PartitionOpener(
         {
             opened[i] = Open(wanted[i].Topic, wanted[i].Index, out long scanned);
             Interlocked.Add(ref bytes, scanned);
-            scans.End(new PartitionId(wanted[i].Topic.Id, wanted[i].Index));
+            scans.End(wanted[i].Id);
             Interlocked.Increment(ref count);
             Tell();
         }
 
         scans.Moved = progress is null ? null : Tell;
-        if (threads.OpensAtOnce == 1 || wanted.Count == 1)
+        if (threads.OpensAtOnce == 1 || wanted.Count <= 1)
         {
             for (int i = 0; i < wanted.Count; i++)
             {
@@ -101,7 +113,7 @@ internal sealed class PartitionOpener(
             BrokerLog.Recovered(env.Log, wanted.Count, bytes, opened.Count(p => p.Damage is not null));
         }
 
-        return wanted.Zip(opened).ToDictionary(p => (p.First.Topic.Id, p.First.Index), p => p.Second);
+        return wanted.Zip(opened).ToDictionary(p => p.First.Id, p => p.Second);
     }
 
     /// <summary>
@@ -127,6 +139,15 @@ internal sealed class PartitionOpener(
             await threads.UntilAll([.. replicas.Select(r => r.Served)]);
         }
     }
+
+    /// <summary>
+    /// True when the metadata gives this node a replica, and for files that a move has left here: the metadata may be older than they are,
+    /// and only <see cref="HostingRule.Deletes"/> ends a replica. Every node has the metadata log (R43).
+    /// </summary>
+    private bool IsHere(PartitionInfo partition) => partition.IsMetadata
+        || partition.Names(env.Node)
+        || ((partition.Change != VoterLists.NoChange || _identities.Of(partition).MadeFor != VoterLists.NoChange)
+            && env.Logs.Disk.DirectoryExists(directory.PathOf(partition.Topic.Name, partition.Topic.Id, partition.Index)));
 
     /// <summary>
     /// What is committed in memory alone may be gone with the power: other records may come where it was, and are not committed because
@@ -176,7 +197,7 @@ internal sealed class PartitionOpener(
             BrokerLog.Healing(env.Log, name.ToString(), damage.ToString());
         }
 
-        identity = new ReplicaIdentity(new DirectoryId(env.Settings.DirectoryOptions.NewId()), IsReadmitted: false);
+        identity = _identities.Anew(identity.MadeFor);
         var batch = new StateBatch();
         ReplicaIdentityStore.Put(batch, id, identity);
         WriteState(batch, "new identity of a damaged partition");

@@ -3,10 +3,8 @@ using LogBroker.Protocol;
 namespace LogBroker.Cluster;
 
 /// <summary>A partition that this node holds no replica of; who leads it is known from heartbeats. Thread-safe.</summary>
-internal sealed class RemotePartition(PartitionId id, IReadOnlyList<NodeId> voters, ReplicaEnvironment env)
+internal sealed class RemotePartition(PartitionId id, ReplicaEnvironment env)
 {
-    public IReadOnlyList<NodeId> Voters => voters;
-
     /// <summary>The leader as it says itself.</summary>
     public ReplicaView View
     {

@@ -11,7 +11,9 @@ internal sealed class NodeMessages(
     ClusterFeatures features,
     OffsetsTopicCreation offsetsTopic,
     GroupLags lags,
-    NodeCalls calls) : INodeMessages
+    NodeCalls calls,
+    LeaderLoads loads,
+    MoveEndings endings) : INodeMessages
 {
     public void LinkUp(PeerIdentity peer)
     {
@@ -47,6 +49,15 @@ internal sealed class NodeMessages(
                 break;
             case DoorAnswered answered:
                 calls.Take(answered);
+                break;
+            case LoadsAsked asked:
+                loads.Tell(from.Node, asked);
+                break;
+            case LoadsTold told:
+                loads.Take(from.Node, told);
+                break;
+            case VotersTold told:
+                endings.Take(told.Outcomes);
                 break;
             default:
                 membership.Received(from, message);

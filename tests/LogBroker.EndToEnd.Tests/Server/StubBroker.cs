@@ -36,6 +36,9 @@ internal sealed class StubBroker(int nodeId) : IBroker
 
     public IAccess Access => throw new NotSupportedException();
 
+    /// <summary>What changes of nodes and replicas do.</summary>
+    public IMoves Moves { get => field ?? throw new NotSupportedException(); set; }
+
     public INodeCalls NodeCalls => throw new NotSupportedException();
 
     /// <summary>So many questions for the status come too early.</summary>

@@ -1,0 +1,109 @@
+using LogBroker.Protocol;
+using LogBroker.Storage;
+
+namespace LogBroker.Cluster;
+
+/// <summary>
+/// Does what <see cref="HostingRule"/> asks of the replicas that this node has: keeps them for a later wish, or deletes them (R39). Runs
+/// under <see cref="ChangeLock"/>, or during the start.
+/// What must hold: a replica is closed, then loses its vote durably, and only then loses its files. What a crash leaves of it is opened at
+/// the next start like any replica, and deleted again.
+/// </summary>
+internal sealed class MovedReplicas(ReplicaEnvironment env, IBrokerThreads threads, DataDirectory directory, ClusterView cluster)
+{
+    private readonly ReplicaIdentities _identities = new(env, directory);
+    private HashSet<PartitionId> _left = [];
+    private volatile bool _hasWorkLeft;
+
+    /// <summary>True while a full or busy disk has left something undone. Any thread.</summary>
+    public bool HasWorkLeft => _hasWorkLeft;
+
+    /// <summary>The partitions of which something was left undone; the caller has them followed again.</summary>
+    public HashSet<PartitionId> TakeWorkLeft()
+    {
+        HashSet<PartitionId> left = _left;
+        (_left, _hasWorkLeft) = ([], false);
+        return left;
+    }
+
+    /// <summary>Follows the wishes and outcomes of these partitions, which are hosted.</summary>
+    public async Task Follow(IEnumerable<PartitionInfo> partitions)
+    {
+        var kept = new List<Task>();
+        var gone = new List<PartitionInfo>();
+        foreach (PartitionInfo partition in partitions)
+        {
+            if (partition.Topic.Wishes.ContainsKey(partition.Index) && cluster.Hosted.Find(partition) is { Elsewhere: null } hosted)
+            {
+                long madeFor = _identities.Of(partition).MadeFor;
+                long wantedFor = HostingRule.WantedFor(partition, env.Node);
+                if (HostingRule.Deletes(partition, env.Node, madeFor, hosted.Replica?.Lists))
+                {
+                    gone.Add(partition);
+                }
+                else if (wantedFor > madeFor && hosted.Replica is { } replica && Try(partition, _identities.RaiseFormat))
+                {
+                    kept.Add(replica.KeepFor(wantedFor));
+                }
+            }
+        }
+
+        await threads.UntilAll(kept);
+        if (gone.Count > 0)
+        {
+            await Delete(gone);
+        }
+    }
+
+    private async Task Delete(List<PartitionInfo> gone)
+    {
+        HostedTopics hosted = cluster.Hosted;
+        PartitionReplica[] open = [.. gone.Select(p => hosted.Find(p)!.Replica).OfType<PartitionReplica>()];
+        cluster.Hosted = hosted.With(
+            [.. gone.GroupBy(p => p.Topic.Name, StringComparer.Ordinal).Select(t => Without(hosted.Find(t.Key)!, t))]);
+        Array.ForEach(open, env.Peers.Remove);
+        await threads.UntilAll([.. open.Select(r => r.Retire("the partition has moved to other nodes"))]);
+        _identities.GiveUp(gone);
+        foreach (PartitionInfo partition in gone)
+        {
+            env.Tables.Forget(partition.Id);
+            if (Try(partition, () => directory.DeletePartition(partition.Topic.Name, partition.Topic.Id, partition.Index, env.Logs.State)))
+            {
+                MoveLog.ReplicaDeleted(env.Log, partition.Name.ToString(), string.Join(", ", partition.Nodes));
+            }
+        }
+    }
+
+    private HostedTopic Without(HostedTopic topic, IEnumerable<PartitionInfo> gone)
+    {
+        HostedPartition[] partitions = [.. topic.Partitions];
+        foreach (PartitionInfo partition in gone)
+        {
+            partitions[partition.Index] = HostedPartition.Remote(partition.Id, env);
+        }
+
+        return topic with { Partitions = partitions };
+    }
+
+    /// <summary>False when the disk cannot do it now: it is then left for later.</summary>
+    private bool Try(PartitionInfo partition, Action write)
+    {
+        try
+        {
+            write();
+            return true;
+        }
+        catch (DiskException e) when (e is DiskFullException or DiskBusyException)
+        {
+            MoveLog.NotFollowed(env.Log, partition.Name.ToString(), e.Message);
+            _left.Add(partition.Id);
+            _hasWorkLeft = true;
+            return false;
+        }
+        catch (DiskException e) when (e is not DiskReadException)
+        {
+            env.Logs.Fatal.Fail($"move of partition {partition.Name}", e);
+            throw;
+        }
+    }
+}

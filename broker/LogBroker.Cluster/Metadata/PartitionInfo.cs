@@ -1,0 +1,59 @@
+using LogBroker.Protocol;
+
+namespace LogBroker.Cluster;
+
+/// <summary>A partition as the metadata log has it: where it is, and where it is wanted. Immutable.</summary>
+/// <param name="Topic">Its topic.</param>
+/// <param name="Index">Its index in the topic.</param>
+internal readonly record struct PartitionInfo(TopicInfo Topic, int Index)
+{
+    public PartitionId Id => new(Topic.Id, Index);
+
+    public TopicPartition Name => new(Topic.Name, Index);
+
+    /// <summary>True for the partition of the metadata log itself.</summary>
+    public bool IsMetadata => Topic.Id == MetadataLog.TopicId;
+
+    public PartitionWishes Wishes => Topic.Wishes.GetValueOrDefault(Index) ?? PartitionWishes.None;
+
+    /// <summary>The nodes of the last outcome, or else of the forming.</summary>
+    public IReadOnlyList<NodeId> Nodes => Topic.NodesOf(Index);
+
+    /// <summary>The change number of <see cref="Nodes"/>.</summary>
+    public long Change => Wishes.Outcome?.Change ?? VoterLists.NoChange;
+
+    /// <summary>The newest wish that has no outcome yet, or null.</summary>
+    public VoterWish? Wish => Topic.WishOf(Index);
+
+    /// <summary>The nodes that it has once it is at rest.</summary>
+    public IReadOnlyList<NodeId> Wanted => Wish?.Nodes ?? Nodes;
+
+    public static IEnumerable<PartitionInfo> AllOf(TopicInfo topic) =>
+        Enumerable.Range(0, topic.PartitionCount).Select(i => new PartitionInfo(topic, i));
+
+    /// <summary>The partitions of a topic that have an open wish.</summary>
+    public static IEnumerable<PartitionInfo> MovingOf(TopicInfo topic) =>
+        topic.Wishes.Where(w => w.Value.Open.Count > 0).Select(w => new PartitionInfo(topic, w.Key));
+
+    /// <summary>True when the last outcome or any wish since names a node: it may be a voter.</summary>
+    public bool Names(NodeId node) => Nodes.Contains(node) || Wishes.Open.Any(w => w.Nodes.Contains(node));
+
+    /// <summary>The topic after a wish for this partition.</summary>
+    public TopicInfo WithWish(VoterWish wish, long timeMs) =>
+        Topic with { Wishes = Topic.Wishes.SetItem(Index, Wishes with { Open = [.. Wishes.Open, wish], ChangedMs = timeMs }) };
+
+    /// <summary>The topic after an outcome of this partition; later wishes stay open.</summary>
+    public TopicInfo WithOutcome(VoterWish outcome, long timeMs)
+    {
+        var after = new PartitionWishes(outcome, [.. Wishes.Open.Where(w => w.Change > outcome.Change)])
+        {
+            Before = Nodes,
+            ChangedMs = timeMs,
+        };
+        return Topic with
+        {
+            Wishes = Topic.Wishes.SetItem(Index, after),
+            ReplicationFactor = Index == 0 ? outcome.Nodes.Count : Topic.ReplicationFactor,
+        };
+    }
+}

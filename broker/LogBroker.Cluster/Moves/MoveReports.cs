@@ -1,0 +1,108 @@
+using LogBroker.Protocol;
+
+namespace LogBroker.Cluster;
+
+/// <summary>
+/// Lists the moves that this node knows of. A leader says how far its move is; where none does, this node says what stands in the way. So
+/// it needs no controller. Owns nothing. Thread-safe.
+/// </summary>
+internal sealed class MoveReports(ReplicaEnvironment env, ClusterView cluster, LeaderLoads loads, TickWatches watches)
+{
+    /// <summary>For how long a move is listed after it has ended: ten minutes.</summary>
+    private const long EndedMsMax = 600_000;
+
+    private const int ViewWaitMs = 3_000;
+
+    /// <summary>See <see cref="IMoves.List"/>.</summary>
+    public async Task<Result<MovesReport>> List(CancellationToken cancellation)
+    {
+        if (await UntilCurrent(cancellation) is { } notYet)
+        {
+            return notYet;
+        }
+
+        bool isMoving = cluster.Hosted.Catalog.Topics.SelectMany(PartitionInfo.MovingOf).Any();
+        LoadRound round = isMoving ? await loads.Ask(onlyMoving: true, cancellation) : new LoadRound([], []);
+        ClusterMap map = ClusterMap.Of(env, cluster);
+        long nowMs = env.WallClockMs;
+        PartitionMove[] moves =
+        [
+            .. map.Topics.Topics.SelectMany(t => t.Wishes.Keys.Order().Select(i => new PartitionInfo(t, i)))
+                .Where(p => p.Wish is not null || nowMs - p.Wishes.ChangedMs <= EndedMsMax)
+                .Select(p => MoveOf(map, p, round, Math.Max(0, nowMs - p.Wishes.ChangedMs))),
+        ];
+        return new MovesReport(moves, map.Members.Leaving, cluster.MoveBytesPerSecond);
+    }
+
+    /// <summary>Null when this node may answer. The controller's word is final, so it must show all that is committed.</summary>
+    private async Task<BrokerError?> UntilCurrent(CancellationToken cancellation)
+    {
+        if (cluster.MetadataIfFormed is null || cluster.Members.Count == 0)
+        {
+            return cluster.NotReady ?? new BrokerError(ErrorCode.Busy, "the metadata of the cluster is being read; try again");
+        }
+
+        bool IsOther() => env.IsAlone || cluster.Metadata.Replica.View.Leader != env.Node;
+        bool serves = await watches.Until(() => IsOther() || cluster.Metadata.Replica.View.Serves, ViewWaitMs).WaitAsync(cancellation);
+        Offset committed = cluster.Metadata.Replica.Log.Bounds.HighWatermark;
+        return serves && await watches.Until(() => IsOther() || cluster.HostedUpTo >= committed, ViewWaitMs).WaitAsync(cancellation)
+            ? null
+            : new BrokerError(ErrorCode.Busy, "the controller has not applied all changes of the metadata yet; try again");
+    }
+
+    private PartitionMove MoveOf(ClusterMap map, PartitionInfo partition, LoadRound round, long sinceMs)
+    {
+        HostedPartition? hosted = cluster.Hosted.Find(partition);
+        NodeId leader = (hosted?.Replica?.View ?? hosted?.Elsewhere?.View)?.Leader ?? NodeId.None;
+        leader = leader != NodeId.None && env.Peers.IsHeard(leader) ? leader : NodeId.None;
+        if (partition.Wish is not { } wish)
+        {
+            IReadOnlyList<NodeId> before = partition.Wishes.Before;
+            bool isBack = before.SequenceEqual(partition.Nodes);
+            string reason = $"it {(isBack ? "stays" : "is")} on {Named(partition.Nodes)}";
+            var ended = new MoveProgress(isBack ? MoveState.Cancelled : MoveState.Done, reason, sinceMs, 0, 0, 0);
+            return new PartitionMove(partition.Name, before, partition.Nodes, leader, ended);
+        }
+
+        MoveProgress? told = round.Partitions.GetValueOrDefault(partition.Id)?.Move;
+        MoveProgress progress = told switch
+        {
+            null => new MoveProgress(MoveState.Waiting, WhyUntold(map, partition, leader, round), sinceMs, 0, 0, -1),
+            { State: MoveState.Waiting } when NeverStarted(map, wish) is { } why => told with { Reason = why },
+            { State: MoveState.Changing } when !HasController => told with { Reason = $"{told.Reason}; there is no controller to note it" },
+            _ => told,
+        };
+        return new PartitionMove(partition.Name, partition.Nodes, wish.Nodes, leader, progress);
+    }
+
+    private bool HasController => cluster.Metadata.Replica.HasLeader;
+
+    /// <summary>Why no leader has said how far a move is.</summary>
+    private string WhyUntold(ClusterMap map, PartitionInfo partition, NodeId leader, LoadRound round)
+    {
+        if (leader == NodeId.None)
+        {
+            NodeId[] silent = [.. partition.Nodes.Union(partition.Wanted).Where(n => !env.Peers.IsHeard(n))];
+            return silent.Length == 0
+                ? "the partition has no leader: one is being elected"
+                : $"the partition has no leader, and {Named(silent)} {(silent.Length == 1 ? "is" : "are")} not heard";
+        }
+
+        return !round.Answered.Contains(leader) ? $"its leader, node {leader}, has not said how far it is"
+            : !HasController ? $"its leader, node {leader}, does not know of the wish, and there is no controller to tell it"
+            : NeverStarted(map, partition.Wish!) ?? $"its leader, node {leader}, has just taken over or has not read the wish yet";
+    }
+
+    private static string? NeverStarted(ClusterMap map, VoterWish wish)
+    {
+        if (wish.Nodes.Select(n => map.Find(n)).FirstOrDefault(n => n is { Registered: null, IsHeard: false }) is not { } node)
+        {
+            return null;
+        }
+
+        string through = map.Nodes.FirstOrDefault(n => n is { IsHeard: true, IsLeaving: false })?.PeerAddress ?? "HOST:PORT";
+        return $"node {node.Node} has never joined; start it with: logbrokerd --node-id {node.Node} --join {through}";
+    }
+
+    private static string Named(IReadOnlyList<NodeId> nodes) => $"{(nodes.Count == 1 ? "node" : "the nodes")} {string.Join(", ", nodes)}";
+}

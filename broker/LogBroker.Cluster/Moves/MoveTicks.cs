@@ -1,0 +1,86 @@
+using LogBroker.Protocol;
+
+namespace LogBroker.Cluster;
+
+/// <summary>
+/// Tells the controller the outcomes of the moves that are led here, until the metadata log has them (R42). Belongs to the thread of ticks.
+/// Looks only at replicas with an open wish, so it costs nothing while nothing moves.
+/// </summary>
+internal sealed class MoveTicks(
+    ReplicaEnvironment env, IBrokerThreads threads, ChangeLock changes, ClusterView cluster, TopicHosting hosting, MoveEndings endings)
+{
+    private const int RepeatTicks = 10;
+    private const int RetryTicks = 100;
+
+    private readonly HashSet<(PartitionId Partition, long Change)> _told = [];
+    private HostedTopics _hosted = HostedTopics.None;
+    private (PartitionReplica Replica, long Outcome)[] _moving = [];
+    private long _ticks;
+
+    public void Tick()
+    {
+        if (!cluster.FeaturesInUse.Contains(ClusterFeature.Membership))
+        {
+            return;
+        }
+
+        if (++_ticks % RepeatTicks == 0)
+        {
+            _told.Clear();
+        }
+
+        if (_ticks % RetryTicks == 0 && hosting.HasWorkLeft)
+        {
+            threads.Start(() => changes.Run(() => hosting.Reconcile()));
+        }
+
+        FindMoving();
+        if (_moving.Length > 0 && cluster.Metadata.Replica.View.Leader is { Value: > 0 } controller)
+        {
+            Tell(controller);
+        }
+
+        endings.Tick();
+    }
+
+    private void FindMoving()
+    {
+        HostedTopics hosted = cluster.Hosted;
+        if (ReferenceEquals(hosted, _hosted))
+        {
+            return;
+        }
+
+        _hosted = hosted;
+        _moving =
+        [
+            .. hosted.Catalog.Topics.SelectMany(PartitionInfo.MovingOf)
+                .Where(p => hosted.Find(p)?.Replica is not null)
+                .Select(p => (hosted.Find(p)!.Replica!, p.Change)),
+        ];
+    }
+
+    private void Tell(NodeId controller)
+    {
+        var outcomes = new List<ToldVoters>();
+        foreach ((PartitionReplica replica, long outcome) in _moving)
+        {
+            if (replica.Settled is { } settled && settled.Voters.Change > outcome && _told.Add((replica.Id, settled.Voters.Change)))
+            {
+                outcomes.Add(new ToldVoters(replica.Id, settled));
+            }
+        }
+
+        foreach (ToldVoters[] some in outcomes.Chunk(VotersTold.OutcomesMax))
+        {
+            if (controller == env.Node)
+            {
+                endings.Take(some);
+            }
+            else
+            {
+                env.Peers.Send(controller, new VotersTold(some));
+            }
+        }
+    }
+}
