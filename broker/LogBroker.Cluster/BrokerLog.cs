@@ -2,7 +2,7 @@ using Microsoft.Extensions.Logging;
 
 namespace LogBroker.Cluster;
 
-/// <summary>What the broker logs; event ids 3000 to 3099, here and in the logs of its parts, are part of its contract with operators.</summary>
+/// <summary>What the broker logs; event ids 3000 to 3099 are part of its contract with operators.</summary>
 internal static partial class BrokerLog
 {
     [LoggerMessage(3000, LogLevel.Information, "Data directory {Path}: cluster {Cluster}, node {Node}, clean shutdown {WasClean}")]

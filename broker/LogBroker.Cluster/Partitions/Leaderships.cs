@@ -181,8 +181,7 @@ internal sealed class Leaderships(ReplicaEnvironment env, ClusterView cluster, C
     {
         NodeId preferred = replica.Voters[0];
         bool isDue = preferred != env.Node
-            && !replica.Lists.IsJoint
-            && replica.Topic.WishOf(replica.Index) is null
+            && !replica.IsMoving
             && !cluster.IsDraining(preferred)
             && liveness.HeardForMs(preferred) >= PreferredHeardMsMin
             && MayLead(replica, preferred);

@@ -126,7 +126,7 @@ internal sealed class PartitionOpener(
         {
             if (env.IsAlone)
             {
-                replica.Tick(isLeaderHeard: false, votersHeard: 1);
+                replica.Tick(isLeaderHeard: false);
             }
             else
             {

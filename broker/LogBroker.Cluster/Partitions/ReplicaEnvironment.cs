@@ -34,6 +34,9 @@ internal sealed class ReplicaEnvironment(TimeProvider time)
     /// <summary>Most bytes a second that this node sends to learners, and that its own learners fetch; 0 for no limit.</summary>
     public Func<long> MoveBytesPerSecond { get; set; } = static () => 0;
 
+    /// <summary>The throttle and the turns that the moves of this node share.</summary>
+    public LearnerTraffic Learners { get; } = new();
+
     /// <summary>Views of compacted partitions that are read by key.</summary>
     public required TableHome Tables { get; init; }
 
