@@ -120,7 +120,7 @@ public sealed class JoiningProcessTests : IAsyncDisposable
     private async Task<bool> AreAllInSyncAsync()
     {
         var led = await Task.WhenAll(Enumerable.Range(1, 3).Select(n => _client.Cluster.ListPartitionsAsync(server: GrpcOf(n))));
-        return led.SelectMany(p => p).Count(p => p.Progress.Count(r => r.IsInSync && r.IsReadmitted) == 3) == 2;
+        return led.SelectMany(p => p).Count(p => p.Replicas.Count(r => r.IsInSync && r.IsReadmitted) == 3) == 2;
     }
 
     private Task UntilAtRestAsync() => Wait.UntilAsync(async () => (await _client.Cluster.ListMovesAsync()).IsAtRest, WaitMax);
