@@ -34,6 +34,9 @@ public sealed class EpochTable
     /// <summary>The start of the last row.</summary>
     public Offset LastStart => _rows[^1].Start;
 
+    /// <summary>The lists of the last row; null while the voters are those of the forming (R31).</summary>
+    public VoterLists? LastLists => _rows[^1].Lists;
+
     /// <summary>Adds a row after all others.</summary>
     public void Append(EpochRow row)
     {
@@ -130,6 +133,70 @@ public sealed class EpochTable
     /// <summary>True when a position names a prefix of a log that ends at <paramref name="logEnd"/>, as far as rows tell (R15).</summary>
     public bool Names(LogPosition position, Offset logEnd) =>
         Contains(position.Epoch) && position.Offset <= EndOf(position.Epoch, logEnd);
+
+    /// <summary>The lists of an epoch that the table contains, if it has any (R31).</summary>
+    public VoterLists? ListsOf(Epoch epoch) => _rows[LastWithEpochAtMost(epoch)].Lists;
+
+    /// <summary>
+    /// R34: true when the last row has two lists, and nobody can have finished that change in an epoch up to the row's. That is so when the
+    /// epochs follow each other without a gap since the row that began the change, or since one that is known to be committed. The leader
+    /// of a missing epoch may hold a row with the new list alone, and be elected by that list (S47).
+    /// </summary>
+    public bool MayTakeBack(Offset highWatermark)
+    {
+        for (int i = _rows.Count - 1; _rows[i].Lists is { IsJoint: true }; i--)
+        {
+            bool isCommitted = i == 0 || highWatermark > _rows[i].Start;
+            if (isCommitted || _rows[i - 1].Lists is not { IsJoint: true })
+            {
+                return true;
+            }
+
+            if (_rows[i].Epoch != _rows[i - 1].Epoch.Next)
+            {
+                return false;
+            }
+        }
+
+        return false;
+    }
+
+    /// <summary>
+    /// R15: compares a follower's position with the log. A batch may lie across the log start: it is served whole, and a reset goes to its
+    /// base offset, which is <paramref name="itemStart"/> (R26 speaks of batches of one record).
+    /// </summary>
+    public FetchOutcome Judge(LogPosition position, Offset itemStart, Offset logEnd, out LogPosition target)
+    {
+        (Epoch q, Offset o) = (position.Epoch, position.Offset);
+        target = default;
+        if (q < First.Epoch)
+        {
+            target = StartPosition(itemStart);
+            return FetchOutcome.Reset; // (a)
+        }
+
+        if (!Contains(q))
+        {
+            Epoch below = GreatestBelow(q)!.Value;
+            target = new LogPosition(below, EndOf(below, logEnd));
+            return FetchOutcome.Diverging; // (b)
+        }
+
+        bool isBehindEnd = o > EndOf(q, logEnd);
+        if (isBehindEnd)
+        {
+            target = new LogPosition(q, EndOf(q, logEnd));
+            return FetchOutcome.Diverging; // (c) S14: knowing the epoch is not enough
+        }
+
+        if (o < itemStart)
+        {
+            target = StartPosition(itemStart);
+            return FetchOutcome.Reset; // (d)
+        }
+
+        return FetchOutcome.Items; // (e)
+    }
 
     private int LastWithStartAtMost(Offset offset)
     {

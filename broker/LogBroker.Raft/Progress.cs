@@ -3,7 +3,7 @@ using LogBroker.Protocol;
 namespace LogBroker.Raft;
 
 /// <summary>
-/// What a leader knows of one voter or observer in its epoch. It is new at each election (R8). Owned by the <see cref="RaftCore"/>; the
+/// What a leader knows of one voter or learner in its epoch. It is new at each election (R8). Owned by the <see cref="RaftCore"/>; the
 /// driver reads it between two calls.
 /// </summary>
 public sealed class Progress(NodeId voter)
@@ -14,7 +14,7 @@ public sealed class Progress(NodeId voter)
     /// <summary>The node.</summary>
     public NodeId Voter => voter;
 
-    /// <summary>False for an observer, which is never counted (R25).</summary>
+    /// <summary>False for a learner, which is never counted (R25).</summary>
     public bool IsVoter { get; internal init; } = true;
 
     /// <summary>The directory id that was heard from it last (R24).</summary>
@@ -46,11 +46,23 @@ public sealed class Progress(NodeId voter)
     /// <summary>The greatest round it has echoed (R22).</summary>
     public long EchoedRound { get; private set; }
 
-    /// <summary>The round that it knows, or will know when the answers in flight arrive.</summary>
-    internal long ShownRound { get; private set; }
+    /// <summary>The change number of the wish that it was made for, as it says (R38).</summary>
+    public long MadeFor { get; private set; } = VoterLists.NoChange;
+
+    /// <summary>True for a learner that has all that the leader had one election timeout ago (R38).</summary>
+    public bool IsNear => Lag.Ticks != LearnerLag.Far;
 
     /// <summary>It has fetched in this epoch: it knows its leader.</summary>
-    internal bool HasFetched { get; private set; }
+    public bool HasFetched { get; private set; }
+
+    /// <summary>How far a learner is behind, in time.</summary>
+    internal LearnerLag Lag { get; private set; } = new();
+
+    /// <summary>The high watermark when it came without a vote (R37).</summary>
+    internal Offset Owed { get; private set; }
+
+    /// <summary>The round that it knows, or will know when the answers in flight arrive.</summary>
+    internal long ShownRound { get; private set; }
 
     /// <summary>Its last fetch, while the leader could not yet judge it.</summary>
     internal FetchRequest? Unjudged { get; set; }
@@ -85,9 +97,10 @@ public sealed class Progress(NodeId voter)
     internal bool IsFormer(DirectoryId directory) => _formerDirectories?.Contains(directory) ?? false;
 
     /// <summary>Replaces its directory id, and forgets what was known of the old one. False beyond a limit.</summary>
+    /// <remarks>A learner is never counted, so its last directory id holds, whichever that is.</remarks>
     internal bool TryReplaceDirectory(DirectoryId directory)
     {
-        if (HasFetched)
+        if (HasFetched && IsVoter)
         {
             _formerDirectories ??= [];
             if (_formerDirectories.Count == FormerDirectoriesMax)
@@ -104,6 +117,8 @@ public sealed class Progress(NodeId voter)
         LogStart = Offset.Zero;
         EchoedRound = 0;
         ReadmissionRound = 0;
+        MadeFor = VoterLists.NoChange;
+        Lag = new LearnerLag();
         Unpark();
         return true;
     }
@@ -112,7 +127,7 @@ public sealed class Progress(NodeId voter)
     /// Sets the round from which echoes count for its readmission. Only they prove that the others have left behind what the lost disk knew
     /// (R24).
     /// </summary>
-    internal void AwaitReadmission(long round) => ReadmissionRound = round;
+    internal void AwaitReadmission(long round, Offset highWatermark) => (ReadmissionRound, Owed) = (round, highWatermark);
 
     /// <summary>Notes what every fetch of this epoch says, matching or not.</summary>
     internal void Heard(FetchRequest fetch)
@@ -120,6 +135,7 @@ public sealed class Progress(NodeId voter)
         HasFetched = true;
         IsReadmitted |= fetch.IsReadmitted;
         EchoedRound = Math.Max(EchoedRound, fetch.SeenRound);
+        MadeFor = Math.Max(MadeFor, fetch.MadeFor);
         IsReadmissionShown = false;
         Unjudged = fetch;
     }

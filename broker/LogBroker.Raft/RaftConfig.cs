@@ -2,15 +2,17 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Raft;
 
-/// <summary>The identity of this replica, and the voters. Immutable.</summary>
-/// <param name="Self">This node; an observer when it is no voter (R25).</param>
+/// <summary>The identity of this replica, and the voters of the forming. Immutable.</summary>
+/// <param name="Self">This node; a learner while it is in no list (R25).</param>
 /// <param name="SelfDirectory">The directory id of this node's disk.</param>
-/// <param name="Voters">All voters, each once, at most <see cref="VotersMax"/>; the preferred leader first.</param>
-/// <param name="IsReadmitted">False for a wiped replica until the leader readmits it: it neither votes nor campaigns (R23).</param>
+/// <param name="Voters">
+/// Who votes until a row has lists (R31): each once, at most <see cref="VotersMax"/>, the preferred leader first.
+/// </param>
+/// <param name="IsReadmitted">False for a wiped or new replica until a leader gives it a vote (R23, R37).</param>
 public sealed record RaftConfig(NodeId Self, DirectoryId SelfDirectory, IReadOnlyList<NodeId> Voters, bool IsReadmitted)
 {
-    /// <summary>Most voters of one partition.</summary>
-    public const int VotersMax = 63;
+    /// <summary>Most voters in one list.</summary>
+    public const int VotersMax = VoterLists.NodesMax;
 
     /// <summary>
     /// The fewest ticks without a heard leader before a replica campaigns; at least 1. A leader without a majority waits as long before it
@@ -24,9 +26,9 @@ public sealed record RaftConfig(NodeId Self, DirectoryId SelfDirectory, IReadOnl
     /// <summary>Seed of the election timeouts; should differ between the replicas of a partition.</summary>
     public ulong Seed { get; init; } = 1;
 
-    /// <summary>True when this node is a voter.</summary>
-    public bool IsVoter => Voters.Contains(Self);
+    /// <summary>The fewest ticks between two epochs that a leader begins for the sake of a replica outside its lists (R41).</summary>
+    public int RaiseTicks { get; init; } = 1200;
 
-    /// <summary>True when this node is the only voter (R30).</summary>
-    public bool IsLoneVoter => Voters.Count == 1 && IsVoter;
+    /// <summary>The change number of the wish that this replica was made for (R37).</summary>
+    public long MadeFor { get; init; } = VoterLists.NoChange;
 }

@@ -1,4 +1,3 @@
-using System.Numerics;
 using LogBroker.Protocol;
 
 namespace LogBroker.Raft;
@@ -11,9 +10,27 @@ public sealed partial class RaftCore
 
     private bool _isPreVoting;
     private bool _mayRetrySoon;
-    private ulong _grants; // one bit per voter
+    private Ballot _ballot;
 
-    private bool MayCampaign => _self >= 0 && IsReadmitted && !IsLogChanging; // R4, R23: with its vote, and a log that stands still
+    /// <summary>True while a leader asks for its next epoch. It is a candidate, and has not left office (R33).</summary>
+    public bool IsRenewing => Role == RaftRole.Candidate && _ballot.IsRenewal;
+
+    /// <summary>R34: true when the last row has two lists, and the old one alone may elect a leader for the next epoch.</summary>
+    public bool MayTakeBack => Lists.IsJoint && (CommittedEpoch == Table.LastEpoch || Table.MayTakeBack(HighWatermark));
+
+    private bool MayCampaign => IsVoter && IsReadmitted && !IsLogChanging; // R4, R23, R35: with its vote, and a log that stands still
+
+    /// <summary>
+    /// R33: a leader whose row is committed asks for the next epoch, to begin it with other lists. It must be in them. It loses its office
+    /// only if it does not win exactly that epoch.
+    /// </summary>
+    public void Renew(VoterLists lists)
+    {
+        Invariant.Require(IsRowCommitted); // S29, S33
+        Invariant.Require(VoterSets.MayFollow(Lists, lists) && lists.Change >= Lists.Change); // S30
+        Invariant.Require(lists.Contains(_config.Self)); // S38
+        Campaign(Epoch.Next, lists);
+    }
 
     /// <summary>
     /// R4, R5: the election timeout ran out. A wiped replica asks for a pre-vote too. It says what it is, so nobody can agree (R3, R23),
@@ -27,7 +44,7 @@ public sealed partial class RaftCore
         }
 
         _isPreVoting = IsReadmitted;
-        _grants = 1UL << _self;
+        _ballot = new Ballot(_config.Self, Lists, MayTakeBackIn(Epoch.Next));
         if (_mayRetrySoon)
         {
             _mayRetrySoon = false;
@@ -39,38 +56,37 @@ public sealed partial class RaftCore
         }
 
         SendToVoters(new VoteRequest(Epoch.Next, AppendedPosition, IsPreVote: true, IsReadmitted));
+        TakePreVote(_config.Self, Epoch.Next);
     }
 
     /// <summary>
     /// R4, R6: campaigns in an epoch above the stored one, even if the stored vote is for itself. The request waits until the vote is
     /// durable (R2); the log need not be flushed first.
     /// </summary>
-    private void Campaign()
+    private void Campaign(Epoch next, VoterLists? plan = null)
     {
-        Invariant.Require(MayCampaign && !IsLeader);
-        Epoch next = Epoch.Next;
+        Invariant.Require(MayCampaign);
+        _office.KnewHighWatermark = KnowsHighWatermark;
+        _ballot = new Ballot(_config.Self, Lists, MayTakeBackIn(next)) { IsRenewal = IsLeader, Plan = plan };
         EnterEpoch(new HardState(next, _config.Self, _config.SelfDirectory));
         Role = RaftRole.Candidate;
         Leader = NodeId.None;
-        _grants = 0;
         _timer.Restart();
         SendToVoters(new VoteRequest(Epoch, AppendedPosition, IsPreVote: false, IsReadmitted: true));
     }
 
-    /// <summary>R2: the own vote counts when it is durable.</summary>
-    private void TakeOwnVote() => TakeVote(_self);
+    /// <summary>R34, S47: in a later epoch somebody may have finished the change already.</summary>
+    private bool MayTakeBackIn(Epoch epoch) => epoch == Table.LastEpoch.Next && MayTakeBack && Lists.Voters.Contains(_config.Self);
 
-    private void TakeVote(int voter)
+    /// <summary>R2: the own vote comes when it is durable.</summary>
+    private void TakeVote(NodeId voter)
     {
-        _grants |= 1UL << voter;
-        bool hasOwn = (_grants & (1UL << _self)) != 0;
-        if (hasOwn && HasMajority())
+        _ballot.Grant(voter);
+        if (_ballot.IsWon)
         {
             BecomeLeader();
         }
     }
-
-    private bool HasMajority() => BitOperations.PopCount(_grants) >= Quorum.Majority(_voters.Length);
 
     private void ReceiveVoteResult(in RaftSender from, VoteResult result)
     {
@@ -80,16 +96,15 @@ public sealed partial class RaftCore
             return; // R4, S26: it answers a disk that is lost
         }
 
-        int voter = IndexOfVoter(from.Node);
         if (result.IsGranted && result.IsPreVote)
         {
-            TakePreVote(voter, result);
+            TakePreVote(from.Node, result.AskedEpoch);
         }
         else if (result.IsGranted)
         {
             if (Role == RaftRole.Candidate && result.AskedEpoch == Epoch)
             {
-                TakeVote(voter); // R4: for the present epoch only
+                TakeVote(from.Node); // R4: for the present epoch only
             }
         }
         else if (result.Epoch == Epoch && result.Leader == from.Node)
@@ -107,17 +122,17 @@ public sealed partial class RaftCore
         }
     }
 
-    private void TakePreVote(int voter, VoteResult result)
+    private void TakePreVote(NodeId voter, Epoch asked)
     {
-        if (!_isPreVoting || result.AskedEpoch != Epoch.Next)
+        if (!_isPreVoting || asked != Epoch.Next)
         {
             return;
         }
 
-        _grants |= 1UL << voter;
-        if (HasMajority() && MayCampaign && KnownLeader == NodeId.None)
+        _ballot.Grant(voter);
+        if ((_ballot.IsWon || _ballot.IsWonByOldList) && MayCampaign && KnownLeader == NodeId.None)
         {
-            Campaign();
+            Campaign(Epoch.Next);
         }
     }
 }

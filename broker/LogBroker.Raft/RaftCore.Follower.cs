@@ -14,11 +14,13 @@ public sealed partial class RaftCore
     private int _retryTicks;
     private LogPosition? _retryAt;
     private bool _isRefusing;
+    private bool _isHeldBack;
+    private long _madeFor;
     private bool _isTaking;
     private LogPosition? _cut;
-    private LogPosition? _reset;
+    private EpochRow? _reset;
     private LogPosition? _truncateNext;
-    private LogPosition? _resetNext;
+    private EpochRow? _resetNext;
     private bool _giveUpNext;
     private bool _isGivenUp;
     private bool _storeReadmittedNext;
@@ -94,6 +96,7 @@ public sealed partial class RaftCore
         {
             Invariant.Require(row.Epoch <= Epoch && row.Start >= before.Offset && row.Start <= end); // R10: none is newer, or elsewhere
             Table.Append(row);
+            TakeLists();
         }
 
         Invariant.RequireAtMost(End, end);
@@ -121,6 +124,7 @@ public sealed partial class RaftCore
         Invariant.RequireAtMost(durable, appended);
         _cut = null;
         Table.Truncate(appended);
+        TakeLists();
         End = appended.Offset;
         Durable = durable;
         RequireBoundsOrdered();
@@ -130,9 +134,10 @@ public sealed partial class RaftCore
     /// <summary>A <see cref="RaftReady.Reset"/> was carried out: the log is empty and begins at <paramref name="start"/> (R26).</summary>
     public void ResetDone(LogPosition start)
     {
-        Invariant.Require(_reset == start);
+        Invariant.Require(_reset?.Position == start);
+        Table.Reset(_reset!.Value); // S17, S18: the position is the pair
         _reset = null;
-        Table.Reset(new EpochRow(start.Epoch, start.Offset)); // S17, S18: the position is the pair
+        TakeLists();
         LogStart = start.Offset;
         _itemStart = start.Offset;
         End = start.Offset;
@@ -147,6 +152,20 @@ public sealed partial class RaftCore
         IsReadmitted = true;
         _isStoringReadmission = false;
         _fetchDue = true;
+    }
+
+    /// <summary>It is stored that a later wish keeps this replica (R39). Its leader is told, for a change waits for that (R38).</summary>
+    public void KeptFor(long change)
+    {
+        _madeFor = change;
+        _fetchDue = true;
+    }
+
+    /// <summary>While it is held back, a replica reports its position and asks for no more items: the throttle of a learner.</summary>
+    public void HoldBack(bool isHeldBack)
+    {
+        _fetchDue |= _isHeldBack && !isHeldBack;
+        _isHeldBack = isHeldBack;
     }
 
     /// <summary>
@@ -192,8 +211,8 @@ public sealed partial class RaftCore
                 // R26: a greater position, and nothing below the high watermark goes.
                 Invariant.RequireAtMost(HighWatermark, result.Target.Offset);
                 Invariant.Require(result.Target > AppendedPosition);
-                _reset = result.Target;
-                _resetNext = result.Target;
+                _reset = new EpochRow(result.Target.Epoch, result.Target.Offset) { Lists = result.TargetLists };
+                _resetNext = _reset;
                 return false;
             default:
                 _isTaking = true;
@@ -286,7 +305,7 @@ public sealed partial class RaftCore
     private void FollowIfLeaderless(NodeId leader)
     {
         bool isOver = _endedEpoch == Epoch || leader == _goneLeader;
-        if (Leader != NodeId.None || leader == _config.Self || isOver || IndexOfVoter(leader) < 0)
+        if (Leader != NodeId.None || leader == NodeId.None || leader == _config.Self || isOver)
         {
             return;
         }
@@ -299,11 +318,10 @@ public sealed partial class RaftCore
 
     private void BecomeFollower(NodeId leader)
     {
-        if (IsLeader)
+        if (IsInOffice)
         {
             _leadershipLost = true; // R18: producers that wait are told
             _rowNext = null;
-            _peers.Clear();
             _timer.Restart();
         }
 
@@ -348,10 +366,13 @@ public sealed partial class RaftCore
             return;
         }
 
-        bool wantsItems = !_isRefusing && _wished != AppendedPosition;
+        bool wantsItems = !_isRefusing && !_isHeldBack && _wished != AppendedPosition;
         _wished = wantsItems ? AppendedPosition : _wished;
         _fetchDue = false;
         Offset known = _asksWatermark ? LogStart : HighWatermark; // a leader is silent about what is known already
-        Send(Leader, new FetchRequest(Epoch, AppendedPosition, Durable, known, _seenRound, IsReadmitted, wantsItems, LogStart));
+        Send(Leader, new FetchRequest(Epoch, AppendedPosition, Durable, known, _seenRound, IsReadmitted, wantsItems, LogStart)
+        {
+            MadeFor = _madeFor,
+        });
     }
 }

@@ -5,24 +5,32 @@ namespace LogBroker.Raft;
 /// <summary>The leader: starts its epoch with a row, appends, counts, and raises the high watermark.</summary>
 public sealed partial class RaftCore
 {
+    private Followers _followers; // of the last epoch that it led
+    private Office _office;
+
     /// <summary>True when this replica leads its epoch.</summary>
     public bool IsLeader => Role == RaftRole.Leader;
 
+    /// <summary>True when it leads, or led until now and asks for its next epoch (R33).</summary>
+    public bool IsInOffice => IsLeader || IsRenewing;
+
+    /// <summary>The newest epoch whose row this replica has committed as its leader, since it was started.</summary>
+    public Epoch CommittedEpoch { get; private set; }
+
+    /// <summary>True when it leads, and a majority of each list has its row. Only then may it change the lists (R33).</summary>
+    public bool IsRowCommitted => IsLeader && CommittedEpoch == Epoch;
+
     /// <summary>
     /// True when the leader may accept appends and serve fetches: its epoch row is in the log (R8). A lone voter's row must also be
-    /// durable: otherwise, after a loss of the state store, an epoch that somebody has seen could be used again (R30, S28).
+    /// durable: otherwise, after a loss of the state store, an epoch that somebody has seen could be used again (R30, R40, S28, S44).
     /// </summary>
-    public bool MayServe => IsLeader && Table.LastEpoch == Epoch && (!MustFlushFirst || Durable.Epoch == Epoch);
+    public bool MayServe => IsLeader && Table.LastEpoch == Epoch && (!_office.MustFlushFirst || Durable.Epoch == Epoch);
 
     /// <summary>
     /// True when the high watermark has reached the start of the leader's epoch. Before that it may be below what an earlier leader showed,
-    /// so requests for "latest" and for offsets beyond it are not answered (R29).
+    /// so requests for "latest" and for offsets beyond it are not answered (R29). A leader that renews its epoch knows it at once (R33).
     /// </summary>
-    public bool KnowsHighWatermark => MayServe && HighWatermark >= Table.LastStart;
-
-    private Progress SelfProgress => _voters[_self];
-
-    private bool MustFlushFirst => _config.IsLoneVoter; // R30: no epoch that was shown is used again
+    public bool KnowsHighWatermark => MayServe && (HighWatermark >= Table.LastStart || _office.KnewHighWatermark);
 
     /// <summary>The row of a <see cref="RaftReady"/> is in the log (R8).</summary>
     public void RowAppended(EpochRow row)
@@ -30,9 +38,9 @@ public sealed partial class RaftCore
         Invariant.Require(IsLeader && row.Epoch == Epoch && row.Start == End);
         Invariant.Require(_persisted.Epoch >= row.Epoch); // R2: an epoch is stored before its row is written
         Table.Append(row);
+        TakeLists();
         CountSelf();
-        SendBeginEpoch();
-        JudgeWaiting();
+        BeginToServe();
     }
 
     /// <summary>Records up to <paramref name="end"/> were appended, stamped with <see cref="Epoch"/> (R10).</summary>
@@ -46,36 +54,38 @@ public sealed partial class RaftCore
 
     private void BecomeLeader()
     {
-        for (int i = 0; i < _voters.Length; i++)
+        VoterLists? rowLists = _ballot.RowLists(Table.LastLists);
+        VoterLists lists = rowLists ?? Lists;
+        var followers = new Followers(_config.Self, lists); // R8, S15: nothing counted survives an election
+        var office = new Office(_config) { MustFlushFirst = Lists.IsOnly(_config.Self) || lists.IsOnly(_config.Self) };
+        if (_ballot.IsRenewal)
         {
-            _voters[i] = new Progress(_voters[i].Voter); // R8, S15: nothing counted survives an election
+            followers.GoOnFrom(_followers);
+            office.GoOnFrom(_office);
         }
 
-        _peers.Clear();
-        _peers.AddRange(_voters.Where((_, i) => i != _self));
+        (_followers, _office) = (followers, office);
         Role = RaftRole.Leader;
         Leader = _config.Self;
-        _round = 0;
-        _unheardTicks = 0;
-        _checkRound = 0;
         _timer.Stop();
-        _rowNext = new EpochRow(Epoch, End); // R8: once in the life of the cluster, by R2 and R6
+        _rowNext = new EpochRow(Epoch, End) { Lists = rowLists }; // R8: once in the life of the cluster, by R2 and R6
     }
 
-    /// <summary>R8: announces the epoch to voters that have not fetched in it. Not before the row is in the log (R30: durable).</summary>
-    private void SendBeginEpoch()
+    /// <summary>Announces the epoch, and answers the fetches that came before this leader could serve.</summary>
+    private void BeginToServe()
     {
-        _beginTicks = 0;
-        if (!MayServe)
-        {
-            return;
-        }
+        SendBeginEpoch(toLearners: true);
+        JudgeWaiting();
+    }
 
-        foreach (Progress peer in _peers)
+    /// <summary>R8: announces the epoch to those that have not fetched in it. Not before the row is in the log (R30: durable).</summary>
+    private void SendBeginEpoch(bool toLearners)
+    {
+        for (int i = 0; i < Peers.Count && MayServe; i++)
         {
-            if (peer.IsVoter && !peer.HasFetched)
+            if ((Peers[i].IsVoter || toLearners) && !Peers[i].HasFetched)
             {
-                Send(peer.Voter, new BeginEpoch(Epoch));
+                Send(Peers[i].Voter, new BeginEpoch(Epoch));
             }
         }
     }
@@ -91,19 +101,23 @@ public sealed partial class RaftCore
             return;
         }
 
-        SelfProgress.Count(CountsAppended ? End : Durable.Offset);
+        _followers.Self.Count(CountsAppended ? End : Durable.Offset);
         Advance();
     }
 
     /// <summary>
     /// R11: a voter counts by its durable offset, provided that the row of this epoch is durable there. An offset alone proves nothing,
-    /// because the row takes none (S2, S3, S4).
+    /// because the row takes none (S2, S3, S4). Of a learner the same says how far it is behind (R38).
     /// </summary>
     private void CountPeer(Progress peer, FetchRequest fetch)
     {
         Epoch held = fetch.Durable.Epoch;
         Offset count = CountsAppended ? fetch.Appended.Offset : fetch.Durable.Offset;
-        if (peer.IsVoter && peer.IsReadmitted && fetch.IsReadmitted && held == Epoch)
+        if (!peer.IsVoter)
+        {
+            peer.Lag.Report(new LogPosition(held, count), AppendedPosition);
+        }
+        else if (peer.IsReadmitted && fetch.IsReadmitted && held == Epoch)
         {
             peer.Count(count);
             Advance();
@@ -113,9 +127,16 @@ public sealed partial class RaftCore
     /// <summary>R12: raises the high watermark. It may pass the leader's own durable offset, when a majority of others is ahead.</summary>
     private void Advance()
     {
-        if (Quorum.Reached(_voters) is { } reached)
+        if (_followers.Reached is not { } reached)
         {
-            RaiseHighWatermark(reached);
+            return;
+        }
+
+        RaiseHighWatermark(reached);
+        if (CommittedEpoch != Epoch)
+        {
+            CommittedEpoch = Epoch;
+            JudgeWaiting(); // R36: the learners
         }
     }
 }

@@ -8,45 +8,26 @@ public sealed partial class RaftCore
     private EndEpoch? _farewell;
 
     /// <summary>A readmitted voter that has all of this leader's log durably, so that it can take over at once (R18); or none.</summary>
-    public NodeId CaughtUpPeer
-    {
-        get
-        {
-            foreach (Progress peer in _peers)
-            {
-                if (IsCaughtUp(peer))
-                {
-                    return peer.Voter;
-                }
-            }
-
-            return NodeId.None;
-        }
-    }
+    public NodeId CaughtUpPeer => Peers.FirstOrDefault(IsCaughtUp)?.Voter ?? NodeId.None;
 
     /// <summary>True when this voter has all of this leader's log durably (R18).</summary>
     public bool IsCaughtUp(NodeId node) => FindPeer(node) is { } peer && IsCaughtUp(peer);
 
     /// <summary>
     /// Gives up the leadership. Appends end, waiting producers get an unknown outcome, and the voters are told who should follow. This
-    /// replica leads again only in a higher epoch (R6, R18). Does nothing on a replica that does not lead.
+    /// replica leads again only in a higher epoch (R6, R18). Does nothing on a replica that is not in office.
     /// </summary>
     public void Resign() => Resign(NodeId.None);
 
     /// <summary>As <see cref="Resign()"/>, with a successor that is asked first.</summary>
     public void Resign(NodeId successor)
     {
-        if (!IsLeader)
+        if (!IsInOffice)
         {
             return;
         }
 
-        List<NodeId> successors = [.. _peers
-            .Where(p => p.IsVoter && p.IsReadmitted && (p.Counted is not null || p.Voter == successor))
-            .OrderByDescending(p => p.Voter == successor)
-            .ThenByDescending(p => p.Position)
-            .Select(p => p.Voter)];
-        _farewell = new EndEpoch(Epoch, successors);
+        _farewell = new EndEpoch(Epoch, _followers.Successors(successor));
         SendToVoters(_farewell);
         _endedEpoch = Epoch;
         BecomeFollower(NodeId.None);
@@ -72,15 +53,11 @@ public sealed partial class RaftCore
         BecomeFollower(NodeId.None);
         if (end.Successors.Count > 0 && end.Successors[0] == _config.Self && MayCampaign)
         {
-            Campaign();
-        }
-        else if (end.Successors.Count > 0)
-        {
-            CampaignInTurn(end.Successors, except: from);
+            Campaign(Epoch.Next);
         }
         else
         {
-            CampaignInTurn(_config.Voters, except: from);
+            CampaignInTurn(end.Successors.Count > 0 ? end.Successors : Lists.All, except: from);
         }
     }
 }

@@ -8,10 +8,7 @@ public sealed partial class RaftCore
     /// <summary>A message whose epoch is further ahead than this is ignored: so many elections take years.</summary>
     private const int EpochJumpMax = 1_000_000;
 
-    /// <summary>
-    /// Takes a message other than a <see cref="FetchResult"/>. It may be late, repeated or out of order. A message from a node that is no
-    /// voter never changes the epoch.
-    /// </summary>
+    /// <summary>Takes a message other than a <see cref="FetchResult"/>. It may be late, repeated or out of order.</summary>
     public void Receive(in RaftSender from, RaftMessage message)
     {
         Invariant.Require(message is not FetchResult);
@@ -41,7 +38,7 @@ public sealed partial class RaftCore
     }
 
     /// <summary>
-    /// R1: adopts a higher epoch from a voter, and answers a lower one. False when the message has no other effect. Pre-votes are let
+    /// R1: adopts a higher epoch, and answers a lower one. False when the message has no other effect. Pre-votes are let
     /// through, because they show an epoch that nobody has yet. So are the answers to them, which may come from a voter that is behind.
     /// </summary>
     private bool Admit(in RaftSender from, RaftMessage message)
@@ -56,18 +53,18 @@ public sealed partial class RaftCore
             return false;
         }
 
-        bool isVoter = IndexOfVoter(from.Node) >= 0;
-        if (!isVoter && message is not FetchRequest)
-        {
-            return false;
-        }
-
         if (message is VoteRequest { IsPreVote: true })
         {
             return true;
         }
 
-        if (message.Epoch > Epoch && isVoter)
+        if (message.Epoch > Epoch && !MovesEpoch(from.Node, message))
+        {
+            _office.NoteEpochAbove(message.Epoch); // R41
+            return message is FetchRequest; // R14: it is told who leads
+        }
+
+        if (message.Epoch > Epoch)
         {
             bool wasAsking = message is VoteResult && _isPreVoting;
             Adopt(message.Epoch);
@@ -84,6 +81,10 @@ public sealed partial class RaftCore
 
         return true;
     }
+
+    /// <summary>R35: the epoch of a voter counts, and that of whoever leads or campaigns. That of a learner deposes nobody (R41).</summary>
+    private bool MovesEpoch(NodeId from, RaftMessage message) =>
+        Lists.Contains(from) || from == Leader || message is VoteRequest or BeginEpoch or EndEpoch;
 
     private bool IsImplausible(Epoch epoch)
     {
@@ -122,7 +123,7 @@ public sealed partial class RaftCore
         HardState = state;
         _persistNext = state;
         _outbox.DropHeld(_persisted);
-        _seenRound = 0; // R22: each epoch has rounds of its own
+        _seenRound = 0; // R22: an echo counts in its epoch only
         _isPreVoting = false;
         _goneLeader = NodeId.None;
     }

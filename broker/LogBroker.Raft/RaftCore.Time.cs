@@ -10,15 +10,9 @@ public sealed partial class RaftCore
     /// </summary>
     private const int StaggerTicks = 6;
 
-    /// <summary>Ticks between two <see cref="BeginEpoch"/> to a voter that has not fetched.</summary>
-    private const int BeginEpochTicks = 4;
-
     private bool _isLeaderHeard;
     private Epoch _endedEpoch = new(-1); // its leader said that it is over
     private NodeId _goneLeader; // of the present epoch: others may still believe in it
-    private int _unheardTicks;
-    private long _checkRound;
-    private int _beginTicks;
 
     /// <summary>
     /// False when a tick would change nothing as long as the leader and all voters are heard. Such ticks may be left out.
@@ -29,11 +23,11 @@ public sealed partial class RaftCore
         {
             if (IsLeader)
             {
-                return _unheardTicks > 0 || _peers.Exists(p => p.IsVoter && !p.HasFetched);
+                return Lists.IsJoint || _office.NeedsTick || _followers.NeedsTick(AppendedPosition);
             }
 
             bool isQuiet = Leader != NodeId.None && _isLeaderHeard && !_timer.IsRunning && !_isPreVoting;
-            return _retryTicks > 0 || (_self >= 0 && !isQuiet);
+            return _retryTicks > 0 || (!isQuiet && (Leader != NodeId.None || IsVoter));
         }
     }
 
@@ -42,7 +36,8 @@ public sealed partial class RaftCore
 
     /// <summary>
     /// Time passes. A follower whose leader is not heard counts up to its election timeout (R4, R5); a leader without a majority
-    /// resigns (R7). A lone voter without a leader campaigns at once: nobody else can lead.
+    /// resigns (R7). A lone voter without a leader campaigns at once: nobody else can lead. A candidate that has the old list of a change
+    /// for it takes the change back when the new list is not heard, or has not answered in time (R34).
     /// </summary>
     public void Tick(in RaftTick tick)
     {
@@ -59,14 +54,21 @@ public sealed partial class RaftCore
             _timer.Stop();
             _isPreVoting = false;
         }
-        else if (_config.IsLoneVoter)
+        else if (Lists.IsOnly(_config.Self))
         {
             if (MayCampaign && Role == RaftRole.Follower)
             {
-                Campaign();
+                Campaign(Epoch.Next);
             }
         }
-        else if (_self >= 0 && !IsLogChanging && _timer.Tick())
+        else if (Role == RaftRole.Candidate && _ballot.IsWonByOldList)
+        {
+            if (!tick.HearsNext(Lists) || _timer.Tick())
+            {
+                BecomeLeader();
+            }
+        }
+        else if (IsVoter && !IsLogChanging && _timer.Tick())
         {
             TimedOut();
         }
@@ -85,7 +87,7 @@ public sealed partial class RaftCore
 
         BecomeFollower(NodeId.None);
         _goneLeader = node;
-        CampaignInTurn(_config.Voters, except: node);
+        CampaignInTurn(Lists.All, except: node);
     }
 
     /// <summary>
@@ -96,17 +98,17 @@ public sealed partial class RaftCore
     {
         if (Role == RaftRole.Follower && Epoch == Epoch.None && Leader == NodeId.None)
         {
-            CampaignInTurn(_config.Voters, except: NodeId.None);
+            CampaignInTurn(Lists.All, except: NodeId.None);
         }
     }
 
     /// <summary>
     /// A node says that it leads this epoch: its heartbeats list what it leads (R28). It has the effect of <see cref="BeginEpoch"/>, but
-    /// comes regularly.
+    /// comes regularly. It is believed whatever the own lists say (R35).
     /// </summary>
     public void LeaderHeard(NodeId leader, Epoch epoch)
     {
-        if (leader == _config.Self || IndexOfVoter(leader) < 0 || IsImplausible(epoch))
+        if (leader == _config.Self || leader == NodeId.None || IsImplausible(epoch))
         {
             return;
         }
@@ -128,42 +130,28 @@ public sealed partial class RaftCore
 
     private void TickLeader(in RaftTick tick)
     {
-        // R7: a round is begun so that an old echo proves nothing.
-        if (tick.VotersHeard >= Quorum.Majority(_voters.Length) || (_checkRound > 0 && ConfirmedRound >= _checkRound))
+        _followers.Tick(AppendedPosition, _config.ElectionTicksMin);
+        switch (_office.Tick(tick, Lists, _followers, mayTakeBack: Table.LastEpoch == Epoch && MayTakeBack))
         {
-            _unheardTicks = 0;
-            _checkRound = 0;
-        }
-        else
-        {
-            _checkRound = _checkRound > 0 ? _checkRound : BeginRound();
-            if (++_unheardTicks >= _config.ElectionTicksMin)
-            {
-                Resign();
-                return;
-            }
-        }
-
-        if (++_beginTicks >= BeginEpochTicks)
-        {
-            SendBeginEpoch();
+            case OfficeVerdict.TakeBack when MayTakeBackIn(Epoch.Next):
+                Campaign(Epoch.Next, Lists with { Next = [] });
+                break;
+            case OfficeVerdict.TakeBack or OfficeVerdict.Resign:
+                Resign(); // one of the old list takes it back
+                break;
+            case OfficeVerdict.Raise:
+                Campaign(_office.EpochAbove.Next);
+                break;
+            case OfficeVerdict.Stay when _office.TickAnnouncement():
+                SendBeginEpoch(toLearners: false);
+                break;
         }
     }
 
     /// <summary>Campaigns after a number of ticks that depends on this replica's place in the order.</summary>
-    private void CampaignInTurn(IReadOnlyList<NodeId> order, NodeId except)
+    private void CampaignInTurn(IEnumerable<NodeId> order, NodeId except)
     {
-        int before = 0;
-        foreach (NodeId node in order)
-        {
-            if (node == _config.Self)
-            {
-                break;
-            }
-
-            before += node == except ? 0 : 1;
-        }
-
+        int before = order.TakeWhile(node => node != _config.Self).Count(node => node != except);
         _mayRetrySoon = true;
         _timer.Set(1 + (before * StaggerTicks));
     }

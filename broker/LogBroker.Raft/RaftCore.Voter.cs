@@ -20,7 +20,7 @@ public sealed partial class RaftCore
             _isPreVoting = false;
             _timer.Restart();
         }
-        else if (!isGranted && !HasAll(request.Appended) && KnownLeader == NodeId.None && MayCampaign)
+        else if (!isGranted && !HasAll(request.Appended) && KnownLeader == NodeId.None && MayCampaign && !IsRenewing)
         {
             _timer.Shorten(1); // nobody can be elected without this log, or a longer one
         }
@@ -29,24 +29,18 @@ public sealed partial class RaftCore
     }
 
     /// <summary>R23: a wiped replica neither votes nor agrees to a pre-vote.</summary>
-    private bool MayVote
-    {
-        get
-        {
-            return IsReadmitted;
-        }
-    }
+    private bool MayVote => IsReadmitted;
 
     /// <summary>R3: true when a candidate with this position has everything that this log has.</summary>
-    private bool HasAll(LogPosition candidate)
-    {
-        return candidate >= AppendedPosition;
-    }
+    private bool HasAll(LogPosition candidate) => candidate >= AppendedPosition;
 
-    /// <summary>R3. The last row counts even when no record follows it (S5, S6).</summary>
+    /// <summary>
+    /// R3. The last row counts even when no record follows it (S5, S6). The own lists do not: this log may lack the row that made the
+    /// candidate a voter, or this replica (R35, S35, S36).
+    /// </summary>
     private bool Grants(in RaftSender from, VoteRequest request)
     {
-        if (!MayVote || !request.IsReadmitted || _self < 0 || request.Epoch != Epoch || Leader != NodeId.None)
+        if (!MayVote || !request.IsReadmitted || request.Epoch != Epoch || Leader != NodeId.None)
         {
             return false;
         }
@@ -60,7 +54,5 @@ public sealed partial class RaftCore
     /// R5: whether it would vote. The comparison is the same, but a leader refuses, and so does a replica that hears one.
     /// </summary>
     private bool WouldGrant(VoteRequest request) =>
-        MayVote && request.IsReadmitted && _self >= 0
-        && request.Epoch > Epoch && HasAll(request.Appended)
-        && KnownLeader == NodeId.None;
+        MayVote && request.IsReadmitted && request.Epoch > Epoch && HasAll(request.Appended) && KnownLeader == NodeId.None && !IsRenewing;
 }

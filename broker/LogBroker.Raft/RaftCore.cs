@@ -17,8 +17,6 @@ namespace LogBroker.Raft;
 public sealed partial class RaftCore
 {
     private readonly RaftConfig _config;
-    private readonly Progress[] _voters;
-    private readonly int _self;
 
     private HardState _persisted;
     private readonly Outbox _outbox = new();
@@ -40,16 +38,19 @@ public sealed partial class RaftCore
         _config = config;
         IsReadmitted = config.IsReadmitted;
         _timer = new ElectionTimer(config.Seed, config.ElectionTicksMin, config.ElectionTicksMax);
-        _voters = [.. config.Voters.Select(v => new Progress(v))];
-        _self = Array.FindIndex(_voters, v => v.Voter == config.Self);
+        _madeFor = config.MadeFor;
         Table = new EpochTable(recovered.Rows);
+        Lists = Table.LastLists ?? VoterLists.Of(config.Voters);
+        _ballot = new Ballot(config.Self, Lists, mayTakeBack: false);
+        _followers = new Followers(config.Self, Lists);
+        _office = new Office(config);
         Invariant.RequireAtMost(Table.LastStart, recovered.End);
         End = recovered.End;
         LogStart = recovered.LogStart;
         _itemStart = recovered.ItemStart ?? LogStart;
         Durable = AppendedPosition; // R20 (4): recovery has flushed what it kept
         HighWatermark = Offset.Max(LogStart, Offset.Min(recovered.HighWatermarkCheckpoint, End)); // R20 (5), S22
-        HardState = InitialHardState(config, recovered, Table.LastEpoch);
+        HardState = InitialHardState(recovered, Table.LastEpoch);
         _persisted = HardState;
         _shown = (Role, Leader, Epoch);
         Invariant.RequireAtMost(Table.LastEpoch, HardState.Epoch); // R20 (2): no row is newer than what was stored
@@ -70,6 +71,12 @@ public sealed partial class RaftCore
 
     /// <summary>The rows of the log.</summary>
     public EpochTable Table { get; }
+
+    /// <summary>Who votes, by the last row of this log, committed or not (R31). The same object until a row changes them.</summary>
+    public VoterLists Lists { get; private set; }
+
+    /// <summary>True when this replica is in its own lists; else it is a learner, as far as it knows.</summary>
+    public bool IsVoter => Lists.Contains(_config.Self);
 
     /// <summary>First offset kept.</summary>
     public Offset LogStart { get; private set; }
@@ -98,7 +105,7 @@ public sealed partial class RaftCore
     /// </summary>
     public bool CountsAppended { get; private set; }
 
-    /// <summary>False for a wiped replica until its leader has readmitted it and that is stored (R23, R24).</summary>
+    /// <summary>False for a wiped or new replica until its leader has given it a vote and that is stored (R23, R24, R37).</summary>
     public bool IsReadmitted { get; private set; }
 
     /// <summary>Messages that were ignored because their epoch is implausibly far ahead: their sender is faulty.</summary>
@@ -122,7 +129,8 @@ public sealed partial class RaftCore
             LeadershipLost = _leadershipLost,
             Messages = _outbox.Take(persisted),
             Truncate = _truncateNext,
-            Reset = _resetNext,
+            Reset = _resetNext?.Position,
+            ResetLists = _resetNext?.Lists,
             GiveUp = _giveUpNext,
             StoreReadmitted = _storeReadmittedNext,
             LeaderChanged = _shown != (Role, Leader, Epoch),
@@ -148,7 +156,7 @@ public sealed partial class RaftCore
         _persisted = state;
         if (Role == RaftRole.Candidate && state == HardState)
         {
-            TakeOwnVote();
+            TakeVote(_config.Self);
         }
     }
 
@@ -161,10 +169,14 @@ public sealed partial class RaftCore
         if (position > Durable)
         {
             Invariant.Require(Table.Names(position, End)); // of a flush that a cut overtook the driver says nothing
+            bool served = MayServe;
             Durable = position;
             _fetchDue |= Role == RaftRole.Follower; // the report
             CountSelf();
-            JudgeWaiting(); // R30: fetches that came before the row was durable
+            if (!served)
+            {
+                BeginToServe(); // R30: it waited until its row was durable
+            }
         }
     }
 
@@ -202,15 +214,15 @@ public sealed partial class RaftCore
         ResetPeersLeftBehind();
     }
 
-    private static HardState InitialHardState(RaftConfig config, RecoveredReplica recovered, Epoch lastRow)
+    private HardState InitialHardState(RecoveredReplica recovered, Epoch lastRow)
     {
         if (recovered.HardState is { } stored)
         {
             return stored;
         }
 
-        // R30: a lone voter that lost its state store goes on above every epoch that its log shows; R23 otherwise.
-        Epoch epoch = config.IsLoneVoter && lastRow > Epoch.None ? lastRow.Next : lastRow;
+        // R30, R40: a lone voter that lost its state store goes on above every epoch that its log shows; R23 otherwise.
+        Epoch epoch = IsReadmitted && Lists.IsOnly(_config.Self) && lastRow > Epoch.None ? lastRow.Next : lastRow;
         return new HardState(epoch, NodeId.None, default);
     }
 
@@ -219,26 +231,21 @@ public sealed partial class RaftCore
 
     private void SendToVoters(RaftMessage message)
     {
-        for (int i = 0; i < _voters.Length; i++)
+        foreach (NodeId voter in Lists.All.Where(v => v != _config.Self))
         {
-            if (i != _self)
-            {
-                Send(_voters[i].Voter, message);
-            }
+            Send(voter, message);
         }
     }
 
-    private int IndexOfVoter(NodeId node)
+    /// <summary>R31: rows came or went.</summary>
+    private void TakeLists()
     {
-        for (int i = 0; i < _voters.Length; i++)
+        VoterLists lists = Table.LastLists ?? VoterLists.Of(_config.Voters);
+        if (lists != Lists)
         {
-            if (_voters[i].Voter == node)
-            {
-                return i;
-            }
+            Lists = lists;
+            _isPreVoting = false;
         }
-
-        return -1;
     }
 
     private void RaiseHighWatermark(Offset to)

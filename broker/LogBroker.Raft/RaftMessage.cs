@@ -32,7 +32,7 @@ public sealed record VoteResult(
 /// <summary>The sender leads this epoch; repeated until the receiver fetches in it.</summary>
 public sealed record BeginEpoch(Epoch Epoch) : RaftMessage(Epoch);
 
-/// <summary>Reports the position of a follower or observer, and asks for the items after it.</summary>
+/// <summary>Reports the position of a follower or learner, and asks for the items after it.</summary>
 /// <param name="Epoch">The follower's epoch.</param>
 /// <param name="Appended">Its appended position.</param>
 /// <param name="Durable">Its durable position, a prefix of the other.</param>
@@ -96,7 +96,7 @@ public sealed record FetchResult(
     bool Readmit,
     NodeId Leader) : RaftMessage(Epoch)
 {
-    /// <summary>With <see cref="FetchOutcome.Reset"/>: the lists of the epoch that <see cref="Target"/> names, if it has any (R31).</summary>
+    /// <summary>With <see cref="FetchOutcome.Reset"/>: the lists of the epoch of <see cref="Target"/>, if it has any (R31).</summary>
     public VoterLists? TargetLists { get; init; }
 }
 

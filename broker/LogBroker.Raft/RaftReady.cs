@@ -28,7 +28,7 @@ public readonly record struct RaftReady
 
     /// <summary>
     /// The leadership was lost. Forget a row that is still to be appended, and answer every waiting producer with
-    /// <see cref="ErrorCode.OutcomeUnknown"/> (R18).
+    /// <see cref="ErrorCode.OutcomeUnknown"/> (R18). A leader that asks for its next epoch loses it only if it does not win (R33).
     /// </summary>
     public bool LeadershipLost { get; init; }
 
@@ -50,6 +50,9 @@ public readonly record struct RaftReady
     /// before that.
     /// </summary>
     public LogPosition? Reset { get; init; }
+
+    /// <summary>With <see cref="Reset"/>: the lists of the restated row that the log begins with, if it has any (R31).</summary>
+    public VoterLists? ResetLists { get; init; }
 
     /// <summary>
     /// Only for topics that count appended records. A power cut took records from a majority that this replica knows to be committed, and

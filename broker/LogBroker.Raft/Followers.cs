@@ -1,0 +1,250 @@
+using LogBroker.Protocol;
+
+namespace LogBroker.Raft;
+
+/// <summary>
+/// What a leader knows of the replicas in one epoch, and what their majorities add up to. With two lists it takes a majority of each (R32).
+/// Nothing that was counted survives an election (R8, S15). Counting allocates nothing. Owned by one <see cref="RaftCore"/>.
+/// </summary>
+internal sealed class Followers
+{
+    /// <summary>All nodes that are no voters of the metadata partition are its learners (R43).</summary>
+    private const int LearnersMax = 1024;
+
+    private readonly Progress[] _old;
+    private readonly Progress[] _next; // empty with one list
+    private readonly List<Progress> _peers;
+
+    /// <summary>Knows nothing yet of the voters of these lists, which have the leader in them.</summary>
+    public Followers(NodeId self, VoterLists lists)
+    {
+        Self = new Progress(self);
+        _peers = [.. lists.All.Where(v => v != self).Select(v => new Progress(v))];
+        _old = [.. lists.Voters.Select(v => Find(v) ?? Self)];
+        _next = [.. lists.Next.Select(v => Find(v) ?? Self)];
+    }
+
+    /// <summary>The leader as a voter.</summary>
+    public Progress Self { get; }
+
+    /// <summary>The other voters, the old list first; then learners.</summary>
+    public IReadOnlyList<Progress> Peers => _peers;
+
+    /// <summary>The present round (R22).</summary>
+    public long Round { get; private set; }
+
+    /// <summary>The greatest round that a majority has echoed, the leader among them; 0 for none (R22).</summary>
+    public long ConfirmedRound => _next.Length == 0 ? ConfirmedBy(_old) : Math.Min(ConfirmedBy(_old), ConfirmedBy(_next));
+
+    /// <summary>The offset that a majority of each list has reached; null until they have the leader's row (R12, R32).</summary>
+    public Offset? Reached
+    {
+        get
+        {
+            Offset? reached = Quorum.Reached(_old);
+            if (_next.Length == 0)
+            {
+                return reached;
+            }
+
+            return reached is { } old && Quorum.Reached(_next) is { } next ? Offset.Min(old, next) : null;
+        }
+    }
+
+    /// <summary>True when a majority of the old list has the leader's row.</summary>
+    public bool HasOldListTheRow => Quorum.Reached(_old) is not null;
+
+    /// <summary>The greatest log start that another voter has reported.</summary>
+    public Offset GreatestLogStart
+    {
+        get
+        {
+            Offset greatest = Offset.Zero;
+            foreach (Progress peer in _peers)
+            {
+                greatest = peer.IsVoter && peer.IsReadmitted ? Offset.Max(greatest, peer.LogStart) : greatest;
+            }
+
+            return greatest;
+        }
+    }
+
+    /// <summary>
+    /// The same leader goes on from an earlier epoch (R33). Rounds go on too, so an echo in this epoch answers what was asked in that one.
+    /// Who followed it there and is no voter now is a learner, to be told of the new epoch.
+    /// </summary>
+    public void GoOnFrom(Followers before)
+    {
+        Round = before.Round;
+        foreach (Progress peer in before._peers)
+        {
+            if ((peer.IsVoter || peer.HasFetched) && Find(peer.Voter) is null)
+            {
+                _peers.Add(new Progress(peer.Voter) { IsVoter = false });
+            }
+        }
+    }
+
+    public long BeginRound() => ++Round;
+
+    public Progress? Find(NodeId node)
+    {
+        foreach (Progress peer in _peers)
+        {
+            if (peer.Voter == node)
+            {
+                return peer;
+            }
+        }
+
+        return null;
+    }
+
+    /// <summary>
+    /// The peer that sent a fetch, or null when its disk was replaced. Of a voter the newest directory id is the one that is not readmitted
+    /// yet; the older ones are ignored for the rest of the epoch (R24, S25).
+    /// </summary>
+    public Progress? SenderOf(in RaftSender from, FetchRequest fetch, Offset highWatermark)
+    {
+        Progress? peer = Find(from.Node);
+        if (peer is null)
+        {
+            if (_peers.Count >= _old.Length + _next.Length + LearnersMax)
+            {
+                return null;
+            }
+
+            peer = new Progress(from.Node) { IsVoter = false }; // R25
+            _peers.Add(peer);
+        }
+
+        if (peer.HasFetched && peer.Directory == from.Directory)
+        {
+            return peer;
+        }
+
+        bool isKnown = peer.HasFetched;
+        if (isKnown && (peer.IsFormer(from.Directory) || (peer.IsVoter && fetch.IsReadmitted)))
+        {
+            return null;
+        }
+
+        if (!peer.TryReplaceDirectory(from.Directory))
+        {
+            return null;
+        }
+
+        if (!fetch.IsReadmitted)
+        {
+            peer.AwaitReadmission(BeginRound(), highWatermark);
+        }
+
+        return peer;
+    }
+
+    /// <summary>Forgets what is in flight to a node, and all of a learner.</summary>
+    public void Lose(NodeId node)
+    {
+        if (Find(node) is not { } peer)
+        {
+            return;
+        }
+
+        peer.Unpark();
+        if (!peer.IsVoter)
+        {
+            _peers.Remove(peer);
+        }
+    }
+
+    /// <summary>True while a voter has not fetched, or the lag of a learner is being counted.</summary>
+    public bool NeedsTick(LogPosition appended)
+    {
+        foreach (Progress peer in _peers)
+        {
+            if (peer.IsVoter ? !peer.HasFetched : peer.Lag.NeedsTick(appended))
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    /// <summary>Counts a tick for the learners that lack something (R38).</summary>
+    public void Tick(LogPosition appended, int ticksMax)
+    {
+        foreach (Progress peer in _peers)
+        {
+            if (!peer.IsVoter)
+            {
+                peer.Lag.Tick(appended, ticksMax);
+            }
+        }
+    }
+
+    /// <summary>True when a majority has stored a log start at or after an offset; the leader's own is <paramref name="own"/>.</summary>
+    public bool HaveLogStart(Offset offset, Offset own) =>
+        HasMajorities(v => v == Self ? own >= offset : v.IsReadmitted && v.LogStart >= offset);
+
+    /// <summary>True when a replica without a vote may have one: R24 for a voter, R37 for a learner.</summary>
+    public bool IsReadmissionDue(Progress peer, Epoch epoch, Offset highWatermark, bool countsAppended)
+    {
+        bool hasRow = peer.Durable.Epoch == epoch; // S40
+        if (peer.IsReadmitted || !hasRow)
+        {
+            return false;
+        }
+
+        Offset held = countsAppended ? peer.Position.Offset : peer.Durable.Offset;
+        return peer.IsVoter ? IsVoteDueAgain(peer, held, highWatermark) : IsFirstVoteDue(peer, held);
+    }
+
+    /// <summary>
+    /// Who should follow a leader that resigns, the best first (R18). In the middle of a change, without a chosen one, these are of the old
+    /// list: a candidate of the new list alone could waste the epoch in which the change can be taken back (R34).
+    /// </summary>
+    public List<NodeId> Successors(NodeId chosen) =>
+    [
+        .. _peers
+            .Where(p => p.IsVoter && p.IsReadmitted && (p.Counted is not null || p.Voter == chosen))
+            .Where(p => chosen != NodeId.None || _old.Contains(p))
+            .OrderByDescending(p => p.Voter == chosen)
+            .ThenByDescending(p => p.Position)
+            .Select(p => p.Voter),
+    ];
+
+    /// <summary>
+    /// R24: a wiped voter is readmitted when (a) every other voter, itself readmitted, has echoed a round that began after the replica came
+    /// back (with five voters a majority would not be enough); (b) a majority without it has this epoch's row and everything below the high
+    /// watermark durably; and (c) it has them too.
+    /// </summary>
+    private bool IsVoteDueAgain(Progress peer, Offset held, Offset highWatermark)
+    {
+        foreach (Progress voter in _peers)
+        {
+            bool hasEchoed = voter.IsReadmitted && voter.EchoedRound >= peer.ReadmissionRound;
+            if (voter.IsVoter && voter != peer && !hasEchoed)
+            {
+                return false; // (a)
+            }
+        }
+
+        return held >= highWatermark && Reached >= highWatermark; // (c), (b): a replica without a vote is never counted
+    }
+
+    /// <summary>
+    /// R37: a majority has echoed a round that began after the learner came (S41), and it has what was committed then. What was committed
+    /// since did not count on it, nor on a disk that its node had before.
+    /// </summary>
+    private bool IsFirstVoteDue(Progress learner, Offset held)
+    {
+        bool isEchoed = ConfirmedRound >= learner.ReadmissionRound;
+        return isEchoed && held >= learner.Owed;
+    }
+
+    private bool HasMajorities(Func<Progress, bool> has) =>
+        _old.Count(has) >= Quorum.Majority(_old.Length) && (_next.Length == 0 || _next.Count(has) >= Quorum.Majority(_next.Length));
+
+    private long ConfirmedBy(Progress[] list) => Quorum.Confirmed(list, Array.IndexOf(list, Self), Round);
+}

@@ -1,0 +1,45 @@
+using LogBroker.Protocol;
+
+namespace LogBroker.Raft;
+
+/// <summary>
+/// How far a learner is behind its leader, in time (R38). The leader marks its end and counts ticks. When the learner has reached the mark,
+/// it has all that the leader had so many ticks ago, and the next mark is set. Owned by one <see cref="Progress"/>.
+/// </summary>
+internal sealed class LearnerLag
+{
+    /// <summary>Longer ago than is counted.</summary>
+    public const int Far = int.MaxValue;
+
+    private LogPosition _held;
+    private LogPosition _mark;
+    private int _markTicks = Far;
+
+    /// <summary>It has all that the leader had so many ticks ago, or <see cref="Far"/>.</summary>
+    public int Ticks { get; private set; } = Far;
+
+    /// <summary>False when ticks change nothing: it has everything, or it is far behind already.</summary>
+    public bool NeedsTick(LogPosition appended) => _held < appended && _markTicks != Far;
+
+    /// <summary>The learner says what it holds, while the leader's log ends at <paramref name="appended"/>.</summary>
+    public void Report(LogPosition held, LogPosition appended)
+    {
+        _held = held;
+        if (held >= _mark)
+        {
+            Ticks = held >= appended ? 0 : _markTicks;
+            _mark = appended;
+            _markTicks = 0;
+        }
+    }
+
+    /// <summary>Counts a tick, up to <paramref name="ticksMax"/>.</summary>
+    public void Tick(LogPosition appended, int ticksMax)
+    {
+        if (_held < appended)
+        {
+            Ticks = Ticks < ticksMax ? Ticks + 1 : Far;
+            _markTicks = _markTicks < ticksMax ? _markTicks + 1 : Far;
+        }
+    }
+}
