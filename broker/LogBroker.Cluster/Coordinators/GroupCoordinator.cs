@@ -98,7 +98,7 @@ internal sealed class GroupCoordinator : IReplicaCompanion
     public void Work()
     {
         ReplicaView view = _replica.View;
-        if (_groups.Stage != CoordinatorStage.Resting && (!view.Serves || view.Epoch != _groups.Epoch))
+        if (_groups.Stage != CoordinatorStage.Resting && (!view.Serves || view.ServesSince != _groups.Epoch))
         {
             Rest();
         }
@@ -109,7 +109,7 @@ internal sealed class GroupCoordinator : IReplicaCompanion
         if (_groups.Stage == CoordinatorStage.Resting && mayLoad)
         {
             _groups.Stage = CoordinatorStage.Loading;
-            _groups.Epoch = view.Epoch;
+            _groups.Epoch = view.ServesSince;
         }
 
         if (_groups.Stage == CoordinatorStage.Loading)
@@ -135,7 +135,7 @@ internal sealed class GroupCoordinator : IReplicaCompanion
     /// </summary>
     public void Care()
     {
-        if (_groups.Stage != CoordinatorStage.Loading && _replica.Log.Damage is null)
+        if (_groups.Stage != CoordinatorStage.Loading && _replica.Log.Damage is null && !_replica.IsStopped)
         {
             CareForView();
         }

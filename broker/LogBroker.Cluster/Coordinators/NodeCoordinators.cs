@@ -121,7 +121,7 @@ internal sealed class NodeCoordinators(ReplicaEnvironment env, ClusterView clust
         racks.Count == 0 ? [] :
     [
         .. Enumerable.Range(0, topic.PartitionCount).Select(p => (IReadOnlyList<string>)
-            [.. topic.VotersOf(p).Select(v => racks.GetValueOrDefault(v.Node, "")).Where(r => r.Length > 0).Distinct()]),
+            [.. topic.NodesOf(p).Select(n => racks.GetValueOrDefault(n, "")).Where(r => r.Length > 0).Distinct()]),
     ];
 
     /// <summary>What groups were told last, and of what it was made.</summary>

@@ -45,7 +45,7 @@ internal sealed class OffsetsTopicCreation(
     /// <summary>Creates the topic where it is missing. Null when it is there; an error also on a node that is not the controller.</summary>
     public async Task<BrokerError?> Create(CancellationToken cancellation)
     {
-        TopicInfo planned = OffsetsTopic.Plan(env.Settings, env.Settings.Cluster?.Nodes.Count ?? 1);
+        TopicInfo planned = OffsetsTopic.Plan(env.Settings, cluster.NodeCount);
         Result<bool> created = await controller.Run<bool>(cancellation, async () =>
         {
             if (IsKnown)

@@ -40,7 +40,7 @@ internal sealed class ServedGroups(
 
     public bool IsServing => Stage == CoordinatorStage.Serving;
 
-    /// <summary>The epoch in which this node reads or serves.</summary>
+    /// <summary>The epoch since which this node reads or serves; its leader may have renewed it (R33).</summary>
     public Epoch Epoch { get; set; }
 
     /// <summary>Why the groups cannot be read in this epoch, or null.</summary>
@@ -113,7 +113,7 @@ internal sealed class ServedGroups(
     public BrokerError? Refusal(string group)
     {
         ReplicaView now = replica.View;
-        return IsServing && now.Serves && now.Epoch == Epoch ? null : WhyNotServed(group);
+        return IsServing && now.Serves && now.ServesSince == Epoch ? null : WhyNotServed(group);
     }
 
     /// <summary>What is said to whoever waits for something of a group that is not served any more.</summary>

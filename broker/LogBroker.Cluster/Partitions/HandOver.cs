@@ -21,7 +21,7 @@ internal sealed class HandOver(ReplicaContext replica)
     /// <param name="UntilMs">When to give up, or to resign all the same.</param>
     /// <param name="Must">True when this replica resigns in any case.</param>
     /// <param name="Done">True when it resigned to a successor that had everything.</param>
-    private sealed record Wish(NodeId To, long UntilMs, bool Must, TaskCompletionSource<bool> Done);
+    private sealed record Wish(NodeId To, long UntilMs, bool Must, TaskCompletionSource<bool>? Done);
 
     /// <summary>True while a successor is waited for.</summary>
     public bool IsUnderWay => _wish is not null;
@@ -38,19 +38,19 @@ internal sealed class HandOver(ReplicaContext replica)
         var done = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
         replica.Turns.Post(() =>
         {
-            if (replica.Life == ReplicaLife.Stopped || !replica.Core.IsLeader || _wish is not null || replica.Voters.Count == 1)
+            if (replica.Life == ReplicaLife.Stopped || !replica.Core.IsInOffice || _wish is not null || replica.Voters.Count == 1)
             {
                 done.SetResult(false);
                 return;
             }
 
-            long nowMs = replica.Env.RunningMs;
-            _wish = new Wish(to, nowMs + waitMs, must, done);
-            _holdUntilMs = nowMs + waitMs + HoldMsMax;
-            replica.Publish(replica.View with { Leader = NodeId.None, Serves = false, Detail = "its leadership is being handed over" });
+            Start(new Wish(to, replica.Env.RunningMs + waitMs, must, done));
         });
         return done.Task;
     }
+
+    /// <summary>As <see cref="Begin"/>, for a leader that serves, on its loop. It leads on if the successor is too slow.</summary>
+    public void BeginNow(NodeId to, int waitMs) => Start(new Wish(to, replica.Env.RunningMs + waitMs, Must: false, Done: null));
 
     /// <summary>This replica was elected and does not serve yet: batches that come now wait for a while.</summary>
     public void HoldUntilServing() => _holdUntilMs = replica.Env.RunningMs + HoldMsMax;
@@ -86,7 +86,7 @@ internal sealed class HandOver(ReplicaContext replica)
         }
 
         bool hasAll = false;
-        if (replica.Core.IsLeader)
+        if (replica.Core.IsInOffice)
         {
             NodeId to = wish.To != NodeId.None ? wish.To : replica.Core.CaughtUpPeer;
             hasAll = to != NodeId.None && replica.Core.IsCaughtUp(to) && replica.Core.HighWatermark == replica.Core.End;
@@ -111,6 +111,13 @@ internal sealed class HandOver(ReplicaContext replica)
     {
         Wish? wish = _wish;
         _wish = null;
-        wish?.Done.TrySetResult(isDone);
+        wish?.Done?.TrySetResult(isDone);
+    }
+
+    private void Start(Wish wish)
+    {
+        _wish = wish;
+        _holdUntilMs = wish.UntilMs + HoldMsMax;
+        replica.Publish(replica.View with { Leader = NodeId.None, Serves = false, Detail = "its leadership is being handed over" });
     }
 }

@@ -19,8 +19,8 @@ internal sealed class HardStateQueue : IDisposable
     private readonly StateBatch _batch = new();
     private List<(PartitionReplica Replica, HardState State)> _wanting = [];
     private List<(PartitionReplica Replica, HardState State)> _serving = [];
-    private List<(byte[] Key, byte[] Value, Action Written)> _wantingValues = [];
-    private List<(byte[] Key, byte[] Value, Action Written)> _servingValues = [];
+    private List<(byte[]? Key, byte[] Value, Action Written)> _wantingValues = [];
+    private List<(byte[]? Key, byte[] Value, Action Written)> _servingValues = [];
     private volatile bool _isStopping;
     private volatile bool _hasFailed;
     private long _written;
@@ -53,7 +53,12 @@ internal sealed class HardStateQueue : IDisposable
     }
 
     /// <summary>Has a value written; <paramref name="written"/> is called when it is durable, on the thread that wrote it.</summary>
-    public void Request(byte[] key, byte[] value, Action written)
+    public void Request(byte[] key, byte[] value, Action written) => Add(key, value, written);
+
+    /// <summary>As the other, for all that was written to the state store before the call.</summary>
+    public void RequestSync(Action written) => Add(null, [], written);
+
+    private void Add(byte[]? key, byte[] value, Action written)
     {
         lock (_gate)
         {
@@ -87,9 +92,9 @@ internal sealed class HardStateQueue : IDisposable
             HardStateStore.Put(_batch, replica.Id, state);
         }
 
-        foreach ((byte[] key, byte[] value, _) in _servingValues)
+        foreach ((byte[]? key, byte[] value, _) in _servingValues.Where(v => v.Key is not null))
         {
-            _batch.Put(key, value);
+            _batch.Put(key!, value);
         }
 
         try

@@ -20,7 +20,7 @@ internal sealed class LeaderDistance(ReplicaContext replica)
     /// been replaced without knowing it: it counts from when a majority was last known to hear it (R7).
     /// </summary>
     public long BehindMs => replica.View.Leader == replica.Env.Node
-        ? replica.Env.Peers.MajoritySilentMs(replica.Voters, replica.Env.RunningMs)
+        ? MajoritySilentMs(replica.Lists, replica.Env.RunningMs)
         : Volatile.Read(ref _isAtEnd) && replica.HasLeader ? 0
         : Math.Max(1, replica.Env.RunningMs - Volatile.Read(ref _atEndMs));
 
@@ -61,4 +61,7 @@ internal sealed class LeaderDistance(ReplicaContext replica)
         Volatile.Write(ref _isAtEnd, false);
         Volatile.Write(ref _hasReachedEnd, false);
     }
+
+    private long MajoritySilentMs(VoterLists lists, long nowMs) => Math.Max(
+        replica.Env.Peers.MajoritySilentMs(lists.Voters, nowMs), lists.IsJoint ? replica.Env.Peers.MajoritySilentMs(lists.Next, nowMs) : 0);
 }

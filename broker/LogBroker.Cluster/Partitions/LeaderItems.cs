@@ -18,7 +18,8 @@ internal sealed class LeaderItems(
     ReplicaTable table,
     LeaderDistance distance,
     ReplicaLogStart logStart,
-    PeerFaults faults)
+    PeerFaults faults,
+    LearnerPace pace)
 {
     private static readonly EpochRow[] NoRows = [];
 
@@ -74,8 +75,8 @@ internal sealed class LeaderItems(
         replica.Core.Truncated(bounds.Appended, bounds.Durable);
     }
 
-    /// <summary>Empties the log, which begins anew at the leader's log start (R26).</summary>
-    public void BeginAnew(LogPosition start)
+    /// <summary>Empties the log, which begins anew at the leader's log start (R26), with the lists of that epoch (R31).</summary>
+    public void BeginAnew(LogPosition start, VoterLists? lists)
     {
         BrokerLog.Reset(replica.Env.Log, replica.Name.ToString(), replica.Log.Bounds.Appended.ToString(), start.ToString());
         if (sentProducers.Take(start.Offset) is { } sent)
@@ -85,7 +86,7 @@ internal sealed class LeaderItems(
 
         distance.Forget();
         table.ViewIfUsed?.Suspend();
-        replica.Log.Reset(start);
+        replica.Log.Reset(start, lists);
         producers.Forget(start.Offset);
         replica.Core.ResetDone(start);
         table.ViewIfUsed?.BeginAnew();
@@ -119,6 +120,7 @@ internal sealed class LeaderItems(
         distance.NoteAnswer(result.HighWatermark);
         table.NoteItems(items.Span);
         replica.Env.Metrics.ReplicatedBytes.Add(items.Length);
+        pace.NoteTaken(items.Length);
         if (end > from)
         {
             reads.NoteAppended(end, producers.NoteReplicated(items.Span, end));

@@ -6,7 +6,8 @@ namespace LogBroker.Cluster;
 /// <summary>
 /// The leaderships of one replica, from a won election to the loss of office: the row that begins the epoch is appended, and when a
 /// majority has it, what earlier leaders committed is known and this replica serves. When it leads no more, another leader may cut what it
-/// appended: its parts forget what may go, and whoever waits is answered. Owned by the partition's loop.
+/// appended: its parts forget what may go, and whoever waits is answered. A leader that renews its epoch stays in office and serves
+/// on: only new batches wait, until its next row is in the log (R33). Owned by the partition's loop.
 /// </summary>
 internal sealed class Leadership(
     ReplicaContext replica,
@@ -32,6 +33,10 @@ internal sealed class Leadership(
     /// <summary>True when time may change something here.</summary>
     public bool NeedsTick => HandOver.HasDeadline || _isDeletingFirst;
 
+    /// <summary>True while batches are to wait in the queue: for a successor, or for the next epoch of this leader.</summary>
+    public bool IsHolding() => HandOver.IsHolding()
+        || (!replica.Core.MayServe && replica.Core.IsInOffice && replica.View.Serves && replica.Life == ReplicaLife.Running);
+
     /// <summary>The core won an election: a row begins its epoch.</summary>
     public void Begin(EpochRow row) => _rowToAppend = row;
 
@@ -46,6 +51,10 @@ internal sealed class Leadership(
         if (!replica.View.Serves && replica.Core.KnowsHighWatermark && !HandOver.IsUnderWay)
         {
             StartServing();
+        }
+        else if (replica.View is { Serves: true } view && view.Epoch != replica.Core.Epoch && replica.Core.MayServe)
+        {
+            replica.Publish(view with { Epoch = replica.Core.Epoch });
         }
     }
 
@@ -64,21 +73,21 @@ internal sealed class Leadership(
     public void PublishLeader()
     {
         RaftCore core = replica.Core;
-        if (core.IsLeader && !replica.HasServed && replica.Voters.Count > 1)
+        if (core.IsInOffice && replica.HasServed)
+        {
+            return; // it renews its epoch, which is shown when its row is there
+        }
+
+        if (core.IsLeader && replica.Voters.Count > 1)
         {
             HandOver.HoldUntilServing();
         }
 
-        bool serves = core.IsLeader && replica.View.Serves && replica.View.Epoch == core.Epoch;
-        string detail = serves ? ""
-            : core.IsLeader ? "its leader has not reached the start of its epoch yet"
+        string detail = core.IsLeader ? "its leader has not reached the start of its epoch yet"
             : core.Leader != NodeId.None ? $"node {core.Leader} leads it"
             : "no leader is known";
-        replica.Publish(new ReplicaView(core.Leader, core.Epoch, serves, detail));
-        if (!serves)
-        {
-            reads.Waiters.WakeAll();
-        }
+        replica.Publish(new ReplicaView(core.Leader, core.Epoch, false, detail));
+        reads.Waiters.WakeAll();
     }
 
     public void Lose()
@@ -107,7 +116,7 @@ internal sealed class Leadership(
 
     private void AppendRow(EpochRow row)
     {
-        BrokerError? error = replica.Log.AppendRow(row.Epoch, replica.Env.WallClockMs);
+        BrokerError? error = replica.Log.AppendRow(row.Epoch, replica.Env.WallClockMs, row.Lists);
         if (error is not null)
         {
             SayWhyNot(error); // the row is tried again at the next tick: it was not written, so its epoch is still to begin
@@ -116,7 +125,8 @@ internal sealed class Leadership(
 
         _rowToAppend = null;
         replica.Core.RowAppended(row);
-        replica.Env.Metrics.Elections.Add(1);
+        replica.PublishLists();
+        replica.Env.Metrics.Elections.Add(replica.HasServed ? 0 : 1);
         replica.RequestFlush();
     }
 
@@ -139,7 +149,7 @@ internal sealed class Leadership(
 
         replica.HasServed = true;
         conditions.Begin();
-        replica.Publish(new ReplicaView(replica.Env.Node, replica.Core.Epoch, true, ""));
+        replica.Publish(new ReplicaView(replica.Env.Node, replica.Core.Epoch, true, "") { ServesSince = replica.Core.Epoch });
         _served.TrySetResult();
         reads.Waiters.WakeAll();
     }

@@ -14,7 +14,8 @@ internal sealed class LeadershipProofs(ReplicaContext replica)
         var done = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
         replica.Turns.Post(() =>
         {
-            if (replica.Life == ReplicaLife.Stopped || !replica.Core.MayServe)
+            bool leads = replica.Core.MayServe || (replica.Core.IsInOffice && replica.HasServed); // R33: also while it renews its epoch
+            if (replica.Life == ReplicaLife.Stopped || !leads)
             {
                 done.SetResult(false);
             }
@@ -36,7 +37,7 @@ internal sealed class LeadershipProofs(ReplicaContext replica)
         for (int i = 0; i < _waiting.Count; i++)
         {
             (long round, TaskCompletionSource<bool> done) = _waiting[i];
-            bool holds = replica.Core.IsLeader && replica.Life != ReplicaLife.Stopped;
+            bool holds = replica.Core.IsInOffice && replica.Life != ReplicaLife.Stopped;
             if (!holds || replica.Core.ConfirmedRound >= round)
             {
                 done.SetResult(holds);

@@ -144,9 +144,11 @@ internal static class PartitionErrors
             ("highWatermark", freshness.HighWatermark.ToString()));
     }
 
-    public static BrokerError? CheckEpoch(TopicPartition partition, Epoch asked, Epoch current)
+    /// <summary>Null when a caller knows the present leadership: by any of the epochs that it has served without a break (R33).</summary>
+    public static BrokerError? CheckEpoch(TopicPartition partition, Epoch asked, ReplicaView view)
     {
-        if (asked == Epoch.None || asked == current)
+        Epoch current = view.Epoch;
+        if (asked == Epoch.None || asked == current || (view.Serves && asked >= view.ServesSince && asked < current))
         {
             return null;
         }

@@ -23,6 +23,9 @@ internal sealed class PartitionReplica
     private readonly LeaderItems _leaderItems;
     private readonly LeadershipProofs _proofs;
     private readonly Leadership _leadership;
+    private readonly ReplicaVote _vote;
+    private readonly ReplicaUpkeep _upkeep;
+    private readonly ReplicaMove _move;
     private readonly TaskCompletionSource _drained = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile bool _needsTick = true;
     private int _isHealing;
@@ -37,8 +40,9 @@ internal sealed class PartitionReplica
         ReplicaIdentity identity,
         IReadOnlyList<NodeId> voters)
     {
+        identity = ReplicaRecovery.IdentityOf(env, log, identity, voters, topic);
         RaftCore core = ReplicaRecovery.Start(env, log, identity, voters, topic);
-        _replica = new ReplicaContext(env, new ReplicaTurns(scheduler, Work), log, core, identity, voters)
+        _replica = new ReplicaContext(env, new ReplicaTurns(scheduler, Work), log, core, identity)
         {
             Index = index,
             Number = number,
@@ -56,11 +60,14 @@ internal sealed class PartitionReplica
         Table = new ReplicaTable(_replica, Distance, _proofs);
         LogStart = new ReplicaLogStart(_replica, _producers);
         Compaction = new ReplicaCompaction(_replica, _producers, Table, LogStart);
-        Outbox = new ReplicaOutbox(_replica, _sentProducers);
         var conditions = new AppendConditions(_replica, Table);
         _appends = new ReplicaAppends(_replica, _producers, conditions, Reads, _answers);
-        _leaderItems = new LeaderItems(_replica, _producers, _sentProducers, Reads, Table, Distance, LogStart, Faults);
         _leadership = new Leadership(_replica, _producers, conditions, Reads, _answers, Table, LogStart, Distance);
+        _move = new ReplicaMove(_replica, _leadership.HandOver);
+        _leaderItems = new LeaderItems(_replica, _producers, _sentProducers, Reads, Table, Distance, LogStart, Faults, _move.Pace);
+        Outbox = new ReplicaOutbox(_replica, _sentProducers, _move.Copies);
+        _vote = new ReplicaVote(_replica, _producers, _sentProducers);
+        _upkeep = new ReplicaUpkeep(_replica, _producers, LogStart, Table);
         log.FlushListener = Inbox;
         log.RaiseHighWatermark(core.HighWatermark);
     }
@@ -80,8 +87,26 @@ internal sealed class PartitionReplica
     /// <summary>The label of this topic's metrics.</summary>
     public KeyValuePair<string, object?> TopicTag => _replica.TopicTag;
 
-    /// <summary>The voters, the preferred leader first. Immutable.</summary>
+    /// <summary>Who votes, by the last row of this replica's log (R31). Any thread.</summary>
+    public VoterLists Lists => _replica.Lists;
+
+    /// <summary>Everybody in <see cref="Lists"/>, the preferred leader first; during a change the new list first. Any thread.</summary>
     public IReadOnlyList<NodeId> Voters => _replica.Voters;
+
+    /// <summary>Set while it leads with a committed row of one list that is as wished: the outcome to tell (R39). Any thread.</summary>
+    public SettledVoters? Settled => _move.Change.Settled;
+
+    /// <summary>How far the move is, while it leads and a wish is open. Any thread.</summary>
+    public MoveProgress? Move => _move.Change.Progress;
+
+    /// <summary>True when <see cref="Move"/> is not null. Any thread.</summary>
+    public bool IsMoving => _move.Change.IsMoving;
+
+    /// <summary>The change number of the wish that it was made or kept for (R37, R39). Any thread.</summary>
+    public long MadeFor => _vote.MadeFor;
+
+    /// <summary>True when it has let go of its log. Any thread.</summary>
+    public bool IsStopped => _replica.Life == ReplicaLife.Stopped;
 
     public PartitionLog Log => _replica.Log;
 
@@ -149,7 +174,7 @@ internal sealed class PartitionReplica
     public IReadOnlyList<ReplicaProgress> Progress => _leadership.Progress.Replicas;
 
     /// <summary>Which voters are not in sync, when this replica leads; see <see cref="LedPartition.Lagging"/>.</summary>
-    public uint Lagging => _leadership.Progress.Lagging;
+    public IReadOnlyList<NodeId> Lagging => _leadership.Progress.Lagging;
 
     /// <summary>Idempotent producers remembered. Any thread.</summary>
     public int ProducersRemembered => _producers.Table.Count;
@@ -159,7 +184,10 @@ internal sealed class PartitionReplica
         _appends.Produce(command, batch, sink, isInternal);
 
     /// <summary>An election tick. Any thread.</summary>
-    public void Tick(bool isLeaderHeard, int votersHeard) => Inbox.Tick(isLeaderHeard, votersHeard);
+    public void Tick(bool isLeaderHeard) => Inbox.Tick(isLeaderHeard);
+
+    /// <summary>A later wish names this replica: stores its change number, durably (R39). Any thread.</summary>
+    public Task KeepFor(long change) => _vote.KeepFor(change);
 
     /// <summary>
     /// The preferred leader of a partition that never had a leader campaigns soon, without waiting for a time-out. Any thread.
@@ -186,23 +214,15 @@ internal sealed class PartitionReplica
     public void NoteProgress() => Turns.Post(_leadership.Progress.Look);
 
     /// <summary>Looks at retention, expiry and snapshots, soon. Any thread.</summary>
-    public void Maintain() => Turns.Post(MaintainNow);
+    public void Maintain() => Turns.Post(_upkeep.Maintain);
 
     /// <summary>Stores the high watermark, a hint for the next start. Any thread.</summary>
-    public void StoreHighWatermark() => Turns.Post(() =>
-    {
-        if (_replica.Life != ReplicaLife.Stopped)
-        {
-            var batch = new StateBatch();
-            HardStateStore.PutHighWatermark(batch, Id, Core.HighWatermark);
-            _replica.WriteState(batch, sync: false);
-        }
-    });
+    public void StoreHighWatermark() => Turns.Post(_upkeep.StoreHighWatermark);
 
-    /// <summary>Takes another configuration or partition count. Any thread.</summary>
+    /// <summary>Takes another configuration, partition count or wish. Any thread.</summary>
     public void Configure(TopicInfo topic) => Turns.Post(() =>
     {
-        if (_replica.Life == ReplicaLife.Stopped)
+        if (IsStopped)
         {
             return;
         }
@@ -229,7 +249,7 @@ internal sealed class PartitionReplica
         Turns.Post(() =>
         {
             _replica.Life = _replica.Life == ReplicaLife.Running ? ReplicaLife.Stopping : _replica.Life;
-            if (_replica.Life == ReplicaLife.Stopped)
+            if (IsStopped)
             {
                 _drained.TrySetResult();
             }
@@ -243,7 +263,7 @@ internal sealed class PartitionReplica
     /// </summary>
     public void Close()
     {
-        if (_replica.Life == ReplicaLife.Stopped)
+        if (IsStopped)
         {
             return;
         }
@@ -266,7 +286,7 @@ internal sealed class PartitionReplica
         Turns.Post(() =>
         {
             _replica.IsTopicDeleted = reason is null;
-            if (_replica.Life != ReplicaLife.Stopped)
+            if (!IsStopped)
             {
                 string why = reason ?? "the topic was deleted";
                 Core.Resign();
@@ -286,14 +306,14 @@ internal sealed class PartitionReplica
     /// <summary>One poll: first what others have for the replica, then what it appends, then its answers.</summary>
     private void Work()
     {
-        if (_replica.Life != ReplicaLife.Stopped)
+        if (!IsStopped)
         {
             TakeEvents();
             CarryOut();
         }
 
         TakeMail();
-        if (_replica.Life != ReplicaLife.Stopped)
+        if (!IsStopped)
         {
             CarryOut();
         }
@@ -301,26 +321,33 @@ internal sealed class PartitionReplica
         _sentProducers.Drop();
         Turns.RunPosted();
         Companion?.Work();
-        if (!_leadership.HandOver.IsHolding())
+        if (!_leadership.IsHolding())
         {
             _appends.AppendWaiting();
         }
 
-        if (_replica.Life != ReplicaLife.Stopped)
+        if (!IsStopped)
         {
+            _move.Pace.Look();
             CarryOut();
             if (LogStart.TryMove())
             {
                 CarryOut(); // the report of it, and resets of those in front of it
             }
 
+            if (_move.Change.Step())
+            {
+                CarryOut();
+            }
+
             if (_leadership.HandOver.IsUnderWay)
             {
                 _leadership.GoOnWithHandOver(() => CarryOut());
+                _move.Change.NoteOffice();
             }
 
             Outbox.ServeFollowers();
-            _needsTick = Core.NeedsTick || _leadership.NeedsTick;
+            _needsTick = Core.NeedsTick || _leadership.NeedsTick || _move.NeedsTick;
         }
 
         _proofs.Answer();
@@ -359,7 +386,7 @@ internal sealed class PartitionReplica
         while (Inbox.TryTakeMail(out PeerMail mail))
         {
             BatchBuffer? received = mail.Message.Received;
-            if (_replica.Life != ReplicaLife.Stopped && Log.Damage is null)
+            if (!IsStopped && Log.Damage is null)
             {
                 var sender = new RaftSender(mail.From.Node, mail.Message.Directory);
                 if (mail.Message.Message is not FetchResult result)
@@ -405,7 +432,7 @@ internal sealed class PartitionReplica
 
             if (ready.Reset is { } start)
             {
-                _leaderItems.BeginAnew(start);
+                _leaderItems.BeginAnew(start, ready.ResetLists);
             }
 
             if (ready.GiveUp)
@@ -415,7 +442,7 @@ internal sealed class PartitionReplica
 
             if (ready.StoreReadmitted)
             {
-                StoreReadmission();
+                _vote.StoreReadmission();
             }
 
             if (ready.AppendRow is { } row)
@@ -435,51 +462,10 @@ internal sealed class PartitionReplica
             Outbox.Send(ready.Messages);
         }
 
+        _replica.PublishLists();
         if (!isClosing)
         {
             _leadership.GoOn();
-        }
-    }
-
-    private void StoreReadmission()
-    {
-        var batch = new StateBatch();
-        ReplicaIdentityStore.Put(batch, Id, _replica.Identity with { IsReadmitted = true });
-        if (_producers.IsLacking(_producers.Stored) && _sentProducers.Take(Core.LogStart) is { } producers)
-        {
-            _producers.Replace(producers, batch);
-        }
-
-        _replica.WriteState(batch, sync: true);
-        Core.ReadmissionStored();
-        BrokerLog.Readmitted(_replica.Env.Log, Name.ToString());
-    }
-
-    private void MaintainNow()
-    {
-        if (_replica.Life != ReplicaLife.Running || Log.Damage is not null)
-        {
-            return;
-        }
-
-        _producers.Expire();
-        if (View.Serves)
-        {
-            LogStart.Retain();
-        }
-
-        if (Log.RemoveDeleted())
-        {
-            LogStart.NoteItemStart();
-        }
-
-        _producers.SnapshotIfDue();
-        Table.ViewIfUsed?.SweepIfDue();
-
-        // A memory topic is flushed only for retention, which deletes nothing that is not durable.
-        if (Core.CountsAppended && Log.IsDirty)
-        {
-            _replica.RequestFlush();
         }
     }
 
@@ -490,6 +476,7 @@ internal sealed class PartitionReplica
         LogStart.Stop();
         _proofs.Answer();
         _leadership.Stop();
+        _move.Change.Rest();
         Reads.Waiters.WakeAll();
     }
 }

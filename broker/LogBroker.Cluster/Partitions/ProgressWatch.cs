@@ -17,60 +17,51 @@ internal sealed class ProgressWatch(ReplicaContext replica)
 
     private readonly Dictionary<NodeId, long> _laggingSinceMs = [];
     private volatile IReadOnlyList<ReplicaProgress> _replicas = [];
-    private volatile uint _lagging;
+    private volatile IReadOnlyList<NodeId> _lagging = [];
 
-    /// <summary>How far the replicas are, as of the last look; empty unless this one leads.</summary>
+    /// <summary>How far the voters are, as of the last look; empty unless this one leads.</summary>
     public IReadOnlyList<ReplicaProgress> Replicas => _replicas;
 
-    /// <summary>Bit n is set when the nth voter is not in sync, as of the last look; 0 unless this one leads.</summary>
-    public uint Lagging => _lagging;
+    /// <summary>The voters that are not in sync, as of the last look; empty unless this one leads.</summary>
+    public IReadOnlyList<NodeId> Lagging => _lagging;
 
     /// <summary>The leadership was lost.</summary>
     public void Forget()
     {
         _laggingSinceMs.Clear();
         _replicas = [];
-        _lagging = 0;
+        _lagging = [];
     }
 
     public void Look()
     {
         RaftCore core = replica.Core;
         NodeId self = replica.Env.Node;
-        if (!core.IsLeader || replica.Voters.Count == 1)
+        if (!core.IsInOffice)
         {
-            _replicas = core.IsLeader ? [new ReplicaProgress(self, true, 0, 0, true)] : [];
+            _replicas = [];
+            return;
+        }
+
+        if (core.IsRenewing)
+        {
             return;
         }
 
         long nowMs = replica.Env.RunningMs;
         var progress = new List<ReplicaProgress>(replica.Voters.Count) { new(self, true, 0, 0, core.IsReadmitted) };
-        foreach (Progress peer in core.Peers)
+        foreach (Progress peer in core.Peers.Where(p => p.IsVoter))
         {
             progress.Add(Of(peer, nowMs));
         }
 
         _replicas = progress;
-        uint lagging = LaggingOf(progress);
-        if (lagging != _lagging)
+        NodeId[] lagging = [.. progress.Where(p => !p.IsInSync).Select(p => p.Node)];
+        if (!_lagging.SequenceEqual(lagging))
         {
             _lagging = lagging;
             replica.Env.Peers.NoteView(); // the others hear of it with the next heartbeat
         }
-    }
-
-    private uint LaggingOf(List<ReplicaProgress> progress)
-    {
-        uint lagging = 0;
-        foreach (ReplicaProgress one in progress)
-        {
-            for (int i = 0; !one.IsInSync && i < replica.Voters.Count; i++)
-            {
-                lagging |= replica.Voters[i] == one.Node ? 1U << i : 0;
-            }
-        }
-
-        return lagging;
     }
 
     private ReplicaProgress Of(Progress peer, long nowMs)

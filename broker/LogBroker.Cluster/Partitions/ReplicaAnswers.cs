@@ -116,8 +116,7 @@ internal sealed class ReplicaAnswers(ReplicaContext replica)
     /// True for an error that may be given: one that says that a producer's sequence is wrong is a leader's word only when it still led
     /// after it had judged (R22).
     /// </summary>
-    private bool IsLeadersWord(in PendingAck ack) =>
-        ack.Round == 0 || (replica.Core.IsLeader && replica.Core.ConfirmedRound >= ack.Round);
+    private bool IsLeadersWord(in PendingAck ack) => ack.Round == 0 || replica.Core.ConfirmedRound >= ack.Round;
 
     private BrokerError NotALeadersWord() => PartitionErrors.NotLeader(
         replica.Name, replica.View with { Detail = "its leader could not show that it still leads; nothing was written" });

@@ -237,7 +237,7 @@ internal sealed class ReplicaAppends(
             return replica.NotLeader(replica.View);
         }
 
-        return PartitionErrors.CheckEpoch(replica.Name, entry.LeaderEpoch, replica.Core.Epoch)
+        return PartitionErrors.CheckEpoch(replica.Name, entry.LeaderEpoch, replica.View)
             ?? (nowMs >= entry.DeadlineMs ? PartitionErrors.TimedOut(replica.Name) : null);
     }
 
@@ -330,6 +330,7 @@ internal sealed class ReplicaAppends(
         }
 
         producers.NoteAppended(bytes);
+        replica.AppendedBytes += bytes;
         replica.Core.Appended(end);
         if (!replica.Core.CountsAppended)
         {

@@ -8,14 +8,15 @@ namespace LogBroker.Cluster;
 /// What the parts of one replica share: its log, its consensus, the topic that it belongs to, and what it tells other threads about its
 /// leadership. Each part owns the rest of its state by itself.
 /// Ownership: <see cref="Core"/> and all that changes something here belong to the partition's loop. Any thread may read the topic, the
-/// view, the life and what the log publishes, and use <see cref="Turns"/>.
+/// view, the voters, the life and what the log publishes, and use <see cref="Turns"/>.
 /// </summary>
-internal sealed class ReplicaContext(
-    ReplicaEnvironment env, ReplicaTurns turns, PartitionLog log, RaftCore core, ReplicaIdentity identity, IReadOnlyList<NodeId> voters)
+internal sealed class ReplicaContext(ReplicaEnvironment env, ReplicaTurns turns, PartitionLog log, RaftCore core, ReplicaIdentity identity)
 {
     private ReplicaView _view = ReplicaView.Starting;
     private TopicInfo _topic = null!;
     private volatile ReplicaLife _life;
+    private volatile VoterLists _lists = core.Lists;
+    private volatile IReadOnlyList<NodeId> _voters = Everybody(core.Lists);
 
     public ReplicaEnvironment Env => env;
 
@@ -29,10 +30,19 @@ internal sealed class ReplicaContext(
     /// <summary>Whom this replica speaks for, as of when it was opened.</summary>
     public ReplicaIdentity Identity => identity;
 
-    /// <summary>The voters, the preferred leader first. Immutable.</summary>
-    public IReadOnlyList<NodeId> Voters => voters;
+    /// <summary>Who votes, by the last row of the log (R31).</summary>
+    public VoterLists Lists => _lists;
+
+    /// <summary>Everybody in <see cref="Lists"/>, the preferred leader first. Immutable.</summary>
+    public IReadOnlyList<NodeId> Voters => _voters;
 
     public PartitionId Id => log.Id;
+
+    /// <summary>True for the replica of the metadata partition, whose learners never wait (R43).</summary>
+    public bool IsMetadata => log.Id.Topic == MetadataLog.TopicId;
+
+    /// <summary>Bytes that producers have appended since the replica was opened. The loop's.</summary>
+    public long AppendedBytes { get; set; }
 
     /// <summary>The partition's index in its topic.</summary>
     public required int Index { get; init; }
@@ -96,6 +106,16 @@ internal sealed class ReplicaContext(
         }
     }
 
+    /// <summary>Shows other threads the lists of the core, if a row has changed them.</summary>
+    public void PublishLists()
+    {
+        if (!ReferenceEquals(core.Lists, _lists))
+        {
+            _voters = Everybody(core.Lists);
+            _lists = core.Lists;
+        }
+    }
+
     /// <summary>Has the next flush turn make durable what the log has.</summary>
     public void RequestFlush() => env.Flushes.Request(log);
 
@@ -123,7 +143,7 @@ internal sealed class ReplicaContext(
             return Quarantined();
         }
 
-        return view.Serves ? PartitionErrors.CheckEpoch(Name, asked, view.Epoch) : NotLeader(view);
+        return view.Serves ? PartitionErrors.CheckEpoch(Name, asked, view) : NotLeader(view);
     }
 
     /// <summary>
@@ -133,10 +153,12 @@ internal sealed class ReplicaContext(
     public BrokerError? RefusalOfRead(ReplicaView view, Epoch asked, bool allowsFollower)
     {
         bool mayRead = view.Serves || view.Leader == env.Node || (allowsFollower && Life == ReplicaLife.Running);
-        return !mayRead || log.Damage is not null ? RefusalOfLeader(view, asked) : PartitionErrors.CheckEpoch(Name, asked, view.Epoch);
+        return !mayRead || log.Damage is not null ? RefusalOfLeader(view, asked) : PartitionErrors.CheckEpoch(Name, asked, view);
     }
 
     public BrokerError NotLeader(ReplicaView view) => PartitionErrors.NotLeader(Name, view, env.ClientAddressOf(view.Leader));
 
     public BrokerError Quarantined() => PartitionErrors.Quarantined(Name, log.Damage!);
+
+    private static IReadOnlyList<NodeId> Everybody(VoterLists lists) => lists.IsJoint ? [.. lists.Next.Union(lists.Voters)] : lists.Voters;
 }

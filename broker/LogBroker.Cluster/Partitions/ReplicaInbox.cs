@@ -20,7 +20,6 @@ internal sealed class ReplicaInbox(ReplicaContext replica) : IFlushListener
     private FlushMark? _flushed;
     private int _mailCount;
     private int _tickIsDue;
-    private int _votersHeard;
     private bool _isLeaderHeard;
 
     /// <summary>Takes a message of another replica; a buffer in it is this replica's from here on.</summary>
@@ -56,10 +55,9 @@ internal sealed class ReplicaInbox(ReplicaContext replica) : IFlushListener
     }
 
     /// <summary>An election tick. Ticks that the loop has no time for are left out: a starved loop causes no elections.</summary>
-    public void Tick(bool isLeaderHeard, int votersHeard)
+    public void Tick(bool isLeaderHeard)
     {
         Volatile.Write(ref _isLeaderHeard, isLeaderHeard);
-        Volatile.Write(ref _votersHeard, votersHeard);
         Volatile.Write(ref _tickIsDue, 1);
         replica.Turns.Schedule();
     }
@@ -73,7 +71,8 @@ internal sealed class ReplicaInbox(ReplicaContext replica) : IFlushListener
     /// <summary>The link to a peer is new: what was on its way there, or from it, may be lost.</summary>
     public void LinkUp(NodeId peer)
     {
-        if (!replica.Voters.Contains(peer))
+        NodeId leader = replica.View.Leader; // it may be outside the lists that are known here, and it may have learners
+        if (!replica.Voters.Contains(peer) && leader != peer && leader != replica.Env.Node)
         {
             return;
         }
@@ -112,9 +111,17 @@ internal sealed class ReplicaInbox(ReplicaContext replica) : IFlushListener
     }
 
     /// <summary>The newest tick since the last call, or null.</summary>
-    public RaftTick? TakeTick() => Interlocked.Exchange(ref _tickIsDue, 0) != 0
-        ? new RaftTick(Volatile.Read(ref _isLeaderHeard), Volatile.Read(ref _votersHeard))
-        : null;
+    public RaftTick? TakeTick()
+    {
+        if (Interlocked.Exchange(ref _tickIsDue, 0) == 0)
+        {
+            return null;
+        }
+
+        VoterLists lists = replica.Core.Lists;
+        PeerRouter peers = replica.Env.Peers;
+        return new RaftTick(Volatile.Read(ref _isLeaderHeard), peers.CountHeard(lists.Voters), peers.CountHeard(lists.Next));
+    }
 }
 
 /// <summary>A message of another replica.</summary>

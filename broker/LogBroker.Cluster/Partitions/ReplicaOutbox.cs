@@ -7,9 +7,9 @@ namespace LogBroker.Cluster;
 /// <summary>
 /// What one replica sends to the others: the messages of the core, and as leader the items that each follower waits for. A follower that
 /// is far behind catches up: its items are read on threads that may wait for the disk, one read of a partition at a time, and they give
-/// way to those at the tail. Owned by the partition's loop.
+/// way to those at the tail. Learners get what <see cref="LearnerCopies"/> allows. Owned by the partition's loop.
 /// </summary>
-internal sealed class ReplicaOutbox(ReplicaContext replica, SentProducers producers)
+internal sealed class ReplicaOutbox(ReplicaContext replica, SentProducers producers, LearnerCopies copies)
 {
     /// <summary>A follower further behind than this catches up.</summary>
     private const long CatchUpRecords = 50_000;
@@ -34,6 +34,7 @@ internal sealed class ReplicaOutbox(ReplicaContext replica, SentProducers produc
     /// <summary>As leader, answers each follower that waits and can be answered.</summary>
     public void ServeFollowers()
     {
+        copies.IsThrottled = false;
         if (!replica.Core.IsLeader || replica.Life == ReplicaLife.Stopped)
         {
             return;
@@ -60,7 +61,7 @@ internal sealed class ReplicaOutbox(ReplicaContext replica, SentProducers produc
         _isColdReading = false;
         NodeId to = asked.To;
         bool leadsStill = replica.Core.IsLeader && replica.Core.Epoch == asked.Epoch && replica.Life != ReplicaLife.Stopped;
-        Progress? peer = leadsStill ? replica.Core.Peers.FirstOrDefault(p => p.Voter == to) : null;
+        Progress? peer = leadsStill ? replica.Core.FindPeer(to) : null;
         if (peer is { WantsItems: true } && peer.Position == asked.Position)
         {
             SendItems(peer, read);
@@ -80,6 +81,12 @@ internal sealed class ReplicaOutbox(ReplicaContext replica, SentProducers produc
             return;
         }
 
+        int bytesMax = copies.BytesAllowed(peer, replica.Env.Settings.Cluster!.FetchBytesMax);
+        if (bytesMax == 0)
+        {
+            return;
+        }
+
         bool isCatchUp = replica.Core.End - peer.Position.Offset > CatchUpRecords;
         if (!replica.Env.Peers.HasRoom(peer.Voter, isCatchUp))
         {
@@ -87,7 +94,6 @@ internal sealed class ReplicaOutbox(ReplicaContext replica, SentProducers produc
             return;
         }
 
-        int bytesMax = replica.Env.Settings.Cluster!.FetchBytesMax;
         if (isCatchUp && replica.Env.Cold is { } cold)
         {
             ReadCold(cold, peer, bytesMax);
@@ -147,6 +153,7 @@ internal sealed class ReplicaOutbox(ReplicaContext replica, SentProducers produc
             return;
         }
 
+        copies.NoteSent(peer, read.Value.Length);
         Answer(peer, read.Value);
     }
 

@@ -8,6 +8,42 @@ namespace LogBroker.Cluster;
 /// <summary>Begins the consensus of a replica from what its disk holds: the recovered log, and the state store (R20).</summary>
 internal static class ReplicaRecovery
 {
+    /// <summary>
+    /// R40: the only voter of a partition that lost its state store has nobody to give it a vote, so it takes it, durably. A log that was
+    /// being copied may end at a row of a time when its node was alone: so the metadata must know of no later outcome.
+    /// </summary>
+    public static ReplicaIdentity IdentityOf(
+        ReplicaEnvironment env, PartitionLog log, ReplicaIdentity identity, IReadOnlyList<NodeId> voters, TopicInfo topic)
+    {
+        VoterLists lists = log.Epochs.LastLists ?? VoterLists.Of(voters);
+        if (identity.IsReadmitted || log.Epochs.Last == Epoch.None || !lists.IsOnly(env.Node))
+        {
+            return identity;
+        }
+
+        IStateStore state = env.Logs.State;
+        bool isStateLost = HardStateStore.Load(state, log.Id) is null && state.Get(StateKey.Of(log.Id, StateKind.ReplicaIdentity)) is null;
+        if (!isStateLost || (topic.Id != MetadataLog.TopicId && topic.OutcomeOf(log.Id.Index).Change > lists.Change))
+        {
+            return identity;
+        }
+
+        identity = identity with { IsReadmitted = true };
+        var batch = new StateBatch();
+        ReplicaIdentityStore.Put(batch, log.Id, identity);
+        try
+        {
+            state.Write(batch, sync: true);
+        }
+        catch (DiskException e)
+        {
+            env.Logs.Fatal.Fail("vote of the only voter of a partition", e);
+            throw;
+        }
+
+        return identity;
+    }
+
     public static RaftCore Start(
         ReplicaEnvironment env, PartitionLog log, ReplicaIdentity identity, IReadOnlyList<NodeId> voters, TopicInfo topic)
     {
@@ -41,11 +77,12 @@ internal static class ReplicaRecovery
 
     private static RaftConfig ConfigOf(ReplicaEnvironment env, PartitionId id, ReplicaIdentity identity, IReadOnlyList<NodeId> voters)
     {
-        var config = new RaftConfig(env.Node, identity.Directory, voters, identity.IsReadmitted);
+        var config = new RaftConfig(env.Node, identity.Directory, voters, identity.IsReadmitted) { MadeFor = identity.MadeFor };
         return env.Settings.Cluster is not { } cluster ? config : config with
         {
             ElectionTicksMin = cluster.ElectionTicksMin,
             ElectionTicksMax = cluster.ElectionTicksMax,
+            RaiseTicks = 60_000 / cluster.TickMs,
             Seed = LedDigest.Of([new LedPartition(id, new Epoch(env.Node.Value))]) ^ cluster.Seed,
         };
     }

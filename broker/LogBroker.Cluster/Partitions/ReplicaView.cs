@@ -10,4 +10,9 @@ namespace LogBroker.Cluster;
 internal sealed record ReplicaView(NodeId Leader, Epoch Epoch, bool Serves, string Detail)
 {
     public static ReplicaView Starting { get; } = new(NodeId.None, Epoch.None, false, "the partition is starting");
+
+    /// <summary>
+    /// While it serves: the epoch in which it began to. A leader that renews its epoch serves on (R33), and has not cut its log since.
+    /// </summary>
+    public Epoch ServesSince { get; init; }
 }

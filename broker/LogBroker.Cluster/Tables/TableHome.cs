@@ -54,6 +54,22 @@ internal sealed class TableHome(Func<ITableStore> open, IBrokerThreads threads) 
         }
     }
 
+    /// <summary>Frees the room of a replica that was deleted. What stays is never taken for the view of one that is made anew.</summary>
+    public void Forget(PartitionId partition)
+    {
+        try
+        {
+            if (Volatile.Read(ref _store) is { } store)
+            {
+                Drop(store, partition);
+            }
+        }
+        catch (DiskException)
+        {
+            // It costs room only, until its topic goes.
+        }
+    }
+
     /// <summary>Closes the store; whoever still uses it meets <see cref="ObjectDisposedException"/>.</summary>
     public void Dispose()
     {

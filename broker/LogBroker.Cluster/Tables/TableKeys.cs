@@ -12,6 +12,7 @@ internal static class TableKeys
     private const int PartitionBytes = 1 + 16 + 4;
     private const int EntryHeadBytes = 8 + 8;
     private const int MarkBytes = 1 + 4 + 8 + 8 + 8 + 8;
+    private const int ReplicaBytes = 16; // behind the mark, where it names a replica
     private const byte MarkVersion = 2;
 
     /// <summary>The prefix of all marks.</summary>
@@ -47,20 +48,21 @@ internal static class TableKeys
 
     public static byte[] MarkValue(in TableMark mark)
     {
-        var bytes = new byte[MarkBytes];
+        var bytes = new byte[MarkBytes + (mark.Replica == default ? 0 : ReplicaBytes)];
         bytes[0] = MarkVersion;
         BinaryPrimitives.WriteInt32BigEndian(bytes.AsSpan(1), mark.Applied.Epoch.Value);
         BinaryPrimitives.WriteInt64BigEndian(bytes.AsSpan(5), mark.Applied.Offset.Value);
         BinaryPrimitives.WriteInt64BigEndian(bytes.AsSpan(13), mark.Entries);
         BinaryPrimitives.WriteInt64BigEndian(bytes.AsSpan(21), mark.WrittenAtMs);
         BinaryPrimitives.WriteInt64BigEndian(bytes.AsSpan(29), mark.ClearedBelowMs);
+        _ = mark.Replica.Value.TryWriteBytes(bytes.AsSpan(MarkBytes), bigEndian: true, out _); // there is no room for none
         return bytes;
     }
 
     /// <summary>The mark in a value; null for one of another version, whose view is made anew.</summary>
     public static TableMark? MarkOf(byte[]? value)
     {
-        if (value is not { Length: MarkBytes } || value[0] != MarkVersion)
+        if (value is not { Length: MarkBytes or MarkBytes + ReplicaBytes } || value[0] != MarkVersion)
         {
             return null;
         }
@@ -72,7 +74,8 @@ internal static class TableKeys
             applied,
             BinaryPrimitives.ReadInt64BigEndian(value.AsSpan(13)),
             BinaryPrimitives.ReadInt64BigEndian(value.AsSpan(21)),
-            BinaryPrimitives.ReadInt64BigEndian(value.AsSpan(29)));
+            BinaryPrimitives.ReadInt64BigEndian(value.AsSpan(29)),
+            value.Length == MarkBytes ? default : new DirectoryId(new Guid(value.AsSpan(MarkBytes), bigEndian: true)));
     }
 
     private static byte[] Of(byte kind, PartitionId partition, ReadOnlySpan<byte> key)
@@ -91,4 +94,9 @@ internal static class TableKeys
 /// <param name="Entries">Keys in it, those included that are gone and not swept out yet.</param>
 /// <param name="WrittenAtMs">When it was there, by the broker's clock.</param>
 /// <param name="ClearedBelowMs">No record of this time or later was swept out for its age; the smallest number when none was.</param>
-internal readonly record struct TableMark(LogPosition Applied, long Entries, long WrittenAtMs, long ClearedBelowMs);
+/// <param name="Replica">
+/// The directory id of a replica that was made for a move, else none. Its node may have had the partition before, and the log that it
+/// copied may lack tombstones that the view of that time has not seen.
+/// </param>
+internal readonly record struct TableMark(
+    LogPosition Applied, long Entries, long WrittenAtMs, long ClearedBelowMs, DirectoryId Replica = default);

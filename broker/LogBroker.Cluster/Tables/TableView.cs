@@ -252,7 +252,7 @@ internal sealed partial class TableView(
         _tombstonesDropped = replica.Log.TombstonesDroppedUpTo;
         LogBounds bounds = replica.Log.Bounds;
         TableMark? stored = _mustBeginAnew ? null : TableKeys.MarkOf(store.Get(TableKeys.Mark(replica.Id)));
-        if (stored is { } mark && IsOf(mark.Applied, bounds) && HasMissedNoDeletion(mark, bounds)
+        if (stored is { } mark && mark.Replica == MarkedReplica && IsOf(mark.Applied, bounds) && HasMissedNoDeletion(mark, bounds)
             && !HasClearedWhatIsShown(ttlMs, mark.ClearedBelowMs))
         {
             _epoch = mark.Applied.Epoch;
@@ -279,6 +279,9 @@ internal sealed partial class TableView(
 
         _isLoaded = true;
     }
+
+    private DirectoryId MarkedReplica =>
+        replica.Identity is { MadeFor: not VoterLists.NoChange } made && made.Directory != env.Disk ? made.Directory : default;
 
     private bool IsOf(LogPosition applied, LogBounds bounds)
     {
@@ -403,7 +406,9 @@ internal sealed partial class TableView(
     }
 
     private void PutMark(StateBatch changes, LogPosition applied, long entries, long clearedBelowMs) =>
-        changes.Put(TableKeys.Mark(replica.Id), TableKeys.MarkValue(new TableMark(applied, entries, env.WallClockMs, clearedBelowMs)));
+        changes.Put(
+            TableKeys.Mark(replica.Id),
+            TableKeys.MarkValue(new TableMark(applied, entries, env.WallClockMs, clearedBelowMs, MarkedReplica)));
 
     /// <summary>Answers who waited for what the view has now.</summary>
     private void NoteReached()

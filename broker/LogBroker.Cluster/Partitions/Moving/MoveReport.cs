@@ -1,0 +1,117 @@
+using System.Globalization;
+using LogBroker.Protocol;
+
+namespace LogBroker.Cluster;
+
+/// <summary>What a move does, or waits for.</summary>
+internal enum MoveCause
+{
+    /// <summary>The leader's row is not committed, or its voters are not heard.</summary>
+    NoMajority,
+    LearnerUnheard,
+    LearnerMissing,
+    LearnerStalled,
+    NoTurn,
+    Copying,
+
+    /// <summary>A learner has the log, but not yet its vote, the newest wish or the last records.</summary>
+    LearnerNotReady,
+
+    /// <summary>The wanted nodes have no majority without a voter that stays.</summary>
+    StayerUnfit,
+    HandingOver,
+    Changing,
+    Telling,
+}
+
+/// <summary>
+/// How far the move of a partition is, for people. The partition's loop shows it at once when the cause changes, and else at intervals;
+/// any thread reads it.
+/// </summary>
+internal sealed class MoveReport(ReplicaContext replica, LearnerCopies copies)
+{
+    private const int ShowMs = 250;
+
+    private volatile Shown? _shown;
+    private (MoveCause Cause, NodeId Node, long Change) _about;
+    private long _shownMs;
+
+    private sealed record Shown(MoveProgress Progress, long SinceMs);
+
+    /// <summary>Null while nothing moves. Any thread.</summary>
+    public MoveProgress? Progress => _shown is { } shown ? shown.Progress with { StateMs = replica.Env.RunningMs - shown.SinceMs } : null;
+
+    /// <summary>True while there is a move to show. Any thread.</summary>
+    public bool IsShown => _shown is not null;
+
+    public void Clear() => _shown = null;
+
+    /// <summary>Shows a cause, and the node that it is about, if any.</summary>
+    public void Show(MoveCause cause, NodeId node, VoterWish wish, long nowMs)
+    {
+        Shown? before = _shown;
+        if (before is not null && _about == (cause, node, wish.Change) && nowMs - _shownMs < ShowMs)
+        {
+            return;
+        }
+
+        MoveState state = cause switch
+        {
+            MoveCause.Copying => MoveState.Copying,
+            MoveCause.HandingOver or MoveCause.Changing or MoveCause.Telling => MoveState.Changing,
+            _ => MoveState.Waiting,
+        };
+        long bytesLeft = state == MoveState.Changing ? 0 : copies.BytesLeft;
+        long rate = state == MoveState.Copying ? copies.SentBytesPerSecond : 0;
+        long gain = ThrottleTooLow() is null ? rate - copies.WrittenBytesPerSecond : 0;
+        long timeLeftMs = state == MoveState.Changing ? 0 : gain > 0 ? (long)(bytesLeft * 1000.0 / gain) : -1;
+        bool isSame = before?.Progress.State == state && _about.Change == wish.Change;
+        var progress = new MoveProgress(state, ReasonOf(cause, node, wish), 0, bytesLeft, rate, timeLeftMs);
+        _shown = new Shown(progress, isSame ? before!.SinceMs : nowMs);
+        (_about, _shownMs) = ((cause, node, wish.Change), nowMs);
+    }
+
+    private string ReasonOf(MoveCause cause, NodeId node, VoterWish wish) => cause switch
+    {
+        MoveCause.NoMajority => $"the leader has no majority of the voters {Listed(replica.Voters)} yet",
+        MoveCause.LearnerUnheard => $"node {node} is not heard; start it, or cancel the move",
+        MoveCause.LearnerMissing => $"node {node} has not begun to copy",
+        MoveCause.LearnerStalled => $"node {node} takes no more records; its disk may be full",
+        MoveCause.NoTurn => $"node {replica.Env.Node} copies {CopyTurns.CopiesMax} other partitions first",
+        MoveCause.Copying => ThrottleTooLow() ?? $"the log is being copied to {Learners(wish)}{Throttled()}",
+        MoveCause.LearnerNotReady => $"node {node} has the log, and is about to get its vote and the last records",
+        MoveCause.StayerUnfit => $"the nodes {Listed(wish.Nodes)} have no majority without node {node}, which is "
+            + (replica.Env.Peers.IsHeard(node) ? "not in sync" : "not heard"),
+        MoveCause.HandingOver => $"the leadership goes to node {node}",
+        MoveCause.Changing => $"the voters are being changed to {Listed(wish.Nodes)}",
+        _ => $"the voters are {Listed(wish.Nodes)}; the controller is being told",
+    };
+
+    /// <summary>Null, or the sentence with both numbers. All partitions that this node copies share the throttle.</summary>
+    private string? ThrottleTooLow()
+    {
+        long throttle = replica.IsMetadata ? 0 : replica.Env.MoveBytesPerSecond();
+        long written = throttle > 0 && copies.WrittenBytesPerSecond > 0 ? replica.Env.Learners.Turns.WrittenBytesPerSecond : 0;
+        return written < throttle || written == 0 ? null
+            : $"the throttle of {Rate(throttle)} is below the {Rate(written)} of new records that node {replica.Env.Node} has to copy, "
+                + "so the copy never ends; raise it with: logbroker cluster throttle RATE";
+    }
+
+    private string Throttled() =>
+        !replica.IsMetadata && replica.Env.MoveBytesPerSecond() is > 0 and var rate ? $", within the throttle of {Rate(rate)}" : "";
+
+    private string Learners(VoterWish wish)
+    {
+        NodeId[] learners = [.. wish.Nodes.Except(replica.Voters)];
+        return learners.Length == 1 ? $"node {learners[0]}" : $"the nodes {Listed(learners)}";
+    }
+
+    private static string Listed(IReadOnlyList<NodeId> nodes) => string.Join(", ", nodes);
+
+    private static string Rate(long bytesPerSecond) => bytesPerSecond switch
+    {
+        >= 1 << 20 => string.Create(CultureInfo.InvariantCulture, $"{bytesPerSecond / 1048576.0:0.#} MiB/s"),
+        >= 1 << 10 => string.Create(CultureInfo.InvariantCulture, $"{bytesPerSecond / 1024.0:0.#} KiB/s"),
+        _ => string.Create(CultureInfo.InvariantCulture, $"{bytesPerSecond} B/s"),
+    };
+}

@@ -1,0 +1,47 @@
+using LogBroker.Storage;
+
+namespace LogBroker.Cluster;
+
+/// <summary>What a replica does at intervals: retention, expiry, snapshots and hints. Owned by the partition's loop.</summary>
+internal sealed class ReplicaUpkeep(ReplicaContext replica, ReplicaProducers producers, ReplicaLogStart logStart, ReplicaTable table)
+{
+    /// <summary>Looks at retention, expiry and snapshots.</summary>
+    public void Maintain()
+    {
+        if (replica.Life != ReplicaLife.Running || replica.Log.Damage is not null)
+        {
+            return;
+        }
+
+        producers.Expire();
+        if (replica.View.Serves)
+        {
+            logStart.Retain();
+        }
+
+        if (replica.Log.RemoveDeleted())
+        {
+            logStart.NoteItemStart();
+        }
+
+        producers.SnapshotIfDue();
+        table.ViewIfUsed?.SweepIfDue();
+
+        // A memory topic is flushed only for retention, which deletes nothing that is not durable.
+        if (replica.Core.CountsAppended && replica.Log.IsDirty)
+        {
+            replica.RequestFlush();
+        }
+    }
+
+    /// <summary>Stores the high watermark, a hint for the next start.</summary>
+    public void StoreHighWatermark()
+    {
+        if (replica.Life != ReplicaLife.Stopped)
+        {
+            var batch = new StateBatch();
+            HardStateStore.PutHighWatermark(batch, replica.Id, replica.Core.HighWatermark);
+            replica.WriteState(batch, sync: false);
+        }
+    }
+}
