@@ -342,7 +342,7 @@ public sealed class OldCopyTests
 
     private static IEnumerable<SimReplica> Replicas(Script script) =>
         from partition in script.Cluster.Checks.Partitions
-        from node in script.Cluster.Voters
+        from node in script.Cluster.Founders
         let replica = script.Cluster.Checks.Find(node, partition.Id)
         where replica is not null
         select replica;
@@ -357,6 +357,6 @@ public sealed class OldCopyTests
     private static int Leader(Script script)
     {
         PartitionId id = script.Cluster.Checks.Find(Partition)!.Id;
-        return script.Cluster.Voters.First(n => script.Cluster.Checks.Find(n, id)!.Serves).Value;
+        return script.Cluster.Founders.First(n => script.Cluster.Checks.Find(n, id)!.Serves).Value;
     }
 }

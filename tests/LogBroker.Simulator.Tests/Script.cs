@@ -15,22 +15,27 @@ internal sealed class Script
     private readonly ClientLink _link;
     private int _batches;
 
-    private Script(int nodes, ulong seed)
+    private Script(int nodes, ulong seed, int spares = 0)
     {
-        Cluster = new SimCluster(seed, nodes);
+        Cluster = new SimCluster(seed, nodes, Tracing, spares: spares);
         var quiet = new Swarm { Nodes = nodes, FaultySeconds = 0, Network = new SimNetworkFaults(), ValueBytesMax = 100 };
         _clients = new Clients(Cluster, quiet, Cluster.Random.Fork());
         _clients.Heal();
-        _link = new ClientLink(nodes);
+        _link = new ClientLink(nodes + spares);
     }
 
     public SimCluster Cluster { get; }
 
-    /// <summary>All nodes run.</summary>
-    public static Script Start(int nodes, ulong seed = 1)
+    /// <summary>With LOGBROKER_SIMULATOR_TRACE=1 a story prints every step.</summary>
+    private static Action<string>? Tracing =>
+        Environment.GetEnvironmentVariable("LOGBROKER_SIMULATOR_TRACE") == "1" ? Console.WriteLine : null;
+
+    /// <summary>All nodes run, but the spares; where node 1 is alone, without the settings of a cluster.</summary>
+    public static Script Start(int nodes, ulong seed = 1, int spares = 0, bool isAlone = false)
     {
-        var script = new Script(nodes, seed);
-        foreach (SimNode node in script.Cluster.Nodes)
+        var script = new Script(nodes, seed, spares);
+        script.Cluster.IsAlone |= isAlone;
+        foreach (SimNode node in script.Cluster.InService)
         {
             node.Start();
         }
@@ -63,17 +68,18 @@ internal sealed class Script
     public void RunUntil(Func<bool> holds) => Assert.True(Cluster.RunUntil(holds, AnswerTicksMax), Cluster.Checks.WhyNotConverged());
 
     public void Converge() => RunUntil(
-        () => Cluster.Nodes.All(n => n.State == SimNodeState.Up) && Cluster.Checks.WhyNotConverged() is null);
+        () => Cluster.InService.All(n => n.State == SimNodeState.Up) && Cluster.Checks.WhyNotConverged() is null);
 
     /// <summary>Asks one node after the other until one does it.</summary>
     public T Ask<T>(Func<Broker, ValueTask<Result<T>>> ask)
     {
+        var refusals = new HashSet<string>();
         for (int turn = 0; turn < 200; turn++)
         {
             bool isAnswered = false;
             bool isDone = false;
             Result<T> result = default;
-            _clients.Ask(_link, new NodeId(1 + (turn % Cluster.Nodes.Count)), ask, (end, answer) =>
+            _clients.Ask(_link, InTurn(turn), ask, (end, answer) =>
             {
                 isDone = end == CallEnd.Answered && answer.IsOk;
                 result = answer;
@@ -85,10 +91,11 @@ internal sealed class Script
                 return result.Value;
             }
 
+            refusals.Add(result.Error?.Message ?? "no answer");
             Run(50);
         }
 
-        throw new InvalidOperationException("no node did it");
+        throw new InvalidOperationException($"no node did it: {string.Join("; ", refusals)}");
     }
 
     /// <summary>Asks one node once; null when it does not answer.</summary>
@@ -130,7 +137,7 @@ internal sealed class Script
         {
             ProduceOutcome? outcome = null;
             bool isAnswered = false;
-            _clients.Produce(_link, new NodeId(1 + (turn % Cluster.Nodes.Count)), partition, batch, (end, answer) =>
+            _clients.Produce(_link, InTurn(turn), partition, batch, (end, answer) =>
             {
                 outcome = end == CallEnd.Answered ? answer : null;
                 isAnswered = true;
@@ -147,4 +154,14 @@ internal sealed class Script
 
         throw new InvalidOperationException("the batch was never acknowledged");
     }
+
+    /// <summary>An idempotent producer that writes to a partition from now on, whatever happens.</summary>
+    public IdempotentProducer KeepWriting(TopicPartition partition)
+    {
+        var producer = new IdempotentProducer(_clients, partition, (records, identity, sequence) => Batch(records, identity, sequence));
+        producer.Begin();
+        return producer;
+    }
+
+    private NodeId InTurn(int turn) => Cluster.InService[turn % Cluster.InService.Count].Id;
 }

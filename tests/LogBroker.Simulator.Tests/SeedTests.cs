@@ -2,7 +2,7 @@ using LogBroker.TestKit;
 
 namespace LogBroker.Simulator.Tests;
 
-/// <summary>Eighty seeds in every run of the tests; the command runs thousands, as <c>.ci/run</c> does.</summary>
+/// <summary>Eighty-five seeds in every run of the tests; the command runs thousands, as <c>.ci/run</c> does.</summary>
 public sealed class SeedTests
 {
     private static readonly int SeedsPerCase = TestEffort.Seeds(10);
@@ -59,6 +59,19 @@ public sealed class SeedTests
         Assert.InRange(RunAll(1, Swarm.OfMemory).Sum(r => r.Lost), 4 * SeedsPerCase, int.MaxValue);
     }
 
+    /// <summary>Nodes come and go and partitions move, under all other faults: nothing is lost, and every change ends.</summary>
+    [Fact]
+    public void NothingIsBrokenWhereVotersChange()
+    {
+        SimulationResult[] results = RunAll(1, MembershipMix.Of, SeedsPerCase / 2);
+        MoveCounts done = results.Aggregate(default(MoveCounts), (sum, result) => sum.Plus(result.Moves));
+        Assert.InRange(done.Finished, 2 * results.Length, long.MaxValue);
+        Assert.InRange(done.Deleted, results.Length, long.MaxValue);
+        Assert.InRange(done.Added, results.Length, long.MaxValue);
+        Assert.InRange(done.Removed, results.Length / 2, long.MaxValue);
+        Assert.Equal(results[0].TraceHash, Simulation.Run(1, MembershipMix.Of(1), keptLines: 5).TraceHash);
+    }
+
     [Theory]
     [InlineData(2UL, 3)]
     [InlineData(7UL, 3)]
@@ -107,9 +120,9 @@ public sealed class SeedTests
         Assert.Equal([1, 3, 5], swarms.Select(s => s.Nodes).Distinct().Order());
     }
 
-    private static SimulationResult[] RunAll(ulong first, Func<ulong, Swarm> mixture)
+    private static SimulationResult[] RunAll(ulong first, Func<ulong, Swarm> mixture, int? seeds = null)
     {
-        var results = new SimulationResult[SeedsPerCase];
+        var results = new SimulationResult[seeds ?? SeedsPerCase];
         for (int i = 0; i < results.Length; i++)
         {
             ulong seed = first + (ulong)i;

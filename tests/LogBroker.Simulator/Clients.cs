@@ -88,7 +88,7 @@ internal sealed class Clients(SimCluster cluster, Swarm swarm, SimRandom random)
         return isTold ? new NodeId(int.Parse(error!.Metadata["leaderNodeId"])) : Any();
     }
 
-    public NodeId Any() => cluster.Nodes[random.Next(cluster.Nodes.Count)].Id;
+    public NodeId Any() => random.Pick(cluster.InService).Id;
 
     private void Send<T>(Call<T> call, ClientLink link, NodeId to, Action<SimNode> request)
     {

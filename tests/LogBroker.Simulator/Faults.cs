@@ -14,19 +14,27 @@ internal sealed class Faults(SimCluster cluster, Swarm swarm, SimRandom random)
     private const double BeatSeconds = 0.05;
     private const double CopiesPerSecond = 0.4;
 
-    private readonly NodeId _victim = cluster.Nodes[random.Next(cluster.Nodes.Count)].Id;
-    private SimDiskCopy? _copy;
+    private (SimDiskCopy Disks, int Joinings)? _copy;
+    private SimNode? _asleep;
     private bool _isOver;
+
+    /// <summary>The one node that may lose data at rest.</summary>
+    public SimNode Victim { get; } = random.Pick(cluster.Nodes);
 
     /// <summary>Faults that happened, by kind.</summary>
     public SortedDictionary<string, int> Counts { get; } = new(StringComparer.Ordinal);
 
-    public void Begin() => cluster.Scheduler.After(BeatTicks, Beat);
+    public void Begin()
+    {
+        cluster.Scheduler.After(BeatTicks, Beat);
+        cluster.Checks.StepOfChange = swarm.Membership is { AimedFaults: > 0 } ? Aim : null;
+    }
 
     /// <summary>All is well from now on: the network heals, disks are fast and roomy, everybody runs.</summary>
     public void Heal()
     {
         _isOver = true;
+        _asleep = null;
         cluster.Trace.Note("heal", 0);
         cluster.Network.Faults = new SimNetworkFaults();
         cluster.Network.Heal();
@@ -56,7 +64,7 @@ internal sealed class Faults(SimCluster cluster, Swarm swarm, SimRandom random)
         long after = SimScheduler.Ms(random.Between(5, (long)(swarm.DownSecondsMax * 1_000)));
         cluster.Scheduler.After(after, () =>
         {
-            if (node.State == SimNodeState.Down && node.Id == _victim && !_isOver)
+            if (node.State == SimNodeState.Down && node == Victim && node.IsInService && !_isOver)
             {
                 DamageAtRest(node);
             }
@@ -65,9 +73,9 @@ internal sealed class Faults(SimCluster cluster, Swarm swarm, SimRandom random)
         });
     }
 
-    private static void StartIfDown(SimNode node)
+    private void StartIfDown(SimNode node)
     {
-        if (node.State == SimNodeState.Down)
+        if (node.State == SimNodeState.Down && node.IsInService && node != _asleep)
         {
             node.Start();
         }
@@ -89,7 +97,7 @@ internal sealed class Faults(SimCluster cluster, Swarm swarm, SimRandom random)
 
         cluster.Scheduler.After(BeatTicks, Beat);
         Try(swarm.CrashesPerSecond, Crash);
-        Try(swarm.Restores > 0 ? CopiesPerSecond : 0, () => Count("copy", cluster.Node(_victim), n => _copy = n.Copy()));
+        Try(swarm.Restores > 0 ? CopiesPerSecond : 0, () => Count("copy", Victim, n => _copy = (n.Copy(), n.Joinings)));
         Try(swarm.StopsPerSecond, () => Count("stop", Any(), n => n.Stop()));
         Try(swarm.PausesPerSecond, () => Count("pause", Any(), Pause));
         Try(swarm.PartitionsPerSecond, Partition);
@@ -100,6 +108,48 @@ internal sealed class Faults(SimCluster cluster, Swarm swarm, SimRandom random)
         Try(swarm.SlowDisksPerSecond, () => Count("slow disk", Any(), SlowDown));
         Try(swarm.FailedSyncsPerSecond, () => Count("failed sync", Any(), FailSync));
         Try(swarm.FullDisksPerSecond, () => Count("full disk", Any(), FillDisk));
+        Try(_asleep is null ? swarm.Membership?.SleepsPerSecond ?? 0 : 0, () => Count("sleep", Any(), Sleep));
+    }
+
+    /// <summary>A node has taken a step of a change of voters: it, or another one, may crash or be cut off before the next.</summary>
+    private void Aim(SimNode stepping)
+    {
+        if (_isOver || !random.Chance(swarm.Membership!.AimedFaults))
+        {
+            return;
+        }
+
+        SimNode node = random.Next(4) == 0 ? Any() : stepping;
+        cluster.Scheduler.After(SimScheduler.Ms(random.Next(2) * random.UpTo(20)), () => Count("aimed", node, Hit));
+    }
+
+    private void Hit(SimNode node)
+    {
+        switch (_isOver ? -1 : random.Next(3))
+        {
+            case 0:
+                node.Kill(random.Pick(swarm.Losses));
+                break;
+            case 1:
+                node.KillInOperation((int)random.Between(1, 8), random.Pick(swarm.Losses));
+                break;
+            case 2:
+                Isolate(node.Id, isCut: true);
+                cluster.Scheduler.After(Seconds(swarm.PartitionSecondsMax), () => Isolate(node.Id, isCut: false));
+                break;
+        }
+    }
+
+    /// <summary>A node stays down while much changes.</summary>
+    private void Sleep(SimNode node)
+    {
+        _asleep = node;
+        node.Kill(random.Pick(swarm.Losses));
+        cluster.Scheduler.After(SimScheduler.Ms(random.Between(3_000, 10_000)), () =>
+        {
+            _asleep = null;
+            StartIfDown(node);
+        });
     }
 
     private void Try(double perSecond, Action fault)
@@ -117,7 +167,7 @@ internal sealed class Faults(SimCluster cluster, Swarm swarm, SimRandom random)
         fault(node);
     }
 
-    private SimNode Any() => cluster.Nodes[random.Next(cluster.Nodes.Count)];
+    private SimNode Any() => random.Pick(cluster.InService);
 
     private NodeId Other(NodeId node) => new((((node.Value - 1) + 1 + random.Next(cluster.Nodes.Count - 1)) % cluster.Nodes.Count) + 1);
 
@@ -136,7 +186,7 @@ internal sealed class Faults(SimCluster cluster, Swarm swarm, SimRandom random)
         }
 
         int operations = random.Chance(swarm.CrashesInOperations) ? (int)random.Between(1, 20) : 0;
-        Count("crash", random.Chance(swarm.CrashesOfVictim) ? cluster.Node(_victim) : Any(), n =>
+        Count("crash", random.Chance(swarm.CrashesOfVictim) ? Victim : Any(), n =>
         {
             if (operations > 0)
             {
@@ -314,18 +364,19 @@ internal sealed class Faults(SimCluster cluster, Swarm swarm, SimRandom random)
 
     /// <summary>
     /// The node comes back with a copy of its disk from an earlier moment, taken so long before its end that others know: one of them is
-    /// enough where files were copied, for then all are waited for, and all of them where the whole file system went back.
+    /// enough where files were copied, for then all are waited for, and all of them where the whole file system went back. Where
+    /// nodes change it takes all too, for the copy may not know the one who knows.
     /// </summary>
     private void Restore(SimNode node)
     {
-        if (_copy is not { } copy)
+        if (_copy is not ({ } copy, int joinings) || joinings != node.Joinings)
         {
             return;
         }
 
-        int knowing = cluster.Nodes.Count(n => n != node && copy.IsKnownToBeOld(n));
+        int knowing = cluster.InService.Count(n => n != node && copy.IsKnownToBeOld(n));
         bool isSnapshot = random.Next(2) == 0;
-        if (knowing >= (isSnapshot ? cluster.Nodes.Count - 1 : 1))
+        if (knowing >= (isSnapshot || swarm.Membership is not null ? cluster.InService.Count - 1 : 1))
         {
             Count(isSnapshot ? "old snapshot" : "old copy", node, n => n.Restore(copy, isSnapshot));
         }

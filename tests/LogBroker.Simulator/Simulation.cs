@@ -17,6 +17,7 @@ namespace LogBroker.Simulator;
 /// <param name="Compactions">How often replicas put compacted segments in place.</param>
 /// <param name="Lost">Committed batches that went with the power, of topics whose durability is memory.</param>
 /// <param name="Clients">What groups, readers of tables and conditional appends did.</param>
+/// <param name="Moves">What was done to nodes and replicas.</param>
 /// <param name="LastLines">The newest lines of the trace, when they were kept.</param>
 internal sealed record SimulationResult(
     ulong Seed,
@@ -31,6 +32,7 @@ internal sealed record SimulationResult(
     int Compactions,
     int Lost,
     ClientCounts Clients,
+    MoveCounts Moves,
     IReadOnlyList<string> LastLines);
 
 /// <summary>
@@ -50,6 +52,7 @@ internal sealed partial class Simulation
     private readonly TopicChanges _changes;
     private readonly SimRandom _values;
     private readonly SimUpgrade? _upgrade;
+    private readonly MembershipChanges? _membership;
     private readonly List<PlainProducer> _plain = [];
     private readonly List<IdempotentProducer> _idempotent = [];
     private readonly List<PartitionReader> _readers = [];
@@ -59,7 +62,7 @@ internal sealed partial class Simulation
     private Simulation(ulong seed, Swarm swarm, Action<string>? trace, int keptLines)
     {
         _swarm = swarm;
-        _cluster = new SimCluster(seed, swarm.Nodes, trace, keptLines);
+        _cluster = new SimCluster(seed, swarm.Nodes, trace, keptLines, swarm.Membership?.Spares ?? 0);
         _cluster.Network.Faults = swarm.Network;
         _cluster.Settings = _cluster.Settings with { CleanerMapBytes = swarm.CleanerMapBytes, OpenFilesMax = swarm.OpenFilesMax };
         _faults = new Faults(_cluster, swarm, _cluster.Random.Fork());
@@ -67,6 +70,7 @@ internal sealed partial class Simulation
         _changes = new TopicChanges(_clients);
         _values = _cluster.Random.Fork();
         _upgrade = swarm.OldVersions > 0 ? new SimUpgrade(_cluster, _cluster.Random.Fork(), swarm.OldVersions) : null;
+        _membership = swarm.Membership is { } mix ? new MembershipChanges(_clients, mix, _faults, _cluster.Random.Fork()) : null;
     }
 
     /// <summary>Runs a seed.</summary>
@@ -102,6 +106,7 @@ internal sealed partial class Simulation
             cluster.CompactionsSeen,
             cluster.Checks.Partitions.Sum(p => p.BatchesLost),
             simulation.CountedAbove() with { FeatureUses = simulation._upgrade?.Uses ?? 0 },
+            simulation._membership?.Counts ?? default,
             [.. cluster.Trace.Kept]);
     }
 
@@ -116,16 +121,21 @@ internal sealed partial class Simulation
                 _upgrade?.Choose(node);
                 _faults.NodeDown(node);
             };
-            _cluster.Scheduler.After(SimScheduler.Ms(_cluster.Random.Between(0, 300)), node.Start);
+            if (node.IsInService)
+            {
+                _cluster.Scheduler.After(SimScheduler.Ms(_cluster.Random.Between(0, 300)), node.Start);
+            }
         }
 
         MakeTopics();
         _faults.Begin();
         _upgrade?.Begin();
+        _membership?.Begin();
         BeginClients();
         _cluster.RunUntil(_cluster.Scheduler.NowTicks + SimScheduler.Ms(_swarm.FaultySeconds * 1_000));
         _faults.Heal();
         _upgrade?.End();
+        _membership?.End();
         _clients.Heal();
         _changes.End();
         _plain.ForEach(p => p.End());
@@ -223,7 +233,18 @@ internal sealed partial class Simulation
     /// <summary>With everything healed, all replicas come to the same end, and all producers to their answers, in bounded time.</summary>
     private void Converge()
     {
-        if (!_cluster.RunUntil(() => WhyNotConverged() is null, ConvergenceTicksMax))
+        long end = _cluster.Scheduler.NowTicks + ConvergenceTicksMax;
+        while (_membership?.WhyNotEnded() is { } open)
+        {
+            if (_cluster.Scheduler.NowTicks >= end)
+            {
+                throw new SimViolation("ChangeEnds", $"a minute after all was healed {open}");
+            }
+
+            _cluster.RunUntil(_cluster.Scheduler.NowTicks + SimScheduler.Ms(100));
+        }
+
+        if (!_cluster.RunUntil(() => WhyNotConverged() is null, end - _cluster.Scheduler.NowTicks))
         {
             throw new SimViolation("Converges", $"a minute after all was healed {WhyNotConverged()}");
         }
@@ -231,7 +252,7 @@ internal sealed partial class Simulation
 
     private string? WhyNotConverged()
     {
-        foreach (SimNode node in _cluster.Nodes)
+        foreach (SimNode node in _cluster.InService)
         {
             if (node.State != SimNodeState.Up)
             {

@@ -9,13 +9,15 @@ namespace LogBroker.Simulator;
 /// <c>--nodes N</c> overrides the number of nodes that a seed chooses, <c>--wipes</c> takes the mixture in which one node loses its
 /// disk again and again, <c>--copies</c> the one in which it comes back with old copies of it, <c>--elections</c> the one in which leaders
 /// change all the time, <c>--groups</c> the one with groups and their members, <c>--tables</c> the one with tables and conditional appends,
-/// <c>--compaction</c> takes compacted topics, <c>--memory</c> topics that are acknowledged in memory, <c>--log</c> leaves out what is
-/// built on the log. Exit code 1 when anything was broken, 2 for a wrong command.
+/// <c>--compaction</c> takes compacted topics, <c>--memory</c> topics that are acknowledged in memory, <c>--membership</c> nodes that come
+/// and go and partitions that move, <c>--log</c> leaves out what is built on the log.
+/// Exit code 1 when anything was broken, 2 for a wrong command.
 /// </summary>
 internal static class SimulatorCommand
 {
     private const string Usage = "usage: LogBroker.Simulator --seeds COUNT [--from SEED] [--lines N] [--quiet] | --seed SEED [--trace]; "
-        + "both with [--nodes N | --wipes | --copies | --elections | --groups | --tables | --compaction | --memory | --upgrades | --log]";
+        + "both with [--nodes N | --wipes | --copies | --elections | --groups | --tables | --compaction | --memory | --upgrades "
+        + "| --membership | --log]";
 
     public static int Run(string[] args, TextWriter output)
     {
@@ -23,7 +25,7 @@ internal static class SimulatorCommand
         for (int i = 0; i < args.Length; i++)
         {
             bool isFlag = args[i] is "--trace" or "--quiet" or "--wipes" or "--copies" or "--elections" or "--groups" or "--tables"
-                or "--compaction" or "--memory" or "--upgrades" or "--log";
+                or "--compaction" or "--memory" or "--upgrades" or "--membership" or "--log";
             bool isKnown = isFlag || args[i] is "--seeds" or "--from" or "--seed" or "--nodes" or "--lines";
             ulong value = 1;
             if (!isKnown || (!isFlag && (++i == args.Length || !ulong.TryParse(args[i], CultureInfo.InvariantCulture, out value))))
@@ -45,6 +47,7 @@ internal static class SimulatorCommand
             : options.ContainsKey("--compaction") ? Swarm.OfCompaction
             : options.ContainsKey("--memory") ? Swarm.OfMemory
             : options.ContainsKey("--upgrades") ? Swarm.OfUpgrades
+            : options.ContainsKey("--membership") ? MembershipMix.Of
             : s => Swarm.Of(s, nodes);
         if (options.TryGetValue("--seed", out ulong seed))
         {
@@ -78,6 +81,7 @@ internal static class SimulatorCommand
         long steps = 0;
         long lost = 0;
         var above = default(ClientCounts);
+        var moves = default(MoveCounts);
         for (ulong seed = from; seed < from + count; seed++)
         {
             var one = Stopwatch.StartNew();
@@ -87,6 +91,7 @@ internal static class SimulatorCommand
             steps += result.Steps;
             lost += result.Lost;
             above = above.Plus(result.Clients);
+            moves = moves.Plus(result.Moves);
             if (result.Violation is not null)
             {
                 failed.Add(result);
@@ -107,13 +112,22 @@ internal static class SimulatorCommand
             + $"{steps} steps, {acknowledged} batches acknowledged, {elections} elections, "
             + $"{lost} batches of memory topics lost with the power, "
             + $"{failed.Count} seeds broke something"));
-        output.WriteLine(above);
+        Report(above, moves, output);
         foreach (IGrouping<string, SimulationResult> group in failed.GroupBy(f => f.Violation!.Name))
         {
             output.WriteLine($"{group.Key}: seeds {string.Join(' ', group.Select(f => f.Seed))}");
         }
 
         return failed.Count == 0 ? 0 : 1;
+    }
+
+    private static void Report(ClientCounts clients, MoveCounts moves, TextWriter output)
+    {
+        output.WriteLine(clients);
+        if (moves != default)
+        {
+            output.WriteLine(moves);
+        }
     }
 
     private static void Report(SimulationResult result, TextWriter output)
@@ -130,7 +144,7 @@ internal static class SimulatorCommand
             + $"{result.Acknowledged} batches acknowledged, {result.Elections} elections, {result.Compactions} compactions, "
             + $"{result.Lost} batches lost; "
             + $"faults: {faults}"));
-        output.WriteLine(result.Clients);
+        Report(result.Clients, result.Moves, output);
         if (result.Violation is { } violation)
         {
             output.WriteLine($"seed {result.Seed} BROKE {violation.Message}");

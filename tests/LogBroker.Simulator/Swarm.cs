@@ -129,6 +129,12 @@ internal sealed record Swarm
     /// <summary>Part of the starts at which a node runs an older version; 0 when there is no upgrade.</summary>
     public double OldVersions { get; init; }
 
+    /// <summary>How nodes and replicas change; null when they stay as they were formed.</summary>
+    public MembershipMix? Membership { get; init; }
+
+    /// <summary>True when the victim may find its disk empty, old or damaged.</summary>
+    public bool DamagesAtRest => Wipes + Restores + Flips > 0;
+
     public SimPace Pace { get; init; } = new();
 
     /// <summary>True when topics are compacted, and records have keys.</summary>

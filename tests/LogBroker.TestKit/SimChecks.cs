@@ -16,14 +16,37 @@ internal sealed class SimChecks(SimCluster cluster)
     private readonly HostedTopics?[] _hosted = new HostedTopics?[cluster.Nodes.Count + 1];
     private readonly List<SimReplica>[] _live = [.. Enumerable.Range(0, cluster.Nodes.Count + 1).Select(_ => new List<SimReplica>())];
 
+    // Replicas that a node had and has not open: it may be about to delete them.
+    private readonly List<SimReplica>[] _closed = [.. Enumerable.Range(0, cluster.Nodes.Count + 1).Select(_ => new List<SimReplica>())];
+
     public IEnumerable<SimPartition> Partitions => _partitions.Values;
+
+    /// <summary>Replicas that were deleted while their topics lived on.</summary>
+    public int ReplicasDeleted { get; private set; }
+
+    /// <summary>
+    /// Told when a node has taken a step of a change of voters: it got a vote, asks for the next epoch, has a row with other lists, counted
+    /// that as committed, or closed a replica. Called while the step ends, so it may only plan something.
+    /// </summary>
+    public Action<SimNode>? StepOfChange { get; set; }
 
     public SimPartition? Find(TopicPartition name) => _partitions.Values.LastOrDefault(p => p.Name == name);
 
+    public SimPartition? Find(PartitionId partition) => _partitions.GetValueOrDefault(partition);
+
     public SimReplica? Find(NodeId node, PartitionId partition) => _replicas.GetValueOrDefault((node, partition));
 
-    /// <summary>The voters of a partition as its replicas have them; null when nobody hosts it yet.</summary>
-    public IReadOnlyList<NodeId>? VotersOf(PartitionId partition) => _partitions.GetValueOrDefault(partition)?.Voters;
+    /// <summary>Everybody in the lists of a partition's last committed row; null when nobody hosts it yet.</summary>
+    public IReadOnlyList<NodeId>? VotersOf(PartitionId partition) => _partitions.GetValueOrDefault(partition)?.Voters.InForce.All.ToArray();
+
+    /// <summary>See <see cref="SimElection"/>. Voters that were never changed can always elect the one with the longest log.</summary>
+    public void RequireNotStuck(SimPartition partition)
+    {
+        if (partition.Voters.HasLists)
+        {
+            SimElection.RequireNotStuck(partition, cluster.Nodes.Select(n => Find(n.Id, partition.Id)).OfType<SimReplica>());
+        }
+    }
 
     /// <summary>A step of a node is over.</summary>
     public void Observe(SimNode node, bool isWhole)
@@ -47,6 +70,11 @@ internal sealed class SimChecks(SimCluster cluster)
                 RequireCommittedIsDurable(replica.Partition);
             }
         }
+
+        if (isWhole && _closed[node.Id.Value] is { Count: > 0 } closed)
+        {
+            _ = closed.RemoveAll(r => r.Live is not null || r.IsExcused || r.Partition.IsDeleted || TakeDeletion(r, hosted));
+        }
     }
 
     /// <summary>The node's process is gone; what its disk keeps is seen at its next start.</summary>
@@ -58,6 +86,7 @@ internal sealed class SimChecks(SimCluster cluster)
             replica.Died(isInStep);
         }
 
+        _closed[node.Id.Value].AddRange(_live[node.Id.Value]);
         _live[node.Id.Value].Clear();
     }
 
@@ -136,6 +165,8 @@ internal sealed class SimChecks(SimCluster cluster)
             gone.Died(isInStep: false);
             gone.Partition.IsDeleted |= !hosted.Topics.Any(t => t.Info.Id == gone.Partition.Id.Topic);
             live.Remove(gone);
+            _closed[node.Id.Value].Add(gone);
+            StepOfChange?.Invoke(node);
         }
 
         foreach (PartitionReplica replica in hosted.Replicas)
@@ -148,7 +179,8 @@ internal sealed class SimChecks(SimCluster cluster)
             if (!_partitions.TryGetValue(replica.Id, out SimPartition? partition))
             {
                 bool isDurable = replica.Topic.Config.Durability != TopicDurability.Memory;
-                partition = new SimPartition(replica.Id, replica.Name, isDurable, replica.Voters, replica.Topic.Config.IsCompacted);
+                NodeId[] forming = [.. replica.Topic.VotersOf(replica.Index).Select(v => v.Node).DefaultIfEmpty(node.Id)];
+                partition = new SimPartition(replica.Id, replica.Name, isDurable, forming, replica.Topic.Config.IsCompacted);
                 _partitions.Add(replica.Id, partition);
             }
 
@@ -158,13 +190,38 @@ internal sealed class SimChecks(SimCluster cluster)
                 _replicas.Add((node.Id, replica.Id), known);
             }
 
+            _ = TakeDeletion(known, hosted);
             known.Started(replica);
             live.Add(known);
             RequireCommittedIsDurable(partition);
         }
     }
 
-    /// <summary>Whatever was committed is durable on a majority; a replica that lost its disk and has no vote yet is excused.</summary>
+    /// <summary>True when a replica was deleted and its topic lives on.</summary>
+    private bool TakeDeletion(SimReplica replica, HostedTopics hosted)
+    {
+        bool isDeleted = hosted.Catalog.Find(replica.Partition.Id.Topic) is not null && replica.TakeDeletion();
+        ReplicasDeleted += isDeleted ? 1 : 0;
+        return isDeleted;
+    }
+
+    /// <summary>The voters of some lists of whose replicas something is true.</summary>
+    private uint Those<T>(SimPartition partition, VoterLists lists, T fact, Func<SimReplica, T, bool> holds)
+    {
+        uint those = 0;
+        for (int i = 0; i < lists.Voters.Count + lists.Next.Count; i++)
+        {
+            NodeId voter = i < lists.Voters.Count ? lists.Voters[i] : lists.Next[i - lists.Voters.Count];
+            those |= Find(voter, partition.Id) is { } replica && holds(replica, fact) ? 1u << voter.Value : 0;
+        }
+
+        return those;
+    }
+
+    /// <summary>
+    /// Whatever was committed is durable on a majority of each list of the last committed row. A replica that lost its disk and has no vote
+    /// yet is excused.
+    /// </summary>
     private void RequireCommittedIsDurable(SimPartition partition)
     {
         if (partition.IsDeleted || partition.Committed.Position == LogPosition.Zero)
@@ -178,17 +235,12 @@ internal sealed class SimChecks(SimCluster cluster)
         }
 
         (LogPosition Position, ulong Chain) due = partition.IsDurable ? partition.Committed : partition.Settled;
-        IReadOnlyList<NodeId> voters = cluster.VotersOf(partition.Id);
-        int holding = 0;
-        foreach (NodeId voter in voters)
+        VoterLists lists = partition.Voters.InForce;
+        uint holding = Those(partition, lists, due, static (replica, prefix) => replica.HoldsDurably(prefix));
+        if (!SimVoters.IsMajority(holding, lists))
         {
-            holding += Find(voter, partition.Id) is { } replica && replica.HoldsDurably(due) ? 1 : 0;
-        }
-
-        if (holding < Quorum.Majority(voters.Count))
-        {
-            throw new SimViolation(
-                "CommittedIsDurable", $"{partition.Name}: {due.Position} is durable on {holding} of {voters.Count} only");
+            string nodes = string.Join(',', lists.All.Where(n => (holding & (1u << n.Value)) != 0));
+            throw new SimViolation("CommittedIsDurable", $"{partition.Name}: {due.Position} is durable on {{{nodes}}} of {lists} only");
         }
     }
 
@@ -198,25 +250,28 @@ internal sealed class SimChecks(SimCluster cluster)
     /// </summary>
     private void RequireCommittedIsHeld(SimPartition partition)
     {
-        SimReplica[] replicas = [.. partition.Voters.Select(v => Find(v, partition.Id)).OfType<SimReplica>()];
-        int majority = Quorum.Majority(partition.Voters.Count);
+        VoterLists lists = partition.Voters.InForce;
+        bool IsOfMajority(Func<SimReplica, bool> holds) =>
+            SimVoters.IsMajority(Those(partition, lists, holds, static (replica, test) => test(replica)), lists);
+        SimShadow?[] LogsOf(IReadOnlyList<NodeId> list) =>
+            [.. list.Select(v => Find(v, partition.Id)).OfType<SimReplica>().Select(r => r.HasNoVote ? null : r.Log)];
         (LogPosition Position, ulong Chain) due = partition.Demanded;
-        if (replicas.Count(r => r.HoldsInMemory(due)) < majority)
+        if (!IsOfMajority(r => r.HoldsInMemory(due)))
         {
-            if (replicas.Count(r => r.HoldsInMemory(due) || r.LostWithPower(due)) < majority)
+            if (!IsOfMajority(r => r.HoldsInMemory(due) || r.LostWithPower(due)))
             {
                 throw new SimViolation(
                     "CommittedIsHeld", $"{partition.Name}: {due.Position} is on a minority, and no power cut took it from the others");
             }
 
-            partition.Risk([.. replicas.Select(r => r.HasNoVote ? null : r.Log)]);
+            partition.Risk(lists.IsJoint ? [LogsOf(lists.Voters), LogsOf(lists.Next)] : [LogsOf(lists.Voters)]);
             (long was, long left) = (due.Position.Offset.Value, partition.Demanded.Position.Offset.Value);
             cluster.Trace.Note("at risk", 0, was, left, text: partition.Name.Topic);
         }
 
         Epoch epoch = partition.Committed.Position.Epoch;
         bool HasAll(SimReplica replica) => replica.Epoch == epoch && !replica.HasNoVote && replica.HoldsInMemory(partition.Committed);
-        if (partition.IsAtRisk && replicas.Count(HasAll) >= majority)
+        if (partition.IsAtRisk && IsOfMajority(HasAll))
         {
             partition.Regain(epoch);
         }

@@ -12,18 +12,23 @@ namespace LogBroker.TestKit;
 internal sealed class SimCluster
 {
     private readonly SimRandom _ids;
+    private Offset _membersAt;
 
-    public SimCluster(ulong seed, int nodes, Action<string>? trace = null, int keptLines = 0)
+    /// <summary>Makes the machines: the first ones form the cluster, the spares are switched off.</summary>
+    public SimCluster(ulong seed, int nodes, Action<string>? trace = null, int keptLines = 0, int spares = 0)
     {
         var random = new SimRandom(seed);
         Scheduler = new SimScheduler();
         Trace = new SimTrace(Scheduler, trace, keptLines);
         _ids = random.Fork();
         Random = random.Fork();
-        Nodes = [.. Enumerable.Range(1, nodes).Select(i => new SimNode(this, new NodeId(i), random.Fork()))];
-        Network = new SimNetwork(this, nodes, random.Fork());
+        Nodes = [.. Enumerable.Range(1, nodes + spares).Select(i => new SimNode(this, new(i), random.Fork()) { IsInService = i <= nodes })];
+        InService = [.. Nodes.Take(nodes)];
+        Network = new SimNetwork(this, Nodes.Count, random.Fork());
         Checks = new SimChecks(this);
-        Voters = [.. Nodes.Select(n => n.Id)];
+        Founders = [.. InService.Select(n => n.Id)];
+        Members = Founders;
+        IsAlone = Nodes.Count == 1;
         Seed = seed;
     }
 
@@ -36,14 +41,39 @@ internal sealed class SimCluster
     /// <summary>Choices of the caller.</summary>
     public SimRandom Random { get; }
 
-    /// <summary>All nodes in order of id.</summary>
+    /// <summary>All machines in order of id.</summary>
     public IReadOnlyList<SimNode> Nodes { get; }
+
+    /// <summary>Those that are to run.</summary>
+    public IReadOnlyList<SimNode> InService { get; private set; }
 
     public SimNetwork Network { get; }
 
     public SimChecks Checks { get; }
 
-    public IReadOnlyList<NodeId> Voters { get; }
+    /// <summary>The nodes that form the cluster.</summary>
+    public IReadOnlyList<NodeId> Founders { get; }
+
+    /// <summary>The nodes that belong to it in order of id, by the newest metadata that a running node was seen to have.</summary>
+    public IReadOnlyList<NodeId> Members
+    {
+        get
+        {
+            if (Newest?.Cluster is { } view && view.Metadata.Applied > _membersAt)
+            {
+                _membersAt = view.Metadata.Applied;
+                field = [.. view.Members.Select(m => m.Node).OrderBy(n => n.Value)];
+            }
+
+            return field;
+        }
+    }
+
+    /// <summary>The running broker that has applied the most of the metadata, or null.</summary>
+    public Broker? Newest => Nodes.Select(n => n.Broker).Where(b => b is { IsFormed: true }).MaxBy(b => b!.Cluster.Metadata.Applied.Value);
+
+    /// <summary>True while node 1 is started without the settings of a cluster.</summary>
+    public bool IsAlone { get; set; }
 
     /// <summary>How often segments were replaced by what compaction left of them, over all replicas.</summary>
     public int CompactionsSeen { get; set; }
@@ -63,7 +93,35 @@ internal sealed class SimCluster
     public SimNode Node(NodeId id) => Nodes[id.Value - 1];
 
     /// <summary>The voters of a partition.</summary>
-    public IReadOnlyList<NodeId> VotersOf(PartitionId partition) => Checks.VotersOf(partition) ?? Voters;
+    public IReadOnlyList<NodeId> VotersOf(PartitionId partition) => Checks.VotersOf(partition) ?? Founders;
+
+    public static string PeerAddressOf(NodeId node) => $"node-{node}:7071";
+
+    /// <summary>Starts a machine that was switched off as a new node: it is empty, and joins through the others.</summary>
+    public void TakeIntoService(SimNode node)
+    {
+        Trace.Note("switched on", node.Id.Value);
+        if (node.Lives > 0)
+        {
+            node.Wipe(disk: true, store: true);
+            node.IsDamaged = false;
+            Checks.Excuse(node.Id);
+        }
+
+        node.Joinings++;
+        node.IsInService = true;
+        InService = [.. Nodes.Where(n => n.IsInService)];
+        node.Start();
+    }
+
+    /// <summary>Switches a machine off: what is on its disk is never read again.</summary>
+    public void TakeOutOfService(SimNode node, LossMode mode)
+    {
+        Trace.Note("switched off", node.Id.Value);
+        node.IsInService = false;
+        InService = [.. Nodes.Where(n => n.IsInService)];
+        node.Kill(mode);
+    }
 
     /// <summary>Takes steps until a moment of virtual time.</summary>
     public void RunUntil(long ticks)
@@ -101,7 +159,7 @@ internal sealed class SimCluster
     internal BrokerSurroundings SurroundingsOf(SimNode node, TimeProvider time)
     {
         BrokerSettings settings = Settings with { NodeId = node.Id, NewId = NextId, Cluster = ClusterOf(node) };
-        IPeerTransport? peers = Nodes.Count == 1 ? null : Network.Attach(node);
+        IPeerTransport? peers = IsAlone ? null : Network.Attach(node);
         return new BrokerSurroundings(settings, node.Disk, node.Store, time, new SimLog(Trace, node.Id.Value), node.Fatal, peers)
         {
             Tables = node.Tables,
@@ -116,13 +174,27 @@ internal sealed class SimCluster
         Checks.Died(node, isInStep);
     }
 
-    private ClusterSettings? ClusterOf(SimNode node) => Nodes.Count == 1 ? null : new ClusterSettings
+    private ClusterSettings? ClusterOf(SimNode node) => IsAlone ? null : new ClusterSettings
     {
-        Nodes = [.. Nodes.Select(n => new ClusterNode(n.Id, $"node-{n.Id}:7071"))],
+        Nodes = node.Joinings > 0 ? [] : [.. Founders.Select(n => new ClusterNode(n, PeerAddressOf(n)))],
+        Join = node.Joinings > 0 ? [.. InService.Where(n => n != node).Select(n => PeerAddressOf(n.Id)).DefaultIfEmpty("nobody:7071")] : [],
+        Removed = _ => StopSoon(node),
         ClientAddress = () => $"node-{node.Id}:7070",
         Seed = Seed,
         Reads = node.Reads,
     };
+
+    private void StopSoon(SimNode node)
+    {
+        int life = node.Lives;
+        Scheduler.After(SimScheduler.Ms(1), () =>
+        {
+            if (node.Lives == life)
+            {
+                node.Stop();
+            }
+        });
+    }
 
     private Guid NextId()
     {

@@ -291,6 +291,15 @@ public sealed partial class SimDisk : IDisk, ISimulatedDevice
         }
     }
 
+    /// <summary>Whether a directory is there, behind the broker's back.</summary>
+    public bool PeekHasDirectory(string directory)
+    {
+        lock (_gate)
+        {
+            return Find(directory) is SimDirectory;
+        }
+    }
+
     /// <summary>Loses everything: a new disk in place of the old one.</summary>
     public void Wipe()
     {

@@ -71,6 +71,15 @@ internal sealed class SimLink(SimNetwork network, NodeId dialer, NodeId acceptor
         _dial = network.Cluster.Scheduler.After(afterTicks, TryDial);
     }
 
+    /// <summary>Tries at once, unless the link is there or an attempt is planned.</summary>
+    public void DialUnlessBusy()
+    {
+        if (!IsUp && _dial is not { IsPending: true })
+        {
+            Dial(0);
+        }
+    }
+
     /// <summary>One of the processes is a new one: what stood before is gone, and its end notices now if it had not.</summary>
     public void Restarted(NodeId restarted) => Break(isGone: false, except: restarted);
 
@@ -135,23 +144,21 @@ internal sealed class SimLink(SimNetwork network, NodeId dialer, NodeId acceptor
     private void TryDial()
     {
         SimTransport? from = network.PortOf(dialer);
-        SimTransport? to = network.PortOf(acceptor);
-        if (IsUp || from?.Receiver is null)
+        if (IsUp || from?.Receiver is null || !from.Dials(acceptor))
         {
             return;
         }
 
-        bool isOpen = to?.Receiver is not null && !network.Path(dialer, acceptor).IsCut && !network.Path(acceptor, dialer).IsCut
-            && !from.Node.IsPaused && !to.Node.IsPaused && SimTransport.MayMeet(from, to);
-        if (!isOpen)
+        if (!from.ShakeHands(acceptor))
         {
             Dial(network.Random.Between(BackoffTicksMin, BackoffTicksMax));
             return;
         }
 
+        SimTransport to = network.PortOf(acceptor)!;
         IsUp = true;
         network.Cluster.Trace.Note("link up", dialer.Value, acceptor.Value);
-        from.Node.Enter(() => from.Receiver?.LinkUp(to!.Self));
-        to!.Node.Enter(() => to.Receiver?.LinkUp(from.Self));
+        from.Node.Enter(() => from.Receiver?.LinkUp(to.Self));
+        to.Node.Enter(() => to.Receiver?.LinkUp(from.Self));
     }
 }

@@ -5,7 +5,7 @@ using LogBroker.Raft;
 namespace LogBroker.TestKit;
 
 /// <summary>
-/// The network between simulated nodes. Each node dials each other one, as the real transport does: what a node has to say goes over the
+/// The network between simulated nodes. Each node dials each of its peers, as the real transport does: what it has to say goes over the
 /// link that it dialed, answers over the link that they answer. Links break and come back, with and without anybody being told; messages
 /// are lost, repeated, delayed and reordered as <see cref="SimNetworkFaults"/> says. One thread; one seed, one order.
 /// </summary>
@@ -106,10 +106,26 @@ internal sealed class SimNetwork
         _links[other.Value, one.Value].Break(isGone: false);
     }
 
+    /// <summary>A process has other peers: links to the former ones break, and the new ones are dialed.</summary>
+    internal void FollowPeers(SimTransport port)
+    {
+        foreach (NodeId other in _cluster.Nodes.Select(n => n.Id).Where(n => n != port.Node.Id))
+        {
+            if (port.Accepts(other))
+            {
+                _links[port.Node.Id.Value, other.Value].DialUnlessBusy();
+            }
+            else
+            {
+                Reset(port.Node.Id, other);
+            }
+        }
+    }
+
     /// <summary>A node refuses more than before: links to those that it does not let in any more break.</summary>
     internal void CutUnfit(SimTransport port)
     {
-        foreach (SimTransport other in _ports.OfType<SimTransport>().Where(o => o != port && !SimTransport.MayMeet(port, o)))
+        foreach (SimTransport other in _ports.OfType<SimTransport>().Where(o => o != port && !SimTransport.ReadAlike(port, o)))
         {
             Reset(port.Node.Id, other.Node.Id);
         }
@@ -200,7 +216,7 @@ internal sealed class SimNetwork
                 "got", to, from.Node.Value, items?.Length ?? 0, text: NameOf(message), details: DetailsOf(message));
             bool isOld = OfOldVersion.Contains(from.Node) || OfOldVersion.Contains(receiver.Node.Id);
             PeerMessage read = isOld && message is Heartbeat beat ? beat with { Disk = default, Noted = default, LaggingDigest = 0 }
-                : isOld && message is LedPartitions led ? new LedPartitions([.. led.Partitions.Select(p => p with { Lagging = 0 })])
+                : isOld && message is LedPartitions led ? new LedPartitions([.. led.Partitions.Select(p => p with { Lagging = [] })])
                 : With(message, items);
             receiver.Receiver!.Received(from, read);
         });

@@ -99,6 +99,15 @@ internal sealed class SimNode
     /// <summary>What the next process reads: less than all plays an older version.</summary>
     public IReadOnlyList<ClusterFeature> Reads { get; set; } = ClusterFeatureName.All;
 
+    /// <summary>False for a machine that is switched off: a spare, or one that is dead or was removed.</summary>
+    public bool IsInService { get; set; } = true;
+
+    /// <summary>How often it was set up as a new node, which joins; 0 for one of the forming.</summary>
+    public int Joinings { get; set; }
+
+    /// <summary>The format that its data directory says it has.</summary>
+    public int FormatVersion => MetaFile.Decode(Disk.ReadAll("/data/" + MetaFile.FileName), MetaFile.FileName).Value.FormatVersion;
+
     /// <summary>Called when the process has ended, for whatever reason.</summary>
     public Action? Ended { get; set; }
 

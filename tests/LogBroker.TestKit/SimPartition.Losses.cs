@@ -1,5 +1,4 @@
 using LogBroker.Protocol;
-using LogBroker.Raft;
 
 namespace LogBroker.TestKit;
 
@@ -46,11 +45,11 @@ internal sealed partial class SimPartition
     public IEnumerable<SimFold> Folds => _lost.Select(l => l.Fold).Append(_line.Fold);
 
     /// <summary>A power cut left what was committed on a minority: no more than what a majority still has is demanded.</summary>
-    /// <param name="logs">Of each voter its log, or null where nothing is demanded of it.</param>
-    public void Risk(IReadOnlyList<SimShadow?> logs)
+    /// <param name="lists">For each list the logs of its voters, or null where nothing is demanded of one.</param>
+    public void Risk(IEnumerable<IReadOnlyList<SimShadow?>> lists)
     {
-        int[] counts = [.. logs.Select(l => l is null ? _line.Records.Count : _line.CountIn(l)).OrderDescending()];
-        int kept = counts[Quorum.Majority(counts.Length) - 1];
+        int kept = lists.Min(
+            logs => logs.Select(l => l is null ? _line.Records.Count : _line.CountIn(l)).OrderDescending().ElementAt(logs.Count / 2));
         SimItem? last = kept == 0 ? null : _line.Records[kept - 1];
         if (IsAtRisk)
         {

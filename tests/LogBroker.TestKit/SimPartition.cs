@@ -7,7 +7,7 @@ namespace LogBroker.TestKit;
 /// epoch, what was committed, and what producers were told. One thread.
 /// </summary>
 internal sealed partial class SimPartition(
-    PartitionId id, TopicPartition name, bool isDurable, IReadOnlyList<NodeId> voters, bool isCompacted = false)
+    PartitionId id, TopicPartition name, bool isDurable, IReadOnlyList<NodeId> forming, bool isCompacted = false)
 {
     private readonly Dictionary<LogPosition, ulong> _chains = new() { [LogPosition.Zero] = 1 };
     private readonly Dictionary<Epoch, (NodeId Node, int Life)> _leaders = [];
@@ -21,7 +21,7 @@ internal sealed partial class SimPartition(
 
     public TopicPartition Name => name;
 
-    public IReadOnlyList<NodeId> Voters => voters;
+    public SimVoters Voters { get; } = new(name, forming);
 
     /// <summary>False for topics with durability=memory, whose records may go with the power.</summary>
     public bool IsDurable => isDurable;

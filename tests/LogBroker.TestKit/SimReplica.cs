@@ -8,6 +8,7 @@ namespace LogBroker.TestKit;
 /// <summary>One replica as the simulation sees it, over all lives of its node. One thread.</summary>
 internal sealed partial class SimReplica(SimCluster cluster, SimNode node, SimPartition partition)
 {
+    private readonly SimSeat _seat = new(node, partition);
     private SimShadow? _log;
     private LogBounds? _bounds;
     private LogEpochs? _epochs;
@@ -15,12 +16,14 @@ internal sealed partial class SimReplica(SimCluster cluster, SimNode node, SimPa
     private Offset _highWatermark;
     private Epoch _epoch;
     private RaftRole _role;
-    private bool _isRowCounted;
+    private Epoch _countedRow;
     private bool _isUnreadable;
     private bool _mayBeCut;
     private int _compactions;
 
     public SimPartition Partition => partition;
+
+    public NodeId Node => node.Id;
 
     /// <summary>The replica of the present process, or null.</summary>
     public PartitionReplica? Live { get; private set; }
@@ -42,6 +45,9 @@ internal sealed partial class SimReplica(SimCluster cluster, SimNode node, SimPa
 
     /// <summary>True while a process has it that may not vote with it.</summary>
     public bool WaitsForVote => Live is { } live && !live.Core.IsReadmitted;
+
+    /// <summary>True while a process has it with a vote, and its log is known.</summary>
+    public bool CanVote => Live is { Core.IsReadmitted: true } && !IsExcused && !_isUnreadable;
 
     public bool IsDamaged => Live?.Log.Damage is not null;
 
@@ -74,8 +80,25 @@ internal sealed partial class SimReplica(SimCluster cluster, SimNode node, SimPa
         _highWatermark = _bounds.HighWatermark;
         _role = RaftRole.Follower;
         _epoch = replica.Core.Epoch;
-        _isRowCounted = false;
+        _countedRow = Epoch.None;
+        _seat.Started(replica);
         Note("recovered");
+    }
+
+    /// <summary>While no process has it: looks whether it was deleted (R39). It holds nothing from then on.</summary>
+    /// <returns>True when it was.</returns>
+    public bool TakeDeletion()
+    {
+        if (_log is null || IsExcused || partition.IsDeleted || !_seat.IsVacated)
+        {
+            return false;
+        }
+
+        cluster.Trace.Note("deleted", node.Id.Value, text: partition.Name.Topic, details: partition.Name.ToString());
+        _log = null;
+        _lostWithPower.Clear();
+        _seat.Vacate();
+        return true;
     }
 
     /// <summary>
@@ -122,7 +145,7 @@ internal sealed partial class SimReplica(SimCluster cluster, SimNode node, SimPa
         LogBounds bounds = replica.Log.Bounds;
         bool hasCompacted = isWhole && replica.Log.Compactions != _compactions;
         bool hasMoved = hasCompacted || !ReferenceEquals(bounds, _bounds) || !ReferenceEquals(replica.Log.Epochs, _epochs);
-        bool hasChanged = core.Role != _role || core.Epoch != _epoch || (!_isRowCounted && IsRowCounted(core))
+        bool hasChanged = core.Role != _role || core.Epoch != _epoch || core.CommittedEpoch != _countedRow || _seat.HasVoteChanged(core)
             || (IsExcused && IsReadmitted && !node.IsDamaged && !IsGivenUp);
         if (!hasMoved && !hasChanged)
         {
@@ -131,11 +154,11 @@ internal sealed partial class SimReplica(SimCluster cluster, SimNode node, SimPa
 
         // A crash in the middle of a cut leaves table and ends apart.
         bool isConsistent = isWhole || replica.Log.Epochs.Last == bounds.Appended.Epoch;
+        (Epoch rowBefore, Epoch epochBefore, Epoch countedBefore, RaftRole roleBefore) = (Position.Epoch, _epoch, _countedRow, _role);
         if (hasMoved && isConsistent)
         {
             Follow(replica.Log, bounds);
         }
-
 
         if (core.Breaches > 0)
         {
@@ -173,7 +196,31 @@ internal sealed partial class SimReplica(SimCluster cluster, SimNode node, SimPa
             RequireAgreement(core, bounds);
         }
 
+        if (hasChanged || Position.Epoch != rowBefore)
+        {
+            bool isStep = _seat.TakeVote(core, epochBefore)
+                || (roleBefore == RaftRole.Leader && _role == RaftRole.Candidate)
+                || (Position.Epoch != rowBefore && partition.Voters.IsChange(Position.Epoch))
+                || (_countedRow != countedBefore && partition.Voters.IsChange(_countedRow));
+            NoteVoters(isWhole, isStep);
+        }
+
         return true;
+    }
+
+    /// <summary>Its last row, its role or its vote has changed.</summary>
+    private void NoteVoters(bool isWhole, bool isStepOfChange)
+    {
+        if (isWhole && !_isUnreadable && Live!.Log.Damage is null && node.State != SimNodeState.Stopping)
+        {
+            _seat.RequireListsOf(Position.Epoch, Live);
+            cluster.Checks.RequireNotStuck(partition);
+        }
+
+        if (isStepOfChange)
+        {
+            cluster.Checks.StepOfChange?.Invoke(node);
+        }
     }
 
     /// <summary>True when a prefix survives a power cut here, or nothing is demanded of this replica.</summary>
@@ -327,38 +374,25 @@ internal sealed partial class SimReplica(SimCluster cluster, SimNode node, SimPa
         }
 
         (_role, _epoch) = (core.Role, core.Epoch);
-        cluster.Trace.Note("role", node.Id.Value, (long)_role, _epoch.Value, core.Leader.Value, partition.Name.Topic);
+        string details = cluster.Trace.IsText ? $"{partition.Name} {_role} {Live!.Lists}{(core.IsReadmitted ? "" : " no vote")}" : "";
+        cluster.Trace.Note("role", node.Id.Value, (long)_role, _epoch.Value, core.Leader.Value, partition.Name.Topic, details);
         if (isNewLeader && !_isUnreadable)
         {
             partition.Leads(_epoch, node.Id, node.Lives, _log!);
         }
 
-        _isRowCounted &= !isNewLeader && core.Role == RaftRole.Leader;
-        if (!_isRowCounted && !_isUnreadable && IsRowCounted(core))
+        // One step may count the row and ask for the next epoch.
+        if (core.CommittedEpoch == _countedRow)
         {
-            _isRowCounted = true;
-            partition.Commit(_log!, new LogPosition(_epoch, core.Table.LastStart), _epoch, node.Id);
-        }
-    }
-
-    /// <summary>True when a majority was counted with the row of the leader's epoch (R12).</summary>
-    private static bool IsRowCounted(RaftCore core)
-    {
-        if (core.Role != RaftRole.Leader || core.Table.LastEpoch != core.Epoch)
-        {
-            return false;
+            return;
         }
 
-        int counted = core.Durable.Epoch == core.Epoch ? 1 : 0;
-        int voters = 1;
-        for (int i = 0; i < core.Peers.Count; i++)
+        _countedRow = core.CommittedEpoch;
+        partition.Voters.NoteCommitted(_countedRow);
+        if (!_isUnreadable && core.Table.LastEpoch == _countedRow)
         {
-            Progress peer = core.Peers[i];
-            voters += peer.IsVoter ? 1 : 0;
-            counted += peer.IsVoter && peer.Counted is not null ? 1 : 0;
+            partition.Commit(_log!, new LogPosition(_countedRow, core.Table.LastStart), _countedRow, node.Id);
         }
-
-        return counted >= Quorum.Majority(voters);
     }
 
     private void Expose(RaftCore core, Offset highWatermark, Epoch ledEpoch)

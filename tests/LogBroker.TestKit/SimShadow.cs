@@ -40,6 +40,7 @@ internal sealed class SimShadow(SimDisk disk, string directory, SimPartition par
     private Offset _firstFile = Offset.None;
     private Offset _fileBase = Offset.None;
     private int _fileEnd;
+    private int _firstItemAt; // in the first file: behind its restated row
 
     public IReadOnlyList<SimItem> Items => _items;
 
@@ -69,6 +70,7 @@ internal sealed class SimShadow(SimDisk disk, string directory, SimPartition par
             _start = LogPosition.Zero;
         }
 
+        _firstItemAt = _fileEnd;
         _startChain = partition.ChainAt(_start, directory);
         ReadUpto(upto);
     }
@@ -81,7 +83,7 @@ internal sealed class SimShadow(SimDisk disk, string directory, SimPartition par
             if (_fileBase == Offset.None || (Position.Offset > _fileBase && Exists(Position.Offset)))
             {
                 Require(Exists(Position.Offset), $"no file holds what stands behind {Position}, the log ends at {upto}");
-                _firstFile = _fileBase == Offset.None ? Position.Offset : _firstFile;
+                bool isFirst = _fileBase == Offset.None;
                 _fileBase = Position.Offset;
                 _fileEnd = 0;
                 if (_fileBase > Offset.Zero)
@@ -89,6 +91,8 @@ internal sealed class SimShadow(SimDisk disk, string directory, SimPartition par
                     LogPosition restated = TakeRestatedRow();
                     Require(restated.Epoch == LastRecordEpoch(), $"file {_fileBase} restates {restated.Epoch}, not {LastRecordEpoch()}");
                 }
+
+                (_firstFile, _firstItemAt) = isFirst ? (_fileBase, _fileEnd) : (_firstFile, _firstItemAt);
             }
 
             Take(upto);
@@ -116,7 +120,7 @@ internal sealed class SimShadow(SimDisk disk, string directory, SimPartition par
         else
         {
             _fileBase = _firstFile;
-            _fileEnd = _fileBase > Offset.Zero ? EpochRow.Bytes : 0;
+            _fileEnd = _firstItemAt;
         }
     }
 
@@ -193,7 +197,11 @@ internal sealed class SimShadow(SimDisk disk, string directory, SimPartition par
         }
 
         var position = new LogPosition(batch.LeaderEpoch, isRow ? before.Offset : batch.NextOffset);
-        if (!isRow)
+        if (isRow)
+        {
+            partition.Voters.NoteRow(RowOf(batch), before.Epoch, directory);
+        }
+        else
         {
             partition.Compaction?.Note(position, batch.Bytes);
         }
@@ -244,8 +252,16 @@ internal sealed class SimShadow(SimDisk disk, string directory, SimPartition par
     {
         RecordBatch row = Read();
         Require(row.IsEpochRow && row.BaseOffset == _fileBase, $"file {_fileBase} does not begin with a restated row");
+        partition.Voters.NoteRestated(RowOf(row), directory);
         _fileEnd += row.TotalBytes;
         return new LogPosition(row.LeaderEpoch, _fileBase);
+    }
+
+    private EpochRow RowOf(RecordBatch batch)
+    {
+        BatchFault fault = EpochRow.TryRead(batch.Bytes, out EpochRow row);
+        Require(fault == BatchFault.None, $"{fault} in the row at byte {_fileEnd} of file {_fileBase}");
+        return row;
     }
 
     private RecordBatch Read()

@@ -32,6 +32,15 @@ public sealed class SimStateStore : IStateStore, ISimulatedDevice
         }
     }
 
+    /// <summary>A value, behind the broker's back: also while the machine is down. Not to be changed.</summary>
+    public byte[]? Peek(byte[] key)
+    {
+        lock (_gate)
+        {
+            return _seen.GetValueOrDefault(key);
+        }
+    }
+
     public void Write(StateBatch batch, bool sync)
     {
         lock (_gate)

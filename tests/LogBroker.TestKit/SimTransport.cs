@@ -11,6 +11,7 @@ internal sealed class SimTransport(SimNetwork network, SimNode node) : IPeerTran
     private readonly IReadOnlyList<ClusterFeature> _reads = node.Reads;
     private readonly HashSet<ClusterFeature> _demanded = [];
     private ClusterId? _cluster;
+    private PeerList _peers = new("", []);
 
     public SimNode Node => node;
 
@@ -27,11 +28,54 @@ internal sealed class SimTransport(SimNetwork network, SimNode node) : IPeerTran
     /// <summary>Bytes of items to a peer below which it is told that there is room again.</summary>
     public long DrainedBelowBytes { get; set; } = 64 * 1024;
 
-    /// <summary>False when a node refuses the other: it belongs to another cluster, or does not read what is in use.</summary>
-    public static bool MayMeet(SimTransport one, SimTransport other) =>
-        (one._cluster is null || other._cluster is null || one._cluster == other._cluster)
-        && one._demanded.All(other._reads.Contains)
-        && other._demanded.All(one._reads.Contains);
+    /// <summary>True while its process listens.</summary>
+    private bool IsOpen => Receiver is not null && network.PortOf(node.Id) == this;
+
+    /// <summary>False when a node does not read what the other has in use.</summary>
+    public static bool ReadAlike(SimTransport one, SimTransport other) =>
+        one._demanded.All(other._reads.Contains) && other._demanded.All(one._reads.Contains);
+
+    /// <summary>True when it keeps links with a node.</summary>
+    public bool Accepts(NodeId peer) => _peers.Others.Any(o => o.Node == peer);
+
+    /// <summary>True when it knows the address of a peer, and its own.</summary>
+    public bool Dials(NodeId peer) =>
+        _peers.OwnAddress.Length > 0 && _peers.Others.Contains(new ClusterNode(peer, SimCluster.PeerAddressOf(peer)));
+
+    /// <summary>
+    /// A handshake with the process of another node, if it can be reached; the brokers decide, as over the real transport. True when a link
+    /// may follow.
+    /// </summary>
+    public bool ShakeHands(NodeId peer)
+    {
+        bool isCut = network.Path(node.Id, peer).IsCut || network.Path(peer, node.Id).IsCut;
+        if (network.PortOf(peer) is not { IsOpen: true, Node.IsPaused: false } other || !IsOpen || node.IsPaused || isCut
+            || (_cluster is not null && other._cluster is not null && _cluster != other._cluster))
+        {
+            return false;
+        }
+
+        bool isLetIn = LetsIn(other);
+        isLetIn &= IsOpen && other.LetsIn(this);
+        return isLetIn && IsOpen && other.IsOpen && Accepts(peer) && other.Accepts(node.Id) && ReadAlike(this, other);
+    }
+
+    public void Follow(PeerList peers)
+    {
+        _peers = peers;
+        if (IsOpen)
+        {
+            network.FollowPeers(this);
+        }
+    }
+
+    public void Visit(string address)
+    {
+        if (network.Cluster.Nodes.FirstOrDefault(n => n != node && SimCluster.PeerAddressOf(n.Id) == address) is { } host)
+        {
+            network.Cluster.Scheduler.After(SimScheduler.Ms(1), () => ShakeHands(host.Id));
+        }
+    }
 
     public void Start(PeerIdentity self, ClusterId? cluster, IPeerReceiver receiver)
     {
@@ -58,6 +102,21 @@ internal sealed class SimTransport(SimNetwork network, SimNode node) : IPeerTran
         Receiver = null;
         network.Gone(node.Id, isSilent: false);
         return ValueTask.CompletedTask;
+    }
+
+    /// <summary>Shows this process the card of another; it may end over that.</summary>
+    private bool LetsIn(SimTransport other)
+    {
+        bool hasCards = _reads.Contains(ClusterFeature.Membership) && other._reads.Contains(ClusterFeature.Membership);
+        PeerCard card = hasCards ? other.Receiver!.Card : PeerCard.Blank;
+        string? refusal = "its process ended";
+        node.Enter(() => refusal = Receiver!.Meet(other.Self, card));
+        if (refusal is not null)
+        {
+            network.Cluster.Trace.Note("refuses", node.Id.Value, other.Node.Id.Value, details: refusal);
+        }
+
+        return refusal is null;
     }
 
     internal void Queue(NodeId to, int bytes) => _queuedBytes[to.Value] += bytes;

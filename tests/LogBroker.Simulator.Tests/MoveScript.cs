@@ -1,0 +1,121 @@
+using LogBroker.Cluster;
+using LogBroker.Protocol;
+using LogBroker.TestKit;
+
+namespace LogBroker.Simulator.Tests;
+
+/// <summary>A <see cref="Script"/> with spare machines, an operator's commands, and one partition to which a producer keeps writing.</summary>
+internal sealed class MoveScript
+{
+    private const int WaitMsMax = 30_000;
+    private const int LookMs = 20;
+
+    private readonly IdempotentProducer _producer;
+
+    /// <summary>Forms a cluster, and makes the partition on its first three nodes at most.</summary>
+    public MoveScript(int nodes, int spares, ulong seed = 1, bool isAlone = false)
+    {
+        Script = Script.Start(nodes, seed, spares, isAlone);
+        Script.Create(Name.Topic);
+        Script.Send(Name, Script.Batch(10));
+        Partition = Cluster.Checks.Find(Name)!;
+        _producer = Script.KeepWriting(Name);
+    }
+
+    public static TopicPartition Name { get; } = new("t", 0);
+
+    public Script Script { get; }
+
+    public SimCluster Cluster => Script.Cluster;
+
+    public SimPartition Partition { get; }
+
+    public SimPartition Metadata => Cluster.Checks.Find(new TopicPartition(MetadataLog.TopicName, 0))!;
+
+    /// <summary>The lists of the partition's last committed row, such as <c>{1,2,3>4,5,6}</c>, each in order of id.</summary>
+    public string Voters => VotersOf(Partition);
+
+    public static string VotersOf(SimPartition partition)
+    {
+        VoterLists lists = partition.Voters.InForce;
+        return (lists with { Voters = [.. lists.Voters.OrderBy(n => n.Value)], Next = [.. lists.Next.OrderBy(n => n.Value)] }).ToString();
+    }
+
+    public SimNode Node(int id) => Script.Node(id);
+
+    /// <summary>The replica of the partition that a node has open, or null.</summary>
+    public PartitionReplica? Replica(int node) => Cluster.Checks.Find(new NodeId(node), Partition.Id)?.Live;
+
+    /// <summary>Admits nodes and starts them; they have registered when it returns.</summary>
+    public void Add(params int[] ids)
+    {
+        foreach (SimNode node in ids.Select(Node))
+        {
+            Command(m => m.AddNode(node.Id, SimCluster.PeerAddressOf(node.Id), CancellationToken.None));
+            Cluster.TakeIntoService(node);
+        }
+
+        Until(() => ids.All(id => Node(id).Broker?.Nodes.Any(n => n.Node.Value == id) == true), "the new nodes have registered");
+    }
+
+    public void Wish(params int[] nodes) =>
+        Ask(m => m.Reassign([new WantedNodes(Name, [.. nodes.Select(n => new NodeId(n))])], false, CancellationToken.None));
+
+    public void Cancel() => Ask(m => m.Cancel(null, CancellationToken.None));
+
+    public void Throttle(long bytesPerSecond) => Command(m => m.Throttle(bytesPerSecond, CancellationToken.None));
+
+    /// <summary>Removes a node with its replicas, and waits until it is no member.</summary>
+    public void Remove(int node)
+    {
+        Ask(m => m.RemoveNode(new NodeId(node), true, false, CancellationToken.None));
+        UntilRemoved(node);
+    }
+
+    public void UntilRemoved(int node) => Until(() => !Cluster.Members.Contains(new NodeId(node)), $"node {node} is removed");
+
+    /// <summary>The machine stops without a word, and is not started again.</summary>
+    public void Destroy(int node) => Cluster.TakeOutOfService(Node(node), LossMode.LoseUnsynced);
+
+    /// <summary>How the cluster lists the move of the partition.</summary>
+    public MoveProgress Listed() => Ask(m => m.List(CancellationToken.None)).Moves.Single(m => m.Partition == Name).Progress;
+
+    public T Ask<T>(Func<IMoves, Task<Result<T>>> ask) => Script.Ask(b => new ValueTask<Result<T>>(ask(b.Moves)));
+
+    public void Until(Func<bool> holds, string what) => Until(() => holds() ? null : $"it is not so that {what}; the voters are {Voters}");
+
+    /// <summary>Stops at the very step after which something holds.</summary>
+    public void UntilStep(Func<bool> holds) => Assert.True(Cluster.RunUntil(holds, SimScheduler.Ms(WaitMsMax)), $"the voters are {Voters}");
+
+    /// <summary>Waits until the producer was told of one more batch that it is safe.</summary>
+    public void UntilWritten()
+    {
+        Offset end = Partition.CommittedEnd;
+        Until(() => Partition.AcknowledgedEnd > end, "more is acknowledged");
+    }
+
+    /// <summary>Waits until every wish has its outcome, and the replicas that it leaves out are deleted.</summary>
+    public void UntilMoved() => Until(() => SimOutcomes.WhyNotReached(Cluster));
+
+    /// <summary>The end of each story: all changes have ended, the partition takes records, and its voters have them all.</summary>
+    public void End(string voters)
+    {
+        UntilMoved();
+        UntilWritten();
+        _producer.End();
+        Until(() => _producer.IsDone ? Cluster.Checks.WhyNotConverged() : _producer.Condition);
+        Assert.Equal(voters, Voters);
+        Cluster.End();
+    }
+
+    private void Command(Func<IMoves, Task<BrokerError?>> command) => Ask<bool>(async m => await command(m) is { } error ? error : true);
+
+    private void Until(Func<string?> whyNot)
+    {
+        for (int ms = 0; whyNot() is { } why; ms += LookMs)
+        {
+            Assert.True(ms < WaitMsMax, why);
+            Script.Run(LookMs);
+        }
+    }
+}

@@ -1,0 +1,197 @@
+using LogBroker.Cluster;
+using LogBroker.Protocol;
+using LogBroker.TestKit;
+
+namespace LogBroker.Simulator;
+
+/// <summary>
+/// An operator who adds, removes and replaces nodes, living and dead ones. He repeats a command until the metadata shows its result, starts
+/// the machines that were admitted, and switches off those that were removed; these come back empty under their old ids. One node joins and
+/// one leaves at a time. One thread.
+/// </summary>
+internal sealed class NodeChanges(Clients clients, MembershipMix mix, Faults faults, SimRandom random)
+{
+    private const double BeatSeconds = 0.1;
+    private const int RepeatBeats = 7;
+
+    private readonly SimCluster _cluster = clients.Cluster;
+    private readonly OperatorCalls _calls = new(clients);
+    private SimNode? _joining;
+    private SimNode? _leaving;
+    private SimNode? _successor;
+    private int _wantedSize = clients.Cluster.Nodes.Count;
+    private int _beatsToRepeat;
+    private bool _isOver;
+
+    public int Added { get; private set; }
+
+    public int Removed { get; private set; }
+
+    /// <summary>Of those removed, how many were dead.</summary>
+    public int RemovedDead { get; private set; }
+
+    /// <summary>What he still waits for, or null.</summary>
+    public string? Condition => _joining is not null ? $"node {_joining.Id} is not admitted: {LastRefusal}"
+        : _leaving is not null ? $"node {_leaving.Id} is not removed: {LastRefusal}"
+        : _cluster.Nodes.FirstOrDefault(n => n.IsInService != IsMember(n)) is { } node ? $"node {node.Id} is to be switched on or off"
+        : null;
+
+    private BrokerError? LastRefusal { get; set; }
+
+    public void Begin() => _cluster.Scheduler.After(SimScheduler.Ms(BeatSeconds * 1_000), Beat);
+
+    /// <summary>Begins nothing new; what was begun is finished.</summary>
+    public void End() => _isOver = true;
+
+    private bool IsMember(SimNode node) => _cluster.Members.Contains(node.Id);
+
+    private void Beat()
+    {
+        Begin();
+        FollowMembers();
+        if (!_isOver && _joining is null && random.Chance(mix.NodeChangesPerSecond * BeatSeconds))
+        {
+            Choose();
+        }
+
+        if (--_beatsToRepeat <= 0)
+        {
+            _beatsToRepeat = RepeatBeats;
+            Repeat();
+        }
+    }
+
+    /// <summary>Machines are switched on and off a little after the metadata says so. A command may also take effect late.</summary>
+    private void FollowMembers()
+    {
+        if (_joining is not null && IsMember(_joining))
+        {
+            Added++;
+            (_joining, _beatsToRepeat) = (null, 0);
+        }
+
+        if (_leaving is not null && !IsMember(_leaving))
+        {
+            Removed++;
+            RemovedDead += _leaving.IsInService ? 0 : 1;
+            (_leaving, _successor) = (null, null);
+        }
+
+        foreach (SimNode node in _cluster.Nodes.Where(n => n != _joining && n != _leaving && n.IsInService != IsMember(n)))
+        {
+            if (_isOver || random.Chance(node.IsInService ? 0.1 : 0.5))
+            {
+                Switch(node, isOn: !node.IsInService);
+            }
+        }
+    }
+
+    private void Switch(SimNode node, bool isOn)
+    {
+        if (isOn)
+        {
+            _cluster.TakeIntoService(node);
+        }
+        else
+        {
+            _cluster.TakeOutOfService(node, LossMode.KeepAll);
+        }
+    }
+
+    /// <summary>The cluster grows to all machines, and then goes to one size after the other; one of three goes back to one node.</summary>
+    private void Choose()
+    {
+        int size = _cluster.Members.Count - (_leaving is null ? 0 : 1);
+        if (size == _wantedSize)
+        {
+            int all = _cluster.Nodes.Count;
+            _wantedSize = _cluster.Founders.Count == 1 ? all + 1 - size : (int)random.Between(mix.NodesMin, all);
+        }
+
+        SimNode[] spares = [.. _cluster.Nodes.Where(n => !n.IsInService && !IsMember(n))];
+        bool replaces = _leaving is null && spares.Length > 0 && _cluster.Founders.Count > 1 && random.Next(3) == 0;
+        if (spares.Length > 0 && (replaces || size < _wantedSize))
+        {
+            _joining = random.Pick(spares);
+            if (random.Next(4) == 0)
+            {
+                _cluster.TakeIntoService(_joining); // too early: it is refused until it is admitted
+            }
+        }
+
+        if (_leaving is null && (replaces || size > _wantedSize))
+        {
+            ChooseLeaving(replaces ? _joining : null);
+        }
+
+        _beatsToRepeat = 0;
+    }
+
+    /// <summary>Where disks are lost, only the node that loses them may die: two losses at once may be a majority.</summary>
+    private void ChooseLeaving(SimNode? successor)
+    {
+        bool dies = random.Chance(mix.Deaths);
+        SimNode node = dies && clients.Swarm.DamagesAtRest ? faults.Victim : _cluster.Node(random.Pick(_cluster.Members));
+        if (!IsMember(node) || !node.IsInService)
+        {
+            return;
+        }
+
+        (_leaving, _successor) = (node, successor);
+        if (dies)
+        {
+            _cluster.TakeOutOfService(node, LossMode.LoseUnsynced);
+        }
+    }
+
+    private void Repeat()
+    {
+        if (_joining is { Id: var joining })
+        {
+            _calls.Give($"add node {joining}", m => m.AddNode(joining, SimCluster.PeerAddressOf(joining), CancellationToken.None), Note);
+        }
+
+        if (_leaving is not { Id: var leaving } || (_successor is not null && _successor == _joining))
+        {
+            return;
+        }
+
+        if (_successor is { Id: var by })
+        {
+            _calls.Give($"replace node {leaving} by {by}", m => m.ReplaceNode(leaving, by, false, CancellationToken.None), Take);
+        }
+        else
+        {
+            _calls.Give($"remove node {leaving}", m => m.RemoveNode(leaving, true, false, CancellationToken.None), Take);
+        }
+    }
+
+    private void Note(BrokerError? error) => LastRefusal = error;
+
+    private void Take(Result<MovePlan> plan)
+    {
+        Note(plan.Error);
+        if (plan.Error?.Code == ErrorCode.InvalidReplicationFactor && _leaving is not null)
+        {
+            MakeRoom(_leaving.Id);
+        }
+    }
+
+    /// <summary>Partitions that are on all nodes get one replica less, so that a node can go.</summary>
+    private void MakeRoom(NodeId leaving)
+    {
+        NodeId[] staying = [.. _cluster.Members.Where(n => n != leaving)];
+        WantedNodes[] wanted =
+        [
+            .. from topic in _cluster.Newest?.Topics.Topics ?? []
+               where topic.Name != MetadataLog.TopicName
+               from index in Enumerable.Range(0, topic.PartitionCount)
+               where (topic.WishOf(index) ?? topic.OutcomeOf(index)).Nodes.Count > staying.Length
+               select new WantedNodes(new TopicPartition(topic.Name, index), staying),
+        ];
+        if (wanted.Length > 0 && staying.Length >= mix.NodesMin)
+        {
+            _calls.Give($"reassign to {string.Join(',', staying)}", m => m.Reassign(wanted, false, CancellationToken.None), p => Note(p.Error));
+        }
+    }
+}

@@ -1,0 +1,46 @@
+using LogBroker.Cluster;
+using LogBroker.Protocol;
+using LogBroker.TestKit;
+
+namespace LogBroker.Simulator;
+
+/// <summary>The way of an operator's commands to the controller: they follow a few hints of who that is, and may get lost. One thread.</summary>
+internal sealed class OperatorCalls(Clients clients)
+{
+    private const int TriesMax = 4;
+
+    private readonly ClientLink _link = new(clients.Cluster.Nodes.Count);
+    private NodeId _to = clients.Any();
+
+    /// <summary>Gives a command that has no answer but its error.</summary>
+    public void Give(string what, Func<IMoves, Task<BrokerError?>> command, Action<BrokerError?> done) =>
+        Give<bool>(what, async moves => await command(moves) is { } error ? error : true, answer => done(answer.Error));
+
+    /// <summary>Gives a command; the end is told exactly once, as an unknown outcome where no answer came.</summary>
+    public void Give<T>(string what, Func<IMoves, Task<Result<T>>> command, Action<Result<T>> done, int tries = TriesMax)
+    {
+        NodeId to = _to;
+        clients.Cluster.Trace.Note("command", to.Value, text: what);
+        clients.Ask(_link, to, b => new ValueTask<Result<T>>(command(b.Moves)), (end, answer) =>
+        {
+            Result<T> result = end == CallEnd.Answered ? answer : new BrokerError(ErrorCode.OutcomeUnknown, end.ToString());
+            BrokerError? error = result.Error;
+            clients.Cluster.Trace.Note("command ended", to.Value, (long)(error?.Code ?? 0), details: $"{what}: {error?.Message ?? "done"}");
+            if (error?.Code == ErrorCode.Internal)
+            {
+                throw new SimViolation("CommandsAreAnswered", $"node {to} answers '{what}' with {error}");
+            }
+
+            bool isElsewhere = end != CallEnd.Answered || error?.Code == ErrorCode.NotLeader;
+            _to = isElsewhere || !clients.Cluster.Node(to).IsInService ? clients.Next(error) : to;
+            if (isElsewhere && tries > 1)
+            {
+                clients.Cluster.Scheduler.After(SimScheduler.Ms(20), () => Give(what, command, done, tries - 1));
+            }
+            else
+            {
+                done(result);
+            }
+        });
+    }
+}

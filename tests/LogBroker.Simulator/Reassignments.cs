@@ -1,0 +1,157 @@
+using LogBroker.Cluster;
+using LogBroker.Protocol;
+using LogBroker.TestKit;
+
+namespace LogBroker.Simulator;
+
+/// <summary>
+/// An operator who moves partitions without waiting for anything: wishes, plans, cancels and throttles, and looks at the list of moves.
+/// When all has healed he lifts the throttle, and looks until the list is empty. One thread.
+/// </summary>
+internal sealed class Reassignments(Clients clients, MembershipMix mix, SimRandom random)
+{
+    private const double BeatSeconds = 0.1;
+    private const double LooksPerSecond = 0.5;
+    private const int ReplicasMax = 5;
+
+    private readonly OperatorCalls _calls = new(clients);
+    private bool _isOver;
+    private bool _isLooking;
+
+    /// <summary>Partitions for which a wish was taken.</summary>
+    public int Wishes { get; private set; }
+
+    /// <summary>Moves for which a cancel was taken.</summary>
+    public int Cancels { get; private set; }
+
+    /// <summary>What the last list after the healing showed as under way; null when it showed nothing.</summary>
+    public string? StillListed { get; private set; } = "no node has listed the moves";
+
+    public void Begin() => clients.Cluster.Scheduler.After(SimScheduler.Ms(BeatSeconds * 1_000), Beat);
+
+    public void End() => _isOver = true;
+
+    private void Beat()
+    {
+        Begin();
+        if (_isOver)
+        {
+            Look();
+            return;
+        }
+
+        Try(mix.WishesPerSecond, random.Next(8) == 0 ? Even : Wish);
+        Try(mix.CancelsPerSecond, Cancel);
+        Try(mix.ThrottlesPerSecond, () => Throttle(random.Pick([0, 2_000, 20_000, 200_000])));
+        Try(LooksPerSecond, Look);
+    }
+
+    private void Try(double perSecond, Action command)
+    {
+        if (random.Chance(perSecond * BeatSeconds))
+        {
+            command();
+        }
+    }
+
+    private SimPartition[] Movable() =>
+        [.. clients.Cluster.Checks.Partitions.Where(p => !p.IsDeleted && p.Name.Topic != MetadataLog.TopicName)];
+
+    /// <summary>Wishes for one partition, or for all of a topic.</summary>
+    private void Wish()
+    {
+        SimPartition[] movable = Movable();
+        SimPartition one = random.Pick(movable);
+        bool isTopic = random.Next(3) == 0;
+        WantedNodes[] wanted =
+            [.. movable.Where(p => isTopic ? p.Id.Topic == one.Id.Topic : p == one).Select(p => new WantedNodes(p.Name, NodesFor(p)))];
+        Reassign(wanted);
+    }
+
+    /// <summary>Any members in any order; or, as most moves are, the present ones with one exchanged.</summary>
+    private NodeId[] NodesFor(SimPartition partition)
+    {
+        NodeId[] members = [.. clients.Cluster.Members.OrderBy(_ => random.Next())];
+        IReadOnlyList<NodeId> now = partition.Voters.InForce.Voters;
+        NodeId[] others = [.. members.Except(now)];
+        if (others.Length > 0 && random.Next(3) == 0)
+        {
+            NodeId leaving = random.Pick(now);
+            return [.. now.Select(n => n == leaving ? others[0] : n)];
+        }
+
+        return members[..(int)random.Between(Math.Min(mix.NodesMin, members.Length), Math.Min(ReplicasMax, members.Length))];
+    }
+
+    private void Reassign(WantedNodes[] wanted)
+    {
+        string what = "reassign " + string.Join(' ', wanted.Select(w => $"{w.Partition} to {string.Join(',', w.Nodes)}"));
+        _calls.Give(what, m => m.Reassign(wanted, false, CancellationToken.None), plan => Wishes += plan.IsOk ? plan.Value.Moves.Count : 0);
+    }
+
+    /// <summary>Has the controller make a plan, with another number of replicas perhaps, and applies it.</summary>
+    private void Even()
+    {
+        var request = new PlanRequest([], random.Pick([0, 0, mix.NodesMin, 3]));
+        _calls.Give($"plan for {request.Replicas} replicas", m => m.Plan(request, CancellationToken.None), plan =>
+        {
+            if (plan is { IsOk: true, Value.Moves.Count: > 0 } && !_isOver)
+            {
+                Reassign([.. plan.Value.Moves.Select(m => new WantedNodes(m.Partition, m.To))]);
+            }
+        });
+    }
+
+    private void Cancel()
+    {
+        TopicPartition[]? named = random.Next(2) == 0 ? null : [random.Pick(Movable()).Name];
+        _calls.Give(
+            $"cancel {named?[0].ToString() ?? "all"}",
+            m => m.Cancel(named, CancellationToken.None),
+            plan => Cancels += plan.IsOk ? plan.Value.Moves.Count : 0);
+    }
+
+    private void Throttle(long bytesPerSecond) =>
+        _calls.Give($"throttle {bytesPerSecond}", m => m.Throttle(bytesPerSecond, CancellationToken.None), static _ => { });
+
+    private void Look()
+    {
+        if (_isLooking)
+        {
+            return;
+        }
+
+        _isLooking = true;
+        bool isHealed = _isOver;
+        _calls.Give("list", m => m.List(CancellationToken.None), report =>
+        {
+            _isLooking = false;
+            if (report.IsOk)
+            {
+                Take(report.Value, isHealed);
+            }
+        });
+    }
+
+    private void Take(MovesReport report, bool isHealed)
+    {
+        if (report.Moves.FirstOrDefault(m => m.Progress.Reason.Length == 0) is { } silent)
+        {
+            throw new SimViolation("MovesSayWhy", $"{silent.Partition} is {silent.Progress.State}, without a reason");
+        }
+
+        if (!isHealed)
+        {
+            return;
+        }
+
+        PartitionMove? open = report.Moves.FirstOrDefault(m => m.Progress.State is not (MoveState.Done or MoveState.Cancelled));
+        StillListed = open is not null ? $"{open.Partition} is listed on its way to {string.Join(',', open.To)}: {open.Progress}"
+            : report.Removing.Count > 0 ? $"node {report.Removing[0]} is listed as being removed"
+            : null;
+        if (report.BytesPerSecond > 0)
+        {
+            Throttle(0);
+        }
+    }
+}

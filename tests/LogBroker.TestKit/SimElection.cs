@@ -1,0 +1,101 @@
+using LogBroker.Protocol;
+
+namespace LogBroker.TestKit;
+
+/// <summary>
+/// The invariant NotStuck. Take any living replicas with a vote that are a majority of each list of the last committed row, and of each
+/// newer row that they hold: with their votes alone one of them can be elected. Of two lists the old one is enough while none of them is
+/// beyond the epoch of that row (R34).
+/// </summary>
+internal static class SimElection
+{
+    /// <summary>Tries every set of the replicas.</summary>
+    public static void RequireNotStuck(SimPartition partition, IEnumerable<SimReplica> replicas)
+    {
+        SimVoters voters = partition.Voters;
+        Elector[] all =
+        [
+            .. replicas.Where(r => r.CanVote).Select(r => new Elector(r.Node, r.Position, r.Epoch, [.. voters.Uncommitted(r.Position.Epoch)])),
+        ];
+        uint living = SimVoters.MaskOf([.. all.Select(e => e.Node)]);
+        for (uint set = living; set > 0; set = (set - 1) & living)
+        {
+            if (AreEnough(voters, all, set) && !CanElect(voters, all, set))
+            {
+                IEnumerable<string> states = all.Where(e => e.IsIn(set))
+                    .Select(e => $"node {e.Node} in epoch {e.Epoch} at {e.Position} with {voters.At(e.Position.Epoch)}");
+                throw new SimViolation(
+                    "NotStuck", $"{partition.Name}: {voters.InForce} are in force, and these elect nobody: {string.Join("; ", states)}");
+            }
+        }
+    }
+
+    private static bool AreEnough(SimVoters voters, Elector[] all, uint set)
+    {
+        if (!AreEnoughFor(voters.CommittedEpoch))
+        {
+            return false;
+        }
+
+        foreach (Elector elector in all)
+        {
+            foreach (Epoch row in elector.IsIn(set) ? elector.Uncommitted : [])
+            {
+                if (!AreEnoughFor(row))
+                {
+                    return false;
+                }
+            }
+        }
+
+        return true;
+
+        bool AreEnoughFor(Epoch row) => SimVoters.IsMajority(set, voters.At(row))
+            || (SimVoters.IsMajority(set, voters.At(row).Voters) && (set & Beyond(all, row)) == 0);
+    }
+
+    private static bool CanElect(SimVoters voters, Elector[] all, uint set)
+    {
+        foreach (Elector candidate in all)
+        {
+            VoterLists lists = voters.At(candidate.Position.Epoch);
+            if (!candidate.IsIn(set) || !lists.Contains(candidate.Node))
+            {
+                continue;
+            }
+
+            uint votes = 0;
+            foreach (Elector voter in all)
+            {
+                votes |= voter.IsIn(set) && voter.Position <= candidate.Position ? voter.Bit : 0;
+            }
+
+            uint inNextEpoch = votes & ~Beyond(all, candidate.Position.Epoch) & SimVoters.MaskOf(lists.Voters);
+            if (SimVoters.IsMajority(votes, lists) || (candidate.IsIn(inNextEpoch) && SimVoters.IsMajority(inNextEpoch, lists.Voters)))
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    /// <summary>Those that know a later epoch.</summary>
+    private static uint Beyond(Elector[] all, Epoch epoch)
+    {
+        uint beyond = 0;
+        foreach (Elector elector in all)
+        {
+            beyond |= elector.Epoch > epoch ? elector.Bit : 0;
+        }
+
+        return beyond;
+    }
+
+    private readonly record struct Elector(NodeId Node, LogPosition Position, Epoch Epoch, Epoch[] Uncommitted)
+    {
+        public uint Bit => 1u << Node.Value;
+
+        public bool IsIn(uint set) => (set & Bit) != 0;
+    }
+}

@@ -1,0 +1,143 @@
+using System.Numerics;
+using LogBroker.Protocol;
+
+namespace LogBroker.TestKit;
+
+/// <summary>
+/// Who votes in each epoch of one partition, as the rows in the files of its replicas say, and what may follow from one row to the next
+/// (R31, R33, R34). It does its own arithmetic, so that a fault in the broker's is not repeated here. One thread.
+/// </summary>
+internal sealed class SimVoters(TopicPartition name, IReadOnlyList<NodeId> forming)
+{
+    private readonly VoterLists _forming = VoterLists.Of(forming);
+    private readonly Dictionary<Epoch, (VoterLists Lists, Epoch Before)> _rows = [];
+    private readonly HashSet<Epoch> _committed = [];
+
+    /// <summary>True once a row with lists was written.</summary>
+    public bool HasLists => _rows.Count > 0;
+
+    /// <summary>The newest epoch whose row a leader counted as committed.</summary>
+    public Epoch CommittedEpoch { get; private set; }
+
+    /// <summary>The lists of that row.</summary>
+    public VoterLists InForce => At(CommittedEpoch);
+
+    /// <summary>Rows that were committed with a new list alone.</summary>
+    public int Finished { get; private set; }
+
+    /// <summary>Rows that went back from two lists to the old one.</summary>
+    public int TakenBack { get; private set; }
+
+    /// <summary>One bit for each node.</summary>
+    public static uint MaskOf(IReadOnlyList<NodeId> nodes)
+    {
+        uint mask = 0;
+        for (int i = 0; i < nodes.Count; i++)
+        {
+            mask |= 1u << nodes[i].Value;
+        }
+
+        return mask;
+    }
+
+    /// <summary>True when nodes are more than half of a list.</summary>
+    public static bool IsMajority(uint nodes, IReadOnlyList<NodeId> list) => 2 * BitOperations.PopCount(nodes & MaskOf(list)) > list.Count;
+
+    /// <summary>True when nodes are more than half of each list (R32).</summary>
+    public static bool IsMajority(uint nodes, VoterLists lists) =>
+        IsMajority(nodes, lists.Voters) && (!lists.IsJoint || IsMajority(nodes, lists.Next));
+
+    /// <summary>The lists of the row of an epoch.</summary>
+    public VoterLists At(Epoch epoch) => _rows.TryGetValue(epoch, out (VoterLists Lists, Epoch) row) ? row.Lists : _forming;
+
+    /// <summary>True when the row of an epoch has lists of its own.</summary>
+    public bool IsListed(Epoch epoch) => _rows.ContainsKey(epoch);
+
+    /// <summary>True when the row of an epoch names other nodes than the row in front of it.</summary>
+    public bool IsChange(Epoch epoch) =>
+        _rows.TryGetValue(epoch, out (VoterLists Lists, Epoch Before) row) && !HaveSameNodes(row.Lists, At(row.Before));
+
+    /// <summary>The rows with lists that are newer than the committed one, in a log that ends with the row of an epoch.</summary>
+    public IEnumerable<Epoch> Uncommitted(Epoch last)
+    {
+        while (last > CommittedEpoch && _rows.TryGetValue(last, out (VoterLists, Epoch Before) row))
+        {
+            yield return last;
+            last = row.Before;
+        }
+    }
+
+    /// <summary>True when a node is in the lists in force, or in those of a newer row.</summary>
+    public bool MayNeed(NodeId node) => InForce.Contains(node) || _rows.Any(r => r.Key > CommittedEpoch && r.Value.Lists.Contains(node));
+
+    /// <summary>A leader counted the row of its epoch as committed.</summary>
+    public void NoteCommitted(Epoch epoch)
+    {
+        if (_committed.Add(epoch) && epoch > CommittedEpoch)
+        {
+            VoterLists now = At(epoch);
+            Finished += InForce.IsJoint && !now.IsJoint && MaskOf(now.Voters) == MaskOf(InForce.Next) ? 1 : 0;
+            CommittedEpoch = epoch;
+        }
+    }
+
+    /// <summary>A log has a row behind that of another epoch.</summary>
+    public void NoteRow(EpochRow row, Epoch before, string where)
+    {
+        if (row.Lists is null && IsListed(before))
+        {
+            throw new SimViolation("RowsKeepLists", $"{where}: row {row.Epoch} has no lists, and row {before} in front has {At(before)}");
+        }
+
+        if (row.Lists is not { } lists || !_rows.TryAdd(row.Epoch, (lists, before)) || HaveSameNodes(lists, At(before)))
+        {
+            return;
+        }
+
+        VoterLists old = At(before);
+        string what = $"{name}: row {row.Epoch} with {lists} follows row {before} with {old}";
+        if (!DoQuorumsMeet(old, lists))
+        {
+            throw new SimViolation("QuorumsMeet", $"{what}, and a majority of one may have no node in a majority of the other");
+        }
+
+        bool isTakenBack = old.IsJoint && !lists.IsJoint && MaskOf(lists.Voters) == MaskOf(old.Voters);
+        TakenBack += isTakenBack ? 1 : 0;
+        if (!isTakenBack && !_committed.Contains(before))
+        {
+            throw new SimViolation("OneChangeAtATime", $"{what}, which was never committed");
+        }
+
+        if (row.Epoch != before.Next)
+        {
+            throw new SimViolation("ChangeIsNextEpoch", $"{what}: somebody else may have won an epoch between them");
+        }
+    }
+
+    /// <summary>A file begins with a restated row: it says of its epoch what the row itself said.</summary>
+    public void NoteRestated(EpochRow row, string where)
+    {
+        if (!Equals(row.Lists, IsListed(row.Epoch) ? At(row.Epoch) : null))
+        {
+            throw new SimViolation("RowsKeepLists", $"{where}: row {row.Epoch} is restated with '{row.Lists}', and has {At(row.Epoch)}");
+        }
+    }
+
+    private static bool HaveSameNodes(VoterLists one, VoterLists other) =>
+        MaskOf(one.Voters) == MaskOf(other.Voters) && MaskOf(one.Next) == MaskOf(other.Next);
+
+    /// <summary>Tries every way to split the nodes in two: no side may do for one row while the other side does for the other.</summary>
+    private static bool DoQuorumsMeet(VoterLists one, VoterLists other)
+    {
+        uint all = MaskOf([.. one.All, .. other.All]);
+        for (uint side = all; side > 0; side = (side - 1) & all)
+        {
+            if (IsMajority(side, one) && IsMajority(all & ~side, other))
+            {
+                return false;
+            }
+        }
+
+        return true;
+    }
+}
