@@ -5,7 +5,7 @@ namespace LogBroker.TestKit;
 /// <summary>
 /// The invariant NotStuck. Take any living replicas with a vote that are a majority of each list of the last committed row, and of each
 /// newer row that they hold: with their votes alone one of them can be elected. Of two lists the old one is enough while none of them is
-/// beyond the epoch of that row (R34).
+/// beyond the epoch of that row, and the change may be taken back (R34).
 /// </summary>
 internal static class SimElection
 {
@@ -51,7 +51,7 @@ internal static class SimElection
         return true;
 
         bool AreEnoughFor(Epoch row) => SimVoters.IsMajority(set, voters.At(row))
-            || (SimVoters.IsMajority(set, voters.At(row).Voters) && (set & Beyond(all, row)) == 0);
+            || (voters.MayBeTakenBack(row) && SimVoters.IsMajority(set, voters.At(row).Voters) && (set & Beyond(all, row)) == 0);
     }
 
     private static bool CanElect(SimVoters voters, Elector[] all, uint set)
@@ -70,8 +70,9 @@ internal static class SimElection
                 votes |= voter.IsIn(set) && voter.Position <= candidate.Position ? voter.Bit : 0;
             }
 
-            uint inNextEpoch = votes & ~Beyond(all, candidate.Position.Epoch) & SimVoters.MaskOf(lists.Voters);
-            if (SimVoters.IsMajority(votes, lists) || (candidate.IsIn(inNextEpoch) && SimVoters.IsMajority(inNextEpoch, lists.Voters)))
+            Epoch row = candidate.Position.Epoch;
+            uint takingBack = voters.MayBeTakenBack(row) ? votes & ~Beyond(all, row) & SimVoters.MaskOf(lists.Voters) : 0;
+            if (SimVoters.IsMajority(votes, lists) || (candidate.IsIn(takingBack) && SimVoters.IsMajority(takingBack, lists.Voters)))
             {
                 return true;
             }

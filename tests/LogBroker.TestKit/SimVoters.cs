@@ -57,6 +57,10 @@ internal sealed class SimVoters(TopicPartition name, IReadOnlyList<NodeId> formi
     public bool IsChange(Epoch epoch) =>
         _rows.TryGetValue(epoch, out (VoterLists Lists, Epoch Before) row) && !HaveSameNodes(row.Lists, At(row.Before));
 
+    /// <summary>True of a row with two lists from which the epochs lead back without a gap to the row that began the change (R34).</summary>
+    public bool MayBeTakenBack(Epoch epoch) => At(epoch).IsJoint
+        && (IsChange(epoch) || (_rows[epoch].Before is var before && before.Next == epoch && MayBeTakenBack(before)));
+
     /// <summary>The rows with lists that are newer than the committed one, in a log that ends with the row of an epoch.</summary>
     public IEnumerable<Epoch> Uncommitted(Epoch last)
     {
