@@ -32,8 +32,8 @@ internal readonly record struct MoveCounts(
 /// <summary>The two operators of a seed whose nodes and replicas change, and what must come of their work. One thread.</summary>
 internal sealed class MembershipChanges(Clients clients, MembershipMix mix, Faults faults, SimRandom random)
 {
-    private readonly Reassignments _moves = new(clients, mix, random.Fork());
-    private readonly NodeChanges _nodes = new(clients, mix, faults, random.Fork());
+    private readonly MoveOperator _moves = new(clients, mix, random.Fork());
+    private readonly NodeOperator _nodes = new(clients, mix, faults, random.Fork());
 
     public MoveCounts Counts => new(
         _moves.Wishes,

@@ -59,10 +59,10 @@ internal sealed class SimCluster
     {
         get
         {
-            if (Newest?.Cluster is { } view && view.Metadata.Applied > _membersAt)
+            if (Newest?.Cluster.Metadata is { } metadata && metadata.Applied > _membersAt)
             {
-                _membersAt = view.Metadata.Applied;
-                field = [.. view.Members.Select(m => m.Node).OrderBy(n => n.Value)];
+                _membersAt = metadata.Applied;
+                field = [.. metadata.State.Members.Members.Select(m => m.Node)];
             }
 
             return field;

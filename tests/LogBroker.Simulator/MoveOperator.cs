@@ -8,7 +8,7 @@ namespace LogBroker.Simulator;
 /// An operator who moves partitions without waiting for anything: wishes, plans, cancels and throttles, and looks at the list of moves.
 /// When all has healed he lifts the throttle, and looks until the list is empty. One thread.
 /// </summary>
-internal sealed class Reassignments(Clients clients, MembershipMix mix, SimRandom random)
+internal sealed class MoveOperator(Clients clients, MembershipMix mix, SimRandom random)
 {
     private const double BeatSeconds = 0.1;
     private const double LooksPerSecond = 0.5;

@@ -9,7 +9,7 @@ namespace LogBroker.Simulator;
 /// the machines that were admitted, and switches off those that were removed; these come back empty under their old ids. One node joins and
 /// one leaves at a time. One thread.
 /// </summary>
-internal sealed class NodeChanges(Clients clients, MembershipMix mix, Faults faults, SimRandom random)
+internal sealed class NodeOperator(Clients clients, MembershipMix mix, Faults faults, SimRandom random)
 {
     private const double BeatSeconds = 0.1;
     private const int RepeatBeats = 7;
@@ -151,7 +151,7 @@ internal sealed class NodeChanges(Clients clients, MembershipMix mix, Faults fau
             _calls.Give($"add node {joining}", m => m.AddNode(joining, SimCluster.PeerAddressOf(joining), CancellationToken.None), Note);
         }
 
-        if (_leaving is not { Id: var leaving } || (_successor is not null && _successor == _joining))
+        if (_leaving is not { Id: var leaving } || (_successor is not null && _successor == _joining) || !AreEnoughThere(leaving))
         {
             return;
         }
@@ -165,6 +165,10 @@ internal sealed class NodeChanges(Clients clients, MembershipMix mix, Faults fau
             _calls.Give($"remove node {leaving}", m => m.RemoveNode(leaving, true, false, CancellationToken.None), Take);
         }
     }
+
+    /// <summary>Where a disk may be lost, he waits until enough nodes have come: else the metadata would go to a single voter.</summary>
+    private bool AreEnoughThere(NodeId leaving) =>
+        mix.NodesMin == 1 || _cluster.Newest?.Cluster.Nodes.Count(n => n.Node != leaving && _cluster.Members.Contains(n.Node)) >= mix.NodesMin;
 
     private void Note(BrokerError? error) => LastRefusal = error;
 
