@@ -116,6 +116,22 @@ public sealed class VoterListsTests
         log.RequireNoDamage();
     }
 
+    /// <summary>Another Raft library kept voters that were never committed when a snapshot took the place of their entry.</summary>
+    [Fact]
+    public void A_reset_takes_lists_that_the_leader_never_had()
+    {
+        var world = new LogWorld();
+        world.Row(3, TestLists.Of(3));
+        Fill(world, batches: 5);
+        world.Flush();
+        world.Log.Reset(LeadersStart, lists: null);
+        Assert.Null(world.Log.Epochs.LastLists);
+        Fill(world, batches: 1);
+        world.Log.Close();
+        world.Restart(LossMode.LoseUnsynced);
+        Assert.Equal([new EpochRow(LeadersStart.Epoch, LeadersStart.Offset)], world.Log.Epochs.Rows);
+    }
+
     /// <summary>An empty log at the old start would believe in the voters of the forming, and could elect one of them.</summary>
     [Theory]
     [InlineData(LossMode.KeepAll)]
