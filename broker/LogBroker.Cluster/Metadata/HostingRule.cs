@@ -7,13 +7,15 @@ internal static class HostingRule
 {
     /// <summary>
     /// The change number that the replica must be made or kept for: that of the newest wish that names the node. A leader takes it into a
-    /// list only then (R38). None for a node that is in the outcome and in every wish since: it never leaves the lists.
+    /// list only then (R38). None for a node that is in the outcome and in every wish since, for it never leaves the lists; and none for
+    /// the metadata log, which is never deleted.
     /// </summary>
     public static long WantedFor(PartitionInfo partition, NodeId node)
     {
         IReadOnlyList<VoterWish> open = partition.Wishes.Open;
         bool staysVoter = partition.Nodes.Contains(node) && open.All(w => w.Nodes.Contains(node));
-        return (staysVoter ? null : open.LastOrDefault(w => w.Nodes.Contains(node)))?.Change ?? VoterLists.NoChange;
+        VoterWish? newest = staysVoter || partition.IsMetadata ? null : open.LastOrDefault(w => w.Nodes.Contains(node));
+        return newest?.Change ?? VoterLists.NoChange;
     }
 
     /// <summary>True when the replica is to be deleted. Old metadata deletes nothing, and every node keeps the metadata log.</summary>

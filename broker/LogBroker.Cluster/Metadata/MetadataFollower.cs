@@ -48,7 +48,7 @@ internal sealed class MetadataFollower(
         cluster.Metadata = metadata;
         cluster.Hosted = new HostedTopics([new HostedTopic(topic, [partition])]);
         hosting.RemoveLeftovers();
-        await hosting.Reconcile(progress, cancellation);
+        await hosting.Begin(progress, cancellation);
         if (!env.IsAlone)
         {
             replica.HighWatermarkMoved = Moved;

@@ -5,7 +5,7 @@ namespace LogBroker.Cluster;
 
 /// <summary>
 /// Does what <see cref="HostingRule"/> asks of the replicas that this node has: keeps them for a later wish, or deletes them (R39). Runs
-/// under <see cref="ChangeLock"/>, or during the start.
+/// under <see cref="ChangeLock"/>.
 /// What must hold: a replica is closed, then loses its vote durably, and only then loses its files. What a crash leaves of it is opened at
 /// the next start like any replica, and deleted again.
 /// </summary>
@@ -25,6 +25,10 @@ internal sealed class MovedReplicas(ReplicaEnvironment env, IBrokerThreads threa
         (_left, _hasWorkLeft) = ([], false);
         return left;
     }
+
+    /// <summary>Leaves partitions for later.</summary>
+    public void Postpone(IEnumerable<PartitionInfo> partitions) =>
+        _left.UnionWith(partitions.Where(p => p.Topic.Wishes.ContainsKey(p.Index)).Select(p => p.Id));
 
     /// <summary>Follows the wishes and outcomes of these partitions, which are hosted.</summary>
     public async Task Follow(IEnumerable<PartitionInfo> partitions)

@@ -23,9 +23,30 @@ internal sealed class TopicHosting(
     public bool HasWorkLeft => _moved.HasWorkLeft;
 
     /// <summary>
-    /// Brings what is hosted in line with the committed metadata, and shows it in <see cref="ClusterView"/>.
+    /// Opens what the metadata names at the start. Replicas that have moved away are deleted by the first <see cref="Reconcile"/>: a start
+    /// does not wait for that.
     /// </summary>
-    public async Task Reconcile(IProgress<RecoveryProgress>? progress = null, CancellationToken cancellation = default)
+    public async Task Begin(IProgress<RecoveryProgress>? progress, CancellationToken cancellation)
+    {
+        _moved.Postpone(await Host(progress, cancellation));
+        Shown();
+    }
+
+    /// <summary>Brings what is hosted in line with the committed metadata, and shows it in <see cref="ClusterView"/>.</summary>
+    public async Task Reconcile()
+    {
+        await _moved.Follow(await Host(progress: null, CancellationToken.None));
+        Shown();
+    }
+
+    private void Shown()
+    {
+        cluster.HostedUpTo = cluster.Metadata.Applied;
+        coordinators.KnowTopics();
+    }
+
+    /// <summary>Hosts the topics of the metadata and no others; returns the partitions for which something has changed.</summary>
+    private async Task<PartitionInfo[]> Host(IProgress<RecoveryProgress>? progress, CancellationToken cancellation)
     {
         MetadataState state = cluster.Metadata.State;
         TopicCatalog catalog = state.Catalog;
@@ -39,22 +60,20 @@ internal sealed class TopicHosting(
         HostedTopics hosted = cluster.Hosted;
         HashSet<PartitionId> left = _moved.TakeWorkLeft();
         TopicInfo[] changed = [.. catalog.Topics.Append(state.MetadataTopic).Where(t => left.Count > 0 || IsChanged(t, hosted))];
+        PartitionInfo[] touched = [.. changed.SelectMany(PartitionInfo.AllOf).Where(p => IsTouched(p, hosted) || left.Contains(p.Id))];
         if (changed.Length > 0)
         {
-            PartitionInfo[] touched = [.. changed.SelectMany(PartitionInfo.AllOf).Where(p => IsTouched(p, hosted) || left.Contains(p.Id))];
-            await Host(changed, touched, progress, cancellation);
-            await _moved.Follow(touched);
+            await Open(changed, touched, progress, cancellation);
         }
 
-        cluster.HostedUpTo = cluster.Metadata.Applied;
-        coordinators.KnowTopics();
+        return touched;
     }
 
     /// <summary>
     /// Opens what is to be here and is not, and tells open replicas what has changed for them. A wish concerns its own partition only: the
     /// others of a large topic are left alone.
     /// </summary>
-    private async Task Host(
+    private async Task Open(
         TopicInfo[] changed, PartitionInfo[] touched, IProgress<RecoveryProgress>? progress, CancellationToken cancellation)
     {
         HostedTopics hosted = cluster.Hosted;
