@@ -133,7 +133,7 @@ internal static class ErrorText
             "say who you are: --tls-dir DIR with a tls.crt, or --tls-ca FILE --user NAME; a profile holds only for the servers that it names",
         ErrorCode.NotAuthorized when AllowingCommand(failure.Details, context) is { } command =>
             "unless a rule denies it, an administrator allows it with: " + command,
-        ErrorCode.NodeHasReplicas => "--move spreads them over the other nodes; logbroker cluster replace-node gives them to a new one",
+        ErrorCode.NodeHasReplicas => "what would move is shown by --move --dry-run",
         ErrorCode.OutcomeUnknown when context.IsAboutCluster && failure.Topic is null => "the command is safe to repeat",
         ErrorCode.UnknownUser => "see: logbroker user list",
         ErrorCode.None when IsOfHandshake(failure) =>

@@ -2,8 +2,8 @@
 # Kafka's clients as they come from their package registries, against three nodes: each writes numbered records and reads them in a group of
 # two, all at the same time, while two nodes are killed with kill -9. Every record must be in the log once, and must have been read. Then one
 # topic goes through all hands: kafkajs writes it, the SDK and its table read it, it is compacted, and kcat reads what is left.
-# A client that cannot be installed is left out, and named. KAFKA_HOME names an unpacked distribution of Kafka whose clients join in, and
-# KGO_BENCH the program of that name for franz-go.
+# A client that cannot be installed is left out, and named. KAFKA_HOME names an unpacked distribution of Kafka whose clients and tools join in,
+# and KGO_BENCH the program of that name for franz-go.
 set -euo pipefail
 # shellcheck source=tests/smoke/broker.bash
 source "$(dirname "$0")/../smoke/broker.bash"
@@ -27,4 +27,5 @@ kafka=$(sed -n 's/.*bootstrap.servers=//p' dev.err)
 write_and_read_through_kills
 count_words_through_a_kill
 pass_one_topic_around
+move_with_kafkas_tool
 "$logbroker" dev down --dir "$cluster" > dev.out 2>&1 || fail "the nodes did not stop: $(cat dev.out)"

@@ -168,3 +168,26 @@ pass_one_topic_around() {
 }
 
 is_compacted() { [ "$("$logbroker" consume people | wc -l)" -lt 10000 ]; }
+
+# Two runs of Kafka's own tool, for each start of its JVM costs seconds.
+move_with_kafkas_tool() {
+  has_client java || return 0
+  "$logbroker" topic create moved --partitions 1 --replication-factor 1 > /dev/null
+  seq 1000 | "$logbroker" produce moved --quiet
+  echo '{"version": 1, "partitions": [{"topic": "moved", "partition": 0, "replicas": [3, 1, 2]}]}' > moves.json
+  reassign --execute --throttle 5000000
+  [[ $("$logbroker" cluster moves -o json) = *'"throttleBytesPerSecond": 5000000,'* ]] || fail "--throttle has not set the throttle"
+  wait_for "the move has ended" is_at_rest
+  reassign --verify
+  grep -q 'moved-0 is completed' reassign.out || fail "the tool does not call the move completed: $(cat reassign.out)"
+  [[ $("$logbroker" cluster moves -o json) = *'"throttleBytesPerSecond": 0,'* ]] || fail "--verify has not lifted the throttle"
+  "$logbroker" consume moved | cmp - <(seq 1000) || fail "the moved topic has other records"
+  pass "kafka-reassign-partitions took a topic from one replica to three, with a throttle that --verify lifted"
+}
+
+reassign() {
+  KAFKA_HEAP_OPTS=-Xmx128m LOG_DIR=$work/java "$KAFKA_HOME/bin/kafka-reassign-partitions.sh" --bootstrap-server "$kafka" \
+    --reassignment-json-file moves.json "$@" > reassign.out 2>&1 || fail "kafka-reassign-partitions $*: $(cat reassign.out)"
+}
+
+is_at_rest() { [[ $("$logbroker" cluster moves -o json) = *'"atRest": true'* ]]; }

@@ -29,6 +29,7 @@ internal static class ClusterMessages
         DirectoryId = node.Registered?.Directory.ToString() ?? "",
         Draining = node.IsDraining,
         SilentMs = node.IsHeard ? 0 : node.SilentMs,
+        BeingRemoved = node.IsBeingRemoved,
     };
 
     /// <summary>A partition for people.</summary>

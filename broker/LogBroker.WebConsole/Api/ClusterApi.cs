@@ -49,7 +49,7 @@ internal static class ClusterApi
         {
             MovesReport report = await call.Session.Quick.Cluster.ListMovesAsync(call.Over);
             PartitionMove[] open = [.. report.Moves.Where(m => !m.HasEnded).OrderBy(m => m.State == MoveState.Waiting)];
-            return new { Count = open.Length, Moves = open.Take(MovesMax), report.RemovingNodeIds, report.ThrottleBytesPerSecond };
+            return new { Count = open.Length, Moves = open.Take(MovesMax), report.ThrottleBytesPerSecond };
         }
         catch (LogBrokerException)
         {

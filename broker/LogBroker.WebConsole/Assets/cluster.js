@@ -27,7 +27,7 @@ const nodeColumns = [
     ['Node', node => [h('a', { href: `/console/settings?node=${node.nodeId}` }, `Node ${node.nodeId}`),
         node.isController && h('span.tag', 'controller')], 'nowrap'],
     ['State', node => [stateBadge(node.presence), node.described.isDraining && badge('warn', 'Draining'),
-        node.isLeaving && badge('warn', 'Leaving')]],
+        node.described.isBeingRemoved && badge('warn', 'Leaving')]],
     ['Address', node => [h('code', node.described.address || unknown), node.described.rack && h('span.tag', node.described.rack)], 'wide'],
     ['Leads', node => count(node.leads), 'number'],
     ['Replicas', node => count(node.replicas), 'number.wide'],
@@ -63,7 +63,6 @@ function moves({ count: all, moves: shown, throttleBytesPerSecond: throttle }) {
 
 function draw(cluster) {
     const answering = cluster.nodes.filter(node => node.status);
-    const nodes = cluster.nodes.map(node => ({ ...node, isLeaving: cluster.moving?.removingNodeIds.includes(node.nodeId) }));
     return [
         health(cluster),
         stats(
@@ -71,7 +70,7 @@ function draw(cluster) {
             ['Topics', h('a', { href: '/console/topics' }, count(cluster.topics))],
             ['Partitions', count(cluster.partitions)],
             ['Logs on disk', size(answering.reduce((sum, node) => sum + node.status.logBytes, 0))]),
-        section('Nodes', table('Table of nodes', nodeColumns, nodes),
+        section('Nodes', table('Table of nodes', nodeColumns, cluster.nodes),
             h('small', 'Leads and replicas count the broker’s own topics too. Cluster id: ', h('code', cluster.clusterId || unknown))),
         cluster.moving?.count > 0 && moves(cluster.moving),
         cluster.troubled.length > 0 && section('Partitions that need attention',

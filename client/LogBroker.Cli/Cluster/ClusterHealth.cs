@@ -50,7 +50,7 @@ internal sealed record ClusterHealth(IReadOnlyList<ClusterFinding> Findings, str
         ClusterFinding[] findings =
         [
             .. Strangers(view).Concat(view.IsFormed ? OfFormed(view) : NotFormed(view)).Concat(Disks(view)).Concat(Drains(view))
-                .OrderByDescending(f => f.Severity),
+                .Concat(Removals(view)).OrderByDescending(f => f.Severity),
         ];
         return new ClusterHealth(findings, SummaryOf(view, findings));
     }
@@ -200,6 +200,13 @@ internal sealed record ClusterHealth(IReadOnlyList<ClusterFinding> Findings, str
             p.IsCritical ? Severity.Critical : Severity.Warning,
             view.Nodes.Count == 1 ? p.Sentence : $"node {n.NodeId}: {p.Sentence}",
             p.Command)));
+
+    private static IEnumerable<ClusterFinding> Removals(ClusterView view) => view.Nodes
+        .Where(n => n.Described.IsBeingRemoved)
+        .Select(n => new ClusterFinding(
+            Severity.Note,
+            $"node {n.NodeId} is being removed and has {HumanSize.Counted(n.Replicas, "replica")} still",
+            "logbroker cluster moves"));
 
     private static IEnumerable<ClusterFinding> Drains(ClusterView view) => view.Nodes
         .Where(n => n.Described.IsDraining)

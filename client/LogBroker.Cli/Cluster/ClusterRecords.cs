@@ -59,6 +59,7 @@ internal static class ClusterRecords
         { "rack", node.Described.Rack },
         { "version", node.Described.Version },
         { "silentMs", SilentMs(node), Silence(node) },
+        { "beingRemoved", node.Described.IsBeingRemoved, null, false },
         { "unheardByNodeIds", node.UnheardBy, null, false },
         { "directoryId", node.Described.DirectoryId, null, false },
         { "uptimeMs", (long?)node.Status?.Uptime.TotalMilliseconds, null, false },
@@ -153,7 +154,7 @@ internal static class ClusterRecords
 
     private static string DetailOf(NodeView node) => node.Presence == NodePresence.Partial
         ? $"not heard by node {string.Join(" and ", node.UnheardBy)}"
-        : node.Failure ?? "";
+        : node.Failure ?? (node.Described.IsBeingRemoved ? "being removed" : "");
 
     private static string DetailOf(PartitionView partition) => string.Join("; ", new[]
     {

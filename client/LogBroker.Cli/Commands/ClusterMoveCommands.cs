@@ -51,7 +51,8 @@ internal static class ClusterMoveCommands
                 ("cluster cancel-moves", "all of them"),
                 ("cluster cancel-moves -t orders -p 3 --wait", "one; it is back when this returns"),
             ],
-            Details = "This works while new nodes are dead too. What they have copied is deleted. A move that is done stays done.",
+            Details = "This works while new nodes are dead too. What they have copied is deleted. A move that is done stays done.\n"
+                + "A node that was to be removed and keeps a replica stays in the cluster.",
             Run = async (context, ct) =>
             {
                 string? name = context.Arguments.GetValue(topic);
@@ -71,6 +72,8 @@ internal static class ClusterMoveCommands
                         [.. plan.Wanted], move => name is null || (move.Topic == name && chosen?.Contains(move.Partition) != false), ct);
                 }
 
+                // The nodes that they go back to have all of them.
+                plan = plan with { Moves = [.. plan.Moves.Select(move => move with { SizeBytes = 0 })] };
                 context.Outcome(
                     MoveRecords.Plan(plan, isApplied: true, context.Format),
                     plan.Moves.Count == 0 ? "there is no move to cancel" : $"cancelled {HumanSize.Counted(plan.Moves.Count, "move")}");

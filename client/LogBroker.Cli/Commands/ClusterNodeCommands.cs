@@ -128,12 +128,14 @@ internal static class ClusterNodeCommands
 
             await context.ConfirmAsync(context.Arguments.GetValue(Change.Yes), question, ct);
             plan = await change(client.Cluster, false);
-            bool isRemoved = context.Arguments.GetValue(Wait);
-            if (isRemoved)
+            bool waits = context.Arguments.GetValue(Wait);
+            if (waits)
             {
                 await new MoveWait(context, client).ForRemovalAsync(node, ct);
             }
 
+            bool isRemoved = waits
+                || (plan.Moves.Count == 0 && (await client.Cluster.ListNodesAsync(server: null, ct)).RemovedNodeIds.Contains(node));
             context.Outcome(
                 Record(context, node, plan, isApplied: true, isRemoved),
                 isRemoved ? $"node {node} is removed" : $"node {node} is removed as soon as it has no replicas; {MoveWords.WatchHint}");

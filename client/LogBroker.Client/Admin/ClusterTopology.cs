@@ -46,7 +46,11 @@ public sealed record NodeDescription(
     string Version,
     string DirectoryId,
     bool IsDraining,
-    TimeSpan? Silence);
+    TimeSpan? Silence)
+{
+    /// <summary>True when it is removed as soon as it has no replicas.</summary>
+    public bool IsBeingRemoved { get; init; }
+}
 
 /// <summary>A partition, as one node sees it.</summary>
 /// <param name="Topic">Its topic.</param>

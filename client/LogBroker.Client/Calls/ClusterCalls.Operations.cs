@@ -68,7 +68,10 @@ internal sealed partial class ClusterCalls
         node.Version,
         node.DirectoryId,
         node.Draining,
-        node.SilentMs < 0 ? null : TimeSpan.FromMilliseconds(node.SilentMs));
+        node.SilentMs < 0 ? null : TimeSpan.FromMilliseconds(node.SilentMs))
+    {
+        IsBeingRemoved = node.BeingRemoved,
+    };
 
     private static ClusterPartition Describe(PartitionInfo partition) => new(
         partition.Topic,

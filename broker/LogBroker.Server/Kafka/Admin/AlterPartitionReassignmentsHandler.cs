@@ -91,7 +91,7 @@ internal sealed class AlterPartitionReassignmentsHandler(KafkaCluster cluster)
                 return AdminError.None;
             }
 
-            IReadOnlyList<NodeId> heading = move?.To ?? KafkaMove.NodesOf(places, partition.Partition);
+            IReadOnlyList<NodeId> heading = move?.To ?? places.Topic.NodesOf(partition.Partition);
             AdminError error = Judge(replicas, heading.Count);
             if (!error.IsError && !heading.SequenceEqual(ReplicaLists.Read(replicas)))
             {

@@ -60,7 +60,11 @@ internal sealed class DescribeQuorumHandler(KafkaCluster cluster, TimeProvider t
             LeaderEpoch = metadata.LeaderEpoch.Value,
             HighWatermark = end,
             CurrentVoters = [.. metadata.Replicas.Select(node => Describe(description, metadata, node, end, nowMs))],
-            Observers = [],
+            Observers =
+            [
+                .. description.Nodes.Select(n => n.Node).Except(metadata.Replicas)
+                    .Select(node => Describe(description, metadata, node, end, nowMs)),
+            ],
         };
     }
 

@@ -25,13 +25,9 @@ internal sealed record KafkaMove(IReadOnlyList<NodeId> From, IReadOnlyList<NodeI
             return null;
         }
 
-        IReadOnlyList<NodeId> from = NodesOf(places, partition);
+        IReadOnlyList<NodeId> from = places.Topic.NodesOf(partition);
         return from.SequenceEqual(wish.Nodes) ? null : new KafkaMove(from, wish.Nodes);
     }
-
-    /// <summary>The nodes that have a partition, without those that it moves to. A node alone keeps no list of them.</summary>
-    public static IReadOnlyList<NodeId> NodesOf(TopicPlaces places, int partition) =>
-        places.Topic.OutcomeOf(partition).Nodes is { Count: > 0 } nodes ? nodes : places.Partitions[partition].Replicas;
 
     private static int[] Ids(IEnumerable<NodeId> nodes) => [.. nodes.Select(node => node.Value)];
 }
