@@ -85,8 +85,10 @@ public sealed class Broker : IBroker, IAsyncDisposable
         _cleaning = new Cleaning(env.Logs, threads, env.Settings);
         var replicas = new ReplicaTicks(env, threads, _changes, _cluster, hosting, renewal);
         var moves = new MoveTicks(env, threads, _changes, _cluster, hosting, endings);
+        var balance = new AutoBalance(env, threads, _cluster, new ClusterSurvey(env, _cluster, loads), Moves);
         _ticks = new NodeTicks(
-            env, _changes, _cluster, membership, _features, renewal, watches, _leaderships, moves, replicas, _coordinators, _cleaning);
+            env, _changes, _cluster, membership, _features, renewal, watches, _leaderships, moves, balance, replicas, _coordinators,
+            _cleaning);
     }
 
     /// <summary>Who runs the partitions; simulations take every step themselves.</summary>

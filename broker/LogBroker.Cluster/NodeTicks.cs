@@ -14,6 +14,7 @@ internal sealed class NodeTicks(
     TickWatches watches,
     Leaderships leaderships,
     MoveTicks moves,
+    AutoBalance balance,
     ReplicaTicks replicas,
     NodeCoordinators coordinators,
     Cleaning cleaning)
@@ -44,6 +45,7 @@ internal sealed class NodeTicks(
                 watches.Tick();
                 leaderships.Tick();
                 moves.Tick();
+                balance.Tick();
             }
 
             replicas.Tick();

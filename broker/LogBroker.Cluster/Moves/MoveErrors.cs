@@ -9,7 +9,7 @@ internal static class MoveErrors
     public static BrokerError Invalid(string message) => new(ErrorCode.InvalidArgument, message);
 
     public static BrokerError Alone(NodeId node) => Invalid(
-        $"node {node} runs alone: to let other nodes join, start it again with --cluster {node}=HOST:PORT, "
+        $"node {node} runs alone: to let other nodes join, start it again with --cluster {node}@HOST:PORT, "
             + "where HOST:PORT is the address at which it will accept them");
 
     /// <summary>Null for a member that may get replicas, else why it may not.</summary>
