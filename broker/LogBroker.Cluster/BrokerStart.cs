@@ -16,6 +16,9 @@ internal sealed record BrokerSurroundings(
 {
     /// <summary>Where views of tables are kept, closed with the broker; null for the place that fits the state store.</summary>
     public ITableStore? Tables { get; init; }
+
+    /// <summary>Told of the broker before it starts: whoever pumps its threads must do so during the start too.</summary>
+    public Action<Broker>? Made { get; init; }
 }
 
 /// <summary>
@@ -153,6 +156,7 @@ internal sealed class BrokerStart
             Log = log,
         };
         var broker = new Broker(env, threads, directory, ownedState);
+        around.Made?.Invoke(broker);
         BrokerError? error = await broker.Start(progress, cancellation);
         return error is null ? broker : error;
     }

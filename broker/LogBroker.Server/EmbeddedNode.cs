@@ -215,10 +215,7 @@ internal sealed class EmbeddedNode : IAsyncDisposable
         }
 
         var opened = await Broker.OpenAsync(
-            ServerNode.SettingsOf(_options, cluster, () => Volatile.Read(ref _advertised).Length > 0) with
-            {
-                KafkaAddress = () => _kafka.Advertised,
-            },
+            ServerNode.SettingsOf(_options, cluster, () => Volatile.Read(ref _advertised).Length > 0, _kafka),
             settings.Disk, settings.State, settings.Time, _loggers, settings.Fatal, peers,
             cancellation: cancellation);
         if (!opened.IsOk)

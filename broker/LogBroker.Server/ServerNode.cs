@@ -79,8 +79,7 @@ internal static class ServerNode
 
         var fatal = new ServerFatalFailure(options.Config.Duration(ConfigTable.FailureBackoff), signals.Asked, log);
         await using var kafka = new KafkaDoor(options, gate, metrics, loggers);
-        var settings = SettingsOf(options, cluster, () => Volatile.Read(ref advertised).Length > 0);
-        settings = settings with { KafkaAddress = () => kafka.Advertised };
+        var settings = SettingsOf(options, cluster, () => Volatile.Read(ref advertised).Length > 0, kafka);
         var opened = await OpenAsync(options, settings, peers, loggers, fatal, progress, signals.Asked);
         if (!opened.IsOk)
         {
@@ -238,7 +237,7 @@ internal static class ServerNode
     }
 
     /// <summary>What the configuration means for the broker.</summary>
-    internal static BrokerSettings SettingsOf(BrokerOptions options, ClusterSettings? cluster, Func<bool> isReachable) => new()
+    internal static BrokerSettings SettingsOf(BrokerOptions options, ClusterSettings? cluster, Func<bool> isReachable, KafkaDoor kafka) => new()
     {
         DataDirectory = options.DataDirectory,
         NodeId = new NodeId((int)options.Config.Number(ConfigTable.NodeId)),
@@ -268,6 +267,7 @@ internal static class ServerNode
         CleanerIntervalMs = (int)options.Config.Number(ConfigTable.CleanerInterval),
         CleanerMapBytes = options.Config.Number(ConfigTable.CleanerMemory),
         CleanerBytesPerSecond = options.Config.Number(ConfigTable.CleanerRate),
+        KafkaAddress = () => kafka.Advertised,
         Cluster = cluster,
     };
 
