@@ -38,7 +38,7 @@ internal sealed class ReplicaTicks(
 
             if (env.IsAlone ? !view.Serves : replica.NeedsTick || !isLeaderHeard || isQuorumShort)
             {
-                replica.Tick(isLeaderHeard, votersHeard);
+                replica.Tick(isLeaderHeard);
             }
             else if (replica.HasPending)
             {
