@@ -13,6 +13,8 @@ namespace LogBroker.Raft.Planted.Tests;
 /// commit of a partition that it has read, not the last; 110 a parked fetch is not answered because the log start moved;
 /// 111 a replica that kept what the others lost with their power takes the order to cut it for a bug;
 /// 112 an old copy of a disk is taken for the disk.
+/// 131, 132 and 147 are the other halves of S31, S32 and S47: only the old list is counted; only the new list elects; a change is taken
+/// back behind a gap in the epochs.
 /// </summary>
 public static class PlantedBugs
 {

@@ -78,6 +78,7 @@ public sealed class PlantedBugTests
         "groups" => Swarm.OfGroups(seed),
         "tables" => Swarm.OfTables(seed),
         "memory" => Swarm.OfMemory(seed),
+        "membership" => MembershipMix.Of(seed),
         _ => Swarm.OfLog(seed, nodes: 3),
     };
 }

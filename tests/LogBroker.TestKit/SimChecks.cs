@@ -51,7 +51,7 @@ internal sealed class SimChecks(SimCluster cluster)
     /// <summary>A step of a node is over.</summary>
     public void Observe(SimNode node, bool isWhole)
     {
-        if (node.Broker is not { } broker)
+        if (node.Running is not { } broker)
         {
             return;
         }

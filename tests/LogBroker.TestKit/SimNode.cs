@@ -72,6 +72,9 @@ internal sealed class SimNode
     /// <summary>The broker while it is up.</summary>
     public Broker? Broker { get; private set; }
 
+    /// <summary>The broker also while it starts, which may take several steps.</summary>
+    public Broker? Running { get; private set; }
+
     public RecordedFailure Fatal { get; private set; } = new();
 
     public SimPace Pace { get; set; } = new();
@@ -124,7 +127,7 @@ internal sealed class SimNode
         var process = new SimProcess(_cluster.Scheduler, () => WallOffsetTicks) { HasWork = PlanWork, Left = Left };
         _process = process;
         _cluster.Trace.Note("start", Id.Value, Lives);
-        BrokerSurroundings around = _cluster.SurroundingsOf(this, process.Time);
+        BrokerSurroundings around = _cluster.SurroundingsOf(this, process.Time) with { Made = broker => Running = broker };
         process.Enter(() => _ = Open(around, process));
     }
 
@@ -273,7 +276,12 @@ internal sealed class SimNode
     /// <summary>An action of the process is over: looks at what it did, and whether the process lives.</summary>
     private bool Left(Exception? escaped)
     {
-        _cluster.Observe(this, isWhole: escaped is null && !Machine.IsDown && Fatal.Cause is null);
+        bool isWhole = escaped is null && !Machine.IsDown && Fatal.Cause is null;
+        if (Broker is not null || (isWhole && Refusal is null))
+        {
+            _cluster.Observe(this, isWhole);
+        }
+
         if (Machine.IsDown)
         {
             _cluster.Trace.Note("crash", Id.Value, Machine.Operations, (long)_lossAtCrash);
@@ -327,8 +335,8 @@ internal sealed class SimNode
         _store?.Cancel();
         (_work, _flush, _store) = (null, null, null);
         _cluster.NodeDied(this, isSilent: mode != LossMode.KeepAll, isInStep);
-        Broker?.Abandon();
-        Broker = null;
+        Running?.Abandon();
+        (Broker, Running) = (null, null);
         Machine.Restart(mode, _random);
         Ended?.Invoke();
     }
@@ -352,7 +360,7 @@ internal sealed class SimNode
         _work = null;
         Run(() =>
         {
-            var threads = (PumpedThreads?)Broker?.Threads;
+            var threads = (PumpedThreads?)Running?.Threads;
             int left = (int)_random.Between(1, Pace.WorkAtOnceMax);
             while (left-- > 0 && (_process!.RunPosted() || threads?.PollOne() == true || threads?.StartOne() == true))
             {
@@ -364,13 +372,13 @@ internal sealed class SimNode
     private void Flush()
     {
         _flush = null;
-        Run(() => _didWork = ((PumpedThreads?)Broker?.Threads)?.Flush() == true);
+        Run(() => _didWork = ((PumpedThreads?)Running?.Threads)?.Flush() == true);
     }
 
     private void WriteHardStates()
     {
         _store = null;
-        Run(() => _didWork = ((PumpedThreads?)Broker?.Threads)?.WriteHardStates() == true);
+        Run(() => _didWork = ((PumpedThreads?)Running?.Threads)?.WriteHardStates() == true);
     }
 
     private void Run(Action work)

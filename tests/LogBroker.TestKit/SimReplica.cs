@@ -119,7 +119,8 @@ internal sealed partial class SimReplica(SimCluster cluster, SimNode node, SimPa
             return false; // its files and votes go piece by piece, and nothing is promised of it any more
         }
 
-        NoteGivenUp(Live!.Log.Damage);
+        _seat.TakeBallot(Live!.Core.HardState);
+        NoteGivenUp(Live.Log.Damage);
         if (Live.Log.Damage is null || !node.IsDamaged)
         {
             return ObserveNow(isWhole);

@@ -13,6 +13,7 @@ internal sealed class SimSeat(SimNode node, SimPartition partition)
 {
     private string _path = "";
     private Guid _directory;
+    private HardState _hardState;
     private bool _hasVote;
     private bool _wasDeleted;
     private bool _isFormatSeen;
@@ -64,6 +65,17 @@ internal sealed class SimSeat(SimNode node, SimPartition partition)
         }
 
         return isNew;
+    }
+
+    /// <summary>Notes whom the replica has voted for.</summary>
+    public void TakeBallot(HardState state)
+    {
+        if (state != _hardState && state.VotedFor != NodeId.None)
+        {
+            partition.Voters.NoteVote(state.Epoch, state.VotedFor, node.Id);
+        }
+
+        _hardState = state;
     }
 
     /// <summary>True when the replica has a vote and had none, or the other way round.</summary>

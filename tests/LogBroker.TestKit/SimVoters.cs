@@ -12,6 +12,7 @@ internal sealed class SimVoters(TopicPartition name, IReadOnlyList<NodeId> formi
     private readonly VoterLists _forming = VoterLists.Of(forming);
     private readonly Dictionary<Epoch, (VoterLists Lists, Epoch Before)> _rows = [];
     private readonly HashSet<Epoch> _committed = [];
+    private readonly Dictionary<(Epoch Epoch, NodeId Candidate), uint> _votes = [];
 
     /// <summary>True once a row with lists was written.</summary>
     public bool HasLists => _rows.Count > 0;
@@ -58,8 +59,12 @@ internal sealed class SimVoters(TopicPartition name, IReadOnlyList<NodeId> formi
         _rows.TryGetValue(epoch, out (VoterLists Lists, Epoch Before) row) && !HaveSameNodes(row.Lists, At(row.Before));
 
     /// <summary>True of a row with two lists from which the epochs lead back without a gap to the row that began the change (R34).</summary>
-    public bool MayBeTakenBack(Epoch epoch) => At(epoch).IsJoint
-        && (IsChange(epoch) || (_rows[epoch].Before is var before && before.Next == epoch && MayBeTakenBack(before)));
+    /// <param name="epoch">The epoch of the row.</param>
+    /// <param name="orCommitted">A committed row will do as well. A candidate may not know of that, so nothing must depend on it.</param>
+    public bool MayBeTakenBack(Epoch epoch, bool orCommitted = false) => At(epoch).IsJoint
+        && (IsChange(epoch)
+            || (orCommitted && epoch <= CommittedEpoch)
+            || (_rows[epoch].Before is var before && before.Next == epoch && MayBeTakenBack(before, orCommitted)));
 
     /// <summary>The rows with lists that are newer than the committed one, in a log that ends with the row of an epoch.</summary>
     public IEnumerable<Epoch> Uncommitted(Epoch last)
@@ -85,6 +90,10 @@ internal sealed class SimVoters(TopicPartition name, IReadOnlyList<NodeId> formi
         }
     }
 
+    /// <summary>A replica has voted.</summary>
+    public void NoteVote(Epoch epoch, NodeId candidate, NodeId voter) =>
+        _votes[(epoch, candidate)] = _votes.GetValueOrDefault((epoch, candidate)) | (1u << voter.Value);
+
     /// <summary>A log has a row behind that of another epoch.</summary>
     public void NoteRow(EpochRow row, Epoch before, string where)
     {
@@ -93,28 +102,23 @@ internal sealed class SimVoters(TopicPartition name, IReadOnlyList<NodeId> formi
             throw new SimViolation("RowsKeepLists", $"{where}: row {row.Epoch} has no lists, and row {before} in front has {At(before)}");
         }
 
-        if (row.Lists is not { } lists || !_rows.TryAdd(row.Epoch, (lists, before)) || HaveSameNodes(lists, At(before)))
+        if (row.Lists is not { } lists || !_rows.TryAdd(row.Epoch, (lists, before)))
         {
             return;
         }
 
         VoterLists old = At(before);
-        string what = $"{name}: row {row.Epoch} with {lists} follows row {before} with {old}";
-        if (!DoQuorumsMeet(old, lists))
-        {
-            throw new SimViolation("QuorumsMeet", $"{what}, and a majority of one may have no node in a majority of the other");
-        }
-
         bool isTakenBack = old.IsJoint && !lists.IsJoint && MaskOf(lists.Voters) == MaskOf(old.Voters);
-        TakenBack += isTakenBack ? 1 : 0;
-        if (!isTakenBack && !_committed.Contains(before))
+        string what = $"{name}: row {row.Epoch} with {lists} follows row {before} with {old}";
+        if (!HaveSameNodes(lists, old))
         {
-            throw new SimViolation("OneChangeAtATime", $"{what}, which was never committed");
+            RequireChangeIsSound(row.Epoch, isTakenBack, what);
         }
 
-        if (row.Epoch != before.Next)
+        VoterLists electing = isTakenBack && MayBeTakenBack(before, orCommitted: true) ? lists : old;
+        if (!_votes.Any(v => v.Key.Epoch == row.Epoch && IsMajority(v.Value, electing)))
         {
-            throw new SimViolation("ChangeIsNextEpoch", $"{what}: somebody else may have won an epoch between them");
+            throw new SimViolation("LeaderIsElected", $"{what}, and nobody had the votes of a majority of {electing}");
         }
     }
 
@@ -124,6 +128,26 @@ internal sealed class SimVoters(TopicPartition name, IReadOnlyList<NodeId> formi
         if (!Equals(row.Lists, IsListed(row.Epoch) ? At(row.Epoch) : null))
         {
             throw new SimViolation("RowsKeepLists", $"{where}: row {row.Epoch} is restated with '{row.Lists}', and has {At(row.Epoch)}");
+        }
+    }
+
+    private void RequireChangeIsSound(Epoch epoch, bool isTakenBack, string what)
+    {
+        (VoterLists lists, Epoch before) = _rows[epoch];
+        if (!DoQuorumsMeet(At(before), lists))
+        {
+            throw new SimViolation("QuorumsMeet", $"{what}, and a majority of one may have no node in a majority of the other");
+        }
+
+        TakenBack += isTakenBack ? 1 : 0;
+        if (!isTakenBack && !_committed.Contains(before))
+        {
+            throw new SimViolation("OneChangeAtATime", $"{what}, which was never committed");
+        }
+
+        if (epoch != before.Next)
+        {
+            throw new SimViolation("ChangeIsNextEpoch", $"{what}: somebody else may have won an epoch between them");
         }
     }
 
