@@ -27,7 +27,7 @@ public sealed class MembershipTests
     [InlineData(true)]
     public void OneNodeBecomesThreeAndOneAgain(bool beginsAlone)
     {
-        var story = new MoveScript(nodes: 1, spares: 2, isAlone: beginsAlone);
+        var story = new MoveScript(nodes: 1, spares: 2, prepare: cluster => cluster.IsAlone = beginsAlone);
         if (beginsAlone)
         {
             story.Node(1).Stop();
@@ -132,6 +132,67 @@ public sealed class MembershipTests
         story.Add(1);
         story.Wish(1, 2, 3);
         story.End("{1,2,3}");
+    }
+
+    /// <summary>R24: the wiped voter waits for every other one, so the dead one is replaced first.</summary>
+    [Fact]
+    public void AWipedVoterGetsItsVoteBackWhenADeadOneIsReplaced()
+    {
+        var story = new MoveScript(nodes: 5, spares: 1);
+        story.Add(6);
+        story.Wish(1, 2, 3, 4, 5);
+        story.UntilMoved();
+        story.Destroy(5);
+        story.Node(4).Kill(LossMode.KeepAll);
+        story.Node(4).Wipe(disk: true, store: true);
+        story.Cluster.Checks.Excuse(new NodeId(4));
+        story.Node(4).Start();
+        story.Script.Run(3_000);
+        Assert.False(story.Replica(4)!.Core.IsReadmitted);
+
+        story.Ask(m => m.ReplaceNode(new NodeId(5), new NodeId(6), false, CancellationToken.None));
+        story.UntilRemoved(5);
+        story.End("{1,2,3,4,6}");
+    }
+
+    /// <summary>R40: nobody else could give it a vote.</summary>
+    [Fact]
+    public void TheOnlyVoterAfterAMoveGoesOnWithoutItsStateStore()
+    {
+        var story = new MoveScript(nodes: 3, spares: 1);
+        story.Add(4);
+        story.Wish(4);
+        story.UntilMoved();
+        story.Node(4).Kill(LossMode.KeepAll);
+        story.Node(4).Wipe(disk: false, store: true);
+        story.Cluster.Checks.Excuse(new NodeId(4));
+        story.Node(4).Start();
+        story.UntilWritten();
+        story.Wish(1, 4);
+        story.End("{1,4}");
+    }
+
+    [Fact]
+    public void TheClusterBalancesItselfOneMoveAtATimeAndNeverDuringTrouble()
+    {
+        var story = new MoveScript(nodes: 3, spares: 1, prepare: cluster => cluster.BalancesItself = true);
+        story.Script.Create("more", partitions: 3);
+        story.Add(4);
+        story.Node(2).Kill(LossMode.KeepAll);
+        story.Script.Run(70_000);
+        story.Node(2).Start();
+        story.Script.Run(55_000);
+        Assert.All(story.Cluster.Checks.Partitions, p => Assert.False(p.Voters.HasLists));
+
+        for (int ms = 0; ms < 50_000; ms += 10)
+        {
+            story.Script.Run(10);
+            Assert.InRange(story.Cluster.Newest!.Topics.Topics.Sum(t => t.Wishes.Count(w => w.Value.Open.Count > 0)), 0, 1);
+        }
+
+        Assert.Empty(story.Ask(m => m.Plan(new PlanRequest([], 0), CancellationToken.None)).Moves);
+        Assert.Contains(story.Cluster.Checks.Partitions, p => p.Voters.InForce.Contains(new NodeId(4)));
+        story.End(story.Voters);
     }
 
     /// <summary>R44: a node of the version before would take a row with lists for damage.</summary>

@@ -4,7 +4,7 @@ using LogBroker.TestKit;
 
 namespace LogBroker.Simulator.Tests;
 
-/// <summary>A <see cref="Script"/> with spare machines, an operator's commands, and one partition to which a producer keeps writing.</summary>
+/// <summary>A <see cref="Script"/> with spare machines, an operator's commands, and a partition that a producer writes to.</summary>
 internal sealed class MoveScript
 {
     private const int WaitMsMax = 30_000;
@@ -13,9 +13,9 @@ internal sealed class MoveScript
     private readonly IdempotentProducer _producer;
 
     /// <summary>Forms a cluster, and makes the partition on its first three nodes at most.</summary>
-    public MoveScript(int nodes, int spares, ulong seed = 1, bool isAlone = false)
+    public MoveScript(int nodes, int spares, ulong seed = 1, Action<SimCluster>? prepare = null)
     {
-        Script = Script.Start(nodes, seed, spares, isAlone);
+        Script = Script.Start(nodes, seed, spares, prepare);
         Script.Create(Name.Topic);
         Script.Send(Name, Script.Batch(10));
         Partition = Cluster.Checks.Find(Name)!;

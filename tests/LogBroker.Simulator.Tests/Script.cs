@@ -30,11 +30,11 @@ internal sealed class Script
     private static Action<string>? Tracing =>
         Environment.GetEnvironmentVariable("LOGBROKER_SIMULATOR_TRACE") == "1" ? Console.WriteLine : null;
 
-    /// <summary>All nodes run, but the spares; where node 1 is alone, without the settings of a cluster.</summary>
-    public static Script Start(int nodes, ulong seed = 1, int spares = 0, bool isAlone = false)
+    /// <summary>All nodes run, but the spares.</summary>
+    public static Script Start(int nodes, ulong seed = 1, int spares = 0, Action<SimCluster>? prepare = null)
     {
         var script = new Script(nodes, seed, spares);
-        script.Cluster.IsAlone |= isAlone;
+        prepare?.Invoke(script.Cluster);
         foreach (SimNode node in script.Cluster.InService)
         {
             node.Start();

@@ -167,8 +167,8 @@ internal sealed class NodeOperator(Clients clients, MembershipMix mix, Faults fa
     }
 
     /// <summary>Where a disk may be lost, he waits until enough nodes have come: else the metadata would go to a single voter.</summary>
-    private bool AreEnoughThere(NodeId leaving) =>
-        mix.NodesMin == 1 || _cluster.Newest?.Cluster.Nodes.Count(n => n.Node != leaving && _cluster.Members.Contains(n.Node)) >= mix.NodesMin;
+    private bool AreEnoughThere(NodeId leaving) => mix.NodesMin == 1
+        || _cluster.Newest?.Cluster.Nodes.Count(n => n.Node != leaving && _cluster.Members.Contains(n.Node)) >= mix.NodesMin;
 
     private void Note(BrokerError? error) => LastRefusal = error;
 
@@ -195,7 +195,7 @@ internal sealed class NodeOperator(Clients clients, MembershipMix mix, Faults fa
         ];
         if (wanted.Length > 0 && staying.Length >= mix.NodesMin)
         {
-            _calls.Give($"reassign to {string.Join(',', staying)}", m => m.Reassign(wanted, false, CancellationToken.None), p => Note(p.Error));
+            _calls.Give("make room", m => m.Reassign(wanted, false, CancellationToken.None), p => Note(p.Error));
         }
     }
 }

@@ -4,7 +4,7 @@ using LogBroker.TestKit;
 
 namespace LogBroker.Simulator;
 
-/// <summary>The way of an operator's commands to the controller: they follow a few hints of who that is, and may get lost. One thread.</summary>
+/// <summary>The way of an operator's commands to the controller: they follow hints, and may get lost. One thread.</summary>
 internal sealed class OperatorCalls(Clients clients)
 {
     private const int TriesMax = 4;

@@ -75,6 +75,9 @@ internal sealed class SimCluster
     /// <summary>True while node 1 is started without the settings of a cluster.</summary>
     public bool IsAlone { get; set; }
 
+    /// <summary>True when nodes are started with <see cref="ClusterSettings.AutoBalance"/>.</summary>
+    public bool BalancesItself { get; set; }
+
     /// <summary>How often segments were replaced by what compaction left of them, over all replicas.</summary>
     public int CompactionsSeen { get; set; }
 
@@ -180,6 +183,7 @@ internal sealed class SimCluster
         Join = node.Joinings > 0 ? [.. InService.Where(n => n != node).Select(n => PeerAddressOf(n.Id)).DefaultIfEmpty("nobody:7071")] : [],
         Removed = _ => StopSoon(node),
         ClientAddress = () => $"node-{node.Id}:7070",
+        AutoBalance = BalancesItself,
         Seed = Seed,
         Reads = node.Reads,
     };

@@ -15,7 +15,8 @@ internal static class SimElection
         SimVoters voters = partition.Voters;
         Elector[] all =
         [
-            .. replicas.Where(r => r.CanVote).Select(r => new Elector(r.Node, r.Position, r.Epoch, [.. voters.Uncommitted(r.Position.Epoch)])),
+            .. replicas.Where(r => r.CanVote)
+                .Select(r => new Elector(r.Node, r.Position, r.Epoch, [.. voters.Uncommitted(r.Position.Epoch)])),
         ];
         uint living = SimVoters.MaskOf([.. all.Select(e => e.Node)]);
         for (uint set = living; set > 0; set = (set - 1) & living)

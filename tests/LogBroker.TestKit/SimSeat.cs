@@ -34,7 +34,7 @@ internal sealed class SimSeat(SimNode node, SimPartition partition)
         _isFormatSeen = false;
         if (_wasDeleted && _hasVote)
         {
-            throw new SimViolation("RemadeHasNoVote", $"{partition.Name}: node {node.Id} deleted its replica, and made it anew with a vote");
+            throw new SimViolation("RemadeHasNoVote", $"{partition.Name}: node {node.Id} made its deleted replica anew, with a vote");
         }
 
         _wasDeleted = false;

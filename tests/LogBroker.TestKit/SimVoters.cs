@@ -58,7 +58,7 @@ internal sealed class SimVoters(TopicPartition name, IReadOnlyList<NodeId> formi
     public bool IsChange(Epoch epoch) =>
         _rows.TryGetValue(epoch, out (VoterLists Lists, Epoch Before) row) && !HaveSameNodes(row.Lists, At(row.Before));
 
-    /// <summary>True of a row with two lists from which the epochs lead back without a gap to the row that began the change (R34).</summary>
+    /// <summary>R34: true of a row with two lists from which the epochs lead back without a gap to the start of the change.</summary>
     /// <param name="epoch">The epoch of the row.</param>
     /// <param name="orCommitted">A committed row will do as well. A candidate may not know of that, so nothing must depend on it.</param>
     public bool MayBeTakenBack(Epoch epoch, bool orCommitted = false) => At(epoch).IsJoint
