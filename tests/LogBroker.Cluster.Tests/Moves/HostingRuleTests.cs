@@ -1,0 +1,72 @@
+using LogBroker.Protocol;
+using static LogBroker.Cluster.Tests.MetadataScript;
+
+namespace LogBroker.Cluster.Tests;
+
+/// <summary>R39: when a replica is deleted, and for which wish it is kept.</summary>
+public sealed class HostingRuleTests
+{
+    private const long None = VoterLists.NoChange;
+
+    private readonly MetadataScript _script = new(3);
+
+    public HostingRuleTests() => _script.Create("t", [1]);
+
+    [Fact]
+    public void S45_ACancelDeletesNothingBeforeItsOutcome()
+    {
+        long wish = _script.Wish("t", 2);
+        Assert.Equal((None, wish), (WantedFor(1), WantedFor(2)));
+        long cancel = _script.Wish("t", 1);
+        Assert.Equal((cancel, wish), (WantedFor(1), WantedFor(2))); // node 1 may have left the lists meanwhile
+        Assert.False(Deletes(2, wish));
+        _script.EndMoves();
+        Assert.True(Deletes(2, wish));
+        Assert.False(Deletes(1, cancel));
+    }
+
+    [Fact]
+    public void S46_AnOutcomeThatIsNotNewerThanTheReplicaDeletesNothing()
+    {
+        Assert.False(Deletes(2, None));
+        long change = _script.Wish("t", 3);
+        _script.EndMoves();
+        Assert.True(Deletes(1, None));
+        Assert.False(Deletes(1, change));
+        Assert.False(Deletes(1, change + 5));
+    }
+
+    [Fact]
+    public void ALaterWishKeepsAReplicaThatAnOutcomeLeavesOut()
+    {
+        _script.Wish("t", 2);
+        _script.EndMoves();
+        long back = _script.Wish("t", 2, 1);
+        _script.Wish("t", 2, 3);
+        Assert.False(Deletes(1, None));
+        Assert.Equal((back, None), (WantedFor(1), WantedFor(2)));
+    }
+
+    /// <summary>A node that lost its state store has forgotten its change numbers, and reads the metadata from the start.</summary>
+    [Fact]
+    public void ALogThatKnowsOfALaterChangeIsKept()
+    {
+        long change = _script.Wish("t", 2);
+        _script.EndMoves();
+        Assert.False(Deletes(1, None, VoterLists.Of(Nodes(1), change + 5)));
+        Assert.True(Deletes(1, None, new VoterLists(Nodes(1), Nodes(2), change)));
+    }
+
+    [Fact]
+    public void TheMetadataLogIsNeverDeleted()
+    {
+        _script.Commit(_script.Reassign(MetadataLog.TopicName, 0, 2));
+        _script.EndMoves();
+        Assert.False(HostingRule.Deletes(_script.Metadata, new NodeId(1), None, null));
+    }
+
+    private long WantedFor(int node) => HostingRule.WantedFor(_script.Partition("t"), new NodeId(node));
+
+    private bool Deletes(int node, long madeFor, VoterLists? lists = null) =>
+        HostingRule.Deletes(_script.Partition("t"), new NodeId(node), madeFor, lists);
+}

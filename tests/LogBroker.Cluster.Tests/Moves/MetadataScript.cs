@@ -1,0 +1,116 @@
+using LogBroker.Protocol;
+using LogBroker.Storage;
+
+namespace LogBroker.Cluster.Tests;
+
+/// <summary>The metadata of a cluster without any broker: a test applies records and decisions, and ends the moves itself.</summary>
+internal sealed class MetadataScript
+{
+    private long _offset;
+
+    /// <summary>Founders 1 to <paramref name="founders"/>, all registered and heard.</summary>
+    public MetadataScript(int founders)
+    {
+        FormedVoter[] voters = [.. Enumerable.Range(1, founders).Select(n => new FormedVoter(new NodeId(n), DirectoryOf(n)))];
+        State = new MetadataState(new TopicConfig(), MetadataLog.TopicWith(Limits.SegmentBytesMin, voters));
+        Array.ForEach(voters, v => Register(v.Node.Value));
+    }
+
+    public MetadataState State { get; }
+
+    /// <summary>The nodes that are not heard.</summary>
+    public HashSet<int> Silent { get; } = [];
+
+    public ClusterMap Map => new(
+        new TopicCatalog(State.Catalog.Topics.Append(State.MetadataTopic)),
+        State.Members,
+        [
+            .. State.Members.Members.Select(m => new MapNode(
+                m.Node,
+                m.PeerAddress,
+                State.Node(m.Node),
+                State.Node(m.Node) is not null && !Silent.Contains(m.Node.Value),
+                State.Members.Leaving.Contains(m.Node),
+                IsDraining: false)),
+        ],
+        MetadataVoters: 5);
+
+    public ClusterLayout Layout => Map.Layout(_ => 1_000);
+
+    public PartitionInfo Metadata => new(State.MetadataTopic, 0);
+
+    public static NodeId[] Nodes(params int[] ids) => [.. ids.Select(n => new NodeId(n))];
+
+    public static string Text(IEnumerable<NodeId> nodes) => string.Join(',', nodes);
+
+    public static string Sorted(IEnumerable<NodeId> nodes) => Text(nodes.OrderBy(n => n.Value));
+
+    public static string AddressOf(int node) => $"node-{node}:7071";
+
+    public static DirectoryId DirectoryOf(int node) => new(new Guid(node, 1, 1, new byte[8]));
+
+    public PartitionInfo Partition(string topic, int index = 0) => new(State.Catalog.Find(topic)!, index);
+
+    /// <summary>Applies records; returns the offset of the last.</summary>
+    public long Apply(params IEnumerable<MetadataRecord> records)
+    {
+        foreach (MetadataRecord record in records)
+        {
+            State.Apply(MetadataRecord.Read(record.Write()).Value, _offset++, timeMs: 0);
+        }
+
+        return _offset - 1;
+    }
+
+    /// <summary>Commits what was decided, which must be no refusal; returns the number of records.</summary>
+    public int Commit(Result<MoveDecision> decided)
+    {
+        Assert.True(decided.IsOk, decided.Error?.ToString());
+        IReadOnlyList<MetadataRecord> records = decided.Value.Records(Map);
+        Apply(records);
+        return records.Count;
+    }
+
+    public void Register(int node, string rack = "") => Apply(
+        new MetadataRecord.NodeRegistered(new NodeRecord(new NodeId(node), DirectoryOf(node), "", AddressOf(node), rack, "")));
+
+    public Result<MoveDecision> Add(int node, string? address = null) => NodeChanges.Add(Map, new NodeId(node), address ?? AddressOf(node));
+
+    public Result<MoveDecision> Remove(int node, bool move = true) => NodeChanges.Remove(Map, Layout, new NodeId(node), move);
+
+    public Result<MoveDecision> Replace(int node, int by) => NodeChanges.Replace(Map, Layout, new NodeId(node), new NodeId(by));
+
+    public Result<MoveDecision> Reassign(string topic, int index, params int[] nodes) =>
+        PartitionChanges.Reassign(Map, [new WantedNodes(new TopicPartition(topic, index), Nodes(nodes))]);
+
+    /// <summary>Nodes are admitted and register, one after the other.</summary>
+    public void Join(params int[] nodes)
+    {
+        foreach (int node in nodes)
+        {
+            Commit(Add(node));
+            Register(node);
+            Commit(NodeChanges.FollowUp(Map));
+        }
+    }
+
+    /// <summary>Makes a topic with one partition for each list of nodes.</summary>
+    public void Create(string topic, params int[][] partitions)
+    {
+        var id = new TopicId(new Guid((int)_offset, 2, 2, new byte[8]));
+        PartitionPlacement[] placed = [.. Placement.Given(State, [.. partitions.Select(p => Nodes(p))])];
+        Apply(
+            new MetadataRecord.TopicCreated(id, topic, partitions.Length, partitions[0].Length, new Dictionary<string, string>(), ""),
+            new MetadataRecord.PartitionsPlaced(id, 0, placed));
+    }
+
+    /// <summary>Wishes for nodes of partition 0, unchecked; returns the change number.</summary>
+    public long Wish(string topic, params int[] nodes) => Apply(new MetadataRecord.NodesWanted(Partition(topic).Id, Nodes(nodes)));
+
+    /// <summary>All moves end as they are wanted, and the controller does what follows.</summary>
+    public void EndMoves()
+    {
+        Apply([.. Map.Moving.Select(p => MoveEndings.RecordOf(State, p.Id, p.Wish!)!)]);
+        Commit(NodeChanges.FollowUp(Map));
+    }
+}

@@ -1,0 +1,120 @@
+using LogBroker.Protocol;
+using static LogBroker.Cluster.Tests.MetadataScript;
+
+namespace LogBroker.Cluster.Tests;
+
+/// <summary>The metadata records of membership, pinned, and what they add up to.</summary>
+public sealed class MoveRecordTests
+{
+    private const string IdHex = "00112233445566778899AABBCCDDEEFF";
+
+    [Fact]
+    public void TheBytesAreTheseAndEveryCutRecordIsRefused()
+    {
+        var id = new Guid(IdHex);
+        var partition = new PartitionId(new TopicId(id), 7);
+        (MetadataRecord Record, string Hex)[] all =
+        [
+            (new MetadataRecord.NodeAdmitted(new NodeId(4), "h:1"), "010B000000040003683A31"),
+            (new MetadataRecord.NodeLeaving(new NodeId(4), true), "010C000000040001"),
+            (new MetadataRecord.NodeRemoved(new NodeId(4), new DirectoryId(id)), "010D00000004" + IdHex),
+            (new MetadataRecord.NodesWanted(partition, Nodes(5, 4)), "010E" + IdHex + "0000000700020000000500000004"),
+            (new MetadataRecord.MoveEnded(partition, Nodes(5), 812), "010F" + IdHex + "00000007000100000005000000000000032C"),
+            (new MetadataRecord.MovesThrottled(0x0102030485060708), "01100102030485060708"),
+        ];
+        foreach ((MetadataRecord record, string hex) in all)
+        {
+            byte[] value = record.Write();
+            Assert.Equal(hex, Convert.ToHexString(value));
+            Assert.Equal(value, MetadataRecord.Read(value).Value.Write());
+            Assert.All(Enumerable.Range(0, value.Length), length => Assert.False(MetadataRecord.Read(value.AsSpan(0, length)).IsOk));
+            Assert.False(MetadataRecord.Read([.. value, 0]).IsOk);
+        }
+    }
+
+    [Fact]
+    public void AnOutcomeClosesTheWishesUpToItsOwnAndLeavesTheForming()
+    {
+        var script = new MetadataScript(3);
+        script.Create("t", [1]);
+        long first = script.Wish("t", 2, 3);
+        long second = script.Wish("t", 3);
+        PartitionInfo partition = script.Partition("t");
+        Assert.Equal(("1", "3", second), (Text(partition.Nodes), Text(partition.Wanted), partition.Wish!.Change));
+
+        var ended = new MetadataRecord.MoveEnded(script.Partition("t").Id, Nodes(2, 3), first);
+        script.Apply(ended);
+        partition = script.Partition("t");
+        Assert.Equal(("2,3", first, 2), (Text(partition.Nodes), partition.Change, partition.Topic.ReplicationFactor));
+        Assert.Equal(second, Assert.Single(partition.Wishes.Open).Change);
+
+        script.EndMoves();
+        script.Apply(ended); // an older outcome changes nothing
+        partition = script.Partition("t");
+        Assert.Equal(("3", "2,3", second), (Text(partition.Nodes), Text(partition.Wishes.Before), partition.Change));
+        Assert.Null(partition.Wish);
+        Assert.Equal("1", Text(partition.Topic.Placements[0].Nodes));
+    }
+
+    [Fact]
+    public void OnlyAnOpenWishWithTheSameNodesGetsAnOutcome()
+    {
+        var script = new MetadataScript(3);
+        script.Create("t", [1]);
+        PartitionId id = script.Partition("t").Id;
+        long change = script.Wish("t", 3, 2);
+        Assert.Null(MoveEndings.RecordOf(script.State, id, new VoterWish(Nodes(1), change))); // a change that was taken back
+        Assert.Null(MoveEndings.RecordOf(script.State, id, new VoterWish(Nodes(3, 2), change + 1)));
+        Assert.Null(MoveEndings.RecordOf(script.State, id with { Index = 1 }, new VoterWish(Nodes(3, 2), change)));
+
+        script.Apply(MoveEndings.RecordOf(script.State, id, new VoterWish(Nodes(2, 3), change))!);
+        Assert.Equal("3,2", Text(script.Partition("t").Nodes));
+        Assert.Null(MoveEndings.RecordOf(script.State, id, new VoterWish(Nodes(3, 2), change)));
+    }
+
+    [Fact]
+    public void WhatANodeMadeAloneIsFormedWithThatNode()
+    {
+        var script = new MetadataScript(1);
+        var id = new TopicId(Guid.NewGuid());
+        script.Apply(
+            new MetadataRecord.TopicCreated(id, "t", 1, 1, new Dictionary<string, string>(), ""),
+            new MetadataRecord.PartitionsAdded(id, 2));
+        script.Join(2);
+        script.Apply(
+            new MetadataRecord.PartitionsAdded(id, 3),
+            new MetadataRecord.PartitionsPlaced(id, 2, Placement.Given(script.State, [Nodes(2)])));
+        TopicInfo topic = script.Partition("t").Topic;
+        Assert.Equal(["1", "1", "2"], PartitionInfo.AllOf(topic).Select(p => Text(p.Nodes)));
+        Assert.Equal(DirectoryOf(1), Assert.Single(topic.VotersOf(1)).Directory);
+    }
+
+    [Fact]
+    public void ARemovedNodeIsForgottenButForItsDirectory()
+    {
+        var script = new MetadataScript(3);
+        script.Join(4);
+        script.Apply(new MetadataRecord.NodeDraining(new NodeId(4), true));
+        script.Commit(script.Remove(4, move: false));
+        script.Register(4);
+        Assert.Equal("1,2,3", Text(script.State.Members.Members.Select(m => m.Node)));
+        Assert.Null(script.State.Node(new NodeId(4)));
+        Assert.Empty(script.State.Draining);
+
+        script.Commit(script.Add(4, "other:1"));
+        Assert.Equal(new ClusterNode(new NodeId(4), "other:1"), script.State.Members.Members[^1]);
+        Assert.Equal(new RemovedDisk(new NodeId(4), DirectoryOf(4)), Assert.Single(script.State.Members.Removed));
+        Assert.Equal(3, script.State.Members.CountStaying(script.State.Nodes)); // it has not come yet
+    }
+
+    /// <summary>Kafka and Redpanda users know removals that never end, because new topics keep landing on the node.</summary>
+    [Fact]
+    public void NewPartitionsAvoidALeavingNodeAndCountMovesWhereTheyGo()
+    {
+        var script = new MetadataScript(3);
+        script.Create("t", [3], [1]);
+        script.Commit(script.Replace(3, 2));
+        IReadOnlyList<PartitionPlacement> placed = Placement.Choose(script.State, _ => true, 4, 1);
+        Assert.Equal("1,2,1,2", Text(placed.Select(p => p.Nodes[0])));
+    }
+}
