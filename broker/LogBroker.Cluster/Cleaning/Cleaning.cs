@@ -15,6 +15,7 @@ internal sealed class Cleaning : IDisposable
     private readonly CancellationToken _stopped;
     private readonly LogCleaner _cleaner;
     private int _isBusy;
+    private int _mayBeDue;
     private long _lookedMs = long.MinValue / 2;
 
     public Cleaning(LogEnvironment logs, IBrokerThreads threads, BrokerSettings settings)
@@ -41,9 +42,14 @@ internal sealed class Cleaning : IDisposable
             {
                 if (replica.Topic.Config.IsCompacted)
                 {
-                    replica.Compaction.Look();
+                    replica.Compaction.Look(this);
                 }
             }
+        }
+
+        if (Interlocked.Exchange(ref _mayBeDue, 0) == 0)
+        {
+            return;
         }
 
         PartitionReplica? dirtiest = null;
@@ -57,9 +63,13 @@ internal sealed class Cleaning : IDisposable
 
         if (dirtiest is not null && Interlocked.Exchange(ref _isBusy, 1) == 0)
         {
+            NoteDue(); // it may not be the only one
             dirtiest.Compaction.Begin(this);
         }
     }
+
+    /// <summary>A log has said that it is due. Without that, ticks look at no log.</summary>
+    public void NoteDue() => Volatile.Write(ref _mayBeDue, 1);
 
     /// <summary>Runs a plan where it disturbs nobody; <paramref name="done"/> gets what it made, or null.</summary>
     public void Run(CompactionPlan plan, Action<CompactionResult?> done)

@@ -24,8 +24,8 @@ internal sealed class ReplicaCompaction(
     /// <summary>What waited for compaction when it was last looked at.</summary>
     public LogDirt Dirt => Volatile.Read(ref _dirt).Dirt;
 
-    /// <summary>Looks how much waits for compaction, soon.</summary>
-    public void Look() => replica.Turns.Post(PublishDirt);
+    /// <summary>Looks how much waits for compaction, soon, and tells the cleaner when that is due.</summary>
+    public void Look(Cleaning cleaning) => replica.Turns.Post(() => PublishDirt(cleaning));
 
     /// <summary>Compacts the log, and tells the cleaner when that is over.</summary>
     public void Begin(Cleaning cleaning) => replica.Turns.Post(() =>
@@ -39,7 +39,7 @@ internal sealed class ReplicaCompaction(
 
         cleaning.Run(plan, result => replica.Turns.Post(() =>
         {
-            Finish(result);
+            Finish(result, cleaning);
             cleaning.End();
         }));
     });
@@ -60,7 +60,7 @@ internal sealed class ReplicaCompaction(
             replica.Env.DeletionClockMs, producers.Table.KeptInFrontOf(end), table.ViewIfUsed?.Applied);
     }
 
-    private void Finish(CompactionResult? result)
+    private void Finish(CompactionResult? result, Cleaning cleaning)
     {
         if (result is null)
         {
@@ -78,7 +78,7 @@ internal sealed class ReplicaCompaction(
         BrokerLog.Compacted(
             replica.Env.Log, replica.Name.ToString(),
             result.CleanedUpto.Value, result.BytesBefore, result.BytesAfter, result.RecordsAfter);
-        PublishDirt();
+        PublishDirt(cleaning);
     }
 
     /// <summary>Without room, say, each attempt reads and writes much for nothing.</summary>
@@ -94,7 +94,7 @@ internal sealed class ReplicaCompaction(
         BrokerLog.CompactionGivenUp(replica.Env.Log, replica.Name.ToString(), _pauseMs / 1000);
     }
 
-    private void PublishDirt()
+    private void PublishDirt(Cleaning cleaning)
     {
         if (!IsPossible)
         {
@@ -110,5 +110,9 @@ internal sealed class ReplicaCompaction(
 
         bool isPaused = replica.Env.RunningMs < _againMs;
         Volatile.Write(ref _dirt, new PublishedDirt(dirt with { IsDue = dirt.IsDue && !isPaused }));
+        if (Dirt.IsDue)
+        {
+            cleaning.NoteDue();
+        }
     }
 }

@@ -5,7 +5,8 @@ namespace LogBroker.Cluster;
 
 /// <summary>
 /// How far the replicas of a partition are, for people, metrics and whoever looks for a successor. A leader updates it at
-/// intervals, not for each message, on the partition's loop; the result may be read by any thread.
+/// intervals, not for each message, and not while all are in sync and nothing is written. Owned by the partition's loop; the result may be
+/// read by any thread.
 /// </summary>
 internal sealed class ProgressWatch(ReplicaContext replica)
 {
@@ -18,6 +19,11 @@ internal sealed class ProgressWatch(ReplicaContext replica)
     private readonly Dictionary<NodeId, long> _laggingSinceMs = [];
     private volatile IReadOnlyList<ReplicaProgress> _replicas = [];
     private volatile IReadOnlyList<NodeId> _lagging = [];
+    private volatile bool _isLookDue;
+    private Epoch _lookedEpoch;
+
+    /// <summary>False while a look would find what the last one found: every voter in sync, and nothing missing.</summary>
+    public bool IsLookDue => _isLookDue;
 
     /// <summary>How far the voters are, as of the last look; empty unless this one leads.</summary>
     public IReadOnlyList<ReplicaProgress> Replicas => _replicas;
@@ -31,6 +37,16 @@ internal sealed class ProgressWatch(ReplicaContext replica)
         _laggingSinceMs.Clear();
         _replicas = [];
         _lagging = [];
+        _lookedEpoch = Epoch.None;
+    }
+
+    /// <summary>A poll ends, in which anything may have changed.</summary>
+    public void NoteChanges()
+    {
+        if (!_isLookDue && replica.Core.IsInOffice && (replica.Core.Epoch != _lookedEpoch || !HaveAllEverything()))
+        {
+            _isLookDue = true;
+        }
     }
 
     public void Look()
@@ -62,6 +78,25 @@ internal sealed class ProgressWatch(ReplicaContext replica)
             _lagging = lagging;
             replica.Env.Peers.NoteView(); // the others hear of it with the next heartbeat
         }
+
+        _lookedEpoch = core.Epoch;
+        _isLookDue = lagging.Length > 0 || !HaveAllEverything();
+    }
+
+    private bool HaveAllEverything()
+    {
+        RaftCore core = replica.Core;
+        IReadOnlyList<Progress> peers = core.Peers;
+        for (int i = 0; i < peers.Count; i++)
+        {
+            Progress peer = peers[i];
+            if (peer.IsVoter && !(peer.Counted == core.End && peer.IsReadmitted && replica.Env.Peers.IsHeard(peer.Voter)))
+            {
+                return false;
+            }
+        }
+
+        return true;
     }
 
     private ReplicaProgress Of(Progress peer, long nowMs)

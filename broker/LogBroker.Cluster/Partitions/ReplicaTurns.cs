@@ -14,6 +14,7 @@ namespace LogBroker.Cluster;
 internal sealed class ReplicaTurns(IPartitionScheduler scheduler, Action work)
 {
     private readonly ConcurrentQueue<Action> _posted = new();
+    private Action? _polled;
     private int _isScheduled;
     private int _polls;
     private volatile bool _isClosed;
@@ -44,6 +45,12 @@ internal sealed class ReplicaTurns(IPartitionScheduler scheduler, Action work)
         }
     }
 
+    /// <summary>
+    /// Has an action called once, when the present or the next poll has ended; it takes the place of one that still waits. A full fence:
+    /// the caller either sees what a poll has published, or is told of that poll.
+    /// </summary>
+    public void AfterNextPoll(Action polled) => Interlocked.Exchange(ref _polled, polled);
+
     /// <summary>For the scheduler: false when the replica stands in its list already.</summary>
     public bool TryMarkScheduled() => Interlocked.Exchange(ref _isScheduled, 1) == 0;
 
@@ -68,6 +75,11 @@ internal sealed class ReplicaTurns(IPartitionScheduler scheduler, Action work)
             work();
         }
         while (Interlocked.Add(ref _polls, -seen) != 0);
+
+        if (Volatile.Read(ref _polled) is not null)
+        {
+            Interlocked.Exchange(ref _polled, null)?.Invoke();
+        }
     }
 
     /// <summary>Polls if the loop may be gone, whichever came first: the closing, or what was handed in.</summary>
