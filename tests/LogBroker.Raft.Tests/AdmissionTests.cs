@@ -45,15 +45,20 @@ public sealed class AdmissionTests
 
     [Theory]
     [MemberData(nameof(Kinds))]
-    public void AStrangerNeverMovesTheEpoch(string kind)
+    public void R35_AStrangerMovesTheEpochOnlyAsCandidateOrLeader(string kind)
     {
         RaftCore core = Core(A);
         core.Receive(From(Stranger), Message(kind, new Epoch(5)));
+        Assert.False(core.Receive(From(new NodeId(10)), Result(new Epoch(6))));
+        Assert.Equal(kind is "vote" or "begin" or "end" ? new Epoch(5) : Epoch.None, core.Epoch);
+    }
+
+    [Fact]
+    public void R35_WhoLeadsIsBelievedFromAnyNode()
+    {
+        RaftCore core = Core(A);
         core.LeaderHeard(Stranger, new Epoch(5));
-        Assert.False(core.Receive(From(Stranger), Result(new Epoch(5))));
-        Assert.Equal(Epoch.None, core.Epoch);
-        IReadOnlyList<RaftEnvelope> messages = core.TakeReady().Messages;
-        Assert.Equal(kind == "fetch" ? 1 : 0, messages.Count); // R14: an observer is told who leads, if anybody does
+        Assert.Equal((Stranger, new Epoch(5)), (core.Leader, core.Epoch));
     }
 
     [Fact]
@@ -90,17 +95,17 @@ public sealed class AdmissionTests
     }
 
     [Fact]
-    public void ObserversAreLimited()
+    public void LearnersAreLimited()
     {
         World world = World.Of(new Epoch(1), "1", "1", "1");
         new Verbs(world).Do(["elect", "A", "with", "B"]);
         RaftCore core = world["A"].Core;
-        for (int node = 100; node < 300; node++)
+        for (int node = 100; node < 1300; node++)
         {
             core.Receive(new RaftSender(new NodeId(node), default), Message("fetch", new Epoch(2)));
         }
 
-        Assert.InRange(core.Peers.Count, 3, 70);
+        Assert.InRange(core.Peers.Count, 1000, 1030);
         core.PeerLost(new NodeId(100));
         Assert.DoesNotContain(core.Peers, p => p.Voter == new NodeId(100));
         Assert.Equal([B, C], core.Peers.Take(2).Select(p => p.Voter));

@@ -4,7 +4,7 @@ namespace LogBroker.Raft.Tests;
 
 /// <summary>
 /// Mistakes that other implementations of Raft made, each with the steps that would show it here. Those about changes of the voters are
-/// missing, for there are none yet.
+/// the scripts S29 to S47.
 /// </summary>
 public sealed class KnownBugTests
 {

@@ -30,6 +30,32 @@ public sealed class RandomWalkTests
         Assert.True(voters != 3 || (cuts > 0 && resets > 0 && readmissions > 0), what);
     }
 
+    /// <summary>
+    /// Wishes for any of five nodes, cancels and deletions, between all other faults. Disks are lost only where every list has three nodes.
+    /// </summary>
+    [Theory]
+    [InlineData(3, 3, 7000)]
+    [InlineData(3, 1, 8000)]
+    [InlineData(1, 1, 9000)]
+    public void VotersChangeAndNothingIsLostOrStuck(int voters, int wishedMin, int firstSeed)
+    {
+        int seeds = TestEffort.Seeds(8);
+        int committed = 0, outcomes = 0, undone = 0, cancels = 0, deletions = 0;
+        for (int seed = firstSeed; seed < firstSeed + seeds; seed++)
+        {
+            Walk walk = Live(seed, voters, observers: 0, wishedMin: wishedMin);
+            committed += walk.World.Invariants.CommittedCount;
+            outcomes += walk.World.Wishes.Outcomes;
+            undone += walk.World.Invariants.ChangesUndone;
+            cancels += walk.Cancels;
+            deletions += walk.World.Replicas.Sum(r => r.Deletions);
+        }
+
+        string what = $"{committed} records, {outcomes} outcomes, {cancels} cancels, {undone} changes undone, {deletions} deletions";
+        TestContext.Current.TestOutputHelper?.WriteLine(what);
+        Assert.True(committed > seeds && outcomes > seeds && cancels > 0 && undone > 0 && deletions > seeds, what);
+    }
+
     [Fact]
     public void TheSameSeedGivesTheSameLife()
     {
@@ -50,10 +76,10 @@ public sealed class RandomWalkTests
         }
     }
 
-    private static Walk Live(int seed, int voters, int observers, bool hasNodeLiveness = true)
+    private static Walk Live(int seed, int voters, int observers, bool hasNodeLiveness = true, int wishedMin = 0)
     {
         int step = 0;
-        var walk = new Walk((ulong)seed, voters, observers);
+        var walk = new Walk((ulong)seed, voters, observers, wishedMin);
         try
         {
             for (; step < 1500; step++)

@@ -92,4 +92,70 @@ public sealed class RegressionScriptTests
 
     [Fact]
     public void S28_LoneVoterReusesEpoch() => Script.Passes(nameof(S28_LoneVoterReusesEpoch));
+
+    [Fact]
+    public void S29_OneByOneAtOnce() => Script.Passes(nameof(S29_OneByOneAtOnce));
+
+    [Fact]
+    public void S30_SwapAtOnce() => Script.Passes(nameof(S30_SwapAtOnce));
+
+    [Fact]
+    public void S31_JointCountsNewOnly() => Script.Passes(nameof(S31_JointCountsNewOnly));
+
+    [Fact]
+    public void S31_JointCountsOldOnly() => Script.Passes(nameof(S31_JointCountsOldOnly));
+
+    [Fact]
+    public void S32_JointElectsOldOnly() => Script.Passes(nameof(S32_JointElectsOldOnly));
+
+    [Fact]
+    public void S32_JointElectsNewOnly() => Script.Passes(nameof(S32_JointElectsNewOnly));
+
+    [Fact]
+    public void S33_LeaveBeforeCommitted() => Script.Passes(nameof(S33_LeaveBeforeCommitted));
+
+    [Fact]
+    public void S34_PlanSurvives() => Script.Passes(nameof(S34_PlanSurvives));
+
+    [Fact]
+    public void S35_LearnerRefusesVote() => Script.Passes(nameof(S35_LearnerRefusesVote));
+
+    [Fact]
+    public void S36_StrangerRefused() => Script.Passes(nameof(S36_StrangerRefused));
+
+    [Fact]
+    public void S37_RowToLearnerAtOnce() => Script.Passes(nameof(S37_RowToLearnerAtOnce));
+
+    [Fact]
+    public void S38_LeaderRemovesItself() => Script.Passes(nameof(S38_LeaderRemovesItself));
+
+    [Fact]
+    public void S39_RecreatedReplicaVotes() => Script.Passes(nameof(S39_RecreatedReplicaVotes));
+
+    [Fact]
+    public void S40_AdmittedWithoutLog() => Script.Passes(nameof(S40_AdmittedWithoutLog));
+
+    [Fact]
+    public void S41_AdmittedWithoutRound() => Script.Passes(nameof(S41_AdmittedWithoutRound));
+
+    [Fact]
+    public void S42_RestatedRowWithoutVoters() => Script.Passes(nameof(S42_RestatedRowWithoutVoters));
+
+    [Fact]
+    public void S43_VotersFromMetadata() => Script.Passes(nameof(S43_VotersFromMetadata));
+
+    [Fact]
+    public void S44_LoneVoterServesAtOnce() => Script.Passes(nameof(S44_LoneVoterServesAtOnce));
+
+    [Fact]
+    public void S45_CancelDeletesAtOnce() => Script.Passes(nameof(S45_CancelDeletesAtOnce));
+
+    [Fact]
+    public void S46_OldOutcomeDeletes() => Script.Passes(nameof(S46_OldOutcomeDeletes));
+
+    [Fact]
+    public void S47_TakeBackLater() => Script.Passes(nameof(S47_TakeBackLater));
+
+    [Fact]
+    public void S47_TakeBackAfterAGap() => Script.Passes(nameof(S47_TakeBackAfterAGap));
 }

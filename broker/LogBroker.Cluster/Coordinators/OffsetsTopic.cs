@@ -12,6 +12,7 @@ internal static class OffsetsTopic
 
     /// <summary>Replicas of each of its partitions, where there are so many nodes.</summary>
     public const int ReplicasMax = 3;
+
     private const int SegmentBytes = 100 * 1024 * 1024;
     private const int BatchBytesMax = 16 * 1024 * 1024;
     private const long DeleteRetentionMs = 24L * 3600 * 1000;

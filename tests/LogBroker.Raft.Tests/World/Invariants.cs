@@ -1,9 +1,30 @@
+using System.Runtime.CompilerServices;
+using System.Text;
 using LogBroker.Protocol;
 
 namespace LogBroker.Raft.Tests;
 
 /// <summary>An invariant of docs/replication.md does not hold.</summary>
 internal sealed class InvariantBrokenException(string name, string what) : Exception($"{name}: {what}");
+
+/// <summary>Says what is wrong, and is put together only then: the checks run after every step.</summary>
+[InterpolatedStringHandler]
+internal readonly struct Complaint
+{
+    private readonly StringBuilder? _text;
+
+    public Complaint(int literalLength, int formattedCount, bool holds, out bool isWanted)
+    {
+        isWanted = !holds;
+        _text = holds ? null : new StringBuilder(literalLength + formattedCount);
+    }
+
+    public void AppendLiteral(string text) => _text!.Append(text);
+
+    public void AppendFormatted<T>(T value) => _text!.Append(value);
+
+    public override string ToString() => $"{_text}";
+}
 
 /// <summary>The invariants of docs/replication.md, checked from outside over all replicas, up or down.</summary>
 internal sealed class Invariants(World world)
@@ -12,12 +33,17 @@ internal sealed class Invariants(World world)
     private readonly SortedDictionary<Offset, (Item Item, Epoch By)> _committed = [];
     private readonly Dictionary<Epoch, EpochRow> _committedRows = [];
     private readonly Dictionary<RaftCore, Offset> _highWatermarks = [];
+    private readonly ListInvariants _lists = new(world);
+    private EpochRow _lastCommitted;
 
     /// <summary>Records ever committed.</summary>
     public int CommittedCount => _committed.Count;
 
     /// <summary>Epochs that were led.</summary>
     public int EpochsLed => _leaders.Count;
+
+    /// <summary>Committed rows that end a change with its old list.</summary>
+    public int ChangesUndone { get; private set; }
 
     public void Check()
     {
@@ -47,13 +73,18 @@ internal sealed class Invariants(World world)
         {
             CheckDurable();
         }
+
+        if (world.Wishes.Count > 0)
+        {
+            _lists.Check(_lastCommitted);
+        }
     }
 
-    private static void Require(bool holds, string name, string what)
+    private static void Require(bool holds, string name, [InterpolatedStringHandlerArgument(nameof(holds))] Complaint what)
     {
         if (!holds)
         {
-            throw new InvariantBrokenException(name, what);
+            throw new InvariantBrokenException(name, what.ToString());
         }
     }
 
@@ -64,14 +95,14 @@ internal sealed class Invariants(World world)
         Require(core.AppendedPosition == log.Position, "StampAgreesWithTable", $"{replica.Name}: {core.AppendedPosition} and {log}");
         Require(core.Table.Rows.SequenceEqual(log.Rows), "StampAgreesWithTable", $"{replica.Name}: rows and {log}");
         Require(core.Durable <= log.DurablePosition, "DurableIsPrefix", $"{replica.Name}: {core.Durable} and {log}");
-        Require(core.Breaches == 0, "DurableRowImpliesMatch", replica.Name);
+        Require(core.Breaches == 0, "DurableRowImpliesMatch", $"{replica.Name}");
         Offset before = _highWatermarks.GetValueOrDefault(core);
         Require(core.HighWatermark >= before, "HighWatermarkMonotonic", $"{replica.Name}: {before} to {core.HighWatermark}");
         _highWatermarks[core] = core.HighWatermark;
         Require(
             core.LogStart <= core.HighWatermark && core.HighWatermark <= core.End && core.LogStart <= core.Durable.Offset,
             "BoundsOrdered",
-            replica.Name);
+            $"{replica.Name}");
     }
 
     private void CheckLeader(Replica replica)
@@ -98,18 +129,24 @@ internal sealed class Invariants(World world)
             }
         }
 
-        if (core.MayServe && IsRowCounted(core))
+        EpochRow row = replica.Log.Rows[^1];
+        bool isCommitted = core.MayServe && (core.IsRowCommitted || IsRowCounted(replica, row));
+        if (isCommitted && _committedRows.TryAdd(core.Epoch, row) && row.Epoch > _lastCommitted.Epoch)
         {
-            _committedRows.TryAdd(core.Epoch, new EpochRow(core.Epoch, core.Table.LastStart));
+            ChangesUndone += replica.Log.Rows is [.., { Lists: { IsJoint: true } joint }, _] && row.Lists is { IsJoint: false } one
+                && VoterSets.AreSame(joint.Voters, one.Voters) ? 1 : 0;
+            _lastCommitted = row;
         }
 
         CheckComplete(replica);
     }
 
-    private bool IsRowCounted(RaftCore core)
+    private bool IsRowCounted(Replica leader, EpochRow row)
     {
-        int counted = core.Durable.Epoch == core.Epoch ? 1 : 0;
-        return counted + core.Peers.Count(p => p.IsVoter && p.Counted is not null) >= Quorum.Majority(world.Voters.Count);
+        RaftCore core = leader.Core;
+        IEnumerable<NodeId> counted = core.Peers.Where(p => p.IsVoter && p.Counted is not null).Select(p => p.Voter);
+        int self = core.Durable.Epoch == core.Epoch ? ListInvariants.MaskOf([leader.Id]) : 0;
+        return ListInvariants.IsMajority(ListInvariants.MaskOf(counted) | self, world.ListsOf(row));
     }
 
     private void CheckComplete(Replica leader)
@@ -133,7 +170,7 @@ internal sealed class Invariants(World world)
     }
 
     private static bool Has(Replica replica, EpochRow row) =>
-        row.Epoch <= replica.Log.FilesBegin.Epoch || replica.Log.Items.Contains(new Item(row.Epoch, row.Start, null));
+        row.Epoch <= replica.Log.FilesBegin.Epoch || replica.Log.Items.Contains(Item.Of(row));
 
     private void CheckExposed(Replica replica)
     {
@@ -147,24 +184,34 @@ internal sealed class Invariants(World world)
         }
     }
 
-    /// <summary>A committed item is durable, or below the log start, on a majority; who was wiped is excused until readmitted.</summary>
+    /// <summary>
+    /// A committed item is durable, or below the log start, on a majority of each list of the last committed row. Who was wiped is excused
+    /// until readmitted.
+    /// </summary>
     private void CheckDurable()
     {
-        int majority = Quorum.Majority(world.Voters.Count);
-        List<Replica> voters = [.. world.Voters.Select(v => world[v])];
-        List<HashSet<Item>> durable = [.. voters.Select(v => v.Log.Items.Take(v.Log.Durable).ToHashSet())];
+        VoterLists lists = world.ListsOf(_lastCommitted);
+        var voters = lists.All.Select(v => world[v]).Select(v => (v, v.Log.Items.Take(v.Log.Durable).ToHashSet())).ToList();
         foreach ((Offset offset, (Item item, _)) in _committed)
         {
-            int having = voters.Where((v, i) => !v.IsReadmitted || offset < v.Log.FilesBegin.Start || durable[i].Contains(item)).Count();
-            Require(having >= majority, "CommittedIsDurable", $"{item} on {having}");
+            Require(IsOnMajority(item, v => offset < v.Log.FilesBegin.Start), "CommittedIsDurable", $"{item} by {lists}");
         }
 
         foreach (EpochRow row in _committedRows.Values)
         {
-            var item = new Item(row.Epoch, row.Start, null);
-            int having = voters.Where((v, i) =>
-                !v.IsReadmitted || row.Epoch <= v.Log.FilesBegin.Epoch || durable[i].Contains(item)).Count();
-            Require(having >= majority, "CommittedRowIsDurable", $"{item} on {having}");
+            var item = Item.Of(row);
+            Require(IsOnMajority(item, v => row.Epoch <= v.Log.FilesBegin.Epoch), "CommittedRowIsDurable", $"{item} by {lists}");
+        }
+
+        bool IsOnMajority(Item item, Func<Replica, bool> isTrimmed)
+        {
+            int having = 0;
+            foreach ((Replica voter, HashSet<Item> durable) in voters)
+            {
+                having |= voter.IsWiped || isTrimmed(voter) || durable.Contains(item) ? 1 << voter.Id.Value : 0;
+            }
+
+            return ListInvariants.IsMajority(having, lists);
         }
     }
 

@@ -3,13 +3,15 @@ using LogBroker.Protocol;
 namespace LogBroker.Raft.Tests;
 
 /// <summary>An item of a log: a row, or a record with what a client sent and the epoch it is stamped with.</summary>
-internal readonly record struct Item(Epoch Epoch, Offset Offset, string? Payload)
+internal readonly record struct Item(Epoch Epoch, Offset Offset, string? Payload, VoterLists? Lists = null)
 {
     public bool IsRow => Payload is null;
 
-    public EpochRow Row => new(Epoch, Offset);
+    public EpochRow Row => new(Epoch, Offset) { Lists = Lists };
 
-    public override string ToString() => Payload ?? $"{Epoch}@{Offset}";
+    public static Item Of(EpochRow row) => new(row.Epoch, row.Start, null, row.Lists);
+
+    public override string ToString() => Payload ?? $"{Epoch}@{Offset}{Rendering.Of(Lists)}";
 }
 
 /// <summary>
@@ -105,12 +107,12 @@ internal sealed class ModelLog
     }
 
     /// <summary>Begins anew at a leader's log start (R26).</summary>
-    public void Reset(LogPosition start)
+    public void Reset(LogPosition start, VoterLists? lists = null)
     {
         _items.Clear();
         Durable = 0;
         Start = start;
-        FilesBegin = new EpochRow(start.Epoch, start.Offset);
+        FilesBegin = new EpochRow(start.Epoch, start.Offset) { Lists = lists };
     }
 
     /// <summary>R26, R9: the log start moves; the files may keep what is in front of it, or begin there with a restated row.</summary>
@@ -122,9 +124,10 @@ internal sealed class ModelLog
             return;
         }
 
-        EpochRow restated = new(start.Epoch, start.Offset);
+        EpochRow restated = Rows.Last(r => r.Epoch <= start.Epoch) with { Start = start.Offset };
         int gone = _items.TakeWhile(i => i.Offset < start.Offset).Count();
 #if PLANTED
+        restated = PlantedBugs.Has(42) ? restated with { Lists = null } : restated;
         if (PlantedBugs.Has(19))
         {
             gone = _items.TakeWhile(i => i.Offset < start.Offset || i.IsRow).Count();
@@ -169,7 +172,7 @@ internal sealed class ModelLog
 
     public override string ToString()
     {
-        string front = FilesBegin.Start == Offset.Zero ? "" : $"({FilesBegin.Epoch}@{FilesBegin.Start}) ";
+        string front = FilesBegin.Start == Offset.Zero ? "" : $"({Item.Of(FilesBegin)}) ";
         IEnumerable<string> items = _items.Select((item, i) => (i == Durable ? "~ " : "") + item);
         return $"[{front}{string.Join(' ', items)}]".Replace(" ]", "]", StringComparison.Ordinal);
     }

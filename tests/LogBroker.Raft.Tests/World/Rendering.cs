@@ -8,6 +8,12 @@ internal static class Rendering
     public static string Of(Packet packet) =>
         $"{Replica.NameOf(packet.From.Node)}>{Replica.NameOf(packet.To)} {Of(packet.Message)}{Items(packet)}";
 
+    /// <summary>Such as <c>{ABC>BCD}</c>; nothing for a row without lists.</summary>
+    public static string Of(VoterLists? lists) => lists is null
+        ? ""
+        : $"{{{string.Concat(lists.Voters.Select(Replica.NameOf))}{(lists.IsJoint ? ">" : "")}"
+            + $"{string.Concat(lists.Next.Select(Replica.NameOf))}}}";
+
     /// <summary>The kind by which a script picks a packet.</summary>
     public static string KindOf(RaftMessage message) => message switch
     {
@@ -31,8 +37,8 @@ internal static class Rendering
             + (f.SeenRound > 0 ? $" round {f.SeenRound}" : "") + (f.IsReadmitted ? "" : " wiped") + (f.WantsItems ? "" : " report"),
         FetchResult { Outcome: FetchOutcome.NotLeader } r => $"not leader, in {r.Epoch}{Led(r.Leader)}",
         FetchResult r => $"{r.Outcome} {r.Epoch} at {At(r.Echoed)}"
-            + (r.Outcome == FetchOutcome.Items ? "" : $" to {At(r.Target)}") + $" hw {r.HighWatermark}{From(r.LogStart)}"
-            + (r.Round > 0 ? $" round {r.Round}" : "") + (r.Readmit ? " readmitted" : ""),
+            + (r.Outcome == FetchOutcome.Items ? "" : $" to {At(r.Target)}{Of(r.TargetLists)}")
+            + $" hw {r.HighWatermark}{From(r.LogStart)}" + (r.Round > 0 ? $" round {r.Round}" : "") + (r.Readmit ? " readmitted" : ""),
         _ => message.ToString(),
     };
 

@@ -8,6 +8,7 @@ internal sealed class Replica(World world, NodeId id)
     private static readonly string[] Names = ["-", "A", "B", "C", "D", "E", "O", "P"];
     private RaftCore? _core;
     private int _disks;
+    private VoterLists? _resetLists;
 
     public NodeId Id => id;
 
@@ -20,6 +21,16 @@ internal sealed class Replica(World world, NodeId id)
     public HardState? Stored { get; private set; }
 
     public bool IsReadmitted { get; private set; } = true;
+
+    /// <summary>True from the loss of its disk or state store until it has a vote again.</summary>
+    public bool IsWiped { get; private set; }
+
+    /// <summary>False for a node that has no replica of the partition.</summary>
+    public bool Exists { get; private set; } = true;
+
+    public long MadeFor { get; private set; } = VoterLists.NoChange;
+
+    public int Deletions { get; private set; }
 
     public Offset HighWatermarkCheckpoint { get; set; }
 
@@ -81,7 +92,7 @@ internal sealed class Replica(World world, NodeId id)
         rows = PlantedBugs.Has(20) && CachedRows is not null ? CachedRows : rows;
 #endif
         _core = new RaftCore(
-            world.Config(id, Directory, IsReadmitted),
+            world.Config(id, Directory, IsReadmitted) with { MadeFor = MadeFor },
             new RecoveredReplica(Stored, rows, Log.Start.Offset, Log.Position.Offset, HighWatermarkCheckpoint));
         _core.CountAppended(world.IsMemoryTopic);
         CarryOut();
@@ -114,6 +125,43 @@ internal sealed class Replica(World world, NodeId id)
         Stop();
     }
 
+    /// <summary>R37: an empty replica without a vote, for a wish.</summary>
+    public void Make(long change)
+    {
+        Exists = true;
+        MadeFor = Math.Max(MadeFor, change);
+#if PLANTED
+        IsReadmitted = (PlantedBugs.Has(39) && world.Voters.Contains(id)) || PlantedBugs.Has(43);
+#endif
+        world.Note($"{Name} makes a replica");
+        Start();
+    }
+
+    /// <summary>R39: a later wish names it.</summary>
+    public void KeepFor(long change)
+    {
+        MadeFor = change;
+        _core?.KeptFor(change);
+    }
+
+    /// <summary>R39: all goes but its change number; what is made here later is another replica.</summary>
+    public void Delete()
+    {
+        Deletions++;
+        world.Note($"{Name} deletes its replica");
+        Vanish();
+    }
+
+    /// <summary>The node has no replica.</summary>
+    public void Vanish()
+    {
+        Log.Wipe();
+        Forget();
+        LoseVote();
+        Stop();
+        (Exists, IsWiped) = (false, false);
+    }
+
     /// <summary>Carries out what the core decided, as a driver does.</summary>
     public void CarryOut()
     {
@@ -136,7 +184,7 @@ internal sealed class Replica(World world, NodeId id)
 
             if (ready.StoreReadmitted)
             {
-                IsReadmitted = true;
+                (IsReadmitted, IsWiped) = (true, false);
                 Readmissions++;
                 world.Note($"{Name} is readmitted");
                 Core.ReadmissionStored();
@@ -188,7 +236,7 @@ internal sealed class Replica(World world, NodeId id)
         {
             PendingReset = null;
             Resets++;
-            Log.Reset(start);
+            Log.Reset(start, _resetLists);
             world.Note($"{Name} begins anew at {start}");
             Core.ResetDone(start);
         }
@@ -220,7 +268,7 @@ internal sealed class Replica(World world, NodeId id)
         if (ready.AppendRow is { } row)
         {
             Assert.True(Stored?.Epoch >= row.Epoch, "R2: the hard state is stored before the row");
-            Log.Append(new Item(row.Epoch, row.Start, null));
+            Log.Append(Item.Of(row));
             world.Note($"{Name} leads {row.Epoch}: {Log}");
             Core.RowAppended(row);
         }
@@ -231,7 +279,7 @@ internal sealed class Replica(World world, NodeId id)
         }
 
         PendingCut = ready.Truncate ?? PendingCut;
-        PendingReset = ready.Reset ?? PendingReset;
+        (PendingReset, _resetLists) = ready.Reset is null ? (PendingReset, _resetLists) : (ready.Reset, ready.ResetLists);
         if (!HoldsCuts)
         {
             Cut();
@@ -258,14 +306,26 @@ internal sealed class Replica(World world, NodeId id)
 
     private void LoseState()
     {
+        Forget();
+        MadeFor = VoterLists.NoChange;
+        if (!world.ListsOf(Log.Rows[^1]).IsOnly(id))
+        {
+            IsWiped = true; // R23; a lone voter keeps its vote (R30, R40)
+            LoseVote();
+        }
+    }
+
+    private void Forget()
+    {
         Stored = null;
         HighWatermarkCheckpoint = Offset.Zero;
         CachedRows = null;
-        if (world.Voters.Count > 1)
-        {
-            IsReadmitted = false; // R23; a lone voter keeps both (R30)
-            Directory = DirectoryOf(id, ++_disks + 1);
-        }
+    }
+
+    private void LoseVote()
+    {
+        IsReadmitted = false;
+        Directory = DirectoryOf(id, ++_disks + 1);
     }
 
     private void Stop()

@@ -18,10 +18,7 @@ internal sealed partial class Verbs(World? world = null)
         switch (words[0])
         {
             case "voters":
-                int observers = Array.IndexOf(rest, "observers");
-                string[] voters = observers < 0 ? rest : rest[..observers];
-                string[] others = observers < 0 ? [] : rest[(observers + 1)..];
-                World = new World([.. voters.Select(Replica.IdOf)], [.. others.Select(Replica.IdOf)]);
+                World = new World(NodesBehind("voters", words), NodesBehind("observers", words), spare: NodesBehind("spare", words));
                 break;
             case "limit":
                 It.ItemsPerAnswer = Number(rest[0]);
@@ -43,7 +40,8 @@ internal sealed partial class Verbs(World? world = null)
                 Assert.DoesNotContain(It.Network, p => p.To == Replica.IdOf(rest[0]));
                 break;
             default:
-                if (!DoNetwork(words[0], rest) && !DoProcess(words[0], It[rest[0]], rest[1..]))
+                bool isDone = DoNetwork(words[0], rest) || new ChangeVerbs(It).Do(words[0], rest);
+                if (!isDone && !DoProcess(words[0], It[rest[0]], rest[1..]))
                 {
                     DoReplica(words[0], It[rest[0]], rest[1..]);
                     It.Settle(It[rest[0]]);
@@ -54,6 +52,9 @@ internal sealed partial class Verbs(World? world = null)
     }
 
     private static int Number(string word) => int.Parse(word, CultureInfo.InvariantCulture);
+
+    private static NodeId[] NodesBehind(string word, string[] words) =>
+        [.. words.SkipWhile(w => w != word).Skip(1).TakeWhile(w => w.Length == 1).Select(Replica.IdOf)];
 
     private bool DoNetwork(string verb, string[] rest)
     {
@@ -208,16 +209,17 @@ internal sealed partial class Verbs(World? world = null)
     private void Campaign(Replica replica)
     {
         RaftCore core = replica.Core;
-        NodeId from = core.Leader == NodeId.None ? It.Voters.First(v => v != replica.Id) : core.Leader;
+        NodeId from = core.Leader == NodeId.None ? It.Replicas.First(r => r != replica).Id : core.Leader;
         core.Receive(new RaftSender(from, Replica.DirectoryOf(from, 1)), new EndEpoch(core.Epoch, [replica.Id]));
     }
 
-    /// <summary>tick X [times] [heard] [voters N]</summary>
+    /// <summary>tick X [times] [heard] [voters N] [next N]</summary>
     private static void Tick(Replica replica, string[] rest)
     {
         int times = rest.Length > 0 && int.TryParse(rest[0], out int n) ? n : 1;
         int at = Array.IndexOf(rest, "voters");
-        var tick = new RaftTick(rest.Contains("heard"), at < 0 ? 1 : Number(rest[at + 1]));
+        int next = Array.IndexOf(rest, "next");
+        var tick = new RaftTick(rest.Contains("heard"), at < 0 ? 1 : Number(rest[at + 1]), next < 0 ? 0 : Number(rest[next + 1]));
         for (int i = 0; i < times; i++)
         {
             replica.Core.Tick(tick);
@@ -245,6 +247,11 @@ internal sealed partial class Verbs(World? world = null)
                 "confirmed" => core.ConfirmedRound.ToString(CultureInfo.InvariantCulture),
                 "implausible" => core.ImplausibleEpochs.ToString(CultureInfo.InvariantCulture),
                 "needs-tick" => core.NeedsTick.ToString(),
+                "lists" => Rendering.Of(core.Lists),
+                "committed" => core.IsRowCommitted.ToString(),
+                "in-office" => core.IsInOffice.ToString(),
+                "knows-hw" => core.KnowsHighWatermark.ToString(),
+                "ready" => string.Concat(It.Replicas.Where(r => core.IsReady(r.Id, It.Wishes.Newest, int.MaxValue)).Select(r => r.Name)),
                 _ => core.Peers.First(p => p.Voter == Replica.IdOf(pair[0])).Counted?.ToString() ?? "none",
             };
             Assert.Equal($"{replica.Name} {fact}", $"{replica.Name} {pair[0]}={actual}");

@@ -14,23 +14,29 @@ internal sealed class Walk
 
     private readonly Random _random;
     private readonly World _world;
+    private readonly WalkChanges? _changes;
     private int _records;
     private bool _hasNodeLiveness;
 
-    public Walk(ulong seed, int voters, int observers)
+    /// <summary>With <paramref name="wishedMin"/> above 0 the voters change, among five nodes, to lists of at least so many.</summary>
+    public Walk(ulong seed, int voters, int observers, int wishedMin = 0)
     {
         _random = new Random((int)seed);
         _world = new World(
             [.. Enumerable.Range(1, voters).Select(v => new NodeId(v))],
             [.. Enumerable.Range(6, observers).Select(o => new NodeId(o))],
-            seed)
+            seed,
+            wishedMin == 0 ? [] : [.. Enumerable.Range(voters + 1, 5 - voters).Select(s => new NodeId(s))])
         {
             IsNoting = false,
             ItemsPerAnswer = 1 + (int)(seed % 3),
         };
+        _changes = wishedMin == 0 ? null : new WalkChanges(_world, _random, wishedMin);
     }
 
     public World World => _world;
+
+    public int Cancels => _changes?.Cancels ?? 0;
 
     public int Cuts => _world.Replicas.Sum(r => r.Cuts);
 
@@ -47,6 +53,12 @@ internal sealed class Walk
 
     public void Step()
     {
+        if (_changes is not null && _random.Next(4) == 0)
+        {
+            _changes.Step();
+            return;
+        }
+
         int dice = _random.Next(1000);
         List<Replica> up = Up;
         Replica any = up.Count > 0 ? Pick(up) : Pick(_world.Replicas);
@@ -80,6 +92,11 @@ internal sealed class Walk
         foreach (Replica replica in _world.Replicas)
         {
             (replica.HoldsPersists, replica.HoldsCuts) = (false, false);
+            if (!replica.Exists)
+            {
+                continue;
+            }
+
             if (!replica.IsUp)
             {
                 replica.Start();
@@ -93,7 +110,8 @@ internal sealed class Walk
 
         for (int tick = 0; tick < ticks; tick++)
         {
-            foreach (Replica replica in _world.Replicas)
+            _changes?.Heal();
+            foreach (Replica replica in Up)
             {
                 TickTruly(replica);
                 if (tick % 20 == 10)
@@ -155,7 +173,8 @@ internal sealed class Walk
         switch (dice)
         {
             case < 560:
-                core.Tick(new RaftTick(_random.Next(3) == 0, _random.Next(1, _world.Voters.Count + 1)));
+                (int old, int next) = (core.Lists.Voters.Count, core.Lists.Next.Count);
+                core.Tick(new RaftTick(_random.Next(3) == 0, _random.Next(1, old + 1), next == 0 ? 0 : _random.Next(next + 1)));
                 break;
             case < 660 when core.MayServe && any.Log.Items.Count < ItemsMax:
                 any.Propose($"r{++_records}");
@@ -208,7 +227,7 @@ internal sealed class Walk
             case 10:
                 core.Refresh();
                 break;
-            case 11 when core.IsReadmitted && any.PendingCut is null && any.PendingReset is null && _world.Voters.Contains(any.Id):
+            case 11 when core.IsReadmitted && any.PendingCut is null && any.PendingReset is null && core.IsVoter:
                 NodeId from = core.Leader == NodeId.None ? _world.Voters.FirstOrDefault(v => v != any.Id) : core.Leader;
                 core.Receive(new RaftSender(from, default), new EndEpoch(core.Epoch, [any.Id]));
                 break;
@@ -220,14 +239,17 @@ internal sealed class Walk
     /// <summary>Processes end and start. At most one voter at a time is without its disk: more is no minority.</summary>
     private void DoProcess(Replica any, int dice)
     {
-        bool mayWipe = _world.Voters.Count > 2 && _world.Voters.All(v => _world[v].IsReadmitted || v == any.Id);
+        bool mayWipe = _changes is null
+            ? _world.Voters.Count > 2 && _world.Voters.All(v => _world[v].IsReadmitted || v == any.Id)
+            : _changes.AllowsWipes && _world.Replicas.All(r => !r.IsWiped || r == any);
+        bool isLone = _changes is null && _world.Voters.Count == 1;
         Replica down = Pick(_world.Replicas);
         switch (dice)
         {
             case < 973 when any.IsUp:
                 Crashes++;
                 int? cutKeeps = any.PendingCut is null ? null : _random.Next(3);
-                any.Crash(_random.Next(4), losesState: (mayWipe || _world.Voters.Count == 1) && _random.Next(12) == 0, cutKeeps);
+                any.Crash(_random.Next(4), losesState: (mayWipe || isLone) && _random.Next(12) == 0, cutKeeps);
                 break;
             case < 975 when any.IsUp && mayWipe:
                 any.Wipe();
@@ -236,7 +258,7 @@ internal sealed class Walk
                 any.Kill();
                 break;
             default:
-                if (!down.IsUp)
+                if (!down.IsUp && down.Exists)
                 {
                     down.Start();
                 }
@@ -261,19 +283,19 @@ internal sealed class Walk
         RaftCore core = replica.Core;
         if (_hasNodeLiveness && !core.IsLeader && core.Leader != NodeId.None)
         {
-            RaftCore leader = _world[core.Leader].Core;
-            if (!(leader.IsLeader && leader.Epoch == core.Epoch))
+            Replica leader = _world[core.Leader];
+            if (!(leader.IsUp && leader.Core.IsLeader && leader.Core.Epoch == core.Epoch))
             {
                 core.LeaderGone(core.Leader); // R28: its process ended
             }
         }
 
-        foreach (Replica leader in _world.Replicas.Where(r => _hasNodeLiveness && r.Core.MayServe && core.Leader == NodeId.None))
+        foreach (Replica leader in Up.Where(r => _hasNodeLiveness && r.Core.MayServe && core.Leader == NodeId.None))
         {
             core.LeaderHeard(leader.Id, leader.Core.Epoch); // R28: heartbeats say it
         }
 
-        core.Tick(new RaftTick(core.Leader != NodeId.None, _world.Voters.Count));
+        core.Tick(new RaftTick(core.Leader != NodeId.None, core.Lists.Voters.Count, core.Lists.Next.Count));
     }
 
     private void DeliverAndFlush()
@@ -284,7 +306,7 @@ internal sealed class Walk
         }
 
         Assert.Empty(_world.Network);
-        foreach (Replica replica in _world.Replicas.Where(r => r.Core.Durable != r.Core.AppendedPosition))
+        foreach (Replica replica in Up.Where(r => r.Core.Durable != r.Core.AppendedPosition))
         {
             replica.Flush();
             _world.Settle(replica);
@@ -293,11 +315,13 @@ internal sealed class Walk
 
     private bool Agree()
     {
-        Replica? leader = _world.Replicas.SingleOrDefault(r => r.Core.IsLeader);
-        return leader is not null && _world.Network.Count == 0 && _world.Replicas.All(r =>
+        Replica? leader = Up.Find(r => r.Core.IsLeader);
+        bool hasChangeEnded = _changes is null
+            || (_world.Wishes.AreFulfilled && VoterSets.AreSame([.. Up.Select(r => r.Id)], _world.Wishes.Hosts)); // ChangeEnds
+        return leader is not null && hasChangeEnded && _world.Network.Count == 0 && Up.All(r =>
             r.Core.AppendedPosition == leader.Core.AppendedPosition
             && r.Core.HighWatermark == leader.Core.End
-            && (r.Core.IsReadmitted || !_world.Voters.Contains(r.Id))
+            && r.Core.IsReadmitted
             && !r.Core.NeedsTick);
     }
 

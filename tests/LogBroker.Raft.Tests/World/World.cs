@@ -13,20 +13,34 @@ internal sealed class World
 {
     private readonly Invariants _invariants;
     private readonly List<string> _notes = [];
+    private readonly VoterLists _forming;
 
-    public World(IReadOnlyList<NodeId> voters, IReadOnlyList<NodeId> observers, ulong seed = 1)
+    /// <summary>The voters of the forming, learners that are there from the start, and spare nodes that have no replica yet.</summary>
+    public World(IReadOnlyList<NodeId> voters, IReadOnlyList<NodeId> observers, ulong seed = 1, IReadOnlyList<NodeId>? spare = null)
     {
         Voters = voters;
+        _forming = VoterLists.Of(voters);
+        Wishes = new Wishes(this);
         Seed = seed;
-        Replicas = [.. voters.Concat(observers).Select(n => new Replica(this, n))];
+        Replicas = [.. voters.Concat(observers).Concat(spare ?? []).Select(n => new Replica(this, n))];
         _invariants = new Invariants(this);
         foreach (Replica replica in Replicas)
         {
-            replica.Start();
+            if (spare?.Contains(replica.Id) == true)
+            {
+                replica.Vanish();
+            }
+            else
+            {
+                replica.Start();
+            }
         }
     }
 
+    /// <summary>Those of the forming.</summary>
     public IReadOnlyList<NodeId> Voters { get; }
+
+    public Wishes Wishes { get; }
 
     public IReadOnlyList<Replica> Replicas { get; }
 
@@ -42,6 +56,8 @@ internal sealed class World
     public bool IsMemoryTopic { get; set; }
 
     public bool IsNoting { get; set; } = true;
+
+    public bool IsNotingMessages { get; set; } = true;
 
     public Invariants Invariants => _invariants;
 
@@ -64,8 +80,17 @@ internal sealed class World
         return world;
     }
 
-    public RaftConfig Config(NodeId self, DirectoryId directory, bool isReadmitted) =>
-        new(self, directory, Voters, isReadmitted) { Seed = (Seed * 31) + (ulong)self.Value };
+    public RaftConfig Config(NodeId self, DirectoryId directory, bool isReadmitted)
+    {
+        IReadOnlyList<NodeId> voters = Voters;
+#if PLANTED
+        voters = PlantedBugs.Has(43) && !Voters.Contains(self) ? [self] : voters;
+#endif
+        return new RaftConfig(self, directory, voters, isReadmitted) { Seed = (Seed * 31) + (ulong)self.Value, RaiseTicks = 30 };
+    }
+
+    /// <summary>Who votes by a row (R31).</summary>
+    public VoterLists ListsOf(EpochRow row) => row.Lists ?? _forming;
 
     public void Note(string what)
     {
@@ -86,7 +111,7 @@ internal sealed class World
     {
         var packet = new Packet(new RaftSender(from.Id, from.Directory), to, message, items);
         Network.Add(packet);
-        if (IsNoting)
+        if (IsNoting && IsNotingMessages)
         {
             Note(Rendering.Of(packet));
         }

@@ -1,0 +1,137 @@
+using System.Globalization;
+using LogBroker.Protocol;
+
+namespace LogBroker.Raft.Tests;
+
+/// <summary>The commands of a <see cref="Script"/> that change the voters. Lists are written as <c>{ABC>BCD}</c>.</summary>
+internal sealed class ChangeVerbs(World world)
+{
+    private const int StepsMax = 1_000;
+
+    /// <summary>False for a command that is none of these.</summary>
+    public bool Do(string verb, string[] rest)
+    {
+        switch (verb)
+        {
+            case "wish": // wish A B [for C]
+                world.Wishes.Wish([.. rest.TakeWhile(w => w != "for").Select(Replica.IdOf)]);
+                Read(rest);
+                break;
+            case "outcome": // outcome A [for C]
+                world.Note(world.Wishes.Tell(world[rest[0]].Core) ? $"{rest[0]} tells its outcome" : $"{rest[0]} has no outcome to tell");
+                Read(rest);
+                break;
+            case "read": // read B 0: so many entries of the metadata
+                world.Wishes.Read(world[rest[0]], int.Parse(rest[1], CultureInfo.InvariantCulture));
+                break;
+            case "renew": // renew A {ABC>A}
+                Renew(world[rest[0]], rest[1]);
+                break;
+            case "change": // change A {ABC>A} [with B C]
+                Renew(world[rest[0]], rest[1]);
+                Win(world[rest[0]], rest.Skip(3));
+                break;
+            case "win": // win A with B C
+                Win(world[rest[0]], rest.Skip(2));
+                break;
+            case "settle": // settle [A B]
+                Settle(rest.Length == 0 ? [.. world.Replicas] : [.. rest.Select(n => world[n])]);
+                break;
+            case "deleted":
+                Assert.False(world[rest[0]].Exists, $"{rest[0]} has its replica");
+                break;
+            default:
+                return false;
+        }
+
+        return true;
+    }
+
+    /// <summary>The nodes behind "for" read all of the metadata; all nodes, without that word.</summary>
+    private void Read(string[] words)
+    {
+        IEnumerable<Replica> nodes = words.Contains("for")
+            ? words.SkipWhile(w => w != "for").Skip(1).Select(n => world[n])
+            : world.Replicas;
+        foreach (Replica node in nodes)
+        {
+            world.Wishes.Read(node, world.Wishes.Count);
+        }
+    }
+
+    private void Renew(Replica leader, string text)
+    {
+        NodeId[][] lists = [.. text.Trim('{', '}').Split('>').Select(l => l.Select(n => Replica.IdOf($"{n}")).ToArray())];
+        try
+        {
+            leader.Core.Renew(new VoterLists(lists[0], lists.Length > 1 ? lists[1] : [], world.Wishes.Newest));
+        }
+        catch (InvariantViolationException)
+        {
+            world.Note($"{leader.Name} may not");
+        }
+
+        world.Settle(leader);
+    }
+
+    /// <summary>Those named get the candidate's newest request and answer it; nobody else hears of it.</summary>
+    private void Win(Replica candidate, IEnumerable<string> with)
+    {
+        bool IsRequest(Packet packet) => packet.From.Node == candidate.Id && packet.Message is VoteRequest { IsPreVote: false };
+        foreach (Replica voter in with.Select(n => world[n]))
+        {
+            if (world.Network.FindLast(p => IsRequest(p) && p.To == voter.Id) is { } request)
+            {
+                world.Deliver(request);
+                world.Deliver(world.Network.FindLast(p => p.From.Node == voter.Id && p.To == candidate.Id && p.Message is VoteResult)!);
+            }
+        }
+
+        world.Network.RemoveAll(IsRequest);
+    }
+
+    /// <summary>
+    /// These nodes hear each other's heartbeats and messages, and flush, until nothing happens any more. All other messages are lost, and
+    /// none is noted.
+    /// </summary>
+    private void Settle(List<Replica> nodes)
+    {
+        nodes.RemoveAll(n => !n.IsUp);
+        world.IsNotingMessages = false;
+        Exchange(nodes);
+        foreach (Replica leader in nodes.Where(n => n.Core.MayServe).ToList())
+        {
+            foreach (Replica node in nodes.Where(n => n != leader))
+            {
+                node.Core.LeaderHeard(leader.Id, leader.Core.Epoch);
+                node.Core.Refresh();
+                world.Settle(node);
+            }
+        }
+
+        Exchange(nodes);
+        world.IsNotingMessages = true;
+    }
+
+    private void Exchange(List<Replica> nodes)
+    {
+        for (int i = 0; ; i++)
+        {
+            Assert.True(i < StepsMax, "the network does not become silent");
+            world.Network.RemoveAll(p => !nodes.Contains(world[p.To]) || !nodes.Contains(world[p.From.Node]));
+            if (world.Network is [var packet, ..])
+            {
+                world.Deliver(packet);
+            }
+            else if (nodes.Find(n => n.Core.Durable != n.Core.AppendedPosition) is { } dirty)
+            {
+                dirty.Flush();
+                world.Settle(dirty);
+            }
+            else
+            {
+                return;
+            }
+        }
+    }
+}

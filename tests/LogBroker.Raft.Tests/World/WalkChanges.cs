@@ -1,0 +1,93 @@
+using LogBroker.Protocol;
+
+namespace LogBroker.Raft.Tests;
+
+/// <summary>
+/// What a <see cref="Walk"/> does to the voters: wishes for any nodes, also before the last one is done; cancels; nodes that read the
+/// metadata late, or fall back to old metadata; and leaders that take their next step.
+/// </summary>
+/// <param name="world">The world.</param>
+/// <param name="random">The walk's dice.</param>
+/// <param name="nodesMin">The fewest nodes of a wish.</param>
+internal sealed class WalkChanges(World world, Random random, int nodesMin)
+{
+    /// <summary>A list of one or two cannot give a wiped replica its vote back.</summary>
+    public bool AllowsWipes => nodesMin > 2;
+
+    public int Cancels { get; private set; }
+
+    public void Step()
+    {
+        Wishes wishes = world.Wishes;
+        Replica node = world.Replicas[random.Next(world.Replicas.Count)];
+        switch (random.Next(100))
+        {
+            case < 8 when wishes.AreFulfilled || random.Next(12) == 0:
+                wishes.Wish([.. world.Replicas.Select(r => r.Id).OrderBy(_ => random.Next()).Take(random.Next(nodesMin, 5))]);
+                break;
+            case 8 when !wishes.AreFulfilled:
+                Cancels++;
+                wishes.Wish(wishes.Hosts);
+                break;
+            case < 12:
+                wishes.Read(node, random.Next(wishes.ReadBy(node) + 1));
+                break;
+            case < 40:
+                wishes.Read(node, random.Next(3) > 0 ? wishes.Count : random.Next(wishes.ReadBy(node), wishes.Count + 1));
+                break;
+            default:
+                Calm();
+                break;
+        }
+    }
+
+    /// <summary>Every node has read all, and leaders work.</summary>
+    public void Heal()
+    {
+        foreach (Replica node in world.Replicas)
+        {
+            world.Wishes.Read(node, world.Wishes.Count);
+        }
+
+        Lead();
+    }
+
+    /// <summary>A change takes many messages in a row. For a moment they arrive, or else few changes would get far.</summary>
+    private void Calm()
+    {
+        Lead();
+        for (int i = random.Next(24); i > 0 && world.Network.Count > 0; i--)
+        {
+            Replica to = world[world.Network[0].To];
+            world.Deliver(world.Network[0]);
+            if (to.IsUp && random.Next(2) == 0)
+            {
+                to.Flush();
+                world.Settle(to);
+            }
+        }
+
+        Replica? leader = world.Replicas.FirstOrDefault(r => r.IsUp && r.Core.MayServe);
+        Replica node = world.Replicas[random.Next(world.Replicas.Count)];
+        if (node.IsUp && leader is not null)
+        {
+            node.Core.LeaderHeard(leader.Id, leader.Core.Epoch);
+        }
+        else if (node.IsUp)
+        {
+            VoterLists lists = node.Core.Lists;
+            node.Core.LeaderGone(node.Core.Leader);
+            node.Core.Tick(new RaftTick(false, lists.Voters.Count, random.Next(lists.Next.Count + 1)));
+        }
+
+        world.Settle(node);
+    }
+
+    private void Lead()
+    {
+        foreach (Replica leader in world.Replicas.Where(r => r.IsUp && r.Core.IsLeader))
+        {
+            world.Wishes.Lead(leader);
+        }
+    }
+}
