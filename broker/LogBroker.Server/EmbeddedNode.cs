@@ -215,7 +215,10 @@ internal sealed class EmbeddedNode : IAsyncDisposable
         }
 
         var opened = await Broker.OpenAsync(
-            ServerNode.SettingsOf(_options, cluster, () => Volatile.Read(ref _advertised).Length > 0, _kafka),
+            ServerNode.SettingsOf(_options, cluster, () => Volatile.Read(ref _advertised).Length > 0) with
+            {
+                KafkaAddress = () => _kafka.Advertised,
+            },
             settings.Disk, settings.State, settings.Time, _loggers, settings.Fatal, peers,
             cancellation: cancellation);
         if (!opened.IsOk)

@@ -42,14 +42,9 @@ internal static class ServerNode
         using var signals = new StopSignals();
         using var loggers = ServerLogging.Create(options.Config);
         var log = loggers.CreateLogger("LogBroker.Server");
-        if (PortProbe.Check(options) is { } fault)
+        if (RefuseStart(options, log) is { } code)
         {
-            return Refuse(ServerExit.Failed, fault.ToString());
-        }
-
-        if (SayStart(options, log) is { } tooFew)
-        {
-            return Refuse(ServerExit.Configuration, tooFew);
+            return code;
         }
 
         using var metrics = new ServerMetrics(TimeProvider.System);
@@ -79,7 +74,8 @@ internal static class ServerNode
 
         var fatal = new ServerFatalFailure(options.Config.Duration(ConfigTable.FailureBackoff), signals.Asked, log);
         await using var kafka = new KafkaDoor(options, gate, metrics, loggers);
-        var settings = SettingsOf(options, cluster, () => Volatile.Read(ref advertised).Length > 0, kafka);
+        var settings = SettingsOf(options, cluster, () => Volatile.Read(ref advertised).Length > 0);
+        settings = settings with { KafkaAddress = () => kafka.Advertised };
         var opened = await OpenAsync(options, settings, peers, loggers, fatal, progress, signals.Asked);
         if (!opened.IsOk)
         {
@@ -107,6 +103,12 @@ internal static class ServerNode
         await StopAsync(options, broker, grpc, kafka, log);
         return removed.Task.IsCompleted ? Refuse(ServerExit.Configuration, await removed.Task) : ServerExit.Ok;
     }
+
+    /// <summary>The exit code where the machine lacks a port or descriptors, else null.</summary>
+    private static int? RefuseStart(BrokerOptions options, ILogger log) =>
+        PortProbe.Check(options) is { } fault ? Refuse(ServerExit.Failed, fault.ToString())
+        : SayStart(options, log) is { } tooFew ? Refuse(ServerExit.Configuration, tooFew)
+        : null;
 
     private static async Task<string?> OpenDoorsAsync(BrokerOptions options, Broker broker, GrpcServer grpc, KafkaDoor kafka) =>
         await BindAsync(() => grpc.StartAsync(), options, ConfigTable.ListenGrpc) ?? await kafka.OpenAsync(broker);
@@ -237,7 +239,7 @@ internal static class ServerNode
     }
 
     /// <summary>What the configuration means for the broker.</summary>
-    internal static BrokerSettings SettingsOf(BrokerOptions options, ClusterSettings? cluster, Func<bool> isReachable, KafkaDoor kafka) => new()
+    internal static BrokerSettings SettingsOf(BrokerOptions options, ClusterSettings? cluster, Func<bool> isReachable) => new()
     {
         DataDirectory = options.DataDirectory,
         NodeId = new NodeId((int)options.Config.Number(ConfigTable.NodeId)),
@@ -267,7 +269,6 @@ internal static class ServerNode
         CleanerIntervalMs = (int)options.Config.Number(ConfigTable.CleanerInterval),
         CleanerMapBytes = options.Config.Number(ConfigTable.CleanerMemory),
         CleanerBytesPerSecond = options.Config.Number(ConfigTable.CleanerRate),
-        KafkaAddress = () => kafka.Advertised,
         Cluster = cluster,
     };
 

@@ -31,6 +31,9 @@ internal sealed class NodeLiveness
         _self = self;
     }
 
+    /// <summary>The peers that are heard; another object whenever they are others.</summary>
+    public IReadOnlyList<NodeId> HeardPeers => _heard;
+
     /// <summary>These are the peers from now on; those that are not any more, and of which all is forgotten.</summary>
     public NodeId[] Follow(IEnumerable<NodeId> nodes)
     {
