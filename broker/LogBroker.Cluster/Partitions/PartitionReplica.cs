@@ -176,6 +176,9 @@ internal sealed class PartitionReplica
     /// <summary>Which voters are not in sync, when this replica leads; see <see cref="LedPartition.Lagging"/>.</summary>
     public IReadOnlyList<NodeId> Lagging => _leadership.Progress.Lagging;
 
+    /// <summary>False while <see cref="NoteProgress"/> would find nothing new. Any thread.</summary>
+    public bool IsProgressDue => _leadership.Progress.IsLookDue;
+
     /// <summary>Idempotent producers remembered. Any thread.</summary>
     public int ProducersRemembered => _producers.Table.Count;
 
@@ -347,6 +350,7 @@ internal sealed class PartitionReplica
             }
 
             Outbox.ServeFollowers();
+            _leadership.Progress.NoteChanges();
             _needsTick = Core.NeedsTick || _leadership.NeedsTick || _move.NeedsTick;
         }
 
