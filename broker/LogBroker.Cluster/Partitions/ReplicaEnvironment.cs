@@ -37,6 +37,9 @@ internal sealed class ReplicaEnvironment(TimeProvider time)
     /// <summary>The throttle and the turns that the moves of this node share.</summary>
     public LearnerTraffic Learners { get; } = new();
 
+    /// <summary>How large the answers to replicas are that catch up.</summary>
+    public CatchUpShares CatchUps { get; } = new();
+
     /// <summary>Views of compacted partitions that are read by key.</summary>
     public required TableHome Tables { get; init; }
 
