@@ -21,7 +21,7 @@ public sealed partial class CitationTests
             .. ScriptRow().Matches(page).Select(m => m.Groups[1].Value),
             .. Workload().Matches(Repository.Read("bench/LogBroker.Bench/Plan/WorkloadCatalogue.cs")).Select(m => m.Groups[1].Value),
         ];
-        Assert.Superset(new HashSet<string> { "R1", "R30", "C6", "S28", "W1" }, known);
+        Assert.Superset(new HashSet<string> { "R1", "R44", "C6", "S54", "W1" }, known);
         Findings.None(Citations()
             .SelectMany(c => Letter().Matches(c.Text).Select(m => (c.Place, Cited: m.Groups[1].Value)))
             .Where(c => !known.Contains(c.Cited))
@@ -50,9 +50,10 @@ public sealed partial class CitationTests
     [Fact]
     public void The_scripts_of_the_page_are_tests()
     {
-        string tests = Repository.Read("tests/LogBroker.Raft.Tests/RegressionScriptTests.cs");
+        string tests = Repository.Read("tests/LogBroker.Raft.Tests/RegressionScriptTests.cs")
+            + Repository.Read("tests/LogBroker.Simulator.Tests/ReportedMoveTests.cs");
         string[] named = [.. ScriptRow().Matches(Repository.Read(ReplicationPage)).Select(m => m.Groups[1].Value + m.Groups[2].Value)];
-        Assert.All(named, name => Assert.Contains($" {name}()", tests, StringComparison.Ordinal));
+        Assert.All(named, name => Assert.Contains($" {name}(", tests, StringComparison.Ordinal));
     }
 
     /// <summary>Comments and names of tests in code, and all that documents and scripts say.</summary>

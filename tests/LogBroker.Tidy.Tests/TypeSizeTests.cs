@@ -21,7 +21,7 @@ public sealed class TypeSizeTests
     /// </summary>
     private static readonly Dictionary<string, Limit> Larger = new(StringComparer.Ordinal)
     {
-        ["LogBroker.Raft.RaftCore"] = new(1600, 53, "a pure state machine: its rules share the epoch, the vote and the positions"),
+        ["LogBroker.Raft.RaftCore"] = new(1500, 52, "a pure state machine: its rules share the epoch, the vote and the positions"),
         ["LogBroker.Cluster.GroupMachine"] = new(1200, 27, "a pure state machine: members, targets and records of a group change together"),
         ["LogBroker.Cluster.ClassicGroupMachine"] = new(900, 22, "a pure state machine: members, generations and deadlines of a group"),
         ["LogBroker.Client.ProducerBatch"] = new(300, 27, "one batch: its bytes, times and state, which the queue of its partition sets"),
