@@ -6,15 +6,20 @@ namespace LogBroker.Cluster;
 
 /// <summary>
 /// What one replica sends to the others: the messages of the core, and as leader the items that each follower waits for. A follower that
-/// is far behind catches up: its items are read on threads that may wait for the disk, one read of a partition at a time, and they give
-/// way to those at the tail. Learners get what <see cref="LearnerCopies"/> allows. Owned by the partition's loop.
+/// is far behind catches up: its items are read on threads that may wait for the disk, one read of a partition at a time, in larger
+/// pieces (<see cref="CatchUpShares"/>), and they give way to those at the tail. Learners get what <see cref="LearnerCopies"/> allows.
+/// Owned by the partition's loop.
 /// </summary>
 internal sealed class ReplicaOutbox(ReplicaContext replica, SentProducers producers, LearnerCopies copies)
 {
     /// <summary>A follower further behind than this catches up.</summary>
     private const long CatchUpRecords = 50_000;
 
+    /// <summary>So does one that lacks more bytes than this, if its records are as large as those that were sent last.</summary>
+    private const long CatchUpBytes = 16 * 1024 * 1024;
+
     private bool _isColdReading;
+    private long _recordBytes;
 
     /// <summary>
     /// A read on its way. Items go out under the epoch in which they were asked for: a leader that was deposed and leads again may have
@@ -81,17 +86,25 @@ internal sealed class ReplicaOutbox(ReplicaContext replica, SentProducers produc
             return;
         }
 
-        int bytesMax = copies.BytesAllowed(peer, replica.Env.Settings.Cluster!.FetchBytesMax);
+        long lacking = replica.Core.End - peer.Position.Offset;
+        bool isCatchUp = lacking > CatchUpRecords || lacking * _recordBytes > CatchUpBytes;
+        ClusterSettings settings = replica.Env.Settings.Cluster!;
+        int bytesMax = copies.BytesAllowed(peer, settings.FetchBytesMax);
         if (bytesMax == 0)
         {
             return;
         }
 
-        bool isCatchUp = replica.Core.End - peer.Position.Offset > CatchUpRecords;
         if (!replica.Env.Peers.HasRoom(peer.Voter, isCatchUp))
         {
             replica.Env.Peers.WaitForRoom(peer.Voter, replica.Turns);
             return;
+        }
+
+        if (isCatchUp && bytesMax == settings.FetchBytesMax)
+        {
+            // Only now: one that has to wait takes no share.
+            bytesMax = copies.BytesAllowed(peer, replica.Env.CatchUps.BytesMax(peer.Voter, replica.Id, settings, replica.Env.RunningMs));
         }
 
         if (isCatchUp && replica.Env.Cold is { } cold)
@@ -153,6 +166,7 @@ internal sealed class ReplicaOutbox(ReplicaContext replica, SentProducers produc
             return;
         }
 
+        _recordBytes = read.Value.Length / Math.Max(1, read.Value.NextOffset - read.Value.BaseOffset);
         copies.NoteSent(peer, read.Value.Length);
         Answer(peer, read.Value);
     }

@@ -12,6 +12,12 @@ internal sealed class ReplicaTicks(
     private const int RefreshTicks = 64;
     private const int ProgressTicks = 20;
 
+    /// <summary>Ticks between two glances at all replicas, asleep or not.</summary>
+    private const int SweepTicks = 8;
+
+    private readonly AwakeReplicas _awake = new();
+    private PartitionReplica[]? _all;
+    private IReadOnlyList<NodeId>? _heard;
     private long _ticks;
     private long _maintainedMs;
 
@@ -19,36 +25,20 @@ internal sealed class ReplicaTicks(
     public void Tick()
     {
         _ticks++;
-        bool maySpeak = env.Peers.MaySpeak;
-        foreach (PartitionReplica replica in env.Peers.All())
+        PartitionReplica[] all = env.Peers.All();
+        IReadOnlyList<NodeId>? heard = env.Peers.Liveness?.HeardPeers;
+        bool areOthersHeard = !ReferenceEquals(heard, _heard);
+        if (areOthersHeard || !ReferenceEquals(all, _all))
         {
-            ReplicaView view = replica.View;
-            bool isLeaderHeard = view.Leader != NodeId.None && env.Peers.IsHeard(view.Leader);
-            int votersHeard = env.Peers.CountHeard(replica.Voters);
-            bool isQuorumShort = view.Leader == env.Node && votersHeard < replica.Voters.Count;
-            if (!maySpeak)
-            {
-                if (replica.HasPending)
-                {
-                    replica.Schedule(); // who waits is told when the time is over
-                }
+            (_all, _heard) = (all, heard);
+            _awake.Wake(all);
+        }
 
-                continue;
-            }
-
-            if (env.IsAlone ? !view.Serves : replica.NeedsTick || !isLeaderHeard || isQuorumShort)
-            {
-                replica.Tick(isLeaderHeard);
-            }
-            else if (replica.HasPending)
-            {
-                replica.Schedule();
-            }
-
-            if (!env.IsAlone)
-            {
-                LookAt(replica, view);
-            }
+        bool maySpeak = env.Peers.MaySpeak;
+        _awake.Visit(replica => Tick(replica, maySpeak, areOthersHeard));
+        if (maySpeak && !env.IsAlone && _ticks % SweepTicks == 0)
+        {
+            Sweep(all);
         }
     }
 
@@ -75,24 +65,67 @@ internal sealed class ReplicaTicks(
         }
     }
 
-    /// <summary>All that one leader is told again, it is told at one tick: in few frames.</summary>
-    private void LookAt(PartitionReplica replica, ReplicaView view)
+    /// <summary>False when the next tick has nothing to do with this replica, unless it is polled or other nodes are heard.</summary>
+    private bool Tick(PartitionReplica replica, bool maySpeak, bool areOthersHeard)
     {
-        bool leads = view.Leader == env.Node;
-        if (replica.Log.Damage is not null)
+        ReplicaView view = replica.View;
+        bool isTickDue = maySpeak && (env.IsAlone ? !view.Serves : NeedsTick(replica, view) || (areOthersHeard && replica.IsMoving));
+        bool hasPending = replica.HasPending;
+        if (isTickDue)
         {
-            if (replica.TryBeginHealing())
-            {
-                threads.Start(() => renewal.Heal(replica));
-            }
+            replica.Tick(IsLeaderHeard(view));
         }
-        else if (leads && (_ticks + replica.Number) % ProgressTicks == 0)
+        else if (hasPending)
+        {
+            replica.Schedule(); // who waits is told when the time is over
+        }
+
+        bool isProgressDue = !env.IsAlone && view.Leader == env.Node && replica.IsProgressDue;
+        if (maySpeak && !env.IsAlone && !HealIfDamaged(replica) && isProgressDue && (_ticks + replica.Number) % ProgressTicks == 0)
         {
             replica.NoteProgress();
         }
-        else if (!leads && view.Leader != NodeId.None && (_ticks + (view.Leader.Value * RefreshTicks / 8)) % RefreshTicks == 0)
+
+        return isTickDue || hasPending || isProgressDue || !maySpeak;
+    }
+
+    private bool NeedsTick(PartitionReplica replica, ReplicaView view) => replica.NeedsTick
+        || !IsLeaderHeard(view)
+        || (view.Leader == env.Node && env.Peers.CountHeard(replica.Voters) < replica.Voters.Count);
+
+    private bool IsLeaderHeard(ReplicaView view) => view.Leader != NodeId.None && env.Peers.IsHeard(view.Leader);
+
+    /// <summary>
+    /// For what wakes no replica: damage that a reader has found, and messages that were lost without a sign. All that one leader is told
+    /// again, it is told at one tick: in few frames.
+    /// </summary>
+    private void Sweep(PartitionReplica[] all)
+    {
+        foreach (PartitionReplica replica in all)
         {
-            replica.Refresh();
+            NodeId leader = replica.View.Leader;
+            bool follows = leader != NodeId.None && leader != env.Node;
+            if (!HealIfDamaged(replica) && follows && (_ticks + ((long)leader.Value * SweepTicks)) % RefreshTicks == 0)
+            {
+                replica.Refresh();
+            }
         }
     }
+
+    private bool HealIfDamaged(PartitionReplica replica)
+    {
+        if (replica.Log.Damage is null)
+        {
+            return false;
+        }
+
+        if (replica.TryBeginHealing())
+        {
+            Heal(replica);
+        }
+
+        return true;
+    }
+
+    private void Heal(PartitionReplica replica) => threads.Start(() => renewal.Heal(replica));
 }

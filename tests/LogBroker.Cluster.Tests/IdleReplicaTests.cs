@@ -1,0 +1,76 @@
+using LogBroker.Protocol;
+using LogBroker.TestKit;
+
+namespace LogBroker.Cluster.Tests;
+
+/// <summary>Replicas that have nothing to do get no ticks, and notice all the same what happens around them.</summary>
+public sealed class IdleReplicaTests
+{
+    private static readonly TopicPartition Orders = new("orders", 0);
+
+    [Fact]
+    public void Who_asks_during_a_poll_is_told_of_that_poll_and_of_no_other()
+    {
+        int told = 0;
+        int polls = 0;
+        ReplicaTurns? turns = null;
+        turns = new ReplicaTurns(new NoLoop(), () =>
+        {
+            if (++polls == 1)
+            {
+                turns!.AfterNextPoll(() => told++);
+            }
+        });
+        turns.Poll();
+        Assert.Equal(1, told);
+        turns.Poll();
+        Assert.Equal(1, told);
+    }
+
+    [Fact]
+    public async Task An_idle_leader_says_that_a_follower_is_gone_and_that_it_is_back()
+    {
+        await using ThreeNodes cluster = await ThreeNodes.Start();
+        await cluster.Create("orders", 1);
+        PartitionReplica leader = await UntilAtRest(cluster);
+        int away = (cluster.LeaderOf(Orders) + 1) % 3;
+
+        await cluster.Kill(away);
+        await cluster.Until(() => leader.Lagging.SequenceEqual([new NodeId(away + 1)]));
+        await cluster.Open(away);
+        await cluster.Until(() => leader.Lagging.Count == 0 && !leader.IsProgressDue);
+    }
+
+    /// <summary>Where idle groups stop their timers, a dead leader may go unnoticed until somebody writes (nats-server#7195).</summary>
+    [Fact]
+    public async Task An_idle_partition_gets_another_leader_without_anybody_asking_for_it()
+    {
+        await using ThreeNodes cluster = await ThreeNodes.Start();
+        await cluster.Create("orders", 1);
+        await UntilAtRest(cluster);
+        await cluster.Kill(cluster.LeaderOf(Orders));
+        Assert.Equal(new Offset(5), ReplicaOf(cluster, await cluster.UntilLed(Orders)).Log.Bounds.HighWatermark);
+    }
+
+    /// <summary>Writes five records; the leader, once it has nothing more to find out about its followers.</summary>
+    private static async Task<PartitionReplica> UntilAtRest(ThreeNodes cluster)
+    {
+        Assert.Null((await cluster.Produce(Orders, TestBatches.Of(5))).Error);
+        PartitionReplica leader = ReplicaOf(cluster, await cluster.UntilLed(Orders));
+        await cluster.Until(() => !leader.IsProgressDue && leader.Progress.Count(p => p.IsInSync) == 3);
+        return leader;
+    }
+
+    private static PartitionReplica ReplicaOf(ThreeNodes cluster, int at)
+    {
+        Assert.Null(cluster.Brokers[at]!.Hosted.Find(Orders, out HostedPartition hosted));
+        return hosted.Replica!;
+    }
+
+    private sealed class NoLoop : IPartitionScheduler
+    {
+        public void Schedule(ReplicaTurns replica)
+        {
+        }
+    }
+}
