@@ -167,8 +167,10 @@ internal sealed class LogBrokerNodes : INodes, IMovingNodes, IAsyncDisposable
         cancellationToken);
 
     public Task WaitInSyncAsync(CancellationToken cancellationToken) => WaitAsync(
+        (client, address, cancel) => client.Cluster.ListPartitionsAsync(Topic, address, cancel),
         views => views.Count == Count && views[0].Count > 0 && AreInSync(views),
         "replicas that are not in sync",
+        WatchInterval,
         cancellationToken);
 
     public async Task EndAsync(int node, bool isKilled, CancellationToken cancellationToken)
@@ -282,17 +284,23 @@ internal sealed class LogBrokerNodes : INodes, IMovingNodes, IAsyncDisposable
         (client, address, cancel) => client.Cluster.ListNodesAsync(address, cancel),
         views => views.All(v => v.ControllerNodeId > 0 && v.Nodes.Count(n => n.Address.Length > 0) == Count),
         "nodes that do not know all others",
+        PollInterval,
         cancellationToken);
 
     private Task WaitAsync(
         Func<IReadOnlyList<IReadOnlyList<ClusterPartition>>, bool> isThere, string what, CancellationToken cancellationToken) => WaitAsync(
-        (client, address, cancel) => client.Cluster.ListPartitionsAsync(Topic, address, cancel), isThere, what, cancellationToken);
+        (client, address, cancel) => client.Cluster.ListPartitionsAsync(Topic, address, cancel),
+        isThere,
+        what,
+        PollInterval,
+        cancellationToken);
 
     /// <summary>Asks every running node until what all of them say is as it should be.</summary>
     private async Task WaitAsync<T>(
         Func<LogBrokerClient, string, CancellationToken, Task<T>> askAsync,
         Func<IReadOnlyList<T>, bool> isThere,
         string what,
+        TimeSpan interval,
         CancellationToken cancellationToken)
     {
         var clock = Stopwatch.StartNew();
@@ -303,7 +311,7 @@ internal sealed class LogBrokerNodes : INodes, IMovingNodes, IAsyncDisposable
                 throw new BenchException($"there are {what} after {SettleLimit.TotalSeconds:0} s");
             }
 
-            await Task.Delay(PollInterval, cancellationToken);
+            await Task.Delay(interval, cancellationToken);
         }
     }
 

@@ -60,9 +60,10 @@ internal static class NodeLoads
         SteadyResult before;
         await using (ISteadyLoad load = await loads.StartAsync(scenario, cancellationToken))
         {
-            await Task.Delay(scenario.Warmup, cancellationToken);
+            // Nodes that still compile their code would make the comparison easy to win.
+            await Task.Delay(scenario.Warmup + (scenario.Duration / 2), cancellationToken);
             beforeTicks = Stopwatch.GetTimestamp();
-            await Task.Delay(scenario.Duration, cancellationToken);
+            await Task.Delay(scenario.Duration / 2, cancellationToken);
             before = await load.StopAsync(cancellationToken);
         }
 
