@@ -1,0 +1,60 @@
+using System.Buffers;
+using LogBroker.Protocol;
+
+namespace LogBroker.Cluster.Tests;
+
+/// <summary>R33 on brokers with threads: a leader that renews its epoch fails no request and drops no member.</summary>
+public sealed class RenewalTests
+{
+    private const string Group = "readers";
+
+    private static readonly TopicPartition Data = new("t", 0);
+    private static readonly TopicPartition Place = new(OffsetsTopic.Name, GroupIds.PartitionOf(Group, 3));
+
+    [Fact]
+    public async Task ProducersReadersAndMembersNoticeNothingWhileVotersGoAndCome()
+    {
+        await using ThreeNodes cluster = await ThreeNodes.Start();
+        await cluster.Create(Data.Topic, 1);
+        await cluster.Coordinate(Group, Place, asked: 0);
+        Broker leader = cluster.Brokers[await cluster.UntilLed(Data)]!;
+        PartitionReplica[] replicas = [ReplicaOf(leader, Data), ReplicaOf(cluster.Brokers[await cluster.UntilLed(Place)]!, Place)];
+        TestMember member = new TestMember(cluster.Brokers[await cluster.UntilLed(Place)]!.Groups, Group, "a").Join(Data.Topic);
+        await cluster.Until(() => member.Ear.Holds.Length > 0);
+        Epoch[] first = [.. replicas.Select(r => r.View.Epoch)];
+        IReadOnlyList<NodeId>[] voters = [.. replicas.Select(r => r.Voters)];
+        var outcomes = new Outcomes();
+        var sent = new List<Outcome>();
+        foreach (int count in new[] { 1, 3, 2, 3 })
+        {
+            WantedNodes[] wanted = [.. replicas.Select((r, i) => new WantedNodes(r.Name, [.. voters[i].Take(count)]))];
+            Assert.Null(await cluster.AtController(async b => (await b.Moves.Reassign(wanted, false, CancellationToken.None)).Error));
+            await cluster.Until(async () =>
+            {
+                // The epoch in which the leader was found, as a client names it that has not asked since.
+                sent.Add(outcomes.Next());
+                var command = new ProduceCommand(Data, sent[^1].Id, RequiredAcks.Quorum, 30_000, first[0]);
+                await leader.Produce(command, BatchBuffer.CopyOf(new ReadOnlySequence<byte>(GroupTester.Records(1))), outcomes);
+                Assert.Null((await leader.FindOffset(Data, new LogQuery(LogQueryKind.BeforeEnd, 0) { LeaderEpoch = first[0] })).Error);
+                member.Acknowledge();
+                Assert.Null((await member.Commit(Data.Topic, 0, 0)).Value[0]);
+                Assert.True(await replicas[0].ConfirmLeadership());
+                return Array.TrueForAll(replicas, r => !r.IsMoving && r.Settled?.Voters.Nodes.Count == count);
+            });
+        }
+
+        await cluster.Until(() => sent.TrueForAll(s => s.IsDone));
+        Assert.Equal(
+            Enumerable.Range(0, sent.Count).Select(i => ((BrokerError?)null, new Offset(i))),
+            sent.Select(s => (s.Answer.Error, s.Answer.BaseOffset)));
+        Assert.False(member.Ear.HasEnded, member.Ear.Error?.ToString());
+        Assert.Equal(first, replicas.Select(r => r.View.ServesSince));
+        Assert.All(replicas.Zip(first), r => Assert.InRange(r.First.View.Epoch.Value, r.Second.Value + 8, int.MaxValue));
+    }
+
+    private static PartitionReplica ReplicaOf(Broker broker, TopicPartition partition)
+    {
+        Assert.Null(broker.Hosted.Find(partition, out HostedPartition hosted));
+        return hosted.Replica!;
+    }
+}

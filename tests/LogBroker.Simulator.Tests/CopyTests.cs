@@ -1,0 +1,135 @@
+using LogBroker.Cluster;
+using LogBroker.Protocol;
+using LogBroker.TestKit;
+
+namespace LogBroker.Simulator.Tests;
+
+/// <summary>How a leader copies a partition to learners, and what it says of that: throttle, turns and reasons (R38, R42).</summary>
+public sealed class CopyTests
+{
+    [Fact]
+    public void TheThrottleSetsThePaceAndTheTimeLeft()
+    {
+        var story = new MoveScript(nodes: 3, spares: 1);
+        story.Add(4);
+        long rate = Fill(story, MoveScript.Name, 100) / 12;
+        story.Throttle(rate);
+        story.Wish(1, 2, 4);
+        story.Script.Run(1_000);
+        long before = story.Replica(4)!.Log.SizeBytes;
+        story.Script.Run(4_000);
+        Assert.InRange(story.Replica(4)!.Log.SizeBytes - before, 4 * rate * 9 / 10, 4 * rate * 11 / 10);
+        MoveProgress move = story.Listed();
+        Assert.Equal(MoveState.Copying, move.State);
+        Assert.InRange(move.BytesPerSecond, rate * 8 / 10, rate * 12 / 10);
+        Assert.InRange(move.TimeLeftMs, 5_000, 15_000);
+        story.End("{1,2,4}");
+    }
+
+    [Fact]
+    public void AThrottleBelowTheWriteRateIsSaidWithBothNumbersAndNeverHoldsBackAVoter()
+    {
+        var story = new MoveScript(nodes: 3, spares: 1);
+        story.Add(4);
+        story.Throttle(100);
+        story.Wish(1, 2, 4);
+        story.Script.Run(3_000);
+        MoveProgress move = story.Listed();
+        Assert.Matches(@"^the throttle of 100 B/s is below the [\d.]+ (Ki)?B/s of new records", move.Reason);
+        Assert.Equal((MoveState.Copying, -1), (move.State, move.TimeLeftMs));
+        story.UntilWritten();
+        story.Throttle(0);
+        story.End("{1,2,4}");
+    }
+
+    [Fact]
+    public void EightPartitionsAreCopiedAtATimeAndThoseThatWaitNeedNoTicks()
+    {
+        var story = new MoveScript(nodes: 1, spares: 1);
+        story.Add(2);
+        story.Script.Create("many", 12);
+        TopicPartition[] many = [.. Enumerable.Range(0, 12).Select(p => new TopicPartition("many", p))];
+        Reassign(story, many, 1);
+        story.UntilMoved();
+        story.Throttle(many.Sum(p => Fill(story, p, 4)) / 20);
+        Reassign(story, many, 1, 2);
+        story.Script.Run(2_000);
+        PartitionReplica[] led = [.. many.Select(p => story.Cluster.Checks.Find(new NodeId(1), story.Cluster.Checks.Find(p)!.Id)!.Live!)];
+        Assert.All(led[..8], r => Assert.Equal(MoveState.Copying, r.Move!.State));
+        Assert.All(led[8..], r => Assert.Equal(("node 1 copies 8 other partitions first", false), (r.Move!.Reason, r.NeedsTick)));
+        story.Throttle(0);
+        story.UntilMoved();
+        story.Until(() => Array.TrueForAll(led, r => r is { IsMoving: false, NeedsTick: false }), "the partitions are at rest");
+        story.End("{1}");
+    }
+
+    /// <summary>KAFKA-4485: under steady writes a follower was never exactly at the leader's end, and so never came into sync.</summary>
+    [Fact]
+    public void ALearnerThatIsAlwaysALittleBehindBecomesAVoter()
+    {
+        var story = new MoveScript(nodes: 3, spares: 1);
+        story.Add(4);
+        story.Node(4).Pace = new SimPace { DiskTicksMin = SimScheduler.Ms(80), DiskTicksMax = SimScheduler.Ms(100) };
+        story.Wish(1, 2, 4);
+        story.End("{1,2,4}");
+    }
+
+    [Fact]
+    public void AChangeWaitsWhileTheWantedNodesHaveNoMajority()
+    {
+        var story = new MoveScript(nodes: 3, spares: 0);
+        story.Node(3).Kill(LossMode.LoseUnsynced);
+        story.Script.Run(3_000);
+        story.Wish(1, 3);
+        story.Script.Run(3_000);
+        Assert.Equal("the nodes 1, 3 have no majority without node 3, which is not heard", story.Listed().Reason);
+        Assert.Null(story.Replica(1)!.Core.Table.LastLists);
+        story.Node(3).Start();
+        story.End("{1,3}");
+    }
+
+    [Fact]
+    public void AnotherOrderOfTheSameNodesMovesTheLeadership()
+    {
+        var story = new MoveScript(nodes: 3, spares: 0);
+        int[] order = [.. story.Replica(1)!.Voters.Select(v => v.Value).Reverse()];
+        story.Wish(order);
+        story.Until(() => story.Replica(order[0])!.View.Serves, $"node {order[0]} leads");
+        Assert.Equal(order, story.Replica(order[0])!.Voters.Select(v => v.Value));
+        story.End("{1,2,3}");
+    }
+
+    [Fact]
+    public void TheStepsOfAChangeWaitForNoTick()
+    {
+        var story = new MoveScript(nodes: 3, spares: 3);
+        story.Add(4, 5, 6);
+        story.UntilMoved();
+        story.Throttle(1);
+        story.Wish(4, 5, 6);
+        story.Script.Run(1_000);
+        story.Throttle(0);
+        story.UntilStep(() => story.Partition.Voters.InForce.IsJoint);
+        long jointTicks = story.Cluster.Scheduler.NowTicks;
+        story.UntilStep(() => story.Voters == "{4,5,6}");
+        Assert.InRange(story.Cluster.Scheduler.NowTicks - jointTicks, 0, SimScheduler.Ms(50));
+        story.End("{4,5,6}");
+    }
+
+    private static void Reassign(MoveScript story, TopicPartition[] partitions, params int[] nodes) => story.Ask(m => m.Reassign(
+        [.. partitions.Select(p => new WantedNodes(p, [.. nodes.Select(n => new NodeId(n))]))], false, CancellationToken.None));
+
+    /// <summary>Sends batches; the answer is how many bytes they have.</summary>
+    private static long Fill(MoveScript story, TopicPartition partition, int batches)
+    {
+        long bytes = 0;
+        for (int i = 0; i < batches; i++)
+        {
+            byte[] batch = story.Script.Batch(500);
+            story.Script.Send(partition, batch);
+            bytes += batch.Length;
+        }
+
+        return bytes;
+    }
+}
