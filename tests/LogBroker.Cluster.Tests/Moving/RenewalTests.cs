@@ -35,7 +35,8 @@ public sealed class RenewalTests
                 sent.Add(outcomes.Next());
                 var command = new ProduceCommand(Data, sent[^1].Id, RequiredAcks.Quorum, 30_000, first[0]);
                 await leader.Produce(command, BatchBuffer.CopyOf(new ReadOnlySequence<byte>(GroupTester.Records(1))), outcomes);
-                Assert.Null((await leader.FindOffset(Data, new LogQuery(LogQueryKind.BeforeEnd, 0) { LeaderEpoch = first[0] })).Error);
+                var latest = new LogQuery(LogQueryKind.BeforeEnd, 0) { LeaderEpoch = first[0] };
+                Assert.Null((await leader.FindOffset(Data, latest, CancellationToken.None)).Error);
                 member.Acknowledge();
                 Assert.Null((await member.Commit(Data.Topic, 0, 0)).Value[0]);
                 Assert.True(await replicas[0].ConfirmLeadership());
