@@ -147,7 +147,7 @@ internal sealed class PartitionOpener(
     private bool IsHere(PartitionInfo partition) => partition.IsMetadata
         || partition.Names(env.Node)
         || ((partition.Change != VoterLists.NoChange || _identities.Of(partition).MadeFor != VoterLists.NoChange)
-            && env.Logs.Disk.DirectoryExists(directory.PathOf(partition.Topic.Name, partition.Topic.Id, partition.Index)));
+            && _identities.HasFiles(partition));
 
     /// <summary>
     /// What is committed in memory alone may be gone with the power: other records may come where it was, and are not committed because

@@ -13,6 +13,10 @@ internal sealed class ReplicaIdentities(ReplicaEnvironment env, DataDirectory di
     public ReplicaIdentity Of(PartitionInfo partition) =>
         ReplicaIdentityStore.Load(env.Logs.State, partition.Id, env.Node, env.Disk, partition.Topic.VotersOf(partition.Index));
 
+    /// <summary>True when the directory of the partition is there.</summary>
+    public bool HasFiles(PartitionInfo partition) =>
+        env.Logs.Disk.DirectoryExists(directory.PathOf(partition.Topic.Name, partition.Topic.Id, partition.Index));
+
     /// <summary>The identity of a replica that has promised nothing, and has no vote.</summary>
     public ReplicaIdentity Anew(long madeFor) => new(new DirectoryId(env.Settings.NewId()), IsReadmitted: false, madeFor);
 
@@ -26,7 +30,7 @@ internal sealed class ReplicaIdentities(ReplicaEnvironment env, DataDirectory di
         foreach (PartitionInfo partition in partitions)
         {
             long change = HostingRule.WantedFor(partition, env.Node);
-            if (change != VoterLists.NoChange && Of(partition) is var identity && identity.MadeFor < change)
+            if (change != VoterLists.NoChange && Of(partition) is var identity && identity.MadeFor < change && !HasOnlyFiles(partition))
             {
                 bool isNew = !partition.Nodes.Contains(env.Node) && ReplicaIdentityStore.Find(env.Logs.State, partition.Id) is null;
                 ReplicaIdentityStore.Put(batch, partition.Id, isNew ? Anew(change) : identity with { MadeFor = change });
@@ -69,6 +73,14 @@ internal sealed class ReplicaIdentities(ReplicaEnvironment env, DataDirectory di
             throw;
         }
     }
+
+    /// <summary>
+    /// True after a lost state store. A stored identity would hide that from an only voter, who must take its vote back (R40); so such a
+    /// replica gets its change number once it is open.
+    /// </summary>
+    private bool HasOnlyFiles(PartitionInfo partition) => ReplicaIdentityStore.Find(env.Logs.State, partition.Id) is null
+        && HardStateStore.Load(env.Logs.State, partition.Id) is null
+        && HasFiles(partition);
 
     private void Write(StateBatch batch, string what)
     {

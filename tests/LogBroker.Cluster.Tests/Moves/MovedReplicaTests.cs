@@ -86,6 +86,20 @@ public sealed class MovedReplicaTests
     }
 
     [Fact]
+    public void TheOnlyVoterLosesItsStateStoreWhileItIsWantedAgain()
+    {
+        using ScriptedHost host = Prepared();
+        Wish(host, 2);
+        Wish(host, 1, 2);
+        host.Kill(LossMode.KeepAll);
+        host.State.Wipe();
+        host.Start();
+        host.Settle();
+        host.Until(() => ReplicaOf(host)!.View.Serves);
+        Assert.Equal(PartitionOf(host).Wish!.Change, IdentityOf(host)!.Value.MadeFor);
+    }
+
+    [Fact]
     public void ALearnerWaitsForRoomToRaiseTheFormat()
     {
         using ScriptedHost host = Prepared();
