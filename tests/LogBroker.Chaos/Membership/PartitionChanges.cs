@@ -83,13 +83,14 @@ internal sealed class PartitionChanges(
         await Cluster.KillAsync(node);
         await op.UntilAsync($"the move waits for node {node}", report => report.IsFromController && report.Moves.Any(move =>
             Is(move, wish) && (move.HasEnded || (move.State == MoveState.Waiting && Names(move.Reason, node)))));
-        if (await CancelAsync(before, wish) is { } cancelled)
+        var cancelled = await CancelAsync(before, wish);
+        await ThrottleAsync(0);
+        if (cancelled is not null)
         {
             await EndsOnAsync([cancelled]);
             tally.Count(MembershipTally.Cancelled);
         }
 
-        await ThrottleAsync(0);
         note($"node {node} starts again");
         await Cluster.StartAsync(node);
         tally.Count(MembershipTally.Kills);
