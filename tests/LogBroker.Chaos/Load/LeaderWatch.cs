@@ -18,6 +18,10 @@ internal sealed class LeaderWatch(LoadContext context)
     /// <summary>The greatest epoch heard of.</summary>
     public int EpochOf(int partition) => _latest.GetValueOrDefault(partition).Epoch;
 
+    /// <summary>Waits until a leader of each partition was heard of: only then does the next one count as a change.</summary>
+    public Task AllHeardAsync(TimeSpan deadline) =>
+        Wait.UntilAsync(() => _latest.Count == context.PartitionsCount, deadline, () => "each partition has had a leader");
+
     /// <summary>Watches until it is stopped; also nodes that join meanwhile.</summary>
     public async Task RunAsync(CancellationToken stop)
     {

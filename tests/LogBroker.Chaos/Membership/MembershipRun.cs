@@ -68,9 +68,11 @@ internal sealed class MembershipRun
     private async Task ChangeAndSettleAsync(CancellationToken cancellation)
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        var watching = Task.Run(() => new LeaderWatch(_scene.Load).RunAsync(stop.Token), CancellationToken.None);
+        var leaders = new LeaderWatch(_scene.Load);
+        var watching = Task.Run(() => leaders.RunAsync(stop.Token), CancellationToken.None);
         try
         {
+            await leaders.AllHeardAsync(ClusterOperator.Patience);
             await ChangeAsync(cancellation);
             Note($"{_scene.Load.Acked} records acknowledged; the cluster settles, and all replicas are read");
             var placement = await new SettledCluster(_scene.Load, _operator).WaitAsync();

@@ -58,6 +58,7 @@ internal sealed class ChaosScene : IAsyncDisposable
             await scene.Load.MakeTopicAsync(settings.SegmentBytes, LeaderTime);
             scene.BeginLoad();
             await scene.ProgressAsync(10 * settings.Partitions);
+            await scene.Leaders.AllHeardAsync(LeaderTime);
             return scene;
         }
         catch (Exception e)
