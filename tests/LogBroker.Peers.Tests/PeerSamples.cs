@@ -101,7 +101,12 @@ internal static class PeerSamples
                 static (PartitionId, Epoch, string) Flat(LedPartition p) => (p.Partition, p.Epoch, string.Join(',', p.Lagging));
                 Assert.Equal(led.Partitions.Select(Flat), Assert.IsType<LedPartitions>(actual).Partitions.Select(Flat));
                 break;
-            case RosterTold or VotersTold or LoadsTold:
+            case VotersTold told:
+                static string Text(ToldVoters o) =>
+                    $"{o.Partition} {o.Settled.Epoch} {VoterLists.Of(o.Settled.Voters.Nodes)} {o.Settled.Voters.Change}";
+                Assert.Equal(told.Outcomes.Select(Text), Assert.IsType<VotersTold>(actual).Outcomes.Select(Text));
+                break;
+            case RosterTold or LoadsTold:
                 Assert.IsType(expected.GetType(), actual);
                 Assert.Equivalent(expected, actual, strict: true);
                 break;
