@@ -74,7 +74,7 @@ public static class WorkloadCatalogue
             "5 MB/s over 1, 32 and 256 partitions, and the broker idle with them.",
             [Growth(1), Growth(32), Growth(256) with { Restart = RestartKind.Kill }, Idle(256)]),
         new("MOVE", "What do producers notice when partitions move to other nodes?",
-            "Six nodes. Four partitions with 100 MB move from three of them to the other three and back, 20 times, under 500 records a "
+            "Six nodes. Four partitions with 40 MB move from three of them to the other three and back, 20 times, under 500 records a "
                 + "second: the longest time without an acknowledgement of one partition, and the time of each move.",
             [Move()]),
         new("KAFKA", "What does the same client of Kafka get from both brokers?",
@@ -206,7 +206,7 @@ public static class WorkloadCatalogue
             Kind = LoadKind.Move,
             Nodes = 6,
             Partitions = 4,
-            PreloadBytes = 100_000_000,
+            PreloadBytes = 40_000_000,
             RecordsPerSecond = 500,
             Linger = NoLinger,
             InFlightBytesMax = 64 * 1024 * 1024,

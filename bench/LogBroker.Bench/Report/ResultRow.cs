@@ -47,7 +47,7 @@ internal sealed record ResultRow(string Scenario, string Words, Figure Figure, s
         new("W11-idle-300", "the busiest of these nodes", Figures.BusiestNodeCpuPercent),
         new("MOVE-B", "pause of producers while partitions move, median of 20", Figures.MovePause),
         new("MOVE-B", "the longest of these pauses", Figures.MovePauseWorst),
-        new("MOVE-B", "time to move 100 MB to three other nodes, median of 20", Figures.MoveTime),
+        new("MOVE-B", "time to move 40 MB to three other nodes, median of 20", Figures.MoveTime),
         new("MOVE-B", "the longest of these times", Figures.MoveTimeWorst),
         new("W12-A-1", "end to end over 1 partition, p99", Figures.EndToEndP99),
         new("W12-A-32", "end to end over 32 partitions, p99", Figures.EndToEndP99),
