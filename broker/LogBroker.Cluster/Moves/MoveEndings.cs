@@ -117,9 +117,11 @@ internal sealed class MoveEndings(ReplicaEnvironment env, IBrokerThreads threads
 
     private async Task<BrokerError?> Commit(IReadOnlyList<MetadataRecord> records)
     {
-        foreach (MetadataRecord[] batch in records.Chunk(BatchRecordsMax))
+        MetadataRecord[][] batches = [.. records.Chunk(BatchRecordsMax)];
+        foreach (MetadataRecord[] batch in batches)
         {
-            if (await controller.CommitAndHost(batch) is { } error)
+            // Hosting looks at all partitions of a topic: once is enough.
+            if (await (batch == batches[^1] ? controller.CommitAndHost(batch) : controller.Commit(batch)) is { } error)
             {
                 return error;
             }
