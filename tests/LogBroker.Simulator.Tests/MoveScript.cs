@@ -30,7 +30,7 @@ internal sealed class MoveScript
 
     public SimPartition Partition { get; }
 
-    public SimPartition Metadata => Cluster.Checks.Find(new TopicPartition(MetadataLog.TopicName, 0))!;
+    public SimPartition Metadata => Cluster.Checks.Find(new TopicPartition(SimCluster.MetadataTopic, 0))!;
 
     /// <summary>The lists of the partition's last committed row, such as <c>{1,2,3>4,5,6}</c>, each in order of id.</summary>
     public string Voters => VotersOf(Partition);
@@ -44,7 +44,7 @@ internal sealed class MoveScript
     public SimNode Node(int id) => Script.Node(id);
 
     /// <summary>The replica of the partition that a node has open, or null.</summary>
-    public PartitionReplica? Replica(int node) => Cluster.Checks.Find(new NodeId(node), Partition.Id)?.Live;
+    public SimReplica? Replica(int node) => Cluster.Checks.Find(new NodeId(node), Partition.Id) is { IsOpen: true } open ? open : null;
 
     /// <summary>Admits nodes and starts them; they have registered when it returns.</summary>
     public void Add(params int[] ids)

@@ -39,7 +39,7 @@ public sealed class ReportedMoveTests
         story.Wish(1, 4);
         if (hasTwoLists)
         {
-            story.UntilStep(() => story.Replica(1) is { Lists.IsJoint: true } || story.Replica(2) is { Lists.IsJoint: true });
+            story.UntilStep(() => story.Replica(1) is { IsJoint: true } || story.Replica(2) is { IsJoint: true });
             story.Node(4).Pause();
         }
 
@@ -101,7 +101,7 @@ public sealed class ReportedMoveTests
         var story = new MoveScript(nodes: 3, spares: 1);
         story.Add(4);
         BeginSlowMove(story);
-        story.UntilStep(() => story.Replica(4)?.Core.End > new Offset(1_000));
+        story.UntilStep(() => story.Replica(4)?.Position.Offset > new Offset(1_000));
         foreach (SimNode node in new[] { story.Cluster.Node(story.Node(4).Broker!.Controller), story.Node(4) })
         {
             node.Kill(LossMode.Torn);
@@ -167,12 +167,15 @@ public sealed class ReportedMoveTests
     /// <summary>Node 4 is to take the place of 3, and needs a quarter of a minute to copy what there is.</summary>
     private static void BeginSlowMove(MoveScript story)
     {
+        long bytes = 0;
         for (int i = 0; i < 50; i++)
         {
-            story.Script.Send(MoveScript.Name, story.Script.Batch(500));
+            byte[] batch = story.Script.Batch(500);
+            story.Script.Send(MoveScript.Name, batch);
+            bytes += batch.Length;
         }
 
-        story.Throttle(story.Replica(1)!.Log.SizeBytes / 15);
+        story.Throttle(bytes / 15);
         story.Wish(1, 2, 4);
     }
 }

@@ -55,7 +55,7 @@ internal sealed class MoveOperator(Clients clients, MembershipMix mix, SimRandom
     }
 
     private SimPartition[] Movable() =>
-        [.. clients.Cluster.Checks.Partitions.Where(p => !p.IsDeleted && p.Name.Topic != MetadataLog.TopicName)];
+        [.. clients.Cluster.Checks.Partitions.Where(p => !p.IsDeleted && p.Name.Topic != SimCluster.MetadataTopic)];
 
     /// <summary>Wishes for one partition, or for all of a topic.</summary>
     private void Wish()

@@ -167,8 +167,7 @@ internal sealed class NodeOperator(Clients clients, MembershipMix mix, Faults fa
     }
 
     /// <summary>Where a disk may be lost, he waits until enough nodes have come: else the metadata would go to a single voter.</summary>
-    private bool AreEnoughThere(NodeId leaving) => mix.NodesMin == 1
-        || _cluster.Newest?.Cluster.Nodes.Count(n => n.Node != leaving && _cluster.Members.Contains(n.Node)) >= mix.NodesMin;
+    private bool AreEnoughThere(NodeId leaving) => mix.NodesMin == 1 || _cluster.Registered.Count(n => n != leaving) >= mix.NodesMin;
 
     private void Note(BrokerError? error) => LastRefusal = error;
 
@@ -188,7 +187,7 @@ internal sealed class NodeOperator(Clients clients, MembershipMix mix, Faults fa
         WantedNodes[] wanted =
         [
             .. from topic in _cluster.Newest?.Topics.Topics ?? []
-               where topic.Name != MetadataLog.TopicName
+               where topic.Name != SimCluster.MetadataTopic
                from index in Enumerable.Range(0, topic.PartitionCount)
                where (topic.WishOf(index) ?? topic.OutcomeOf(index)).Nodes.Count > staying.Length
                select new WantedNodes(new TopicPartition(topic.Name, index), staying),

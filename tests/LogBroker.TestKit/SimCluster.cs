@@ -11,6 +11,8 @@ namespace LogBroker.TestKit;
 /// </summary>
 internal sealed class SimCluster
 {
+    public const string MetadataTopic = MetadataLog.TopicName;
+
     private readonly SimRandom _ids;
     private Offset _membersAt;
 
@@ -71,6 +73,9 @@ internal sealed class SimCluster
 
     /// <summary>The running broker that has applied the most of the metadata, or null.</summary>
     public Broker? Newest => Nodes.Select(n => n.Broker).Where(b => b is { IsFormed: true }).MaxBy(b => b!.Cluster.Metadata.Applied.Value);
+
+    /// <summary>The members that have registered, as far as a running node knows.</summary>
+    public IEnumerable<NodeId> Registered => Newest?.Cluster.Nodes.Select(n => n.Node).Intersect(Members) ?? [];
 
     /// <summary>True while node 1 is started without the settings of a cluster.</summary>
     public bool IsAlone { get; set; }
