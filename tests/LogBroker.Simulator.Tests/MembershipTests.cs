@@ -108,7 +108,7 @@ public sealed class MembershipTests
         story.Add(4, 5);
         story.UntilMoved();
         story.Wish(1, 4, 5);
-        story.UntilStep(() => story.Cluster.InService.Any(n => story.Replica(n.Id.Value) is { IsJoint: true }));
+        story.UntilStep(() => story.Cluster.InService.Any(n => story.Replica(n.Id.Value) is { Lists.IsJoint: true }));
         story.Node(4).Kill(LossMode.LoseUnsynced);
         story.Node(5).Kill(LossMode.LoseUnsynced);
         story.UntilWritten();
@@ -148,7 +148,7 @@ public sealed class MembershipTests
         story.Cluster.Checks.Excuse(new NodeId(4));
         story.Node(4).Start();
         story.Script.Run(3_000);
-        Assert.True(story.Replica(4)!.WaitsForVote);
+        Assert.False(story.Replica(4)!.Core.IsReadmitted);
 
         story.Ask(m => m.ReplaceNode(new NodeId(5), new NodeId(6), false, CancellationToken.None));
         story.UntilRemoved(5);

@@ -44,7 +44,7 @@ internal sealed class MoveScript
     public SimNode Node(int id) => Script.Node(id);
 
     /// <summary>The replica of the partition that a node has open, or null.</summary>
-    public SimReplica? Replica(int node) => Cluster.Checks.Find(new NodeId(node), Partition.Id) is { IsOpen: true } open ? open : null;
+    public PartitionReplica? Replica(int node) => Cluster.Checks.Find(new NodeId(node), Partition.Id)?.Live;
 
     /// <summary>Admits nodes and starts them; they have registered when it returns.</summary>
     public void Add(params int[] ids)

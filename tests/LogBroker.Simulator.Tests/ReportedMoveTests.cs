@@ -39,7 +39,7 @@ public sealed class ReportedMoveTests
         story.Wish(1, 4);
         if (hasTwoLists)
         {
-            story.UntilStep(() => story.Replica(1) is { IsJoint: true } || story.Replica(2) is { IsJoint: true });
+            story.UntilStep(() => story.Replica(1) is { Lists.IsJoint: true } || story.Replica(2) is { Lists.IsJoint: true });
             story.Node(4).Pause();
         }
 
@@ -101,7 +101,7 @@ public sealed class ReportedMoveTests
         var story = new MoveScript(nodes: 3, spares: 1);
         story.Add(4);
         BeginSlowMove(story);
-        story.UntilStep(() => story.Replica(4)?.Position.Offset > new Offset(1_000));
+        story.UntilStep(() => story.Replica(4)?.Core.End > new Offset(1_000));
         foreach (SimNode node in new[] { story.Cluster.Node(story.Node(4).Broker!.Controller), story.Node(4) })
         {
             node.Kill(LossMode.Torn);

@@ -49,12 +49,6 @@ internal sealed partial class SimReplica(SimCluster cluster, SimNode node, SimPa
     /// <summary>True while a process has it with a vote, and its log is known.</summary>
     public bool CanVote => Live is { Core.IsReadmitted: true } && !IsExcused && !_isUnreadable;
 
-    /// <summary>True while a process has it.</summary>
-    public bool IsOpen => Live is not null;
-
-    /// <summary>True when its last row has two lists.</summary>
-    public bool IsJoint => partition.Voters.At(Position.Epoch).IsJoint;
-
     public bool IsDamaged => Live?.Log.Damage is not null;
 
     /// <summary>True when it counts as a voter, and its node knows that its disk is no old copy.</summary>
