@@ -132,7 +132,8 @@ public sealed class MovePlannerTests
 
     private static int Copies(MovePlan plan) => plan.Moves.Sum(m => m.To.Except(m.From).Count());
 
-    private static LayoutNode[] Nodes(params string[] racks) => [.. racks.Select((r, i) => new LayoutNode(new NodeId(i + 1), r, true, true))];
+    private static LayoutNode[] Nodes(params string[] racks) =>
+        [.. racks.Select((r, i) => new LayoutNode(new NodeId(i + 1), r, true, true))];
 
     private static LayoutPartition Partition(int index, long bytes, params int[] nodes) =>
         new(new TopicPartition("orders", index), [.. nodes.Select(n => new NodeId(n))], bytes);
@@ -151,6 +152,9 @@ public sealed class MovePlannerTests
 
     private static ClusterLayout Apply(ClusterLayout layout, IReadOnlyList<WantedNodes> wanted) => layout with
     {
-        Partitions = [.. layout.Partitions.Select(p => p with { Nodes = wanted.FirstOrDefault(w => w.Partition == p.Name)?.Nodes ?? p.Nodes })],
+        Partitions =
+        [
+            .. layout.Partitions.Select(p => p with { Nodes = wanted.FirstOrDefault(w => w.Partition == p.Name)?.Nodes ?? p.Nodes }),
+        ],
     };
 }
