@@ -6,7 +6,7 @@ namespace LogBroker.Cluster;
 internal sealed class PlanDraft
 {
     /// <summary>A replica weighs its bytes and this part of the average size, so that empty partitions are spread too.</summary>
-    private const int BaseWeightDivisor = 4;
+    private const int BaseWeightDivisor = 10;
 
     private int _stepsLeft;
 
