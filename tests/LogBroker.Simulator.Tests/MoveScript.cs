@@ -46,7 +46,7 @@ internal sealed class MoveScript
     /// <summary>The replica of the partition that a node has open, or null.</summary>
     public PartitionReplica? Replica(int node) => Cluster.Checks.Find(new NodeId(node), Partition.Id)?.Live;
 
-    /// <summary>Admits nodes and starts them; they have registered when it returns.</summary>
+    /// <summary>Admits nodes and starts them; they have joined when it returns, and may not have registered yet.</summary>
     public void Add(params int[] ids)
     {
         foreach (SimNode node in ids.Select(Node))
@@ -55,7 +55,7 @@ internal sealed class MoveScript
             Cluster.TakeIntoService(node);
         }
 
-        Until(() => ids.All(id => Node(id).Broker?.Nodes.Any(n => n.Node.Value == id) == true), "the new nodes have registered");
+        Until(() => ids.All(id => Node(id).Broker?.Nodes.Any(n => n.Node.Value == id) == true), "the new nodes have joined");
     }
 
     public void Wish(params int[] nodes) =>
