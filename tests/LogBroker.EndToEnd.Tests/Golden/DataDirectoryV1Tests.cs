@@ -8,7 +8,7 @@ namespace LogBroker.EndToEnd.Tests;
 /// </summary>
 public sealed class DataDirectoryV1Tests
 {
-    private const string Name = "data-directory-v1";
+    internal const string Name = "data-directory-v1";
 
     [Fact]
     public async Task Every_record_and_the_state_are_read()

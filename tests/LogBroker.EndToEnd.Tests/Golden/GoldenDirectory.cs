@@ -89,7 +89,8 @@ internal static class GoldenDirectory
         return directory;
     }
 
-    private static async Task SendAsync(TestClient client, string topic, int partition, Google.Protobuf.ByteString records)
+    /// <summary>Appends a batch, which must be taken.</summary>
+    public static async Task SendAsync(TestClient client, string topic, int partition, Google.Protobuf.ByteString records)
     {
         var ack = await client.ProduceAsync(new ProduceBatch { Topic = topic, Partition = partition, Records = records });
         Assert.True(ack.Error is null, ack.Error?.ToString());
