@@ -21,7 +21,6 @@ public sealed class Broker : IBroker, IAsyncDisposable
     private readonly IStateStore? _ownedState;
     private readonly ChangeLock _changes = new();
     private readonly ClusterView _cluster = new();
-    private readonly NodeCoordinators _coordinators;
     private readonly MetadataFollower _metadata;
     private readonly TopicCommands _topics;
     private readonly ProducerIdAllocator _producerIds;
@@ -47,9 +46,9 @@ public sealed class Broker : IBroker, IAsyncDisposable
         _ownedState = ownedState;
 
         // What this node hosts.
-        _coordinators = new NodeCoordinators(env, _cluster);
-        var opener = new PartitionOpener(env, threads, directory, _coordinators);
-        var hosting = new TopicHosting(env, threads, directory, _cluster, opener, _coordinators);
+        var coordinators = new NodeCoordinators(env, _cluster);
+        var opener = new PartitionOpener(env, threads, directory, coordinators);
+        var hosting = new TopicHosting(env, threads, directory, _cluster, opener, coordinators);
         _metadata = new MetadataFollower(env, threads, directory, _changes, _cluster, opener, hosting);
         var renewal = new DiskRenewal(env, threads, directory, _changes, _cluster, opener, _metadata);
 
@@ -69,7 +68,7 @@ public sealed class Broker : IBroker, IAsyncDisposable
         // What clients ask.
         var offsetsTopic = new OffsetsTopicCreation(env, _cluster, controller, _topics, watches);
         var coordinatorCalls = new CoordinatorCalls(env, threads, _cluster);
-        Groups = new BrokerGroups(env, threads, _cluster, _coordinators, offsetsTopic, watches, _features, coordinatorCalls);
+        Groups = new BrokerGroups(env, threads, _cluster, coordinators, offsetsTopic, watches, _features, coordinatorCalls);
         _writer = new PartitionWriter(env, _changes, _cluster, _features);
         _reader = new PartitionReader(env, _changes, _cluster);
         _lookup = new PartitionLookup(env, _cluster, watches);
@@ -77,7 +76,7 @@ public sealed class Broker : IBroker, IAsyncDisposable
         _describer = new ClusterDescriber(env, directory, _cluster);
 
         // What peers, metrics and the clock bring.
-        var groupLags = new GroupLags(env, threads, _cluster, _coordinators);
+        var groupLags = new GroupLags(env, threads, _cluster, coordinators);
         var calls = new NodeCalls(env, _changes);
         NodeCalls = calls;
         _messages = new NodeMessages(threads, _changes, membership, _features, offsetsTopic, groupLags, calls, loads, endings);
@@ -87,7 +86,7 @@ public sealed class Broker : IBroker, IAsyncDisposable
         var moves = new MoveTicks(env, threads, _changes, _cluster, hosting, endings);
         var balance = new AutoBalance(env, threads, _cluster, new ClusterSurvey(env, _cluster, loads), Moves);
         _ticks = new NodeTicks(
-            env, _changes, _cluster, membership, _features, renewal, watches, _leaderships, moves, balance, replicas, _coordinators,
+            env, _changes, _cluster, membership, _features, renewal, watches, _leaderships, moves, balance, replicas, coordinators,
             _cleaning);
     }
 
@@ -104,7 +103,7 @@ public sealed class Broker : IBroker, IAsyncDisposable
     internal bool MaySpeak => _env.Peers.MaySpeak;
 
     /// <summary>The coordinators of this node, also those that rest.</summary>
-    internal IEnumerable<GroupCoordinator> Coordinators => _coordinators.All;
+    internal IEnumerable<GroupCoordinator> Coordinators => _cluster.Hosted.Replicas.Select(r => r.Companion).OfType<GroupCoordinator>();
 
     /// <summary>What may be written that older versions cannot read.</summary>
     internal ClusterFeatures Features => _features;

@@ -35,7 +35,7 @@ internal static class InternalReplicas
         ClusterMap map, PartitionInfo partition, IReadOnlyList<NodeId> nodes, Dictionary<NodeId, int> held)
     {
         // An admitted node counts once it has come, or when somebody has chosen it.
-        MapNode[] seats = [.. map.Nodes.Where(n => !n.IsLeaving && (n.Registered is not null || nodes.Contains(n.Node)))];
+        MapNode[] seats = [.. map.Nodes.Where(n => !n.IsLeaving && (n.Registered is not null || n.IsHeard || nodes.Contains(n.Node)))];
         if (seats.Length == 0)
         {
             return nodes;
@@ -45,6 +45,9 @@ internal static class InternalReplicas
             : nodes.Count > seats.Length ? Odd(seats.Length)
             : Math.Max(nodes.Count, Odd(Math.Min(OffsetsTopic.ReplicasMax, seats.Length)));
         List<MapNode> chosen = [.. nodes.Select(n => Array.Find(seats, s => s.Node == n)).OfType<MapNode>()];
+
+        // A silent node that an earlier wish chose has no replica yet: it keeps its place only if there is no better one.
+        chosen.RemoveAll(n => !n.IsHeard && !partition.Nodes.Contains(n.Node) && partition.Wanted.Contains(n.Node));
         (bool, int, int) Cost(MapNode node) => (
             !node.IsHeard,
             node.Rack.Length == 0 ? 0 : chosen.Count(c => c.Node != node.Node && c.Rack == node.Rack),

@@ -130,6 +130,19 @@ public sealed class NodeChangeTests
         Assert.Equal("1,4,2", Text(Assert.Single(NodeChanges.FollowUp(script.Map).Wanted).Nodes));
     }
 
+    /// <summary>A dead node was chosen while there was no other, and the move waited for it although new nodes had come.</summary>
+    [Fact]
+    public void ADeadNodeThatWasOnlyWantedMakesRoomForLivingOnes()
+    {
+        var script = new MetadataScript(3);
+        script.Silent.Add(3);
+        script.Commit(script.Remove(1));
+        script.EndMoves();
+        script.Commit(script.Remove(2));
+        script.Join(4, 5, 6);
+        Assert.Equal("4,5,6", Sorted(script.Metadata.Wanted));
+    }
+
     [Fact]
     public void AWishOfTheOperatorStandsUntilTheNodesChangeAgain()
     {
