@@ -77,7 +77,7 @@ public sealed class PlantedBugTests
         {
             Exception? e = Record.Exception(() => Script.Runs(script));
             Assert.NotNull(e);
-            Assert.Contains(by, e.ToString(), StringComparison.Ordinal);
+            Assert.True(e.ToString().Contains(by, StringComparison.Ordinal), $"it is caught by something else: {e.Message}");
         }
         finally
         {
