@@ -11,9 +11,11 @@ internal sealed class ClusterSearch
 {
     private const int JoinTicks = 10;
     private const int LostTicks = 20;
+    private const int AddressTicks = 200;
 
     private readonly ReplicaEnvironment _env;
     private readonly ClusterView _cluster;
+    private readonly HashSet<ClusterNode> _saidAddresses = [];
     private long _ticks;
     private long _lostTicks;
     private string? _saidRefusal;
@@ -47,6 +49,11 @@ internal sealed class ClusterSearch
             }
 
             return;
+        }
+
+        if (_ticks % AddressTicks == 0)
+        {
+            SayOutdatedAddresses(roster);
         }
 
         NodeId controller = _cluster.MetadataIfFormed?.Replica.View.Leader ?? NodeId.None;
@@ -99,6 +106,19 @@ internal sealed class ClusterSearch
         {
             _saidRefusal = refusal;
             MembershipLog.NotAdmitted(_env.Log, excluding.Cluster.ToString(), refusal);
+        }
+    }
+
+    /// <summary>A configured address wins, also when its node has moved.</summary>
+    private void SayOutdatedAddresses(Roster roster)
+    {
+        foreach (ClusterNode node in Settings.Nodes.Where(n => !_env.Peers.IsHeard(n.Node)))
+        {
+            string logged = roster.AddressOf(node.Node);
+            if (logged.Length > 0 && logged != node.PeerAddress && _saidAddresses.Add(node with { PeerAddress = logged }))
+            {
+                MembershipLog.OtherAddress(_env.Log, node.Node.Value, node.PeerAddress, logged);
+            }
         }
     }
 

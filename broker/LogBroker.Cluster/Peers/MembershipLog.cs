@@ -20,4 +20,9 @@ internal static partial class MembershipLog
     [LoggerMessage(3094, LogLevel.Warning,
         "--cluster names node {Node}, which is no member of the cluster: that takes `logbroker cluster add-node {Id} {Address}`")]
     public static partial void ConfiguredStranger(ILogger log, int node, int id, string address);
+
+    [LoggerMessage(3095, LogLevel.Warning,
+        "Node {Node} is not heard at {Configured}, which --cluster gives, and the cluster knows it at {Logged}: if it has moved, correct "
+            + "or remove its entry and restart this node")]
+    public static partial void OtherAddress(ILogger log, int node, string configured, string logged);
 }

@@ -142,7 +142,9 @@ internal sealed class PeerSwitchboard
         }
 
         bool isCutHere = link.CutBecause is not null || nonsense is not null;
-        bool isGone = !isCutHere && node.Address.Length > 0 && await PeerProbe.IsRefusedAsync(node.Address, _settings.ProbeTime, _stop);
+        bool isRefused = end is RpcException { StatusCode: StatusCode.FailedPrecondition }; // by a process that lives
+        bool isGone = !isCutHere && !isRefused && node.Address.Length > 0
+            && await PeerProbe.IsRefusedAsync(node.Address, _settings.ProbeTime, _stop);
         if (_stop.IsCancellationRequested)
         {
             return;

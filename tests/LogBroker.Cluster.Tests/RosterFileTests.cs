@@ -1,0 +1,76 @@
+using LogBroker.Protocol;
+using LogBroker.Storage;
+using LogBroker.TestKit;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace LogBroker.Cluster.Tests;
+
+/// <summary>What a node that was added knows of its cluster when it starts.</summary>
+public sealed class RosterFileTests : IDisposable
+{
+    private static readonly NodeId Founder = new(1);
+    private static readonly NodeId Self = new(4);
+
+    private readonly SimDisk _disk;
+    private readonly DataDirectory _directory;
+    private readonly Roster _roster = new(
+        new ClusterId(Guid.NewGuid()),
+        [new FormedVoter(Founder, new DirectoryId(Guid.NewGuid()))],
+        [new ClusterNode(Founder, "[::1]:7071"), new ClusterNode(Self, "four:7071")],
+        [new RemovedDisk(new NodeId(2), new DirectoryId(Guid.NewGuid()))],
+        812);
+
+    public RosterFileTests()
+    {
+        var machine = new SimMachine();
+        _disk = new SimDisk(machine);
+        _directory = DataDirectory.Open(_disk, "/data", new DataDirectoryOptions(Self) { Joins = true }).Value;
+        _ = _directory.Attach(new SimStateStore(machine));
+        RosterFile.Write(_disk, _directory, _roster);
+    }
+
+    [Fact]
+    public void The_roster_counts_once_the_directory_belongs_to_its_cluster()
+    {
+        Assert.Null(Load());
+        _directory.Join(_roster.Cluster, _roster.FormedWith);
+        Roster read = Load()!;
+        Assert.True(read.HasSameNodes(_roster));
+        Assert.Equal(812, read.Version);
+    }
+
+    [Fact]
+    public void With_any_byte_changed_it_is_the_same_or_that_of_the_forming()
+    {
+        _directory.Join(_roster.Cluster, _roster.FormedWith);
+        using IDiskFile file = _disk.Open(RosterFile.PathOf(_directory), DiskAccess.ReadWrite);
+        var text = new byte[file.Length];
+        _ = file.Read(0, text);
+        Roster forming = KnownNodes.OfForming(_roster.Cluster, _roster.FormedWith);
+        for (int at = 0; at < text.Length; at++)
+        {
+            file.Write(at, [(byte)(text[at] ^ (1 << (at % 8)))]);
+            Roster read = Load()!;
+            Assert.True(read.Version == 812 ? read.HasSameNodes(_roster) : read.HasSameNodes(forming), $"byte {at}");
+            file.Write(at, [text[at]]);
+        }
+    }
+
+    [Fact]
+    public void After_a_restore_of_the_whole_cluster_any_roster_of_the_metadata_log_is_newer()
+    {
+        _directory.Join(_roster.Cluster, _roster.FormedWith);
+        _disk.Open("/data/restored.signal", DiskAccess.CreateNew).Dispose();
+        Assert.Equal(1, Load()!.Version);
+        _directory.RestoreDone();
+        Assert.Equal(1, Load()!.Version);
+    }
+
+    public void Dispose() => _directory.Dispose();
+
+    private Roster? Load()
+    {
+        Assert.Null(RosterKeeper.Load(_disk, _directory, NullLogger.Instance, out Roster? roster));
+        return roster;
+    }
+}
