@@ -44,7 +44,7 @@ public sealed class AddedNodeTests
     }
 
     /// <summary>Of the nodes that it knows none is left, and the one that lives cannot be elected without its vote (R35).</summary>
-    [Fact]
+    [HeavyFact]
     public async Task A_node_that_slept_while_all_others_were_replaced_votes_for_a_stranger_and_catches_up()
     {
         await using LogBrokerTestServer broker = await StartAsync(new LogBrokerTestServerOptions { Nodes = 3 });
