@@ -3,8 +3,9 @@ namespace LogBroker.Simulator.Planted.Tests;
 /// <summary>
 /// The simulator finds rules that are broken on purpose, by number of the scripts in docs/replication.md, or from 101
 /// on as <see cref="PlantedBugs"/> lists them, each within so many seeds of one of its mixtures. Not here are those that need a chain of
-/// steps which random seeds take too seldom for every run of the tests (S7 takes hundreds of seeds; S24 to S26; the tests of the core run
-/// their scripts), those that concern files and recovery (S11, S19 to S21) and the lone voter with an observer (S28).
+/// steps which random seeds take too seldom for every run of the tests (S7 takes hundreds of seeds; S24 to S26, S36, S41 and 147: the
+/// tests of the core run their scripts; S46 has a story), those that concern files and recovery (S11, S19 to S21) and the lone voter that
+/// loses its state store (S28, S44).
 /// </summary>
 public sealed class PlantedBugTests
 {
@@ -50,7 +51,6 @@ public sealed class PlantedBugTests
         { 33, "membership", 1, 40 },
         { 34, "membership", 1, 40 },
         { 35, "membership", 1, 40 },
-        { 36, "membership", 1, 40 },
         { 37, "membership", 1, 40 },
         { 38, "membership", 1, 40 },
         { 39, "membership", 1, 40 },
@@ -58,7 +58,6 @@ public sealed class PlantedBugTests
         { 42, "membership", 1, 40 },
         { 43, "membership", 1, 40 },
         { 45, "membership", 1, 40 },
-        { 46, "membership", 1, 40 },
         { 47, "membership", 1, 40 },
     };
 

@@ -54,6 +54,7 @@ internal sealed record MembershipMix
             Nodes = nodes,
             FaultySeconds = random.Between(8, 14),
             OldVersions = 0,
+            ChangesPerSecond = random.Chance(0.3) ? 2 + random.UpTo(6) : swarm.ChangesPerSecond, // new replicas begin at a log start
             Losses = swarm.IsInMemory ? [LossMode.KeepAll] : swarm.Losses,
             Membership = new MembershipMix
             {

@@ -143,7 +143,9 @@ internal sealed class TopicChanges(Clients clients)
             return;
         }
 
-        Trim(partition, new Offset(clients.Random.Between(0, known.CommittedEnd.Value)), clients.Any(), static _ => { });
+        var before = new Offset(clients.Random.Between(0, known.CommittedEnd.Value));
+        NodeId to = known.Voters.HasLists ? clients.Random.Pick(known.Voters.InForce.Voters) : clients.Any();
+        Trim(partition, before, to, static _ => { });
     }
 
     private void TrimUntilAnswered(TopicPartition partition, Offset before) => Trim(partition, before, clients.Any(), isDone =>
