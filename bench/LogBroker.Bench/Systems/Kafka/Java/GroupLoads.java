@@ -17,7 +17,7 @@ public final class GroupLoads {
             case "fanout" -> FanOut.run();
             case "converge", "join", "joinsecond", "leave", "death" -> Steps.run(args[0]);
             case "member" -> Steps.member();
-            case "steady" -> Steady.run();
+            case "steady" -> Steady.untilStopped();
             case "keyed" -> Keyed.write();
             case "dirty" -> Keyed.makeDue();
             case "fold" -> Keyed.fold();

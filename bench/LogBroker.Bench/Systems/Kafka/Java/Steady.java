@@ -5,7 +5,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.BitSet;
 import java.util.concurrent.CountDownLatch;
-import sun.misc.Signal;
 
 /** A flow until SIGTERM that writes down every acknowledgement, in the form and on the clock of the bench's AckLog. */
 final class Steady extends Flow {
@@ -14,15 +13,24 @@ final class Steady extends Flow {
     private final ByteArrayOutputStream acks = new ByteArrayOutputStream();
     private final BitSet seen = new BitSet();
 
-    static void run() throws Exception {
+    static void untilStopped() throws Exception {
         CountDownLatch stop = new CountDownLatch(1);
-        Signal.handle(new Signal("TERM"), signal -> stop.countDown());
+        CountDownLatch done = new CountDownLatch(1);
+        Runtime.getRuntime().addShutdownHook(new Thread(() -> {
+            stop.countDown();
+            try {
+                done.await();
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+            }
+        }));
         Steady flow = new Steady();
         flow.start();
         stop.await();
         flow.end();
         Files.write(Path.of(Setup.option("acksFile")), flow.acks.toByteArray());
         Setup.print("\"RecordsAcknowledged\":" + flow.acknowledged.get());
+        done.countDown();
     }
 
     @Override
