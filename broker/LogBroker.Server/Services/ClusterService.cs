@@ -243,8 +243,8 @@ internal sealed class ClusterService(IBroker broker, NodeFacts facts)
 /// <param name="Uptime">Since the process began.</param>
 internal sealed record NodeFacts(EffectiveConfig Config, Func<string> Advertised, Func<TimeSpan> Uptime)
 {
-    /// <summary>See <see cref="BrokerOptions.OpenPorts"/>.</summary>
-    public IReadOnlyList<string> OpenPorts { get; init; } = [];
+    /// <summary>See <see cref="BrokerOptions.OpenPorts"/>; read anew each time.</summary>
+    public IEnumerable<string> OpenPorts { get; init; } = [];
 
     /// <summary>Storage:DiskLowWatermark.</summary>
     public long DiskLowPercent => Config.Number(ConfigTable.DiskLowWatermark);

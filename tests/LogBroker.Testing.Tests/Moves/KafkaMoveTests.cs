@@ -13,7 +13,7 @@ public sealed class KafkaMoveTests(FourNodes cluster)
     public async Task Each_partition_has_its_own_answer_and_the_good_ones_move()
     {
         await cluster.NewTopicAsync("k-moved", partitions: 4);
-        Assert.Equal([0, 39, 38, 85, 3], await AlterAsync("k-moved", [4, 2, 3], [1, 2, 77], [4], null, [1, 2, 3]));
+        Assert.Equal("0 39 38 85 3", await AlterAsync("k-moved", [4, 2, 3], [1, 2, 77], [4], null, [1, 2, 3]));
         await cluster.UntilOnAsync("k-moved", "4,2,3 1,2,3 1,2,3 1,2,3");
         Assert.Empty(await ListAsync());
         await Wait.UntilAsync(async () => await ReplicasAsync("k-moved") is [4, 2, 3]);
@@ -25,10 +25,10 @@ public sealed class KafkaMoveTests(FourNodes cluster)
         await cluster.NewTopicAsync("k-stuck");
         await cluster.WithUnstartedNodeAsync(async _ =>
         {
-            Assert.Equal([0], await AlterAsync("k-stuck", [9, 1, 2]));
-            Assert.Equal(["k-stuck/0 on 9,1,2,3 +9 -3"], await ListAsync());
+            Assert.Equal("0", await AlterAsync("k-stuck", [9, 1, 2]));
+            Assert.Equal("k-stuck/0 on 9,1,2,3 +9 -3", Assert.Single(await ListAsync()));
             await Wait.UntilAsync(async () => await ReplicasAsync("k-stuck") is [9, 1, 2, 3]);
-            Assert.Equal([0], await AlterAsync("k-stuck", [null]));
+            Assert.Equal("0", await AlterAsync("k-stuck", [null]));
             Assert.Empty(await ListAsync());
             await cluster.UntilOnAsync("k-stuck", "1,2,3");
         });
@@ -54,7 +54,7 @@ public sealed class KafkaMoveTests(FourNodes cluster)
     }
 
     /// <summary>Asks for the nodes of the partitions from 0, forbids another number of replicas, and returns the codes.</summary>
-    private async Task<int[]> AlterAsync(string topic, params int[]?[] replicas)
+    private async Task<string> AlterAsync(string topic, params int[]?[] replicas)
     {
         var request = new AlterPartitionReassignmentsRequest
         {
@@ -72,7 +72,8 @@ public sealed class KafkaMoveTests(FourNodes cluster)
                 },
             ],
         };
-        return [.. (await AskAsync<AlterPartitionReassignmentsResponse>(request, 1)).Responses[0].Partitions.Select(p => (int)p.ErrorCode)];
+        var answer = await AskAsync<AlterPartitionReassignmentsResponse>(request, 1);
+        return string.Join(' ', answer.Responses[0].Partitions.Select(p => p.ErrorCode));
     }
 
     private async Task<string[]> ListAsync()

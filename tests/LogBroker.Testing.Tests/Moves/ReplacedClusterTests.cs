@@ -58,7 +58,8 @@ public sealed class ReplacedClusterTests
         Assert.Equal(Enumerable.Range(0, (int)written).Select(n => (long)n), read);
         Assert.Equal(read, consumed.Distinct());
         await keyed.Topics.EnsureAsync("later");
-        Assert.Equal([4, 5, 6], (await keyed.Cluster.ListNodesAsync()).Nodes.Select(n => n.NodeId));
+        ClusterNodes left = await keyed.Cluster.ListNodesAsync();
+        Assert.Equal([4, 5, 6], left.Nodes.Select(n => n.NodeId));
         (await CliRun.Of("cluster", "health", "--wait-healthy", "-s", cluster.Servers)).MustSucceed();
         await using KafkaConnection kafka = await KafkaConnection.OpenAsync(cluster.Nodes[5].KafkaServer);
         MetadataResponse told = await kafka.AskAsync<MetadataResponse>(new MetadataRequest { Topics = [new() { Name = "orders" }] }, 12);
