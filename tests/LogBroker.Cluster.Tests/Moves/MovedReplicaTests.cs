@@ -165,7 +165,7 @@ public sealed class MovedReplicaTests
         Assert.Empty((await moves.List(CancellationToken.None)).Value.Moves);
     }
 
-    [Fact]
+    [HeavyFact]
     public void TenThousandPartitionsMoveInOneRequest()
     {
         using var host = new ScriptedHost { MetadataSegmentBytes = 4 * 1024 * 1024 };
