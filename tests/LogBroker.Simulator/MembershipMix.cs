@@ -10,7 +10,7 @@ internal sealed record MembershipMix
 
     /// <summary>
     /// The fewest nodes of the cluster, and of a wish. With 3, one node at a time may lose its disk or die for good; with 1 none may, for
-    /// it could be all the majority there is.
+    /// it could be all the majority there is. Nor does a topic in memory then lose power: that too may cost a replica its vote.
     /// </summary>
     public required int NodesMin { get; init; }
 
@@ -55,11 +55,11 @@ internal sealed record MembershipMix
             FaultySeconds = random.Between(8, 14),
             OldVersions = 0,
             ChangesPerSecond = random.Chance(0.3) ? 2 + random.UpTo(6) : swarm.ChangesPerSecond, // new replicas begin at a log start
-            Losses = swarm.IsInMemory ? [LossMode.KeepAll] : swarm.Losses,
+            Losses = swarm.IsInMemory && nodes < 3 ? [LossMode.KeepAll] : swarm.Losses,
             Membership = new MembershipMix
             {
                 Spares = nodes == 1 ? 2 : (int)random.Between(1, 6 - nodes),
-                NodesMin = mayLose ? 3 : 1,
+                NodesMin = mayLose || (swarm.IsInMemory && nodes >= 3) ? 3 : 1,
                 WishesPerSecond = 0.3 + random.UpTo(4),
                 CancelsPerSecond = Rate(1, 0.5),
                 ThrottlesPerSecond = Rate(0.5, 0.3),

@@ -38,6 +38,8 @@ internal sealed class NodeOperator(Clients clients, MembershipMix mix, Faults fa
 
     private BrokerError? LastRefusal { get; set; }
 
+    private IEnumerable<SimNode> Spares => _cluster.Nodes.Where(n => !n.IsInService && !IsMember(n));
+
     public void Begin() => _cluster.Scheduler.After(SimScheduler.Ms(BeatSeconds * 1_000), Beat);
 
     /// <summary>Begins nothing new; what was begun is finished.</summary>
@@ -49,6 +51,7 @@ internal sealed class NodeOperator(Clients clients, MembershipMix mix, Faults fa
     {
         Begin();
         FollowMembers();
+        MakeUpForLateCommands();
         if (!_isOver && _joining is null && random.Chance(mix.NodeChangesPerSecond * BeatSeconds))
         {
             Choose();
@@ -86,6 +89,16 @@ internal sealed class NodeOperator(Clients clients, MembershipMix mix, Faults fa
         }
     }
 
+    /// <summary>A late copy of a command may remove a node that was added again: the one that leaves now may then need another.</summary>
+    private void MakeUpForLateCommands()
+    {
+        if (_leaving is not null && _joining is null)
+        {
+            _successor = _successor is not null && IsMember(_successor) ? _successor : null;
+            _joining = _cluster.Members.Count <= mix.NodesMin ? Spares.FirstOrDefault() : null;
+        }
+    }
+
     private void Switch(SimNode node, bool isOn)
     {
         if (isOn)
@@ -108,7 +121,7 @@ internal sealed class NodeOperator(Clients clients, MembershipMix mix, Faults fa
             _wantedSize = _cluster.Founders.Count == 1 ? all + 1 - size : (int)random.Between(mix.NodesMin, all);
         }
 
-        SimNode[] spares = [.. _cluster.Nodes.Where(n => !n.IsInService && !IsMember(n))];
+        SimNode[] spares = [.. Spares];
         bool replaces = _leaving is null && spares.Length > 0 && _cluster.Founders.Count > 1 && random.Next(3) == 0;
         if (spares.Length > 0 && (replaces || size < _wantedSize))
         {
