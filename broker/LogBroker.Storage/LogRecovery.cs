@@ -70,15 +70,21 @@ internal sealed class LogRecovery
         batch.Delete(StateKey.Of(id, StateKind.SupersededUpto));
         batch.Delete(StateKey.Of(id, StateKind.ProducerSnapshot));
         batch.Delete(StateKey.Of(id, StateKind.HighWatermark));
-        foreach (DiskEntry entry in env.Disk.List(directory).Reverse())
+        string[] names = [.. env.Disk.List(directory).Where(e => !e.IsDirectory && !VolumeEntry.IsKnown(e.Name)).Select(e => e.Name)];
+        string? first = Array.Find(names, name => SegmentName.TryParse(name, SegmentName.Log) is not null);
+        foreach (string name in names.Where(n => n != first).Reverse())
         {
-            if (!entry.IsDirectory && !VolumeEntry.IsKnown(entry.Name))
-            {
-                env.Disk.DeleteFile(directory + "/" + entry.Name);
-            }
+            env.Disk.DeleteFile(directory + "/" + name);
         }
 
         env.Disk.SyncDirectory(directory);
+        if (first is not null)
+        {
+            // Last: a later segment that a power cut brought back alone would pass for the log start.
+            env.Disk.DeleteFile(directory + "/" + first);
+            env.Disk.SyncDirectory(directory);
+        }
+
         env.State.Write(batch, sync: true);
     }
 

@@ -98,6 +98,11 @@ internal sealed class LogCutter(
                 indexes.Cursors.Clear();
                 for (int i = old.Segments.Length - 1; i >= 0; i--)
                 {
+                    if (i == 0 && old.Segments.Length > 1)
+                    {
+                        log.Env.Disk.SyncDirectory(log.Directory); // a later file that came back alone would pass for the log start
+                    }
+
                     log.Delete(old.Segments[i]);
                 }
 

@@ -10,6 +10,11 @@ internal sealed class SegmentRoller(PublishedLog log, LogEnd end, LogFlush flush
     {
         Segment full = log.Map.Tail!;
         Invariant.Require(full.EndsWithRecord);
+        if (flush.LastMark.TailBase == Offset.None && log.Map.Segments.Length == 1)
+        {
+            SyncFirstName();
+        }
+
         Segment begun = Begin();
         if (!full.IsClosed)
         {
@@ -105,6 +110,22 @@ internal sealed class SegmentRoller(PublishedLog log, LogEnd end, LogFlush flush
             {
                 full.EndReserve();
             }
+        }
+    }
+
+    /// <summary>
+    /// Makes the name of a first file durable that no flush has covered yet. A power cut could keep the second name alone. Recovery would
+    /// take that for the log start, and the other replicas would take it over (R26).
+    /// </summary>
+    private void SyncFirstName()
+    {
+        try
+        {
+            log.Env.Disk.SyncDirectory(log.Directory);
+        }
+        catch (DiskFailedException e)
+        {
+            throw log.EndProcess("begin of a segment", e);
         }
     }
 

@@ -1,0 +1,71 @@
+using LogBroker.Protocol;
+using LogBroker.TestKit;
+
+namespace LogBroker.Storage.Tests;
+
+/// <summary>
+/// A power cut kept the name of a second segment and lost that of the first. Recovery took it for the log start, the leader took that over,
+/// and the records in front were deleted on all replicas.
+/// </summary>
+public sealed class FirstSegmentTests
+{
+    private const int Seeds = 12;
+
+    [Fact]
+    public void A_log_that_rolls_before_its_first_flush_still_starts_at_0()
+    {
+        for (int seed = 0; seed < Seeds; seed++)
+        {
+            LogWorld world = Rolled();
+            world.Restart(LossMode.Reordered, seed);
+            Assert.Null(world.Opening.Damage);
+            Assert.Equal(Offset.Zero, world.Log.Bounds.LogStart);
+        }
+    }
+
+    [Fact]
+    public void A_crash_inside_a_reset_invents_no_log_start()
+    {
+        var start = new LogPosition(new Epoch(4), new Offset(1_000));
+        CrashEverywhere(world => world.Log.Reset(start), start.Offset);
+    }
+
+    [Fact]
+    public void A_crash_while_a_log_is_given_up_invents_no_log_start() => CrashEverywhere(
+        world =>
+        {
+            world.Log.Dispose();
+            _ = PartitionLog.OpenDamaged(world.Env, LogWorld.Id, LogWorld.Directory, world.Config, new(world.NowMs), wasGivenUp: true);
+        },
+        Offset.Zero);
+
+    private static void CrashEverywhere(Action<LogWorld> empty, Offset newStart)
+    {
+        bool isDone = false;
+        for (int at = 1; !isDone; at++)
+        {
+            for (int seed = 0; seed < Seeds / 3; seed++)
+            {
+                LogWorld world = Rolled();
+                world.Flush();
+                world.Machine.CrashAt = world.Machine.Operations + at;
+                Exception? thrown = Record.Exception(() => empty(world));
+                Assert.True(thrown is null or SimulatedCrashException, thrown?.ToString());
+                isDone = thrown is null;
+                world.Restart(LossMode.Reordered, (at * Seeds) + seed);
+                Assert.Null(world.Opening.Damage);
+                Assert.Contains(world.Log.Bounds.LogStart, (Offset[])[Offset.Zero, newStart]);
+            }
+        }
+    }
+
+    /// <summary>Two segments, and no flush yet.</summary>
+    private static LogWorld Rolled()
+    {
+        var world = new LogWorld(new TopicConfig { SegmentBytesMax = 1024 });
+        world.Row(1);
+        world.Append(TestBatches.Of(5, 100), TestBatches.Of(5, 100));
+        Assert.Equal(2, world.Log.SegmentCount);
+        return world;
+    }
+}
