@@ -81,7 +81,7 @@ internal sealed partial class SimReplica(SimCluster cluster, SimNode node, SimPa
         _role = RaftRole.Follower;
         _epoch = replica.Core.Epoch;
         _countedRow = Epoch.None;
-        _seat.Started(replica);
+        _seat.Started(replica, IsExcused);
         Note("recovered");
     }
 

@@ -26,13 +26,15 @@ internal sealed class SimSeat(SimNode node, SimPartition partition)
         !node.Disk.PeekHasDirectory(_path) || (StoredIdentity() is { HasVote: false } stored && stored.Directory != _directory);
 
     /// <summary>A process opened the replica.</summary>
-    public void Started(PartitionReplica replica)
+    /// <param name="replica">The replica.</param>
+    /// <param name="isExcused">True when its disk may be an old copy, from before a deletion.</param>
+    public void Started(PartitionReplica replica, bool isExcused)
     {
         _path = replica.Log.Directory;
         _directory = StoredIdentity()?.Directory ?? Guid.Empty;
         _hasVote = replica.Core.IsReadmitted;
         _isFormatSeen = false;
-        if (_wasDeleted && _hasVote)
+        if (_wasDeleted && _hasVote && !isExcused)
         {
             throw new SimViolation("RemadeHasNoVote", $"{partition.Name}: node {node.Id} made its deleted replica anew, with a vote");
         }
