@@ -63,6 +63,7 @@ public sealed class OldCopyTests
         script.Node(3).Kill(LossMode.KeepAll);
         Restore(script, 3, script.Node(3).Copy());
         script.Converge();
+        script.Run(100); // a turn of its disk stores that the files are accepted
         script.Node(1).Kill(LossMode.KeepAll);
         script.Node(3).Kill(LossMode.KeepAll);
         script.Node(3).Start();
