@@ -64,7 +64,7 @@ internal sealed class MemberEar : IMemberSink
 }
 
 /// <summary>A member as a client would be: it acknowledges what it is told.</summary>
-internal sealed class TestMember(IGroups groups, string group, string id)
+internal sealed class TestMember(IGroups groups, string group, string id, int sessionTimeoutMs = 6_000)
 {
     private IMembership? _membership;
 
@@ -101,7 +101,7 @@ internal sealed class TestMember(IGroups groups, string group, string id)
     {
         Ear = new MemberEar();
         _membership = groups.Join(
-            new MemberOpening(group, id, epoch) { Topics = topics, Held = held, SessionTimeoutMs = 6_000, ClientId = id }, Ear);
+            new MemberOpening(group, id, epoch) { Topics = topics, Held = held, SessionTimeoutMs = sessionTimeoutMs, ClientId = id }, Ear);
         return this;
     }
 

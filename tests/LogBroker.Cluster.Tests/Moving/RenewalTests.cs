@@ -19,7 +19,8 @@ public sealed class RenewalTests
         await cluster.Coordinate(Group, Place, asked: 0);
         Broker leader = cluster.Brokers[await cluster.UntilLed(Data)]!;
         PartitionReplica[] replicas = [ReplicaOf(leader, Data), ReplicaOf(cluster.Brokers[await cluster.UntilLed(Place)]!, Place)];
-        TestMember member = new TestMember(cluster.Brokers[await cluster.UntilLed(Place)]!.Groups, Group, "a").Join(Data.Topic);
+        IGroups groups = cluster.Brokers[await cluster.UntilLed(Place)]!.Groups;
+        TestMember member = new TestMember(groups, Group, "a", sessionTimeoutMs: 600_000).Join(Data.Topic); // silent between the moves
         await cluster.Until(() => member.Ear.Holds.Length > 0);
         Epoch[] first = [.. replicas.Select(r => r.View.Epoch)];
         IReadOnlyList<NodeId>[] voters = [.. replicas.Select(r => r.Voters)];
@@ -38,7 +39,8 @@ public sealed class RenewalTests
                 var latest = new LogQuery(LogQueryKind.BeforeEnd, 0) { LeaderEpoch = first[0] };
                 Assert.Null((await leader.FindOffset(Data, latest, CancellationToken.None)).Error);
                 member.Acknowledge();
-                Assert.Null((await member.Commit(Data.Topic, 0, 0)).Value[0]);
+                Result<BrokerError?[]> committed = await member.Commit(Data.Topic, 0, 0);
+                Assert.Null(committed.Error ?? committed.Value[0]);
                 Assert.True(await replicas[0].ConfirmLeadership());
                 return Array.TrueForAll(replicas, r => !r.IsMoving && r.Settled?.Voters.Nodes.Count == count);
             });
