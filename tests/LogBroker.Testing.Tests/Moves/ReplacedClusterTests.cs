@@ -9,7 +9,7 @@ namespace LogBroker.Testing.Tests.Moves;
 /// <summary>Nodes 1, 2 and 3 are replaced by 4, 5 and 6 under clients that were told of the first three only.</summary>
 public sealed class ReplacedClusterTests
 {
-    [Fact]
+    [HeavyFact]
     public async Task Clients_go_on_when_every_node_that_they_were_given_is_gone()
     {
         await using var cluster = await LogBrokerTestServer.StartAsync(new LogBrokerTestServerOptions { Nodes = 3, ServesKafka = true });
