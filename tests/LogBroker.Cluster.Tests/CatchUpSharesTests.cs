@@ -1,4 +1,5 @@
 using LogBroker.Protocol;
+using LogBroker.TestKit;
 
 namespace LogBroker.Cluster.Tests;
 
@@ -28,6 +29,33 @@ public sealed class CatchUpSharesTests
         AskAll(100, nowMs: 0);
         Assert.Equal(4 * MiB, Ask(node: 3, partition: 0, nowMs: 0));
         Assert.Equal(4 * MiB, Ask(node: 2, partition: 0, nowMs: 2_000));
+    }
+
+    /// <summary>Only records were counted: gigabytes of large ones were read on the loop that other partitions wait for.</summary>
+    [HeavyFact]
+    public async Task A_follower_that_lacks_few_records_of_many_bytes_catches_up_beside_the_loop()
+    {
+        var orders = new TopicPartition("orders", 0);
+        await using ThreeNodes cluster = await ThreeNodes.Start();
+        await cluster.Create(orders.Topic, 1, ("segment.bytes", "8388608"));
+        int leader = await cluster.UntilLed(orders);
+        int away = (leader + 1) % 3;
+        await cluster.Kill(away);
+        for (int i = 0; i < 24; i++)
+        {
+            Assert.Null((await cluster.Produce(orders, TestBatches.Of(1, valueBytes: 1_000_000))).Error);
+        }
+
+        int coldReads = 0;
+        cluster.DiskOf(leader).Fault = (_, _) =>
+        {
+            Interlocked.Add(ref coldReads, Thread.CurrentThread.Name?.StartsWith("cold-reads", StringComparison.Ordinal) == true ? 1 : 0);
+            return null;
+        };
+        await cluster.Open(away);
+        await cluster.Until(() => cluster.Brokers[away]!.Hosted.Find(orders, out HostedPartition hosted) is null
+            && hosted.Replica!.Log.Bounds.HighWatermark == new Offset(24));
+        Assert.True(coldReads > 0);
     }
 
     private void AskAll(int partitions, long nowMs)
