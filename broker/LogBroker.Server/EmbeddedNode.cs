@@ -106,7 +106,10 @@ internal sealed class EmbeddedNode : IAsyncDisposable
             return;
         }
 
-        var facts = new NodeFacts(_options.Config, () => Volatile.Read(ref _advertised), () => _metrics.Uptime);
+        var facts = new NodeFacts(_options.Config, () => Volatile.Read(ref _advertised), () => _metrics.Uptime)
+        {
+            OpenPorts = _options.OpenPortsWith(() => _peers?.BoundEndPoints ?? []),
+        };
         var services = ServerNode.Services(Broker, facts, _options, _grpcHealth);
         var grpc = new GrpcServer(
             ServerNode.GrpcOptions(_options, _gate, _metrics) with { EndPoints = EndPoint is null ? _options.GrpcEndPoints : [EndPoint] },

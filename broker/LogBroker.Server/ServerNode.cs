@@ -87,6 +87,7 @@ internal static class ServerNode
         fatal.Started();
 
         var facts = new NodeFacts(options.Config, () => Volatile.Read(ref advertised), () => metrics.Uptime);
+        facts = facts with { OpenPorts = options.OpenPortsWith(() => peers?.BoundEndPoints ?? []) };
         await using var grpc = new GrpcServer(GrpcOptions(options, gate, metrics), Services(broker, facts, options, grpcHealth), loggers);
         if ((gate.Open(broker.Access) ?? await OpenDoorsAsync(options, broker, grpc, kafka)) is { } doorFault)
         {
@@ -308,7 +309,7 @@ internal static class ServerNode
         new ConsumerService(broker, limits).AddTo(services);
         new TopicsService(broker).AddTo(services);
         new TablesService(broker).AddTo(services);
-        new ClusterService(broker, facts with { OpenPorts = options.OpenPorts }).AddTo(services);
+        new ClusterService(broker, facts).AddTo(services);
         new GroupsService(broker, facts).AddTo(services);
         new AccessService(broker).AddTo(services);
         return services;

@@ -51,10 +51,17 @@ internal sealed record BrokerOptions
            from at in port.At
            where !Security.Authenticates && !IPAddress.IsLoopback(at.Address)
            select $"the {port.Door.Name} port {at} has no {(Security.EncryptsClients ? "" : "TLS and no ")}authentication",
-        .. from at in Cluster is { Tls: not PeerTlsMode.Require } ? Cluster.EndPoints : []
-           where !IPAddress.IsLoopback(at.Address)
-           select $"the peer port {at} takes links without TLS",
+        .. OpenPeerPorts(Cluster?.EndPoints ?? []),
     ];
+
+    /// <summary>The same, with the peer port that a joining node binds later; each enumeration looks anew.</summary>
+    public IEnumerable<string> OpenPortsWith(Func<IReadOnlyList<IPEndPoint>> boundForPeers)
+    {
+        foreach (string sentence in OpenPorts.Concat(Cluster is { EndPoints: [] } ? OpenPeerPorts(boundForPeers()) : []))
+        {
+            yield return sentence;
+        }
+    }
 
     /// <summary>Where traces and metrics go.</summary>
     public required OtlpSettings Otlp { get; init; }
@@ -129,6 +136,11 @@ internal sealed record BrokerOptions
             Otlp = OtlpSettings.From(config, environment ?? (_ => null)),
         };
     }
+
+    private IEnumerable<string> OpenPeerPorts(IReadOnlyList<IPEndPoint> endPoints) =>
+        from at in endPoints
+        where Cluster is { Tls: not PeerTlsMode.Require } && !IPAddress.IsLoopback(at.Address)
+        select $"the peer port {at} takes links without TLS";
 
     private static bool IsChosen(EffectiveConfig config, ConfigKey key) => config[key].Origin != ConfigOrigin.Default;
 

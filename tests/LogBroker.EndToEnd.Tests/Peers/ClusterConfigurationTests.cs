@@ -74,6 +74,18 @@ public sealed class ClusterConfigurationTests : IDisposable
     }
 
     [Fact]
+    public void A_peer_port_that_is_bound_later_is_named_as_open_from_then_on()
+    {
+        string secret = Secret("0123456789abcdef", UnixFileMode.UserRead);
+        System.Net.IPEndPoint[] bound = [];
+        var options = ServerFlags.Read(["--node-id", "4", "--join", "127.0.0.1", "--peer-secret-file", secret], out _)!;
+        var open = options.OpenPortsWith(() => bound);
+        Assert.Empty(open);
+        bound = [System.Net.IPEndPoint.Parse("192.0.2.4:7071")];
+        Assert.Equal(["the peer port 192.0.2.4:7071 takes links without TLS"], open);
+    }
+
+    [Fact]
     public void Even_numbers_and_open_secrets_are_warned_about()
     {
         string file = Secret("  0123456789abcdef\n", UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.OtherRead);
