@@ -26,7 +26,7 @@ internal sealed class ConsoleDoor(BrokerOptions options, Gatekeeper gate, ILogge
         string scheme = options.Security.EncryptsClients ? Uri.UriSchemeHttps : Uri.UriSchemeHttp;
         return ConsoleKeys.IsOn(options) ? $"at {scheme}://{address}"
             : options.Config.Number(ConsoleKeys.Enabled) == 0 ? "off"
-            : $"off, because whoever reaches that port could change everything; set {ConsoleKeys.Enabled} to true to allow that";
+            : $"off, because whoever reaches that port could change everything; set {ConsoleKeys.Enabled.Name} to true to allow that";
     }
 
     /// <summary>The node serves gRPC now.</summary>
