@@ -45,23 +45,22 @@ internal sealed class GrowingNetwork(bool servesKafka) : NodeNetwork
 
     public override Task IsolateAsync(int node)
     {
+        Of(node).IsCut = true;
         Array.ForEach(Of(node).Valves, valve => valve.Close());
         return Task.CompletedTask;
     }
 
     public override Task HealAsync(bool isLate)
     {
-        foreach (var plug in Plugs)
+        foreach (var cut in Plugs.Where(plug => plug.IsCut))
         {
             if (!isLate)
             {
-                plug.Proxy.Reset();
+                Array.ForEach(Plugs, plug => plug.Proxy.Reset(plug == cut ? null : cut.Dialed));
             }
-        }
 
-        foreach (var valve in Plugs.SelectMany(plug => plug.Valves))
-        {
-            valve.Open();
+            cut.IsCut = false;
+            Array.ForEach(cut.Valves, valve => valve.Open());
         }
 
         return Task.CompletedTask;
@@ -115,6 +114,8 @@ internal sealed class GrowingNetwork(bool servesKafka) : NodeNetwork
         public Valve Dialed { get; } = new();
 
         public Valve[] Valves => [Proxy.Up, Proxy.Down, Dialed];
+
+        public bool IsCut { get; set; }
 
         /// <summary>0 while it does not run.</summary>
         public int ProcessId { get; set; }

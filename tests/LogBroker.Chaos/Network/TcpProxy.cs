@@ -13,7 +13,7 @@ internal sealed class TcpProxy : IAsyncDisposable
 
     private readonly Lock _gate = new();
     private readonly IPEndPoint _target;
-    private readonly HashSet<CancellationTokenSource> _links = [];
+    private readonly Dictionary<CancellationTokenSource, Valve?> _links = [];
     private readonly Func<int, Valve?>? _valveOfDialer;
     private Socket? _listener;
 
@@ -67,11 +67,12 @@ internal sealed class TcpProxy : IAsyncDisposable
     }
 
     /// <summary>Resets all connections that are there: what waits in them is lost.</summary>
-    public void Reset()
+    /// <param name="ofDialer">Only those that pass this valve of their dialer; null for all.</param>
+    public void Reset(Valve? ofDialer = null)
     {
         lock (_gate)
         {
-            foreach (var link in _links)
+            foreach (var (link, _) in _links.Where(link => ofDialer is null || link.Value == ofDialer).ToArray())
             {
                 link.Cancel();
             }
@@ -103,9 +104,10 @@ internal sealed class TcpProxy : IAsyncDisposable
     private async Task CarryAsync(Socket dialed)
     {
         using var end = new CancellationTokenSource();
+        Valve? ofDialer = _valveOfDialer?.Invoke(((IPEndPoint)dialed.RemoteEndPoint!).Port);
         lock (_gate)
         {
-            _links.Add(end);
+            _links.Add(end, ofDialer);
         }
 
         var target = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
@@ -113,7 +115,7 @@ internal sealed class TcpProxy : IAsyncDisposable
         {
             dialed.NoDelay = true;
             await target.ConnectAsync(_target, end.Token);
-            Valve[] own = _valveOfDialer?.Invoke(((IPEndPoint)dialed.RemoteEndPoint!).Port) is { } valve ? [valve] : [];
+            Valve[] own = ofDialer is null ? [] : [ofDialer];
             var first = await Task.WhenAny(
                 PumpAsync(dialed, target, [Up, .. own], end.Token), PumpAsync(target, dialed, [Down, .. own], end.Token));
             await first;
