@@ -7,6 +7,7 @@ set -euo pipefail
 source "$(dirname "$0")/../smoke/broker.bash"
 released=8030e7e
 count=${RECORDS:-75000}
+export LOGBROKER_TIMEOUT=2m
 cluster=$work/cluster
 end_others() { "$logbroker" dev down --wipe --dir "$cluster" > /dev/null 2>&1 || true; }
 
