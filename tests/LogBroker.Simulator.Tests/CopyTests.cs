@@ -43,6 +43,22 @@ public sealed class CopyTests
     }
 
     [Fact]
+    public void ALearnerThatWaitsLongForTheThrottleIsNotTakenForFull()
+    {
+        var story = new MoveScript(nodes: 3, spares: 1);
+        story.Add(4);
+        var large = new TopicPartition("large", 0);
+        story.Script.Create(large.Topic);
+        story.Throttle(Fill(story, large, 3) / 100);
+        Reassign(story, [large], 1, 2, 4);
+        story.Script.Run(14_000);
+        MovesReport report = story.Ask(m => m.List(CancellationToken.None));
+        Assert.Equal(MoveState.Copying, report.Moves.Single(m => m.Partition == large).Progress.State);
+        story.Throttle(0);
+        story.End("{1,2,3}");
+    }
+
+    [Fact]
     public void EightPartitionsAreCopiedAtATimeAndThoseThatWaitNeedNoTicks()
     {
         var story = new MoveScript(nodes: 1, spares: 1);

@@ -58,7 +58,7 @@ internal sealed class LearnerCopies(ReplicaContext replica)
             if (replica.Core.FindPeer(wanted[i]) is { HasFetched: true } learner && replica.Env.Peers.IsHeard(learner.Voter))
             {
                 Copy copy = CopyOf(learner.Voter);
-                copy.Look(learner, isServed: _rates is not null, nowMs);
+                copy.Look(learner, isServed: _rates is not null && !OwesThrottle(copy, nowMs), nowMs);
                 wantsTurn |= !learner.IsNear && !copy.IsStalled;
             }
         }
@@ -132,6 +132,10 @@ internal sealed class LearnerCopies(ReplicaContext replica)
             CopyOf(peer.Voter).Ticket = replica.Env.Learners.Sent.Charge(bytes, rate, replica.Env.RunningMs);
         }
     }
+
+    /// <summary>A batch goes whole, so one answer can use up a minute of a low throttle. The learner asks for nothing meanwhile.</summary>
+    private bool OwesThrottle(Copy copy, long nowMs) =>
+        copy.Ticket is { } ticket && !replica.Env.Learners.Sent.IsPaid(ticket, replica.Env.MoveBytesPerSecond(), nowMs);
 
     private void Measure(bool isCopying, long nowMs)
     {

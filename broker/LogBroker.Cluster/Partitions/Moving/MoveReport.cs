@@ -76,7 +76,8 @@ internal sealed class MoveReport(ReplicaContext replica, LearnerCopies copies)
         MoveCause.NoMajority => $"the leader has no majority of the voters {Listed(replica.Voters)} yet",
         MoveCause.LearnerUnheard => $"node {node} is not heard; start it, or cancel the move",
         MoveCause.LearnerMissing => $"node {node} has not begun to copy",
-        MoveCause.LearnerStalled => $"node {node} takes no more records; its disk may be full",
+        MoveCause.LearnerStalled => $"node {node} takes no more records; its disk may be full"
+            + (Throttled().Length > 0 ? ", or other moves use up its throttle" : ""),
         MoveCause.NoTurn => $"node {replica.Env.Node} copies {CopyTurns.CopiesMax} other partitions first",
         MoveCause.Copying => ThrottleTooLow() ?? $"the log is being copied to {Learners(wish)}{Throttled()}",
         MoveCause.LearnerNotReady => $"node {node} has the log, and is about to get its vote and the last records",
