@@ -87,6 +87,15 @@ internal sealed class NodeOperator(Clients clients, MembershipMix mix, Faults fa
                 Switch(node, isOn: !node.IsInService);
             }
         }
+
+        // A machine that was started under its old id before it was added again may hear of its removal, and asks to be emptied.
+        if (_cluster.InService.FirstOrDefault(n => n is { Joinings: > 0, Refusal.Code: ErrorCode.InvalidConfig }) is { } refusing
+            && IsMember(refusing)
+            && !_cluster.Registered.Contains(refusing.Id))
+        {
+            Switch(refusing, isOn: false);
+            Switch(refusing, isOn: true);
+        }
     }
 
     /// <summary>A late copy of a command may remove a node that was added again: the one that leaves now may then need another.</summary>
