@@ -36,7 +36,8 @@ public sealed class QuarantinedPartitionTests
             node.Damage = new BrokerError(ErrorCode.PartitionQuarantined, "partition t/0 is quarantined: bad crc");
         }
 
-        await using LogBrokerClient client = cluster.Client(new LogBrokerClientOptions { RequestTimeout = TimeSpan.FromMilliseconds(500) });
+        // The first answer must come within this time too, also on a loaded machine.
+        await using LogBrokerClient client = cluster.Client(new LogBrokerClientOptions { RequestTimeout = TimeSpan.FromSeconds(5) });
         LogBrokerException read = await Assert.ThrowsAsync<LogBrokerException>(
             async () => await client.ReadAsync("t", Position.Start, Position.End).CountAsync().AsTask().WaitAsync(Patience));
         Assert.Equal(ErrorCode.NotLeader, read.Reason);

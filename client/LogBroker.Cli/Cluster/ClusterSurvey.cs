@@ -27,7 +27,7 @@ internal static partial class ClusterSurvey
         {
             ClusterNodes known = await patient.Cluster.ListNodesAsync(server: null, ct);
             await patient.Cluster.ListPartitionsAsync(topic, server: null, ct);
-            (answers, silences) = await AskAllAsync(quick, topic, known.Nodes, ct);
+            (answers, silences) = await AskAllAsync(quick, topic, known.Nodes.Where(n => n.NodeId == known.NodeId), ct);
         }
 
         return answers.Count > 0
