@@ -37,22 +37,8 @@ internal static class LogStartFile
     /// <summary>Stores it in one step; durable when it returns.</summary>
     public static void Store(IDisk disk, string directory, EpochRow start)
     {
-        string path = directory + "/" + Name;
-        string temporary = path + SegmentName.Temporary;
         byte[] bytes = [Version, .. StoredLogStart.Encode(start), .. new byte[CrcBytes]];
         BinaryPrimitives.WriteUInt32BigEndian(bytes.AsSpan(^CrcBytes), Crc32C.Compute(bytes.AsSpan(..^CrcBytes)));
-        if (disk.FileExists(temporary))
-        {
-            disk.DeleteFile(temporary); // of a time when there was no room
-        }
-
-        using (IDiskFile file = disk.Open(temporary, DiskAccess.CreateNew))
-        {
-            file.Write(0, bytes);
-            file.Sync();
-        }
-
-        disk.Rename(temporary, path);
-        disk.SyncDirectory(directory);
+        SmallFile.Replace(disk, directory, Name, bytes);
     }
 }

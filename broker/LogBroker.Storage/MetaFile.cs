@@ -139,20 +139,7 @@ public sealed record MetaFile(int FormatVersion, ClusterId ClusterId, NodeId Nod
     }
 
     /// <summary>Makes this the file in a directory; durable when it returns.</summary>
-    public void Write(IDisk disk, string directory)
-    {
-        string path = directory + "/" + FileName;
-        string temporary = path + SegmentName.Temporary;
-        disk.DeleteFile(temporary);
-        using (IDiskFile file = disk.Open(temporary, DiskAccess.CreateNew))
-        {
-            file.Write(0, Encode());
-            file.Sync();
-        }
-
-        disk.Rename(temporary, path);
-        disk.SyncDirectory(directory);
-    }
+    public void Write(IDisk disk, string directory) => SmallFile.Replace(disk, directory, FileName, Encode());
 
     private static FormedVoter[] ReadVoters(JsonElement voters) =>
     [

@@ -40,20 +40,8 @@ internal static class RosterFile
 
     /// <summary>Makes this the roster of a directory; durable when it returns.</summary>
     /// <exception cref="DiskException">The file system refused; the file is as it was, or the new one.</exception>
-    public static void Write(IDisk disk, DataDirectory directory, Roster roster)
-    {
-        string path = PathOf(directory);
-        string temporary = path + ".tmp";
-        disk.DeleteFile(temporary);
-        using (IDiskFile file = disk.Open(temporary, DiskAccess.CreateNew))
-        {
-            file.Write(0, Encode(roster, ChecksumOf(roster)));
-            file.Sync();
-        }
-
-        disk.Rename(temporary, path);
-        disk.SyncDirectory(directory.Path);
-    }
+    public static void Write(IDisk disk, DataDirectory directory, Roster roster) =>
+        SmallFile.Replace(disk, directory.Path, FileName, Encode(roster, ChecksumOf(roster)));
 
     public static string PathOf(DataDirectory directory) => directory.Path + "/" + FileName;
 

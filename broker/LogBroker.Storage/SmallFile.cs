@@ -1,0 +1,26 @@
+namespace LogBroker.Storage;
+
+/// <summary>Files that are always written whole. No state; any thread.</summary>
+public static class SmallFile
+{
+    /// <summary>Writes a file aside and renames it: a crash leaves the old one or the new one. Durable when it returns.</summary>
+    /// <exception cref="DiskException">The file system refused.</exception>
+    public static void Replace(IDisk disk, string directory, string name, ReadOnlySpan<byte> content)
+    {
+        string path = directory + "/" + name;
+        string temporary = path + SegmentName.Temporary;
+        if (disk.FileExists(temporary))
+        {
+            disk.DeleteFile(temporary); // of a crash, or of a time when there was no room
+        }
+
+        using (IDiskFile file = disk.Open(temporary, DiskAccess.CreateNew))
+        {
+            file.Write(0, content);
+            file.Sync();
+        }
+
+        disk.Rename(temporary, path);
+        disk.SyncDirectory(directory);
+    }
+}
