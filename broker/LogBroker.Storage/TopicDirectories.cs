@@ -103,12 +103,16 @@ internal sealed class TopicDirectories(IDisk disk, string root)
                     disk.SyncDirectory(path);
                 }
 
-                foreach (DiskEntry partition in disk.List(path).Where(IsDeleted))
+                IReadOnlyList<DiskEntry> partitions = disk.List(path);
+                foreach (DiskEntry partition in partitions.Where(IsDeleted))
                 {
                     DirectoryTree.Delete(disk, path + "/" + partition.Name);
                 }
 
-                DeleteIfEmpty(path);
+                if (partitions.All(IsDeleted))
+                {
+                    DeleteIfEmpty(path);
+                }
             }
         }
 
