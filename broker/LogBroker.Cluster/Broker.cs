@@ -103,7 +103,7 @@ public sealed class Broker : IBroker, IAsyncDisposable
     internal bool MaySpeak => _env.Peers.MaySpeak;
 
     /// <summary>The coordinators of this node, also those that rest.</summary>
-    internal IEnumerable<GroupCoordinator> Coordinators => _cluster.Hosted.Replicas.Select(r => r.Companion).OfType<GroupCoordinator>();
+    internal IEnumerable<GroupCoordinator> Coordinators => NodeCoordinators.In(_cluster.Hosted);
 
     /// <summary>What may be written that older versions cannot read.</summary>
     internal ClusterFeatures Features => _features;

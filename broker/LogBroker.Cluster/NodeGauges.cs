@@ -22,7 +22,7 @@ internal sealed class NodeGauges(
             () => describer.Status.PartitionsUnderReplicated);
         Gauge(
             "logbroker_controller_active", null, "1 on the node that leads the metadata log.",
-            () => cluster.MetadataIfFormed?.Replica.View.Serves == true ? 1 : 0);
+            () => cluster.IsController ? 1 : 0);
         Gauge(
             "logbroker_moving_partitions", null, "Partitions of the cluster that are moving to other nodes.",
             () => cluster.Hosted.Catalog.Topics.SelectMany(PartitionInfo.MovingOf).Count());

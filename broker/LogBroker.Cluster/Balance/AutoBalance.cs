@@ -27,7 +27,7 @@ internal sealed class AutoBalance(ReplicaEnvironment env, IBrokerThreads threads
         }
 
         _lookedMs = env.RunningMs;
-        if (cluster.MetadataIfFormed is not { Replica.View.Serves: true })
+        if (!cluster.IsController)
         {
             _calmSinceMs = null;
         }

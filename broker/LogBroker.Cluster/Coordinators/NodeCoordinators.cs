@@ -21,8 +21,11 @@ internal sealed class NodeCoordinators(ReplicaEnvironment env, ClusterView clust
     private long _expiredMs;
 
     /// <summary>All of them, also those that rest because another node leads their partition.</summary>
-    public IEnumerable<GroupCoordinator> All =>
-        cluster.Hosted.Find(OffsetsTopic.Name)?.Partitions.Select(p => p.Replica?.Companion).OfType<GroupCoordinator>() ?? [];
+    public IEnumerable<GroupCoordinator> All => In(cluster.Hosted);
+
+    /// <summary>The coordinators of these topics.</summary>
+    public static IEnumerable<GroupCoordinator> In(HostedTopics hosted) =>
+        hosted.Find(OffsetsTopic.Name)?.Partitions.Select(p => p.Replica?.Companion).OfType<GroupCoordinator>() ?? [];
 
     /// <summary>Gives a replica of the topic of groups its coordinator, before it is polled for the first time.</summary>
     public void Accompany(PartitionReplica replica)

@@ -116,12 +116,11 @@ internal sealed class ClusterDescriber(ReplicaEnvironment env, DataDirectory dir
     private ClusterPartition Describe(HostedTopic topic, HostedPartition partition)
     {
         PartitionDescription described = partition.Describe();
-        IReadOnlyList<NodeId> outcome = topic.Info.NodesOf(partition.Index);
         return new ClusterPartition(
             new TopicPartition(topic.Info.Name, partition.Index),
             described.Leader,
             described.LeaderEpoch,
-            described.Leader == NodeId.None || outcome.Contains(described.Leader) ? outcome : [.. outcome, described.Leader],
+            topic.Info.ReplicasOf(partition.Index, described.Leader),
             env.IsAlone && described.Leader == env.Node
                 ? [new ReplicaProgress(env.Node, true, 0, 0, true)]
                 : partition.Replica?.Progress ?? [],

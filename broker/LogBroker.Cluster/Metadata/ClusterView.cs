@@ -34,6 +34,9 @@ internal sealed class ClusterView
         set => _metadata = value;
     }
 
+    /// <summary>True while this node leads the metadata log and serves it.</summary>
+    public bool IsController => _metadata?.Replica.View.Serves == true;
+
     /// <summary>The topics, each with what this node has of its partitions.</summary>
     public HostedTopics Hosted
     {

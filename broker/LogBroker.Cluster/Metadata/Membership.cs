@@ -170,8 +170,8 @@ internal sealed class Membership(
             _ = await controller.Run<bool>(CancellationToken.None, async () =>
             {
                 cluster.PublishNodes();
-                bool isMember = cluster.Members.Any(m => m.Node == record.Node)
-                    && !cluster.Removed.Any(r => r.Node == record.Node && r.Directory == record.Directory);
+                bool isMember = cluster.MemberList.Has(record.Node)
+                    && !cluster.Removed.Contains(new RemovedDisk(record.Node, record.Directory));
                 if (!isMember || cluster.Metadata.State.Node(record.Node) == record)
                 {
                     return true;

@@ -39,6 +39,13 @@ public sealed record TopicInfo(
     public IReadOnlyList<NodeId> NodesOf(int partition) =>
         Wishes.GetValueOrDefault(partition)?.Outcome?.Nodes ?? (partition < Placements.Count ? Placements[partition].Nodes : []);
 
+    /// <summary>The replicas that clients are told: near the end of a move a node leads that the last outcome does not name.</summary>
+    public IReadOnlyList<NodeId> ReplicasOf(int partition, NodeId leader)
+    {
+        IReadOnlyList<NodeId> outcome = NodesOf(partition);
+        return leader == NodeId.None || outcome.Contains(leader) ? outcome : [.. outcome, leader];
+    }
+
     /// <summary>The newest wish that has no outcome yet, or null.</summary>
     public VoterWish? WishOf(int partition) => Wishes.GetValueOrDefault(partition) is { Open: [.., var newest] } ? newest : null;
 

@@ -27,11 +27,10 @@ internal sealed class TopicLocator(ReplicaEnvironment env, ClusterView cluster)
 
     private PartitionPlace PlaceOf(TopicInfo topic, HostedPartition partition)
     {
-        IReadOnlyList<NodeId> replicas = topic.NodesOf(partition.Index);
         LedBy led = env.Peers.Liveness?.LeaderOf(new PartitionId(topic.Id, partition.Index)) ?? default;
         if (partition.Replica is not { Log.Damage: null } replica)
         {
-            return PlaceOf(replicas, led);
+            return PlaceOf(topic, partition.Index, led);
         }
 
         // This replica may know of a newer leader, or of none, before that has said anything.
@@ -39,13 +38,12 @@ internal sealed class TopicLocator(ReplicaEnvironment env, ClusterView cluster)
         LedBy known = view.Leader == env.Node ? new LedBy(view.Leader, view.Epoch) { Lagging = replica.Lagging }
             : view.Leader == led.Node && view.Epoch == led.Epoch ? led
             : new LedBy(view.Leader, view.Epoch);
-        return PlaceOf(replicas, known);
+        return PlaceOf(topic, partition.Index, known);
     }
 
-    /// <summary>Near the end of a move a node leads that the last outcome does not name.</summary>
-    private PartitionPlace PlaceOf(IReadOnlyList<NodeId> outcome, LedBy led)
+    private PartitionPlace PlaceOf(TopicInfo topic, int index, LedBy led)
     {
-        IReadOnlyList<NodeId> replicas = led.Node == NodeId.None || outcome.Contains(led.Node) ? outcome : [.. outcome, led.Node];
+        IReadOnlyList<NodeId> replicas = topic.ReplicasOf(index, led.Node);
         return new PartitionPlace(led.Node, led.Epoch, replicas, InSync(replicas, led));
     }
 

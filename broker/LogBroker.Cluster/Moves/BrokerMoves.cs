@@ -75,8 +75,7 @@ internal sealed class BrokerMoves(
     private async Task<Result<MovePlan>> Move(
         Func<ClusterMap, ClusterLayout, Result<MoveDecision>> decide, bool validateOnly, CancellationToken cancellation)
     {
-        bool isController = cluster.MetadataIfFormed?.Replica.View.Serves == true;
-        LoadRound round = isController ? await loads.Ask(onlyMoving: false, cancellation) : new LoadRound([], []);
+        LoadRound round = cluster.IsController ? await loads.Ask(onlyMoving: false, cancellation) : new LoadRound([], []);
         return await controller.RunOnView<MovePlan>(cancellation, async () =>
         {
             ClusterMap map = ClusterMap.Of(env, cluster);

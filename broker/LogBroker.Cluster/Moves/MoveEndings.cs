@@ -20,15 +20,13 @@ internal sealed class MoveEndings(ReplicaEnvironment env, IBrokerThreads threads
     private long _followedUpTo;
     private long _followedChangeAt = VoterLists.NoChange;
 
-    private bool IsController => cluster.MetadataIfFormed?.Replica.View.Serves == true;
-
     private bool IsFollowUpDue => cluster.MemberList is var members && (members.ChangedAt != Volatile.Read(ref _followedChangeAt)
         || (members.Leaving.Count > 0 && cluster.HostedUpTo.Value != Volatile.Read(ref _followedUpTo)));
 
     /// <summary>A leader tells outcomes; on any other node than the controller they count for nothing.</summary>
     public void Take(IReadOnlyList<ToldVoters> outcomes)
     {
-        if (!IsController)
+        if (!cluster.IsController)
         {
             return;
         }
@@ -52,7 +50,7 @@ internal sealed class MoveEndings(ReplicaEnvironment env, IBrokerThreads threads
     {
         lock (_lock)
         {
-            if (_isWorking || !IsController || (_told.Count == 0 && !IsFollowUpDue))
+            if (_isWorking || !cluster.IsController || (_told.Count == 0 && !IsFollowUpDue))
             {
                 return;
             }

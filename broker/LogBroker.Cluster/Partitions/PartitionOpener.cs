@@ -160,7 +160,7 @@ internal sealed class PartitionOpener(
         {
             var batch = new StateBatch();
             HardStateStore.PutHighWatermark(batch, id, end);
-            WriteState(batch, "high watermark of a log that lost its end");
+            env.StoreState(batch, "high watermark of a log that lost its end");
         }
     }
 
@@ -174,7 +174,7 @@ internal sealed class PartitionOpener(
         if (known is { IsGivenUpInPart: true })
         {
             known = null;
-            WriteState(new StateBatch().Delete(StateKey.Of(id, StateKind.HighWatermark)), "high watermark of what others lost");
+            env.StoreState(new StateBatch().Delete(StateKey.Of(id, StateKind.HighWatermark)), "high watermark of what others lost");
         }
 
         // A node alone has written every row itself: one above the stored epoch says that the store is older than the log.
@@ -200,7 +200,7 @@ internal sealed class PartitionOpener(
         identity = _identities.Anew(identity.MadeFor);
         var batch = new StateBatch();
         ReplicaIdentityStore.Put(batch, id, identity);
-        WriteState(batch, "new identity of a damaged partition");
+        env.StoreState(batch, "new identity of a damaged partition");
         opening = PartitionLog.OpenDamaged(env.Logs, id, path, topic.Config, options, damage.IsGivenUp);
         NoteCut(name, opening);
         return opening;
@@ -211,19 +211,6 @@ internal sealed class PartitionOpener(
         if (opening.Report.Cut is { } cut)
         {
             BrokerLog.Cut(env.Log, name.ToString(), cut.File, cut.Position, cut.Reason, opening.Report.CutFiles.Count);
-        }
-    }
-
-    private void WriteState(StateBatch batch, string what)
-    {
-        try
-        {
-            env.Logs.State.Write(batch, sync: true);
-        }
-        catch (DiskException e)
-        {
-            env.Logs.Fatal.Fail(what, e);
-            throw;
         }
     }
 

@@ -102,9 +102,6 @@ internal sealed class PartitionReplica
     /// <summary>True when <see cref="Move"/> is not null. Any thread.</summary>
     public bool IsMoving => _move.Change.IsMoving;
 
-    /// <summary>The change number of the wish that it was made or kept for (R37, R39). Any thread.</summary>
-    public long MadeFor => _vote.MadeFor;
-
     /// <summary>True when it has let go of its log. Any thread.</summary>
     public bool IsStopped => _replica.Life == ReplicaLife.Stopped;
 

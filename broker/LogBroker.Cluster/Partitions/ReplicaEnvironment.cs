@@ -80,4 +80,18 @@ internal sealed class ReplicaEnvironment(TimeProvider time)
 
     /// <summary>Milliseconds of running time: for deadlines and expiry, which no jump of the clock may touch.</summary>
     public long RunningMs => Time.GetElapsedTime(_started).Ticks / TimeSpan.TicksPerMillisecond;
+
+    /// <summary>Writes to the state store, synced. A failure ends the process with <paramref name="what"/> as the cause.</summary>
+    public void StoreState(StateBatch batch, string what)
+    {
+        try
+        {
+            Logs.State.Write(batch, sync: true);
+        }
+        catch (DiskException e)
+        {
+            Logs.Fatal.Fail(what, e);
+            throw;
+        }
+    }
 }

@@ -40,7 +40,7 @@ internal sealed class ReplicaIdentities(ReplicaEnvironment env, DataDirectory di
         if (batch.Count > 0)
         {
             RaiseFormat();
-            Write(batch, "identity of new replicas");
+            env.StoreState(batch, "identity of new replicas");
         }
     }
 
@@ -56,7 +56,7 @@ internal sealed class ReplicaIdentities(ReplicaEnvironment env, DataDirectory di
             ReplicaIdentityStore.Put(batch, partition.Id, Anew(Of(partition).MadeFor));
         }
 
-        Write(batch, "identity of replicas that have moved away");
+        env.StoreState(batch, "identity of replicas that have moved away");
     }
 
     /// <summary>To be called before an identity with a change number is stored (R44).</summary>
@@ -81,17 +81,4 @@ internal sealed class ReplicaIdentities(ReplicaEnvironment env, DataDirectory di
     private bool HasOnlyFiles(PartitionInfo partition) => ReplicaIdentityStore.Find(env.Logs.State, partition.Id) is null
         && HardStateStore.Load(env.Logs.State, partition.Id) is null
         && HasFiles(partition);
-
-    private void Write(StateBatch batch, string what)
-    {
-        try
-        {
-            env.Logs.State.Write(batch, sync: true);
-        }
-        catch (DiskException e)
-        {
-            env.Logs.Fatal.Fail(what, e);
-            throw;
-        }
-    }
 }

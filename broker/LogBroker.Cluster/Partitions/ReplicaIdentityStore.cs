@@ -44,7 +44,7 @@ internal static class ReplicaIdentityStore
         batch.Put(StateKey.Of(partition, StateKind.ReplicaIdentity), ValueOf(identity));
 
     /// <summary>The value, in the oldest version that holds it.</summary>
-    public static byte[] ValueOf(ReplicaIdentity identity)
+    private static byte[] ValueOf(ReplicaIdentity identity)
     {
         bool isForWish = identity.MadeFor != VoterLists.NoChange;
         var value = new byte[isForWish ? SecondBytes : FirstBytes];

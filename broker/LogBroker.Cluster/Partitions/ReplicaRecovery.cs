@@ -31,16 +31,7 @@ internal static class ReplicaRecovery
         identity = identity with { IsReadmitted = true };
         var batch = new StateBatch();
         ReplicaIdentityStore.Put(batch, log.Id, identity);
-        try
-        {
-            state.Write(batch, sync: true);
-        }
-        catch (DiskException e)
-        {
-            env.Logs.Fatal.Fail("vote of the only voter of a partition", e);
-            throw;
-        }
-
+        env.StoreState(batch, "vote of the only voter of a partition");
         return identity;
     }
 

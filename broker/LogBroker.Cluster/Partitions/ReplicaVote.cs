@@ -9,10 +9,7 @@ namespace LogBroker.Cluster;
 internal sealed class ReplicaVote(ReplicaContext replica, ReplicaProducers producers, SentProducers sentProducers)
 {
     private ReplicaIdentity _written = replica.Identity;
-    private long _madeFor = replica.Identity.MadeFor;
-
-    /// <summary>The change number that the replica was made or kept for, as far as it is durable. Any thread.</summary>
-    public long MadeFor => Volatile.Read(ref _madeFor);
+    private long _madeFor = replica.Identity.MadeFor; // as far as it is durable
 
     /// <summary>The leader gave this replica its vote, and with it what its log cannot say of producers.</summary>
     public void StoreReadmission()
@@ -48,7 +45,7 @@ internal sealed class ReplicaVote(ReplicaContext replica, ReplicaProducers produ
             Write(Math.Max(change, _written.MadeFor));
             replica.Env.HardStates.RequestSync(() => replica.Turns.Post(() =>
             {
-                Volatile.Write(ref _madeFor, Math.Max(change, _madeFor));
+                _madeFor = Math.Max(change, _madeFor);
                 replica.Core.KeptFor(_madeFor);
                 done.SetResult();
             }));

@@ -123,8 +123,8 @@ internal sealed class RosterKeeper(
         Nodes.Applied(new Roster(
             directory.Meta.ClusterId,
             directory.Meta.FormedWith,
-            [.. cluster.Members.OrderBy(m => m.Node.Value)],
-            [.. cluster.Removed.TakeLast(Roster.NodesMax).Select(r => new RemovedDisk(r.Node, r.Directory))],
+            cluster.Members,
+            [.. cluster.Removed.TakeLast(Roster.NodesMax)],
             IsInUse ? cluster.Metadata.Applied.Value : 0));
     }
 

@@ -49,7 +49,7 @@ internal sealed class LearnerPace(ReplicaContext replica)
         }
 
         bool mayBeVoter = (core.IsReadmitted && (core.IsVoter || core.Table.LastEpoch < core.Epoch))
-            || replica.Topic.OutcomeOf(replica.Index).Nodes.Contains(replica.Env.Node);
+            || replica.Topic.NodesOf(replica.Index).Contains(replica.Env.Node);
         return mayBeVoter ? 0 : replica.Env.MoveBytesPerSecond();
     }
 }

@@ -44,6 +44,9 @@ internal sealed class MoveReport(ReplicaContext replica, LearnerCopies copies)
     /// <summary>True while there is a move to show. Any thread.</summary>
     public bool IsShown => _shown is not null;
 
+    /// <summary>The throttle that holds for this partition; 0 for none.</summary>
+    private long Throttle => replica.IsMetadata ? 0 : replica.Env.MoveBytesPerSecond();
+
     public void Clear() => _shown = null;
 
     /// <summary>Shows a cause, and the node that it is about, if any.</summary>
@@ -77,7 +80,7 @@ internal sealed class MoveReport(ReplicaContext replica, LearnerCopies copies)
         MoveCause.LearnerUnheard => $"node {node} is not heard; start it, or cancel the move",
         MoveCause.LearnerMissing => $"node {node} has not begun to copy",
         MoveCause.LearnerStalled => $"node {node} takes no more records; its disk may be full"
-            + (Throttled().Length > 0 ? ", or other moves use up its throttle" : ""),
+            + (Throttle > 0 ? ", or other moves use up its throttle" : ""),
         MoveCause.NoTurn => $"node {replica.Env.Node} copies {CopyTurns.CopiesMax} other partitions first",
         MoveCause.Copying => ThrottleTooLow() ?? $"the log is being copied to {Learners(wish)}{Throttled()}",
         MoveCause.LearnerNotReady => $"node {node} has the log, and is about to get its vote and the last records",
@@ -91,15 +94,14 @@ internal sealed class MoveReport(ReplicaContext replica, LearnerCopies copies)
     /// <summary>Null, or the sentence with both numbers. All partitions that this node copies share the throttle.</summary>
     private string? ThrottleTooLow()
     {
-        long throttle = replica.IsMetadata ? 0 : replica.Env.MoveBytesPerSecond();
+        long throttle = Throttle;
         long written = throttle > 0 && copies.WrittenBytesPerSecond > 0 ? replica.Env.Learners.Turns.WrittenBytesPerSecond : 0;
         return written < throttle || written == 0 ? null
             : $"the throttle of {Rate(throttle)} is below the {Rate(written)} of new records that node {replica.Env.Node} has to copy, "
                 + "so the copy never ends; raise it with: logbroker cluster throttle RATE";
     }
 
-    private string Throttled() =>
-        !replica.IsMetadata && replica.Env.MoveBytesPerSecond() is > 0 and var rate ? $", within the throttle of {Rate(rate)}" : "";
+    private string Throttled() => Throttle is > 0 and var rate ? $", within the throttle of {Rate(rate)}" : "";
 
     private string Learners(VoterWish wish)
     {
