@@ -52,6 +52,16 @@ public sealed class IdleReplicaTests
         Assert.Equal(new Offset(5), ReplicaOf(cluster, await cluster.UntilLed(Orders)).Log.Bounds.HighWatermark);
     }
 
+    /// <summary>A follower began its table of producers only after a minute, or as leader, by reading its whole log on the loop.</summary>
+    [Fact]
+    public async Task A_follower_knows_the_producers_of_what_it_copies_without_being_asked()
+    {
+        await using ThreeNodes cluster = await ThreeNodes.Start();
+        await cluster.Create("orders", 1);
+        await UntilAtRest(cluster);
+        await cluster.Until(() => Enumerable.Range(0, 3).All(at => ReplicaOf(cluster, at).ProducersRemembered == 1));
+    }
+
     /// <summary>Writes five records; the leader, once it has nothing more to find out about its followers.</summary>
     private static async Task<PartitionReplica> UntilAtRest(ThreeNodes cluster)
     {

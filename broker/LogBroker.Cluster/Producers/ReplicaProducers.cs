@@ -64,7 +64,10 @@ internal sealed class ReplicaProducers(ReplicaContext replica)
         return bytes;
     }
 
-    /// <summary>Adds what became committed to the table of a follower. A leader's has what it appends, committed or not.</summary>
+    /// <summary>
+    /// Adds what became committed to the table of a follower. A leader's has what it appends, committed or not. A follower that copies
+    /// begins its table as soon as it can: later it would have to read all that it has copied once more, while producers wait.
+    /// </summary>
     public void Commit(Offset highWatermark)
     {
         if (replica.HasServed)
@@ -87,6 +90,10 @@ internal sealed class ReplicaProducers(ReplicaContext replica)
         if (_upTo is not null)
         {
             _upTo = Offset.Max(_upTo.Value, highWatermark);
+        }
+        else if (_bytesSinceSnapshot > 0 && !replica.Core.IsInOffice && replica.Log.Bounds.HighWatermark == replica.Core.HighWatermark)
+        {
+            _ = Recover(storesWhatItRead: false); // a log that cannot be read now is read when the table is needed
         }
     }
 
@@ -231,7 +238,8 @@ internal sealed class ReplicaProducers(ReplicaContext replica)
     /// Brings the table to the high watermark unless it is there: from the snapshot and the batches behind it. Null, or why the log cannot
     /// be read.
     /// </summary>
-    public BrokerError? Recover()
+    /// <param name="storesWhatItRead">False to leave the next snapshot to its usual time.</param>
+    public BrokerError? Recover(bool storesWhatItRead = true)
     {
         if (_upTo is not null || replica.Core.HighWatermark < _replicatedFrom)
         {
@@ -263,7 +271,7 @@ internal sealed class ReplicaProducers(ReplicaContext replica)
 
         _upTo = bounds.HighWatermark;
         bool mayBeLost = replica.Core.CountsAppended && replica.Core.Durable.Offset < bounds.HighWatermark;
-        if (isBehind && !mayBeLost)
+        if (storesWhatItRead && isBehind && !mayBeLost)
         {
             Store(ProducerSnapshot.Write(_table, bounds.HighWatermark, nowMs), bounds.HighWatermark);
         }
