@@ -10,22 +10,34 @@ namespace LogBroker.Simulator;
 /// disk again and again, <c>--copies</c> the one in which it comes back with old copies of it, <c>--elections</c> the one in which leaders
 /// change all the time, <c>--groups</c> the one with groups and their members, <c>--tables</c> the one with tables and conditional appends,
 /// <c>--compaction</c> takes compacted topics, <c>--memory</c> topics that are acknowledged in memory, <c>--membership</c> nodes that come
-/// and go and partitions that move, <c>--log</c> leaves out what is built on the log.
+/// and go and partitions that move, <c>--log</c> leaves out what is built on the log. Several mixtures run one after the other.
 /// Exit code 1 when anything was broken, 2 for a wrong command.
 /// </summary>
 internal static class SimulatorCommand
 {
-    private const string Usage = "usage: LogBroker.Simulator --seeds COUNT [--from SEED] [--lines N] [--quiet] | --seed SEED [--trace]; "
-        + "both with [--nodes N | --wipes | --copies | --elections | --groups | --tables | --compaction | --memory | --upgrades "
-        + "| --membership | --log]";
+    private static readonly Dictionary<string, Func<ulong, int?, Swarm>> Mixtures = new(StringComparer.Ordinal)
+    {
+        ["--wipes"] = (seed, _) => Swarm.OfWipes(seed),
+        ["--copies"] = (seed, _) => Swarm.OfCopies(seed),
+        ["--elections"] = (seed, _) => Swarm.OfElections(seed),
+        ["--groups"] = (seed, _) => Swarm.OfAllGroups(seed),
+        ["--tables"] = (seed, _) => Swarm.OfTables(seed),
+        ["--compaction"] = (seed, _) => Swarm.OfCompaction(seed),
+        ["--memory"] = (seed, _) => Swarm.OfMemory(seed),
+        ["--upgrades"] = (seed, _) => Swarm.OfUpgrades(seed),
+        ["--membership"] = (seed, _) => MembershipMix.Of(seed),
+        ["--log"] = Swarm.OfLog,
+    };
+
+    private static readonly string Usage = "usage: LogBroker.Simulator --seeds COUNT [--from SEED] [--lines N] [--quiet] "
+        + $"| --seed SEED [--trace]; both with [--nodes N] and any of {string.Join(' ', Mixtures.Keys)}";
 
     public static int Run(string[] args, TextWriter output)
     {
         var options = new Dictionary<string, ulong>(StringComparer.Ordinal);
         for (int i = 0; i < args.Length; i++)
         {
-            bool isFlag = args[i] is "--trace" or "--quiet" or "--wipes" or "--copies" or "--elections" or "--groups" or "--tables"
-                or "--compaction" or "--memory" or "--upgrades" or "--membership" or "--log";
+            bool isFlag = args[i] is "--trace" or "--quiet" || Mixtures.ContainsKey(args[i]);
             bool isKnown = isFlag || args[i] is "--seeds" or "--from" or "--seed" or "--nodes" or "--lines";
             ulong value = 1;
             if (!isKnown || (!isFlag && (++i == args.Length || !ulong.TryParse(args[i], CultureInfo.InvariantCulture, out value))))
@@ -37,31 +49,34 @@ internal static class SimulatorCommand
             options[isFlag ? args[i] : args[i - 1]] = value;
         }
 
-        int? nodes = options.TryGetValue("--nodes", out ulong n) ? (int)n : null;
-        Func<ulong, Swarm> mixture = options.ContainsKey("--wipes") ? Swarm.OfWipes
-            : options.ContainsKey("--copies") ? Swarm.OfCopies
-            : options.ContainsKey("--elections") ? Swarm.OfElections
-            : options.ContainsKey("--groups") ? Swarm.OfAllGroups
-            : options.ContainsKey("--tables") ? Swarm.OfTables
-            : options.ContainsKey("--log") ? s => Swarm.OfLog(s, nodes)
-            : options.ContainsKey("--compaction") ? Swarm.OfCompaction
-            : options.ContainsKey("--memory") ? Swarm.OfMemory
-            : options.ContainsKey("--upgrades") ? Swarm.OfUpgrades
-            : options.ContainsKey("--membership") ? MembershipMix.Of
-            : s => Swarm.Of(s, nodes);
-        if (options.TryGetValue("--seed", out ulong seed))
-        {
-            return RunOne(seed, mixture, options.ContainsKey("--trace"), output);
-        }
-
-        if (!options.TryGetValue("--seeds", out ulong count))
+        if (!options.ContainsKey("--seed") && !options.ContainsKey("--seeds"))
         {
             output.WriteLine(Usage);
             return 2;
         }
 
+        int? nodes = options.TryGetValue("--nodes", out ulong n) ? (int)n : null;
+        string[] named = [.. args.Where(Mixtures.ContainsKey).Distinct()];
+        int exitCode = named.Length == 0 ? RunMixture(seed => Swarm.Of(seed, nodes), options, output) : 0;
+        foreach (string name in named)
+        {
+            output.Write(named.Length > 1 ? $"{name}: " : "");
+            exitCode |= RunMixture(seed => Mixtures[name](seed, nodes), options, output);
+        }
+
+        return exitCode;
+    }
+
+    private static int RunMixture(Func<ulong, Swarm> mixture, Dictionary<string, ulong> options, TextWriter output)
+    {
+        if (options.TryGetValue("--seed", out ulong seed))
+        {
+            return RunOne(seed, mixture, options.ContainsKey("--trace"), output);
+        }
+
         int lines = (int)options.GetValueOrDefault("--lines");
-        return RunMany(options.GetValueOrDefault("--from", 1UL), count, mixture, lines, options.ContainsKey("--quiet"), output);
+        ulong from = options.GetValueOrDefault("--from", 1UL);
+        return RunMany(from, options["--seeds"], mixture, lines, options.ContainsKey("--quiet"), output);
     }
 
     private static int RunOne(ulong seed, Func<ulong, Swarm> mixture, bool trace, TextWriter output)
