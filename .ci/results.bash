@@ -15,6 +15,19 @@ failed_methods() {
     /<TestMethod / && id in failed { print value("codeBase") "\t" value("className") "." value("name") }' | sort -u
 }
 
+# The methods of which a case was left to a higher effort, as lines PROJECT<tab>CLASS.METHOD.
+heavy_methods() {
+  cat "$1"/*.trx 2>/dev/null | awk '
+    function value(name,   text) { text = $0; if (!sub(".* " name "=\"", "", text)) return ""; sub(/".*/, "", text); return text }
+    /<UnitTestResult / { result = value("testId") }
+    /<Message>runs only with LOGBROKER_TEST_EFFORT/ { heavy[result] = 1 }
+    /<UnitTest / { id = value("id") }
+    /<TestMethod / && id in heavy {
+      project = value("codeBase"); sub(/.*\//, "", project); sub(/\.dll$/, "", project)
+      print project "\t" value("className") "." value("name")
+    }' | sort -u
+}
+
 # The failed cases with message and trace.
 tell_failures() {
   cat "$1"/*.trx 2>/dev/null | awk '
