@@ -22,7 +22,8 @@ public sealed class BrokerEnvironment
         Environment.SetEnvironmentVariable("LOGBROKER_PROFILES", Path.Combine(AppContext.BaseDirectory, "no-profiles.json"));
 
         // Hexadecimal. They live for seconds, and a third of their processor time went into compiling anew, optimised, what was called
-        // 30 times.
+        // 30 times. Most end before they have run a second without new code, and so never count calls.
+        Environment.SetEnvironmentVariable("DOTNET_TC_CallCountingDelayMs", "3E8");
         Environment.SetEnvironmentVariable("DOTNET_TC_CallCountThreshold", "1000");
     }
 }

@@ -2,7 +2,7 @@ using LogBroker.TestKit;
 
 namespace LogBroker.Simulator.Tests;
 
-/// <summary>Eighty-five seeds in every run of the tests; the command runs thousands, as <c>.ci/run</c> does.</summary>
+/// <summary>Eighty-five seeds in every run of the tests; <c>.ci/run</c> goes on behind them, with the command.</summary>
 public sealed class SeedTests
 {
     private static readonly int SeedsPerCase = TestEffort.Seeds(10);

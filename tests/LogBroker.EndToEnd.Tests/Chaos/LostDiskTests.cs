@@ -6,7 +6,7 @@ namespace LogBroker.EndToEnd.Tests;
 [Collection(SceneDefinition.Name)]
 public sealed class LostDiskTests
 {
-    [Fact]
+    [HeavyFact]
     public Task Fault16_a_wiped_node_comes_back_and_has_everything_again() =>
         SceneTest.RunAsync(SceneTest.Small, faults: 2, leaderChanges: 1, async scene =>
         {

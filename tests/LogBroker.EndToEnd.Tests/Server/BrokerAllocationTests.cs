@@ -24,8 +24,9 @@ public sealed class BrokerAllocationTests : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        // What is called often is compiled anew, optimised, after 30 calls (hexadecimal), as anywhere but in these tests.
-        _server = await ServerProcess.StartAsync(environment: new() { ["DOTNET_TC_CallCountThreshold"] = "1E" });
+        // What is called often is compiled anew, optimised, after 100 ms and 30 calls (hexadecimal), as anywhere but in these tests.
+        _server = await ServerProcess.StartAsync(
+            environment: new() { ["DOTNET_TC_CallCountingDelayMs"] = "64", ["DOTNET_TC_CallCountThreshold"] = "1E" });
         _client = new TestClient(_server);
     }
 
