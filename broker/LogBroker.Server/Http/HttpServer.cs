@@ -109,6 +109,11 @@ internal sealed class HttpServer : IHttpApplication<IFeatureCollection>, IAsyncD
     async Task IHttpApplication<IFeatureCollection>.ProcessRequestAsync(IFeatureCollection context)
     {
         var request = context.GetRequiredFeature<IHttpRequestFeature>();
+        if (context.GetRequiredFeature<IHttpRequestBodyDetectionFeature>().CanHaveBody)
+        {
+            context.GetRequiredFeature<IHttpResponseFeature>().OnStarting(CloseIfBodyIsRefused, context);
+        }
+
         if (!ConsoleDoor.Takes(request))
         {
             await WriteAsync(await FindAsync(request, context), request, context);
@@ -121,6 +126,21 @@ internal sealed class HttpServer : IHttpApplication<IFeatureCollection>, IAsyncD
         {
             await ConsoleDoor.ServeAsync(context);
         }
+    }
+
+    /// <summary>
+    /// Kestrel closes the connection behind a body that no page has allowed. The answer must say so, or the client sends its next request
+    /// there.
+    /// </summary>
+    private static Task CloseIfBodyIsRefused(object state)
+    {
+        var context = (IFeatureCollection)state;
+        if (context.GetRequiredFeature<IHttpMaxRequestBodySizeFeature>().MaxRequestBodySize == 0)
+        {
+            context.GetRequiredFeature<IHttpResponseFeature>().Headers.Connection = "close";
+        }
+
+        return Task.CompletedTask;
     }
 
     private static async Task WriteAsync(HttpPage page, IHttpRequestFeature request, IFeatureCollection context)

@@ -54,6 +54,22 @@ public sealed class ConsoleDoorTests(ServerFixture fixture)
         Assert.False(await client.Topics.ListAsync(false, cancellation).AnyAsync(t => t.Name == "made-by-a-stranger", cancellation));
     }
 
+    /// <summary>The connection was closed behind such an answer without a word, and the client's next request on it failed.</summary>
+    [Theory]
+    [InlineData("/console/api/topic?topic=t", "text/plain", 2)]
+    [InlineData("/console/api/topic?topic=t", "application/json", 200_000)]
+    [InlineData("/console/api/nothing", "application/json", 2)]
+    [InlineData("/metrics", "application/json", 2)]
+    public async Task An_answer_to_a_body_that_is_not_read_says_that_the_connection_ends(string path, string type, int bytes)
+    {
+        using var http = new HttpClient();
+        using var body = new StringContent("{}".PadRight(bytes), null, type);
+        using HttpResponseMessage answer = await http.PostAsync(fixture.Server.HttpUri(path), body, TestContext.Current.CancellationToken);
+
+        Assert.InRange((int)answer.StatusCode, 400, 499);
+        Assert.True(answer.Headers.ConnectionClose);
+    }
+
     /// <summary>The advertised address is one where nobody listens, as behind the published port of a container.</summary>
     [Fact]
     public async Task The_console_is_loaded_by_the_first_browser_and_reaches_its_node_whatever_clients_are_told()
