@@ -6,27 +6,21 @@ count_cases() {
   cat "$1"/*.trx 2>/dev/null | grep -o '<Counters [^>]*>' | grep -o " $2=\"[0-9]*\"" | grep -o '[0-9]*' | awk '{ n += $1 } END { print n + 0 }'
 }
 
-# The methods of which a case failed, as lines ASSEMBLY<tab>CLASS.METHOD. Results come before definitions in such a file.
-failed_methods() {
-  cat "$1"/*.trx 2>/dev/null | awk '
-    function value(name,   text) { text = $0; if (!sub(".* " name "=\"", "", text)) return ""; sub(/".*/, "", text); return text }
-    /<UnitTestResult / && / outcome="(Failed|Error|Timeout|Aborted)"/ { failed[value("testId")] = 1 }
-    /<UnitTest / { id = value("id") }
-    /<TestMethod / && id in failed { print value("codeBase") "\t" value("className") "." value("name") }' | sort -u
-}
-
-# The methods of which a case was left to a higher effort, as lines PROJECT<tab>CLASS.METHOD.
-heavy_methods() {
-  cat "$1"/*.trx 2>/dev/null | awk '
+# The methods with a case whose result has a line that matches, as lines ASSEMBLY<tab>CLASS.METHOD. Results come before definitions in
+# such a file.
+methods_with() {
+  cat "$1"/*.trx 2>/dev/null | awk -v pattern="$2" '
     function value(name,   text) { text = $0; if (!sub(".* " name "=\"", "", text)) return ""; sub(/".*/, "", text); return text }
     /<UnitTestResult / { result = value("testId") }
-    /<Message>runs only with LOGBROKER_TEST_EFFORT/ { heavy[result] = 1 }
+    $0 ~ pattern { matched[result] = 1 }
     /<UnitTest / { id = value("id") }
-    /<TestMethod / && id in heavy {
-      project = value("codeBase"); sub(/.*\//, "", project); sub(/\.dll$/, "", project)
-      print project "\t" value("className") "." value("name")
-    }' | sort -u
+    /<TestMethod / && id in matched { print value("codeBase") "\t" value("className") "." value("name") }' | sort -u
 }
+
+failed_methods() { methods_with "$1" '<UnitTestResult .*outcome="(Failed|Error|Timeout|Aborted)"'; }
+
+# Those of which a case was left to a higher effort, as lines PROJECT<tab>CLASS.METHOD.
+heavy_methods() { methods_with "$1" '<Message>runs only with LOGBROKER_TEST_EFFORT' | sed -E 's|^.*/([^/]+)\.dll\t|\1\t|'; }
 
 # The failed cases with message and trace.
 tell_failures() {
