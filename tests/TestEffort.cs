@@ -21,6 +21,9 @@ internal static class TestEffort
     /// <summary>As many seeds, scenes or rounds as the effort asks for, from what the default run takes.</summary>
     public static int Seeds(int few) => checked(few * Factor);
 
+    /// <summary>The same for a heavy test, which takes its few at the effort where it begins to run.</summary>
+    public static int HeavySeeds(int few) => checked(few * Math.Max(1, Factor - 1));
+
     /// <summary>The step through a search of everything: each place from effort <paramref name="wide"/> on, fewer below.</summary>
     public static int Stride(int wide) => Math.Max(1, wide / Factor);
 

@@ -23,12 +23,20 @@ case $(uname -m) in
     *) rid=linux-x64 ;;
 esac
 
+# With NO_BUILD the solution is built already, and the SDK is taken from there.
+restored=--artifacts-path=$work/native
+built=$restored
+if [ -n "${NO_BUILD:-}" ]; then
+    restored=--no-dependencies
+    built=-p:BuildProjectReferences=false
+fi
+
 native()
 {
     command -v clang > /dev/null || command -v gcc > /dev/null || { echo "SKIP aot-smoke native: no linker (clang or gcc)"; return 1; }
-    dotnet restore "$project" -r "$rid" --artifacts-path "$work/native" > "$work/restore.log" 2>&1 \
+    dotnet restore "$project" -r "$rid" "$restored" > "$work/restore.log" 2>&1 \
         || { echo "SKIP aot-smoke native: its compiler packages cannot be restored ($(grep -m 1 -o 'error .*' "$work/restore.log"))"; return 1; }
-    dotnet publish "$project" -c Release -r "$rid" --artifacts-path "$work/native" -o "$work/program" -p:RunAnalyzers=false \
+    dotnet publish "$project" -c Release -r "$rid" --no-restore "$built" -o "$work/program" -p:RunAnalyzers=false \
         > "$work/build.log" 2>&1 \
         || { tail -n 20 "$work/build.log"; fail "publishing as a native binary, see above"; }
     [ ! -e "$work/program/aot-smoke.dll" ] || fail "the program is not native"

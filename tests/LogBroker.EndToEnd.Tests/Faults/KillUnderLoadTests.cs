@@ -5,25 +5,26 @@ public sealed class KillUnderLoadTests
 {
     private const int PartitionsCount = 3;
     private const int Seed = 20_241;
-    private static readonly int RoundsCount = TestEffort.Seeds(4);
+    private const int RoundsFew = 4;
 
     [Fact]
     public Task Fault1_every_acknowledged_record_survives_kill_9_exactly_once_in_order_and_the_others_come_at_most_once() =>
-        KillAsync("auto");
+        KillAsync(TestEffort.Seeds(RoundsFew), "auto");
 
     [HeavyFact]
-    public Task Fault1_the_same_on_the_portable_disk() => KillAsync("portable");
+    public Task Fault1_the_same_on_the_portable_disk() => KillAsync(TestEffort.HeavySeeds(RoundsFew), "portable");
 
     [HeavyFact]
-    public Task Fault1_each_disk_recovers_what_the_other_was_killed_over() => KillAsync("portable", "auto");
+    public Task Fault1_each_disk_recovers_what_the_other_was_killed_over() =>
+        KillAsync(TestEffort.HeavySeeds(RoundsFew), "portable", "auto");
 
-    private static async Task KillAsync(params string[] disksInTurn)
+    private static async Task KillAsync(int roundsCount, params string[] disksInTurn)
     {
         using var directory = new TestDirectory();
         string data = directory.File("data");
         var random = new Random(Seed);
         var writers = new PartitionWriter[PartitionsCount];
-        for (int round = 0; round < RoundsCount; round++)
+        for (int round = 0; round < roundsCount; round++)
         {
             await using var server = await ServerProcess.StartAsync(data, ["--storage:disk", disksInTurn[round % disksInTurn.Length]]);
             await using var client = new TestClient(server);
