@@ -27,8 +27,7 @@ internal sealed class ReplicaReads(ReplicaContext replica)
     /// </param>
     public FetchedItem Fetch(in FetchItem item, int bytesMax, FetchCommand command, bool isConfirmed)
     {
-        ReplicaView view = replica.View;
-        LogBounds bounds = replica.Log.Bounds;
+        (ReplicaView view, LogBounds bounds) = OfOneEpoch();
         BrokerError? error = replica.RefusalOfRead(view, item.LeaderEpoch, command.AllowsFollower);
         if (error is null && item.Offset < bounds.LogStart)
         {
@@ -124,6 +123,20 @@ internal sealed class ReplicaReads(ReplicaContext replica)
 
     /// <summary>A cut took what stood at or behind an end.</summary>
     public void Cut(Offset end) => _invisible.Keep(g => g.Next <= end);
+
+    /// <summary>A view, and bounds from its time: no record below their high watermark is of a later epoch.</summary>
+    private (ReplicaView View, LogBounds Bounds) OfOneEpoch()
+    {
+        while (true)
+        {
+            ReplicaView view = replica.View;
+            LogBounds bounds = replica.Log.Bounds;
+            if (replica.View.Epoch == view.Epoch)
+            {
+                return (view, bounds);
+            }
+        }
+    }
 
     private static EpochEnd EndOf(Epoch epoch, LogEpochs epochs, Offset logEnd)
     {

@@ -1,9 +1,10 @@
+using LogBroker.Client;
 using LogBroker.Kafka;
 using LogBroker.KafkaWire;
 
 namespace LogBroker.Testing.Tests.Moves;
 
-/// <summary>The requests of <c>kafka-reassign-partitions</c>. Node 4 is asked, which is never the controller.</summary>
+/// <summary>Moves as Kafka's clients see them. The requests of its tool go to node 4, which is never the controller.</summary>
 [Collection(FourNodesDefinition.Name)]
 public sealed class KafkaMoveTests(FourNodes cluster)
 {
@@ -51,6 +52,41 @@ public sealed class KafkaMoveTests(FourNodes cluster)
 
         Assert.Equal(0, await ConfigureAsync(LeaderRate, null));
         Assert.Equal(0, (await cluster.Client.Cluster.ListMovesAsync()).ThrottleBytesPerSecond);
+    }
+
+    /// <summary>librdkafka took records of an epoch that it had not asked for as a sign of a truncation, and read them again.</summary>
+    [Fact]
+    public async Task A_fetch_of_the_epoch_before_a_move_is_fenced_though_the_leader_stays()
+    {
+        await cluster.NewTopicAsync("k-fenced");
+        int before = 0;
+        await Wait.UntilAsync(async () => (before = (await cluster.Client.Cluster.ListPartitionsAsync("k-fenced"))[0].LeaderEpoch) > 0);
+        await cluster.Client.Cluster.ReassignAsync([new WantedNodes("k-fenced", 0, [1, 2, 4])]);
+        await cluster.UntilOnAsync("k-fenced", "1,2,4");
+
+        // A late answer, or an election in between, makes it ask again.
+        FetchResponse.PartitionData old = null!;
+        await Wait.UntilAsync(async () =>
+        {
+            var now = (await cluster.Client.Cluster.ListPartitionsAsync("k-fenced"))[0];
+            int leader = Math.Max(1, now.LeaderNodeId);
+            old = await FetchAsync(leader, "k-fenced", before);
+            return now.LeaderEpoch > before
+                && !(await FetchAsync(leader, "k-fenced", now.LeaderEpoch)).Records.Bytes.IsEmpty
+                && (KafkaError)old.ErrorCode is KafkaError.None or KafkaError.FencedLeaderEpoch;
+        });
+        Assert.Equal(KafkaError.FencedLeaderEpoch, (KafkaError)old.ErrorCode);
+        Assert.True(old.Records.Bytes.IsEmpty);
+    }
+
+    private async Task<FetchResponse.PartitionData> FetchAsync(int node, string topic, int epoch)
+    {
+        var request = new FetchRequest
+        {
+            MinBytes = 1,
+            Topics = [new() { Topic = topic, Partitions = [new() { CurrentLeaderEpoch = epoch, PartitionMaxBytes = 1 << 20 }] }],
+        };
+        return (await AskAsync<FetchResponse>(request, 12, node)).Responses[0].Partitions[0];
     }
 
     /// <summary>Asks for the nodes of the partitions from 0, forbids another number of replicas, and returns the codes.</summary>
@@ -107,10 +143,10 @@ public sealed class KafkaMoveTests(FourNodes cluster)
         return (await AskAsync<IncrementalAlterConfigsResponse>(request, 1)).Responses[0].ErrorCode;
     }
 
-    private async Task<TAnswer> AskAsync<TAnswer>(IKafkaMessage request, short version)
+    private async Task<TAnswer> AskAsync<TAnswer>(IKafkaMessage request, short version, int node = 4)
         where TAnswer : IKafkaMessage<TAnswer>
     {
-        await using KafkaConnection connection = await KafkaConnection.OpenAsync(cluster.Server.Nodes[3].KafkaServer);
+        await using KafkaConnection connection = await KafkaConnection.OpenAsync(cluster.Server.Nodes[node - 1].KafkaServer);
         return await connection.AskAsync<TAnswer>(request, version);
     }
 }

@@ -101,6 +101,13 @@ internal sealed class FetchResponses(KafkaCluster cluster, FetchSession session,
             return KafkaError.TopicAuthorizationFailed;
         }
 
+        // A leader serves every epoch of its leadership, but Kafka's clients must not get records of a later epoch than they name:
+        // librdkafka takes them for a sign that the log was truncated, and reads them again.
+        if (found.Error is null && asked.LeaderEpoch != Epoch.None && asked.LeaderEpoch < found.LeaderEpoch)
+        {
+            return KafkaError.FencedLeaderEpoch;
+        }
+
         if (found.Error is null)
         {
             // A replica that is behind, or has just begun to lead, does not know the end yet. The client asks again, or asks another.
