@@ -58,6 +58,25 @@ public sealed class CopyTests
         story.End("{1,2,3}");
     }
 
+    /// <summary>A batch goes whole and is paid for afterwards. That showed many times the throttle, and an end at once.</summary>
+    [Fact]
+    public void OneLargeBatchDoesNotShowARateAboveTheThrottle()
+    {
+        var story = new MoveScript(nodes: 3, spares: 1);
+        story.Add(4);
+        var large = new TopicPartition("large", 0);
+        story.Script.Create(large.Topic);
+        long rate = Fill(story, large, 3) / 100;
+        story.Throttle(rate);
+        Reassign(story, [large], 1, 2, 4);
+        story.Script.Run(1_500);
+        MoveProgress move = story.Ask(m => m.List(CancellationToken.None)).Moves.Single(m => m.Partition == large).Progress;
+        Assert.InRange(move.BytesPerSecond, 1, rate);
+        Assert.InRange(move.TimeLeftMs, 30_000, 100_000);
+        story.Throttle(0);
+        story.End("{1,2,3}");
+    }
+
     [Fact]
     public void EightPartitionsAreCopiedAtATimeAndThoseThatWaitNeedNoTicks()
     {

@@ -47,6 +47,9 @@ internal sealed class MoveReport(ReplicaContext replica, LearnerCopies copies)
     /// <summary>The throttle that holds for this partition; 0 for none.</summary>
     private long Throttle => replica.IsMetadata ? 0 : replica.Env.MoveBytesPerSecond();
 
+    /// <summary>A batch goes whole and is paid for afterwards, so for a moment the copy can be faster than the throttle.</summary>
+    private long LastingRate => Math.Min(copies.SentBytesPerSecond, Throttle > 0 ? Throttle : long.MaxValue);
+
     public void Clear() => _shown = null;
 
     /// <summary>Shows a cause, and the node that it is about, if any.</summary>
@@ -65,7 +68,7 @@ internal sealed class MoveReport(ReplicaContext replica, LearnerCopies copies)
             _ => MoveState.Waiting,
         };
         long bytesLeft = state == MoveState.Changing ? 0 : copies.BytesLeft;
-        long rate = state == MoveState.Copying ? copies.SentBytesPerSecond : 0;
+        long rate = state == MoveState.Copying ? LastingRate : 0;
         long gain = ThrottleTooLow() is null ? rate - copies.WrittenBytesPerSecond : 0;
         long timeLeftMs = state == MoveState.Changing ? 0 : gain > 0 ? (long)(bytesLeft * 1000.0 / gain) : -1;
         bool isSame = before?.Progress.State == state && _about.Change == wish.Change;
