@@ -45,12 +45,7 @@ public sealed class CopyTests
     [Fact]
     public void ALearnerThatWaitsLongForTheThrottleIsNotTakenForFull()
     {
-        var story = new MoveScript(nodes: 3, spares: 1);
-        story.Add(4);
-        var large = new TopicPartition("large", 0);
-        story.Script.Create(large.Topic);
-        story.Throttle(Fill(story, large, 3) / 100);
-        Reassign(story, [large], 1, 2, 4);
+        (MoveScript story, TopicPartition large, _) = MoveLargeBatchesSlowly();
         story.Script.Run(14_000);
         MovesReport report = story.Ask(m => m.List(CancellationToken.None));
         Assert.Equal(MoveState.Copying, report.Moves.Single(m => m.Partition == large).Progress.State);
@@ -62,13 +57,7 @@ public sealed class CopyTests
     [Fact]
     public void OneLargeBatchDoesNotShowARateAboveTheThrottle()
     {
-        var story = new MoveScript(nodes: 3, spares: 1);
-        story.Add(4);
-        var large = new TopicPartition("large", 0);
-        story.Script.Create(large.Topic);
-        long rate = Fill(story, large, 3) / 100;
-        story.Throttle(rate);
-        Reassign(story, [large], 1, 2, 4);
+        (MoveScript story, TopicPartition large, long rate) = MoveLargeBatchesSlowly();
         story.Script.Run(1_500);
         MoveProgress move = story.Ask(m => m.List(CancellationToken.None)).Moves.Single(m => m.Partition == large).Progress;
         Assert.InRange(move.BytesPerSecond, 1, rate);
@@ -166,5 +155,18 @@ public sealed class CopyTests
         }
 
         return bytes;
+    }
+
+    /// <summary>Three large batches begin to move to node 4, under a throttle that takes a hundred seconds for them.</summary>
+    private static (MoveScript Story, TopicPartition Large, long Rate) MoveLargeBatchesSlowly()
+    {
+        var story = new MoveScript(nodes: 3, spares: 1);
+        story.Add(4);
+        var large = new TopicPartition("large", 0);
+        story.Script.Create(large.Topic);
+        long rate = Fill(story, large, 3) / 100;
+        story.Throttle(rate);
+        Reassign(story, [large], 1, 2, 4);
+        return (story, large, rate);
     }
 }
