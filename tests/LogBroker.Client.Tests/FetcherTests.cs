@@ -20,14 +20,14 @@ public sealed class FetcherTests
         await using Consumer consumer = client.CreateConsumer("g", "t");
         using var seen = new Seen(consumer);
         await seen.ReadUntilAsync(6);
+
+        // The log start is never told: with it, a fetch that was refused before would rightly fail as out of range.
         int asked = 0;
-        broker.FetchFault = static p => p.Partition == 0 ? ErrorCode.OffsetOutOfRange : ErrorCode.None;
         broker.ListFault = _ => Interlocked.Increment(ref asked) > 0 ? code : ErrorCode.None;
+        broker.FetchFault = p => p.Partition == 0 && Volatile.Read(ref asked) == 0 ? ErrorCode.OffsetOutOfRange : ErrorCode.None;
         await ProduceEverywhereAsync(client, 3);
         Task reading = seen.ReadUntilAsync(12);
         await Wait.UntilAsync(() => Volatile.Read(ref asked) > 0);
-        broker.FetchFault = static _ => ErrorCode.None;
-        broker.ListFault = static _ => ErrorCode.None;
 
         // A topic that is not known is nothing to bother the caller with.
         if (code != ErrorCode.UnknownTopicOrPartition)
