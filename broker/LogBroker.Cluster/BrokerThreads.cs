@@ -47,13 +47,15 @@ internal interface IBrokerThreads
 internal sealed class BrokerThreads : IBrokerThreads
 {
     private readonly PartitionLoop[] _loops;
+    private readonly GuestPolls _guests;
     private readonly CleanerThread _cleaner;
     private readonly IFatalFailure _fatal;
 
     public BrokerThreads(LogEnvironment env, int loops)
     {
         int count = loops > 0 ? loops : Environment.ProcessorCount;
-        _loops = [.. Enumerable.Range(0, count).Select(i => new PartitionLoop(i, env.Fatal))];
+        _guests = new GuestPolls(env.Fatal);
+        _loops = [.. Enumerable.Range(0, count).Select(i => new PartitionLoop(i, env.Fatal, _guests))];
         Flushes = new FlushQueue(env, withThread: true);
         HardStates = new HardStateQueue(env, withThread: true);
         _cleaner = new CleanerThread(env.Fatal);
@@ -94,6 +96,7 @@ internal sealed class BrokerThreads : IBrokerThreads
 
     public void StopLoops()
     {
+        _guests.Close();
         foreach (PartitionLoop loop in _loops)
         {
             loop.Dispose();

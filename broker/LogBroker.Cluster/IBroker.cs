@@ -192,6 +192,11 @@ public readonly record struct ProduceCommand(
     /// <summary>True for a client of Kafka: its batch is taken, and mended, as <see cref="BatchMender"/> says.</summary>
     public bool IsFromKafka { get; init; }
 
+    /// <summary>
+    /// True when its caller has no other batch in flight, and holds no lock. The batch may then be written on the caller's thread.
+    /// </summary>
+    public bool IsAlone { get; init; }
+
     /// <summary>True while nodes of the first release must be able to inflate the batch.</summary>
     internal bool IsForFirstRelease { get; init; }
 }

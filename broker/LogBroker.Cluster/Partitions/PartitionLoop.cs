@@ -7,6 +7,9 @@ internal interface IPartitionScheduler
 {
     /// <summary>Has <see cref="ReplicaTurns.Poll"/> called soon, after all calls that came before.</summary>
     void Schedule(ReplicaTurns replica);
+
+    /// <summary>Polls on the caller's thread, where that may be done now; see <see cref="GuestPolls"/>.</summary>
+    bool TryPollHere(ReplicaTurns replica) => false;
 }
 
 /// <summary>
@@ -16,6 +19,7 @@ internal interface IPartitionScheduler
 internal sealed class PartitionLoop : IPartitionScheduler, IDisposable
 {
     private readonly IFatalFailure _fatal;
+    private readonly GuestPolls _guests;
     private readonly Thread _thread;
     private readonly Lock _lock = new();
     private readonly AutoResetEvent _wake = new(false);
@@ -23,9 +27,10 @@ internal sealed class PartitionLoop : IPartitionScheduler, IDisposable
     private List<ReplicaTurns> _polling = [];
     private volatile bool _isStopping;
 
-    public PartitionLoop(int index, IFatalFailure fatal)
+    public PartitionLoop(int index, IFatalFailure fatal, GuestPolls guests)
     {
         _fatal = fatal;
+        _guests = guests;
         _thread = new Thread(Run) { IsBackground = true, Name = $"partitions-{index}" };
         _thread.Start();
     }
@@ -49,6 +54,8 @@ internal sealed class PartitionLoop : IPartitionScheduler, IDisposable
             _wake.Set();
         }
     }
+
+    public bool TryPollHere(ReplicaTurns replica) => _guests.TryPoll(replica);
 
     /// <summary>Ends the thread; what is scheduled is not polled any more.</summary>
     public void Dispose()

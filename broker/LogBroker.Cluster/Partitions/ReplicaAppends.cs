@@ -12,6 +12,9 @@ namespace LogBroker.Cluster;
 internal sealed class ReplicaAppends(
     ReplicaContext replica, ReplicaProducers producers, AppendConditions conditions, ReplicaReads reads, ReplicaAnswers answers)
 {
+    /// <summary>A larger batch is written by the loop, while its caller receives and checks the next one.</summary>
+    private const int GuestBytesMax = 16 * 1024;
+
     private readonly ProduceQueue _queue = new(
         replica.Env.Settings.ProduceQueueBytesMax, replica.Env.Settings.ProduceQueueBatchesMax, replica.Env.Budget);
 
@@ -51,7 +54,15 @@ internal sealed class ReplicaAppends(
         }
 
         _queue.Put(entry);
-        replica.Turns.ScheduleHandedIn();
+        if (command.IsAlone && entry.Buffer.Length <= GuestBytesMax)
+        {
+            replica.Turns.PollOrSchedule();
+        }
+        else
+        {
+            replica.Turns.ScheduleHandedIn();
+        }
+
         return _queue.WhenRoom();
     }
 

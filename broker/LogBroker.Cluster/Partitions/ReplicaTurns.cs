@@ -29,6 +29,15 @@ internal sealed class ReplicaTurns(IPartitionScheduler scheduler, Action work)
         PollIfClosed();
     }
 
+    /// <summary>As <see cref="ScheduleHandedIn"/>, for a caller with nothing else to do: it polls by itself if it may.</summary>
+    public void PollOrSchedule()
+    {
+        if (!scheduler.TryPollHere(this))
+        {
+            ScheduleHandedIn();
+        }
+    }
+
     /// <summary>Runs an action in the next poll.</summary>
     public void Post(Action action)
     {
@@ -76,10 +85,27 @@ internal sealed class ReplicaTurns(IPartitionScheduler scheduler, Action work)
         }
         while (Interlocked.Add(ref _polls, -seen) != 0);
 
-        if (Volatile.Read(ref _polled) is not null)
+        TellPolled();
+    }
+
+    /// <summary>
+    /// One poll, unless one is scheduled or under way. What is handed in meanwhile is left to the loop, so the caller is not kept.
+    /// </summary>
+    public bool TryPollOnce()
+    {
+        if (Volatile.Read(ref _isScheduled) != 0 || Interlocked.CompareExchange(ref _polls, 1, 0) != 0)
         {
-            Interlocked.Exchange(ref _polled, null)?.Invoke();
+            return false;
         }
+
+        work();
+        if (Interlocked.Exchange(ref _polls, 0) != 1)
+        {
+            ScheduleHandedIn();
+        }
+
+        TellPolled();
+        return true;
     }
 
     /// <summary>Polls if the loop may be gone, whichever came first: the closing, or what was handed in.</summary>
@@ -94,4 +120,12 @@ internal sealed class ReplicaTurns(IPartitionScheduler scheduler, Action work)
 
     /// <summary>The loop is not needed any more.</summary>
     public void Close() => _isClosed = true;
+
+    private void TellPolled()
+    {
+        if (Volatile.Read(ref _polled) is not null)
+        {
+            Interlocked.Exchange(ref _polled, null)?.Invoke();
+        }
+    }
 }

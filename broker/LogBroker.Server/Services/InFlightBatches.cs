@@ -16,6 +16,9 @@ internal sealed class InFlightBatches(int batchesMax, long bytesMax)
     private long _bytes;
     private TaskCompletionSource? _changed;
 
+    /// <summary>How many there are, as of a moment ago.</summary>
+    public int Count => Volatile.Read(ref _count);
+
     /// <summary>The batch in a slot.</summary>
     public InFlightBatch this[int slot]
     {
