@@ -193,7 +193,7 @@ internal sealed class BrokerStart
         }
 
         BrokerError? refusal = RosterKeeper.Load(around.Disk, directory, log, out roster);
-        if (refusal is null && RestoredCluster.TakeSignal(directory, state))
+        if (refusal is null && RestoredCluster.TakeSignal(around.Disk, directory, state, ref roster))
         {
             BrokerLog.Restored(log);
         }

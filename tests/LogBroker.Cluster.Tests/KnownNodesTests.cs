@@ -85,6 +85,37 @@ public sealed class KnownNodesTests
         Assert.False(one.TryBegin(KnownNodes.OfForming(new ClusterId(Guid.NewGuid()), Founders)));
     }
 
+    [Fact]
+    public void Nodes_from_before_and_after_a_restore_refuse_each_other_and_take_no_roster()
+    {
+        KnownNodes one = Node(1, RosterOf(1, [1, 2, 3]) with { Restores = 1 });
+        KnownNodes four = Node(4, null);
+        _ = four.Meet(Peer(2), new PeerCard("", RosterOf(30, [1, 2, 3, 4])));
+
+        Assert.Contains("node 4 has data from before that", one.Meet(Peer(4), four.Card), StringComparison.Ordinal);
+        one.Told(four.Roster!);
+        Assert.Equal(1, one.Roster!.Version);
+
+        // To add it again is not enough.
+        one.Applied(RosterOf(40, [1, 2, 3, 4]));
+        Assert.Contains("node 4 has data from before that", four.Meet(Peer(1), one.Card), StringComparison.Ordinal);
+        Assert.Null(Node(4, null).Meet(Peer(1), one.Card));
+    }
+
+    [Fact]
+    public void A_node_that_has_lost_its_roster_or_its_disk_learns_of_the_restore()
+    {
+        var card = new PeerCard("", KnownNodes.OfForming(Ours, Founders) with { Restores = 2 });
+        KnownNodes withoutRoster = Node(1, KnownNodes.OfForming(Ours, Founders), configured: [1, 2, 3]);
+        Assert.Null(withoutRoster.Meet(Peer(2), card));
+        Assert.Equal(2, withoutRoster.Roster!.Restores);
+
+        KnownNodes wiped = Node(1, null, configured: [1, 2, 3]);
+        Assert.Null(wiped.Meet(Peer(2), card));
+        Assert.True(wiped.TryBegin(KnownNodes.OfForming(Ours, Founders)));
+        Assert.Equal(2, wiped.Roster!.Restores);
+    }
+
     [Theory]
     [InlineData(new[] { 2, 3 }, new[] { 1, 2, 3 }, new[] { 2 }, 0, true)]
     [InlineData(new[] { 2, 3 }, new[] { 1, 2, 3 }, new int[0], 0, false)]

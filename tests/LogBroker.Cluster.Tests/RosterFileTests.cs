@@ -12,6 +12,7 @@ public sealed class RosterFileTests : IDisposable
     private static readonly NodeId Self = new(4);
 
     private readonly SimDisk _disk;
+    private readonly SimStateStore _state;
     private readonly DataDirectory _directory;
     private readonly Roster _roster = new(
         new ClusterId(Guid.NewGuid()),
@@ -25,7 +26,8 @@ public sealed class RosterFileTests : IDisposable
         var machine = new SimMachine();
         _disk = new SimDisk(machine);
         _directory = DataDirectory.Open(_disk, "/data", new DataDirectoryOptions(Self) { Joins = true }).Value;
-        _ = _directory.Attach(new SimStateStore(machine));
+        _state = new SimStateStore(machine);
+        _ = _directory.Attach(_state);
         RosterFile.Write(_disk, _directory, _roster);
     }
 
@@ -60,13 +62,33 @@ public sealed class RosterFileTests : IDisposable
     public void After_a_restore_of_the_whole_cluster_any_roster_of_the_metadata_log_is_newer()
     {
         _directory.Join(_roster.Cluster, _roster.FormedWith);
-        _disk.Open("/data/restored.signal", DiskAccess.CreateNew).Dispose();
-        Assert.Equal(1, Load()!.Version);
-        _directory.RestoreDone();
+        Restore();
         Assert.Equal(1, Load()!.Version);
     }
 
+    [Fact]
+    public void Each_restore_counts_once_also_when_a_crash_leaves_its_signal()
+    {
+        _directory.Join(_roster.Cluster, _roster.FormedWith);
+        Restore();
+        Assert.Equal(1, Load()!.Restores);
+        Restore();
+        Assert.Equal(2, Load()!.Restores);
+
+        // As after a crash behind the writing of the roster.
+        _state.Write(new StateBatch().Put(StateKey.OfNode("restoring"u8), [0, 0, 0, 2]), sync: true);
+        Restore();
+        Assert.Equal(2, Load()!.Restores);
+    }
+
     public void Dispose() => _directory.Dispose();
+
+    private void Restore()
+    {
+        _disk.Open("/data/restored.signal", DiskAccess.CreateNew).Dispose();
+        Roster? roster = Load();
+        Assert.True(RestoredCluster.TakeSignal(_disk, _directory, _state, ref roster));
+    }
 
     private Roster? Load()
     {

@@ -20,7 +20,10 @@ internal static class PeerSamples
         [new FormedVoter(new NodeId(1), Directory), new FormedVoter(new NodeId(3), Directory)],
         [new ClusterNode(new NodeId(1), "one:7071"), new ClusterNode(new NodeId(2), "[::1]:7071")],
         [new RemovedDisk(new NodeId(3), Directory), new RemovedDisk(new NodeId(9), default)],
-        812);
+        812)
+    {
+        Restores = 2,
+    };
 
     public static PartitionMessage Fetch { get; } = Of(new FetchRequest(
         Seven, new LogPosition(Seven, new Offset(300)), new LogPosition(new Epoch(6), new Offset(290)), new Offset(280), 12,

@@ -253,6 +253,24 @@ public sealed class OldCopyTests
         restored.Converge();
     }
 
+    /// <summary>It knew of later moments of all others: they gave up their votes, and the cluster had no leader.</summary>
+    [Fact]
+    public void ANodeThatWasAddedAfterTheCopiesDoesNotStopTheRestoredCluster()
+    {
+        var story = new MoveScript(nodes: 3, spares: 1);
+        story.UntilWritten();
+        SimDiskCopy[] copies = [.. story.Cluster.InService.Select(n => n.Copy())];
+        story.Add(4);
+        story.Script.Run(20_000);
+
+        Script restored = Script.StartFrom(copies, isSignalled: true, spares: 1);
+        restored.Node(4).Restore(story.Node(4).Copy());
+        restored.Node(4).Start();
+        restored.Run(5_000);
+        Assert.DoesNotContain(Replicas(restored), r => r.WaitsForVote);
+        Work(restored, 500);
+    }
+
     /// <summary>Ordinary restarts take nobody for an old copy, and two of three serve without the third.</summary>
     [Fact]
     public void RestartsKeepTheirVotes()

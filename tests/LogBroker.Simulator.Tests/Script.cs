@@ -44,10 +44,10 @@ internal sealed class Script
     }
 
     /// <summary>Other machines with copies of disks, all started; nothing is known of what was promised before.</summary>
-    public static Script StartFrom(IReadOnlyList<SimDiskCopy> copies, bool isSignalled)
+    public static Script StartFrom(IReadOnlyList<SimDiskCopy> copies, bool isSignalled, int spares = 0)
     {
-        var script = new Script(copies.Count, seed: 2) { _batches = 1_000_000 }; // values that are on none of them
-        foreach (SimNode node in script.Cluster.Nodes)
+        var script = new Script(copies.Count, seed: 2, spares) { _batches = 1_000_000 }; // values that are on none of them
+        foreach (SimNode node in script.Cluster.InService)
         {
             node.Restore(copies[node.Id.Value - 1]);
             if (isSignalled)

@@ -16,6 +16,7 @@ internal sealed class KnownNodes
     private readonly Lock _lock = new();
     private readonly Dictionary<NodeId, string> _said = [];
     private Action<PeerList>? _watcher;
+    private Roster? _ofFounders; // shown to a founder that has yet to join
     private volatile Roster? _roster;
     private volatile Roster? _excluding;
     private volatile PeerList _peers;
@@ -71,6 +72,11 @@ internal sealed class KnownNodes
         {
             if (card.Roster is { } shown)
             {
+                if (_roster?.ConflictWith(shown, _self, peer.Node) is { } conflict)
+                {
+                    return conflict;
+                }
+
                 Take(shown);
             }
 
@@ -106,7 +112,7 @@ internal sealed class KnownNodes
         {
             if (!_isRemoved && roster.Version >= _roster!.Version && IsAboutThisNode(roster))
             {
-                Set(roster);
+                Set(roster with { Restores = _roster.Restores });
             }
         }
     }
@@ -121,7 +127,7 @@ internal sealed class KnownNodes
                 return false;
             }
 
-            Set(roster);
+            Set(_ofFounders?.Cluster == roster.Cluster ? roster with { Restores = _ofFounders.Restores } : roster);
             return true;
         }
     }
@@ -130,28 +136,45 @@ internal sealed class KnownNodes
     {
         if (_roster is { } own)
         {
-            if (!_isRemoved && shown.Cluster == own.Cluster && shown.Version > own.Version && IsAboutThisNode(shown))
-            {
-                Set(shown);
-            }
-
+            TakeNewer(own, shown);
             return;
         }
 
         // The founders of a cluster that was never changed join by R27, which compares their configurations.
-        bool isOfFounders = !shown.IsChangeable && _settings.Join.Count == 0;
-        if (isOfFounders || (_excluding is { } known && known.Cluster == shown.Cluster && known.Version > shown.Version))
+        if (!shown.IsChangeable && _settings.Join.Count == 0)
+        {
+            _ofFounders = shown.Restores is null ? _ofFounders : shown;
+            return;
+        }
+
+        if (_excluding is { } known && known.Cluster == shown.Cluster && !known.IsOfOtherHistory(shown) && known.Version > shown.Version)
         {
             return;
         }
 
         if (shown.RefusalOf(_self, _directory) is null)
         {
-            Set(shown);
+            // A node that is added must know its history: no copy of it may be there when the cluster is restored.
+            Set(shown.IsChangeable ? shown with { Restores = shown.Restores ?? 0 } : shown);
         }
         else
         {
             _excluding = shown;
+        }
+    }
+
+    private void TakeNewer(Roster own, Roster shown)
+    {
+        if (_isRemoved || shown.Cluster != own.Cluster || own.IsOfOtherHistory(shown))
+        {
+            return;
+        }
+
+        int? restores = own.Restores ?? shown.Restores;
+        bool isNewer = shown.Version > own.Version && IsAboutThisNode(shown);
+        if (isNewer || restores != own.Restores)
+        {
+            Set((isNewer ? shown : own) with { Restores = restores });
         }
     }
 

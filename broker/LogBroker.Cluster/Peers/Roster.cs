@@ -24,6 +24,12 @@ public sealed record Roster(
     /// <summary>Most members, and most removed nodes: of those the last ones are kept.</summary>
     public const int NodesMax = 4_096;
 
+    /// <summary>
+    /// How often the whole cluster was restored from copies; null while that is not known here. Each restore begins another history, so
+    /// versions can be compared only where this is the same.
+    /// </summary>
+    public int? Restores { get; init; }
+
     /// <summary>True once the nodes may be others than those of the forming.</summary>
     public bool IsChangeable => Version > 0;
 
@@ -47,13 +53,33 @@ public sealed record Roster(
                 + "where HOST:PORT is the address at which it will accept the other nodes"
         : null;
 
+    /// <summary>Why a peer that shows a roster of another history is refused, with the way out; null for the same history.</summary>
+    public string? ConflictWith(Roster shown, NodeId self, NodeId peer)
+    {
+        if (!IsOfOtherHistory(shown))
+        {
+            return null;
+        }
+
+        (NodeId restored, NodeId other) = Restores > shown.Restores ? (self, peer) : (peer, self);
+        return $"node {restored} belongs to a cluster that was restored with restored.signal, and node {other} has data from before that: "
+            + $"start node {other} from its copy with that file, or with an empty data directory. "
+            + $"If only node {restored} was to be restored, start it with an empty data directory";
+    }
+
+    /// <summary>True when a restore of the whole cluster lies between two rosters.</summary>
+    public bool IsOfOtherHistory(Roster other) =>
+        Cluster == other.Cluster && Restores is { } own && other.Restores is { } shown && own != shown;
+
     /// <summary>What a node that is no member may know without a proof of who it is: whether it was removed.</summary>
     public Roster ForStranger(NodeId node) =>
         this with { FormedWith = [], Members = [], Removed = [.. Removed.Where(r => r.Node == node)] };
 
-    /// <summary>True when both name the same nodes at the same addresses.</summary>
-    public bool HasSameNodes(Roster other) =>
-        IsChangeable == other.IsChangeable && Members.SequenceEqual(other.Members) && Removed.SequenceEqual(other.Removed);
+    /// <summary>True when both name the same nodes at the same addresses, after as many restores.</summary>
+    public bool HasSameNodes(Roster other) => IsChangeable == other.IsChangeable
+        && Restores == other.Restores
+        && Members.SequenceEqual(other.Members)
+        && Removed.SequenceEqual(other.Removed);
 }
 
 /// <summary>A node that was removed, and the data directory that it had registered last.</summary>

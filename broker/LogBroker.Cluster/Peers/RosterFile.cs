@@ -8,7 +8,8 @@ namespace LogBroker.Cluster;
 /// <summary>
 /// The last roster that a node knew: the file <c>nodes.json</c> in its data directory, written aside and renamed.
 /// <code>
-/// { "clusterId", "version", "members": [{ "nodeId", "address" }, …], "removed": [{ "nodeId", "directoryId" }, …], "checksum" }
+/// { "clusterId", "version", "restores" if known,
+///   "members": [{ "nodeId", "address" }, …], "removed": [{ "nodeId", "directoryId" }, …], "checksum" }
 /// </code>
 /// The checksum is the CRC-32C of the text that this program writes for the rest. It is no part of the state store, because a node that
 /// loses that must still find its peers. Failure policy: a damaged file is taken for lost; the metadata log and the peers say it again.
@@ -56,6 +57,11 @@ internal static class RosterFile
             json.WriteStartObject();
             json.WriteString("clusterId", roster.Cluster.ToString());
             json.WriteNumber("version", roster.Version);
+            if (roster.Restores is { } restores)
+            {
+                json.WriteNumber("restores", restores);
+            }
+
             WriteNodes(json, "members", "address", roster.Members.Select(m => (m.Node, m.PeerAddress)));
             WriteNodes(json, "removed", "directoryId", roster.Removed.Select(r => (r.Node, r.Directory.ToString())));
             if (checksum is not null)
@@ -101,7 +107,10 @@ internal static class RosterFile
                     .. root.GetProperty("removed").EnumerateArray()
                         .Select(r => new RemovedDisk(NodeOf(r), new DirectoryId(IdOf(r, "directoryId")))),
                 ],
-                root.GetProperty("version").GetInt64());
+                root.GetProperty("version").GetInt64())
+            {
+                Restores = root.TryGetProperty("restores", out JsonElement restores) ? restores.GetInt32() : null,
+            };
             return TextOf(root, "checksum") == ChecksumOf(roster) ? roster : null;
         }
         catch (Exception e) when (e is JsonException or KeyNotFoundException or FormatException or InvalidOperationException)

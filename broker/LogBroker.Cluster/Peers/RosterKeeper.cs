@@ -49,18 +49,9 @@ internal sealed class RosterKeeper(
             MembershipLog.RosterDamaged(log, RosterFile.PathOf(directory));
         }
 
-        if (roster.IsRemoved(meta.NodeId, meta.DirectoryId))
-        {
-            return new BrokerError(ErrorCode.InvalidConfig, $"{directory.Path}: {roster.RefusalOf(meta.NodeId, meta.DirectoryId)}");
-        }
-
-        if (directory.IsRestored && roster.IsChangeable)
-        {
-            // The restored metadata log may end in front of this roster, and must win over it.
-            RosterFile.Write(disk, directory, roster = roster with { Version = 1 });
-        }
-
-        return null;
+        return roster.IsRemoved(meta.NodeId, meta.DirectoryId)
+            ? new BrokerError(ErrorCode.InvalidConfig, $"{directory.Path}: {roster.RefusalOf(meta.NodeId, meta.DirectoryId)}")
+            : null;
     }
 
     /// <summary>Looks whether there is something to do; on the thread of ticks, once the node has its metadata log.</summary>
@@ -78,7 +69,7 @@ internal sealed class RosterKeeper(
     /// <exception cref="DiskException">The file system refused.</exception>
     public void Store(Roster roster)
     {
-        if (roster.IsChangeable || env.Settings.Cluster!.Join.Count > 0)
+        if (roster.IsChangeable || roster.Restores > 0 || env.Settings.Cluster!.Join.Count > 0)
         {
             RosterFile.Write(env.Logs.Disk, directory, roster);
         }

@@ -18,6 +18,7 @@ internal static class RosterTranslation
         Members = { roster.Members.Select(m => new Wire.Roster.Types.Member { NodeId = m.Node.Value, Address = m.PeerAddress }) },
         Removed = { roster.Removed.Select(r => ToWire(r.Node, r.Directory)) },
         Version = roster.Version,
+        History = roster.Restores + 1 ?? 0,
     };
 
     public static WireVoter ToWire(NodeId node, DirectoryId directory) =>
@@ -45,7 +46,10 @@ internal static class RosterTranslation
                 .. PeerChecks.AtMost(wire.Removed, "removed", Roster.NodesMax)
                     .Select(r => new RemovedDisk(PeerChecks.SomeNode(r.NodeId), DirectoryOf(r))),
             ],
-            PeerChecks.Count(wire.Version, "version"));
+            PeerChecks.Count(wire.Version, "version"))
+        {
+            Restores = PeerChecks.Count(wire.History, "history") == 0 ? null : wire.History - 1,
+        };
 
         // A node may join by it, and stores it then.
         bool isWhole = roster.Cluster != default && (roster.Members.Count == 0 || roster.FormedWith.Count > 0);
