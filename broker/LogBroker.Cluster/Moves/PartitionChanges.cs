@@ -125,11 +125,11 @@ internal static class PartitionChanges
     }
 
     /// <summary>
-    /// True for one of the broker's own partitions that only gains replicas on living nodes. Nobody asked for that move, and to cancel it
-    /// with all others would leave a grown cluster with a single copy of its metadata.
+    /// True for one of the broker's own partitions that only gains replicas on nodes that have joined. Nobody asked for that move, and
+    /// to cancel it with all others would leave a grown cluster with a single copy of its metadata. A silent node may just be restarting.
     /// </summary>
     private static bool GrowsWithCluster(ClusterMap map, PartitionInfo partition) => partition.Topic.IsInternal
         && partition.Wanted.Count > partition.Nodes.Count
         && partition.Nodes.All(partition.Wanted.Contains)
-        && partition.Wanted.Except(partition.Nodes).All(n => map.Find(n) is { IsHeard: true });
+        && partition.Wanted.Except(partition.Nodes).All(n => map.Find(n) is { IsHeard: true } or { Registered: not null });
 }

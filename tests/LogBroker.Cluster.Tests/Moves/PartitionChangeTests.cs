@@ -64,13 +64,15 @@ public sealed class PartitionChangeTests
         Assert.Equal("1,2,3", Sorted(_script.Metadata.Nodes));
     }
 
+    /// <summary>A cancel that came while a new node restarted left a cluster of three with one copy of its metadata, for good.</summary>
     [Fact]
-    public void CancellingAllLetsTheMetadataGrowUnlessItWaitsForADeadNode()
+    public void CancellingAllLetsTheMetadataGrowAlsoWhileANewNodeIsSilent()
     {
         _script.Join(4, 5);
         Assert.Equal(0, _script.Commit(PartitionChanges.Cancel(_script.Map, null)));
         _script.Silent.Add(5);
-        Assert.Equal(1, _script.Commit(PartitionChanges.Cancel(_script.Map, null)));
+        Assert.Equal(0, _script.Commit(PartitionChanges.Cancel(_script.Map, null)));
+        Assert.Equal(1, _script.Commit(PartitionChanges.Cancel(_script.Map, [_script.Metadata.Name])));
         _script.EndMoves();
         Assert.Equal("1,2,3", Text(_script.Metadata.Wanted));
     }
