@@ -68,8 +68,11 @@ internal static class ClusterMoveCommands
                     name is null ? null : (chosen ?? Enumerable.Range(0, count)).Select(p => new TopicPartition(name, p)), ct);
                 if (context.Arguments.GetValue(wait))
                 {
-                    await new MoveWait(context, client).ForMovesAsync(
-                        [.. plan.Wanted], move => name is null || (move.Topic == name && chosen?.Contains(move.Partition) != false), ct);
+                    // The broker's own partitions may go on growing, and are waited for only where they were cancelled.
+                    bool IsAwaited(PartitionMove move) => name is null
+                        ? !TopicName.IsInternal(move.Topic) || plan.Moves.Any(m => m.Topic == move.Topic && m.Partition == move.Partition)
+                        : move.Topic == name && chosen?.Contains(move.Partition) != false;
+                    await new MoveWait(context, client).ForMovesAsync([.. plan.Wanted], IsAwaited, ct);
                 }
 
                 // The nodes that they go back to have all of them.
