@@ -54,17 +54,23 @@ public sealed class FullDiskTests : IDisposable
         Assert.Equal(accepted + 300 - again.Bounds.LogStart.Value, Count(again));
         again.Dispose();
         Assert.Null(failure.Cause);
+        Assert.DoesNotContain(_root, File.ReadAllText("/proc/self/maps"), StringComparison.Ordinal);
+        Assert.DoesNotContain(Directory.GetFiles("/proc/self/fd"), IsOnTheDisk);
     }
 
     public void Dispose()
     {
         if (_isMounted)
         {
-            Assert.True(Run("umount", _root));
+            // Lazily: a program that another test is starting has copies of all descriptors for a moment.
+            Assert.True(Run("umount", "--lazy", _root));
         }
 
         Directory.Delete(_root);
     }
+
+    private bool IsOnTheDisk(string descriptor) =>
+        new FileInfo(descriptor).LinkTarget?.StartsWith(_root, StringComparison.Ordinal) == true;
 
     private static void Commit(LogEnvironment env, PartitionLog log)
     {
