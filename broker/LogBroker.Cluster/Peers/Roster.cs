@@ -62,9 +62,9 @@ public sealed record Roster(
         }
 
         (NodeId restored, NodeId other) = Restores > shown.Restores ? (self, peer) : (peer, self);
-        return $"node {restored} belongs to a cluster that was restored with restored.signal, and node {other} has data from before that: "
-            + $"start node {other} from its copy with that file, or with an empty data directory. "
-            + $"If only node {restored} was to be restored, start it with an empty data directory";
+        return $"node {restored} belongs to a cluster that was restored with restored.signal, and node {other} has data from before that. "
+            + $"If only node {restored} was to be restored, start node {restored} with an empty data directory. "
+            + $"If the whole cluster was, start node {other} from its copy with that file, or empty if it was added later";
     }
 
     /// <summary>True when a restore of the whole cluster lies between two rosters.</summary>
