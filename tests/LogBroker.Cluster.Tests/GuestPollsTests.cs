@@ -1,4 +1,4 @@
-using LogBroker.Storage;
+using LogBroker.TestKit;
 
 namespace LogBroker.Cluster.Tests;
 
@@ -34,7 +34,7 @@ public sealed class GuestPollsTests
     public async Task While_one_guest_waits_for_the_disk_no_other_is_let_in_and_none_after_the_end()
     {
         Assert.SkipWhen(Environment.ProcessorCount == 1, "With one core there are no guests.");
-        var guests = new GuestPolls(new NoFailure());
+        var guests = new GuestPolls(new RecordedFailure());
         var other = new ReplicaTurns(_loop, () => { });
         var entered = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         using var disk = new ManualResetEventSlim();
@@ -59,10 +59,5 @@ public sealed class GuestPollsTests
         public int Scheduled { get; private set; }
 
         public void Schedule(ReplicaTurns replica) => Scheduled += replica.TryMarkScheduled() ? 1 : 0;
-    }
-
-    private sealed class NoFailure : IFatalFailure
-    {
-        public void Fail(string what, Exception cause) => Assert.Fail($"{what}: {cause}");
     }
 }

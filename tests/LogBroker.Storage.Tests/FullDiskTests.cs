@@ -54,8 +54,8 @@ public sealed class FullDiskTests : IDisposable
         Assert.Equal(accepted + 300 - again.Bounds.LogStart.Value, Count(again));
         again.Dispose();
         Assert.Null(failure.Cause);
-        Assert.DoesNotContain(_root, File.ReadAllText("/proc/self/maps"), StringComparison.Ordinal);
-        Assert.DoesNotContain(Directory.GetFiles("/proc/self/fd"), IsOnTheDisk);
+        Assert.Empty(ThisProcess.MapsUnder(_root));
+        Assert.Equal(0, ThisProcess.DescriptorsUnder(_root));
     }
 
     public void Dispose()
@@ -68,9 +68,6 @@ public sealed class FullDiskTests : IDisposable
 
         Directory.Delete(_root);
     }
-
-    private bool IsOnTheDisk(string descriptor) =>
-        new FileInfo(descriptor).LinkTarget?.StartsWith(_root, StringComparison.Ordinal) == true;
 
     private static void Commit(LogEnvironment env, PartitionLog log)
     {

@@ -39,9 +39,8 @@ public sealed class ManySegmentsTests : IDisposable, IFlushListener
 
         Assert.All(await Task.WhenAll(readers), read => Assert.InRange(read, 1, int.MaxValue));
         Assert.InRange(env.Files.Count, 1, FilesMax + readers.Length);
-        int open = Directory.GetFiles("/proc/self/fd").Count(f => TargetOf(f).StartsWith(_root, StringComparison.Ordinal));
-        Assert.InRange(open, 1, 2 * FilesMax);
-        Assert.DoesNotContain(File.ReadLines("/proc/self/maps"), line => line.Contains(_root, StringComparison.Ordinal));
+        Assert.InRange(ThisProcess.DescriptorsUnder(_root), 1, 2 * FilesMax);
+        Assert.Empty(ThisProcess.MapsUnder(_root));
         int segments = log.SegmentCount;
         log.Close();
 
@@ -95,19 +94,6 @@ public sealed class ManySegmentsTests : IDisposable, IFlushListener
         }
 
         return found;
-    }
-
-    /// <summary>The file behind a descriptor of this process; "" for one that another test closed meanwhile.</summary>
-    private static string TargetOf(string link)
-    {
-        try
-        {
-            return File.ResolveLinkTarget(link, returnFinalTarget: false)?.FullName ?? "";
-        }
-        catch (FileNotFoundException)
-        {
-            return "";
-        }
     }
 
     private PartitionLog Open(LogEnvironment env)
