@@ -101,7 +101,7 @@ public sealed partial class RaftCore
     {
         switch (message)
         {
-            case FetchRequest fetch:
+            case FetchRequest fetch when Role != RaftRole.Candidate: // R14: it may lead before the answer arrives
                 Send(from.Node, NotLeader(from, fetch));
                 break;
             case VoteRequest or BeginEpoch or EndEpoch:
