@@ -10,6 +10,10 @@ if (args is not [var servers])
     return 2;
 }
 
+// Before the first timer starts its thread. In an unoptimised native program the two threads race for the runtime's static constructors,
+// and now and then the default comparer of strings stays null.
+_ = AppContext.GetData(nameof(Smoke));
+
 try
 {
     using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(60));
