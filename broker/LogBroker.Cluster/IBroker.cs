@@ -195,7 +195,7 @@ public readonly record struct ProduceCommand(
     /// <summary>
     /// True when its caller has no other batch in flight, and holds no lock. The batch may then be written on the caller's thread.
     /// </summary>
-    public bool IsAlone { get; init; }
+    public bool IsOnlyInFlight { get; init; }
 
     /// <summary>True while nodes of the first release must be able to inflate the batch.</summary>
     internal bool IsForFirstRelease { get; init; }

@@ -54,7 +54,7 @@ internal sealed class ReplicaAppends(
         }
 
         _queue.Put(entry);
-        if (command.IsAlone && entry.Buffer.Length <= GuestBytesMax)
+        if (command.IsOnlyInFlight && entry.Buffer.Length <= GuestBytesMax)
         {
             replica.Turns.PollOrSchedule();
         }

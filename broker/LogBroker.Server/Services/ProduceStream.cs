@@ -71,7 +71,7 @@ internal sealed class ProduceStream : IProduceSink, IDisposable
         {
             ExpectedOffset = head.ExpectedOffset,
             ExpectedKeyVersion = head.ExpectedKeyVersion,
-            IsAlone = _inFlight.Count == 1,
+            IsOnlyInFlight = _inFlight.Count == 1,
         };
         await Produce(command, message.Records);
     }
