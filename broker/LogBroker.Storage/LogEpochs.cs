@@ -94,9 +94,20 @@ public sealed class LogEpochs
     /// <summary>True of a row without lists where the last one has some: it cannot follow (R31).</summary>
     internal bool LacksLists(EpochRow next) => next.Lists is null && LastLists is not null;
 
-    /// <summary>The rows that remain after a cut: without those of a higher epoch, and those that start after the position.</summary>
-    internal LogEpochs CutTo(LogPosition position) =>
-        new([.. _rows.Where(r => r.Epoch <= position.Epoch && r.Start <= position.Offset)]);
+    /// <summary>
+    /// The rows that remain after a cut: without those of a higher epoch, and those that start after the position. This very table when all
+    /// remain, for every flush asks.
+    /// </summary>
+    internal LogEpochs CutTo(LogPosition position)
+    {
+        int kept = _rows.Length;
+        while (kept > 0 && (_rows[kept - 1].Epoch > position.Epoch || _rows[kept - 1].Start > position.Offset))
+        {
+            kept--;
+        }
+
+        return kept == _rows.Length ? this : new LogEpochs(_rows[..kept]);
+    }
 
     /// <summary>The rows when the first remaining file begins with this one: earlier rows are replaced by it.</summary>
     internal LogEpochs StartingWith(EpochRow restated) =>

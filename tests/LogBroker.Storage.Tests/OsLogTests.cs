@@ -106,6 +106,22 @@ public sealed class OsLogTests : IDisposable, IFlushListener
         log.Dispose();
     }
 
+    /// <summary>Each flush copied and compared all epoch rows, so a partition became slower with each election and move.</summary>
+    [Fact]
+    public void A_flush_allocates_no_more_after_a_thousand_epochs()
+    {
+        PartitionLog log = Open(new TopicConfig());
+        Assert.Null(log.AppendRow(new Epoch(1), 1));
+        long young = Enumerable.Range(0, 3).Min(_ => AllocatedByFlush(log));
+        for (int epoch = 2; epoch <= 1_000; epoch++)
+        {
+            Assert.Null(log.AppendRow(new Epoch(epoch), 1));
+        }
+
+        Assert.InRange(Enumerable.Range(0, 3).Min(_ => AllocatedByFlush(log)), 0, young + 1_000);
+        log.Dispose();
+    }
+
     [Fact]
     public void The_metrics_count_syncs()
     {
@@ -177,6 +193,14 @@ public sealed class OsLogTests : IDisposable, IFlushListener
         turn.Request(log);
         Assert.Equal(1, turn.RunTurn());
         Complete(log, _marks.Take());
+    }
+
+    private long AllocatedByFlush(PartitionLog log)
+    {
+        Assert.Null(log.Append([TestBatches.Of(1)], log.Epochs.Last, 1).Error);
+        long before = GC.GetAllocatedBytesForCurrentThread();
+        Commit(log);
+        return GC.GetAllocatedBytesForCurrentThread() - before;
     }
 
     private long AllocatedBy(PartitionLog log, int recordsPerBatch)

@@ -27,12 +27,12 @@ internal sealed class LogCheckpoint(PublishedLog log, AppendTimes appendTimes)
         AddMark(batch, mark);
         _storedMark = mark.Position;
         LogEpochs epochs = log.Epochs.CutTo(mark.Position);
-        if (_storedEpochs is null || !_storedEpochs.Rows.SequenceEqual(epochs.Rows))
+        if (epochs != _storedEpochs && _storedEpochs?.Rows.SequenceEqual(epochs.Rows) != true)
         {
             StoredRows.Put(batch, log.Id, epochs);
-            _storedEpochs = epochs;
         }
 
+        _storedEpochs = epochs;
         int version = Volatile.Read(ref _segmentsVersion);
         if (version != _storedSegmentsVersion)
         {
