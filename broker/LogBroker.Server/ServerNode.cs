@@ -99,10 +99,20 @@ internal static class ServerNode
         health.Serving(broker);
         SayReady(options, log, broker, grpc, kafka, http, peers, advertised);
         progress.Ready($"serving gRPC on {grpc.BoundEndPoints[0]}");
+        RehearseIn(cluster);
         await UntilStoppedAsync(options, log, signals, removed.Task);
         health.Draining();
         await StopAsync(options, broker, grpc, kafka, log);
         return removed.Task.IsCompleted ? Refuse(ServerExit.Configuration, await removed.Task) : ServerExit.Ok;
+    }
+
+    /// <summary>A node alone has no change of leaders to prepare for.</summary>
+    private static void RehearseIn(ClusterSettings? cluster)
+    {
+        if (cluster is not null)
+        {
+            ProduceRehearsal.Run();
+        }
     }
 
     /// <summary>The exit code where the machine lacks a port or descriptors, else null.</summary>

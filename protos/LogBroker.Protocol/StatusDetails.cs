@@ -43,7 +43,7 @@ public static class StatusDetails
     /// </summary>
     public static BrokerError ToError(RpcStatus status)
     {
-        ErrorInfo? info = Find(status, ErrorInfoUrl, ErrorInfo.Parser);
+        ErrorInfo? info = InfoOf(status);
         if (info is null || info.Domain != ErrorCatalogue.Domain)
         {
             return new BrokerError(ErrorCode.Internal, status.Message)
@@ -61,6 +61,9 @@ public static class StatusDetails
 
         return new BrokerError(entry?.Code ?? ErrorCode.Internal, status.Message) { Metadata = metadata };
     }
+
+    /// <summary>The reason, domain and metadata of a status; null when it has none, or they do not parse.</summary>
+    public static ErrorInfo? InfoOf(RpcStatus status) => Find(status, ErrorInfoUrl, ErrorInfo.Parser);
 
     /// <summary>How long to wait before a retry, as the broker says it, or null.</summary>
     public static TimeSpan? RetryDelayOf(RpcStatus status)

@@ -1,7 +1,6 @@
-using Google.Rpc;
 using LogBroker.Protocol;
 using LogBroker.Rpc;
-using StatusDetails = LogBroker.Rpc.StatusDetails;
+using StatusDetails = LogBroker.Protocol.StatusDetails;
 
 namespace LogBroker.Client;
 
@@ -20,9 +19,7 @@ internal static class CallErrors
     /// </summary>
     public static ErrorCode ReasonOf(Google.Rpc.Status status)
     {
-        if (StatusDetails.TryGetDetail(status, out ErrorInfo? info)
-            && info.Domain == ErrorCatalogue.Domain
-            && ErrorCatalogue.Find(info.Reason) is { } entry)
+        if (StatusDetails.InfoOf(status) is { Domain: ErrorCatalogue.Domain } info && ErrorCatalogue.Find(info.Reason) is { } entry)
         {
             return entry.Code;
         }
@@ -48,7 +45,7 @@ internal static class CallErrors
     public static LogBrokerException ToException(Google.Rpc.Status status, CallStory story, Exception? cause = null)
     {
         ErrorCode reason = ReasonOf(status);
-        IReadOnlyDictionary<string, string> details = StatusDetails.TryGetDetail(status, out ErrorInfo? info)
+        IReadOnlyDictionary<string, string> details = StatusDetails.InfoOf(status) is { } info
             ? new Dictionary<string, string>(info.Metadata)
             : NoDetails;
         if (reason == ErrorCode.NotAuthorized && "topic".Equals(details.GetValueOrDefault("resource"), StringComparison.OrdinalIgnoreCase))
@@ -67,7 +64,7 @@ internal static class CallErrors
                 Attempts = story.Attempts,
                 Elapsed = story.Elapsed,
                 Details = details,
-                RetryAfter = RetryAfter(status),
+                RetryAfter = StatusDetails.RetryDelayOf(status),
             },
             ErrorCode.OutcomeUnknown => new OutcomeUnknownException(status.Message, cause)
             {
@@ -77,7 +74,7 @@ internal static class CallErrors
                 Attempts = story.Attempts,
                 Elapsed = story.Elapsed,
                 Details = details,
-                RetryAfter = RetryAfter(status),
+                RetryAfter = StatusDetails.RetryDelayOf(status),
             },
             _ => new LogBrokerException(reason, status.Message, cause)
             {
@@ -87,7 +84,7 @@ internal static class CallErrors
                 Attempts = story.Attempts,
                 Elapsed = story.Elapsed,
                 Details = details,
-                RetryAfter = RetryAfter(status),
+                RetryAfter = StatusDetails.RetryDelayOf(status),
             },
         };
     }
@@ -121,9 +118,6 @@ internal static class CallErrors
 
         return false;
     }
-
-    private static TimeSpan? RetryAfter(Google.Rpc.Status status) =>
-        StatusDetails.TryGetDetail(status, out RetryInfo? retry) && retry.RetryDelay is { } delay ? delay.ToTimeSpan() : null;
 
     private static string Lowered(string message) =>
         message.StartsWith("Cannot ", StringComparison.Ordinal) ? "c" + message[1..] : message;
