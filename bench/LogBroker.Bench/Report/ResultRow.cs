@@ -45,6 +45,7 @@ internal sealed record ResultRow(string Scenario, string Words, Figure Figure, s
         new("W11-rejoin", "a node that missed 3 GB catches up, MB/s", Figures.CatchUp),
         new("W11-idle-300", "3 idle nodes, 300 partitions, CPU of one core", Figures.BrokerCpuPercent),
         new("W11-idle-300", "the busiest of these nodes", Figures.BusiestNodeCpuPercent),
+        new("W11-idle-1", "3 idle nodes, one partition: the busiest", Figures.BusiestNodeCpuPercent),
         new("MOVE-B", "pause of producers while partitions move, median of 20", Figures.MovePause),
         new("MOVE-B", "the longest of these pauses", Figures.MovePauseWorst),
         new("MOVE-B", "time to move 40 MB to three other nodes, median of 20", Figures.MoveTime),
