@@ -158,11 +158,11 @@ internal sealed class Followers
     }
 
     /// <summary>True while a voter has not fetched, or the lag of a learner is being counted.</summary>
-    public bool NeedsTick(LogPosition appended)
+    public bool NeedsTick(LogPosition appended, Offset highWatermark)
     {
         foreach (Progress peer in _peers)
         {
-            if (peer.IsVoter ? !peer.HasFetched : peer.Lag.NeedsTick(appended))
+            if ((peer.IsVoter ? !peer.HasFetched : peer.Lag.NeedsTick(appended)) || peer.IsWatermarkHeld(highWatermark))
             {
                 return true;
             }
@@ -171,11 +171,12 @@ internal sealed class Followers
         return false;
     }
 
-    /// <summary>Counts a tick for the learners that lack something (R38).</summary>
-    public void Tick(LogPosition appended, int ticksMax)
+    /// <summary>Counts a tick for the learners that lack something (R38), and for high watermarks that are held (R13).</summary>
+    public void Tick(LogPosition appended, Offset highWatermark, int ticksMax)
     {
         foreach (Progress peer in _peers)
         {
+            peer.TickWatermark(highWatermark);
             if (!peer.IsVoter)
             {
                 peer.Lag.Tick(appended, ticksMax);

@@ -10,6 +10,8 @@ public sealed class Progress(NodeId voter)
 {
     private const int FormerDirectoriesMax = 64;
     private List<DirectoryId>? _formerDirectories;
+    private bool _isPatient;
+    private bool _hasWaitedForWatermark;
 
     /// <summary>The node.</summary>
     public NodeId Voter => voter;
@@ -138,7 +140,18 @@ public sealed class Progress(NodeId voter)
         MadeFor = Math.Max(MadeFor, fetch.MadeFor);
         IsReadmissionShown = false;
         Unjudged = fetch;
+        _isPatient = fetch.IsPatient;
     }
+
+    /// <summary>True when a high watermark is worth an answer without items: at once, or after a tick for a patient one (R13).</summary>
+    internal bool IsWatermarkDue(Offset highWatermark) => highWatermark > ShownHighWatermark && (!_isPatient || _hasWaitedForWatermark);
+
+    /// <summary>True when a high watermark waits for the next tick.</summary>
+    internal bool IsWatermarkHeld(Offset highWatermark) =>
+        IsParked && !IsInFlight && highWatermark > ShownHighWatermark && !IsWatermarkDue(highWatermark);
+
+    /// <summary>A tick has passed: a high watermark that is held becomes due.</summary>
+    internal void TickWatermark(Offset highWatermark) => _hasWaitedForWatermark = highWatermark > ShownHighWatermark;
 
     /// <summary>
     /// Parks a matching fetch until there is something to answer. A mere report at the same position leaves the request and the answers in
@@ -175,6 +188,7 @@ public sealed class Progress(NodeId voter)
     internal void Show(bool withItems, Offset highWatermark, Offset logStart, long round, bool readmit)
     {
         ShownHighWatermark = highWatermark;
+        _hasWaitedForWatermark = false;
         ShownLogStart = logStart;
         ShownRound = round;
         IsReadmissionShown |= readmit;

@@ -11,8 +11,7 @@ public sealed partial class RaftCore
     private long _seenRound;
     private bool _fetchDue;
     private LogPosition? _wished; // items were asked for at this position
-    private int _retryTicks;
-    private LogPosition? _retryAt;
+    private (int Ticks, LogPosition? At) _retry; // fetches again after so many ticks; with a position, only if it still stands there
     private bool _isRefusing;
     private bool _isHeldBack;
     private long _madeFor;
@@ -25,6 +24,9 @@ public sealed partial class RaftCore
     private bool _isGivenUp;
     private bool _storeReadmittedNext;
     private bool _isStoringReadmission;
+
+    /// <summary>Set while nobody reads from this follower: its leader need not hurry with high watermarks (R13).</summary>
+    public bool IsPatient { get; set; }
 
     /// <summary>True while the driver changes the log. Until it has reported, no answer is taken, and the position is not sent.</summary>
     private bool IsLogChanging => _isTaking || _cut is not null || _reset is not null || _isGivenUp;
@@ -335,22 +337,21 @@ public sealed partial class RaftCore
     {
         _fetchDue = true;
         _wished = null;
-        _retryTicks = 0;
+        _retry.Ticks = 0;
         _isRefusing = false;
     }
 
     private void RetryIn(int ticks, LogPosition? at)
     {
-        if (_retryTicks == 0 || at is null)
+        if (_retry.Ticks == 0 || at is null)
         {
-            _retryTicks = ticks;
-            _retryAt = at;
+            _retry = (ticks, at);
         }
     }
 
     private void TickRetry()
     {
-        if (_retryTicks > 0 && --_retryTicks == 0 && (_retryAt is not { } at || at == AppendedPosition))
+        if (_retry.Ticks > 0 && --_retry.Ticks == 0 && (_retry.At is not { } at || at == AppendedPosition))
         {
             AskAnew();
         }
@@ -373,6 +374,7 @@ public sealed partial class RaftCore
         Send(Leader, new FetchRequest(Epoch, AppendedPosition, Durable, known, _seenRound, IsReadmitted, wantsItems, LogStart)
         {
             MadeFor = _madeFor,
+            IsPatient = IsPatient,
         });
     }
 }

@@ -51,7 +51,7 @@ public sealed partial class RaftCore
 
         return !peer.IsInFlight
             && ((peer.WantsItems && peer.Position < AppendedPosition)
-                || HighWatermark > peer.ShownHighWatermark
+                || peer.IsWatermarkDue(HighWatermark)
                 || IsLogStartNew(peer)
                 || (mayReadmit && IsReadmissionOwed(peer)));
     }

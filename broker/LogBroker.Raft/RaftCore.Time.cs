@@ -23,11 +23,11 @@ public sealed partial class RaftCore
         {
             if (IsLeader)
             {
-                return Lists.IsJoint || _office.NeedsTick || _followers.NeedsTick(AppendedPosition);
+                return Lists.IsJoint || _office.NeedsTick || _followers.NeedsTick(AppendedPosition, HighWatermark);
             }
 
             bool isQuiet = Leader != NodeId.None && _isLeaderHeard && !_timer.IsRunning && !_isPreVoting;
-            return _retryTicks > 0 || (!isQuiet && (Leader != NodeId.None || IsVoter));
+            return _retry.Ticks > 0 || (!isQuiet && (Leader != NodeId.None || IsVoter));
         }
     }
 
@@ -130,7 +130,7 @@ public sealed partial class RaftCore
 
     private void TickLeader(in RaftTick tick)
     {
-        _followers.Tick(AppendedPosition, _config.ElectionTicksMin);
+        _followers.Tick(AppendedPosition, HighWatermark, _config.ElectionTicksMin);
         switch (_office.Tick(tick, Lists, _followers, mayTakeBack: Table.LastEpoch == Epoch && MayTakeBack))
         {
             case OfficeVerdict.TakeBack when MayTakeBackIn(Epoch.Next):

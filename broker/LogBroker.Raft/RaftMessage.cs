@@ -53,6 +53,9 @@ public sealed record FetchRequest(
 {
     /// <summary>The change number of the wish that the replica was made for (R37, R38).</summary>
     public long MadeFor { get; init; } = VoterLists.NoChange;
+
+    /// <summary>True when a new high watermark may wait for the next items, or the next tick (R13).</summary>
+    public bool IsPatient { get; init; }
 }
 
 /// <summary>What a <see cref="FetchResult"/> says.</summary>

@@ -17,6 +17,9 @@ public readonly record struct PeerFetch(
 {
     /// <summary>The change number of the wish that the replica was made for.</summary>
     public long MadeFor { get; init; } = VoterLists.NoChange;
+
+    /// <summary>True when a new high watermark may wait for the next items, or the next tick.</summary>
+    public bool IsPatient { get; init; }
 }
 
 /// <summary>
@@ -38,6 +41,7 @@ public static class PeerFetchCodec
     private const int WantsItemsField = 12;
     private const int LogStartField = 13;
     private const int MadeForField = 14;
+    private const int PatientField = 15;
     private const uint IdWire = WireFormat.LengthDelimited;
 
     /// <summary>Bytes of the whole frame.</summary>
@@ -62,6 +66,7 @@ public static class PeerFetchCodec
         writer.Field(WantsItemsField, fetch.WantsItems ? 1 : 0);
         writer.Field(LogStartField, fetch.LogStart.Value);
         writer.Field(MadeForField, unchecked(fetch.MadeFor + 1));
+        writer.Field(PatientField, fetch.IsPatient ? 1 : 0);
         Invariant.Require(writer.Written == destination.Length);
     }
 
@@ -94,7 +99,8 @@ public static class PeerFetchCodec
         + WireFormat.FieldSize(fetch.IsReadmitted ? 1 : 0)
         + WireFormat.FieldSize(fetch.WantsItems ? 1 : 0)
         + WireFormat.FieldSize(fetch.LogStart.Value)
-        + WireFormat.FieldSize(unchecked(fetch.MadeFor + 1));
+        + WireFormat.FieldSize(unchecked(fetch.MadeFor + 1))
+        + WireFormat.FieldSize(fetch.IsPatient ? 1 : 0);
 
     private struct Fields
     {
@@ -112,6 +118,7 @@ public static class PeerFetchCodec
         private bool _wantsItems;
         private long _logStart;
         private long _madeFor;
+        private bool _isPatient;
 
         public readonly PeerFetch ToFetch() => new(
             new PartitionId(new TopicId(_topic), _partition),
@@ -126,6 +133,7 @@ public static class PeerFetchCodec
             new Offset(_logStart))
         {
             MadeFor = unchecked(_madeFor - 1),
+            IsPatient = _isPatient,
         };
 
         public bool TryRead(uint tag, ref WireReader reader) => tag switch
@@ -144,6 +152,7 @@ public static class PeerFetchCodec
             WantsItemsField << 3 => reader.TryReadBool(out _wantsItems),
             LogStartField << 3 => reader.TryReadInt64(out _logStart),
             MadeForField << 3 => reader.TryReadInt64(out _madeFor),
+            PatientField << 3 => reader.TryReadBool(out _isPatient),
             _ => reader.TrySkip(tag),
         };
     }

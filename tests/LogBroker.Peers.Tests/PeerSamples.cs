@@ -41,6 +41,7 @@ internal static class PeerSamples
         Of(new FetchRequest(Epoch.None, default, default, Offset.Zero, 0, false, false)),
         Fetch with { Message = (FetchRequest)Fetch.Message with { MadeFor = 0 } },
         Fetch with { Message = (FetchRequest)Fetch.Message with { MadeFor = 812 } },
+        Fetch with { Message = (FetchRequest)Fetch.Message with { IsPatient = true } },
         Vote,
         Of(new BeginEpoch(Seven)),
         Of(new EndEpoch(Seven, [new NodeId(3), new NodeId(1)])),

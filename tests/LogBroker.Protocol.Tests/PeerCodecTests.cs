@@ -38,11 +38,13 @@ public sealed class PeerCodecTests
         from wants in Flags
         from start in Samples.Longs
         from madeFor in Samples.Longs
+        from patient in Flags
         select new PeerFetch(
             partition, new DirectoryId(directory), new Epoch(epoch), appended, durable, new Offset(watermark), round, readmitted, wants,
             new Offset(start))
         {
             MadeFor = madeFor,
+            IsPatient = patient,
         };
 
     private static readonly Gen<PeerFetchAnswer> Answers =
@@ -257,6 +259,7 @@ public sealed class PeerCodecTests
         WantsItems = f.WantsItems,
         LogStart = f.LogStart.Value,
         MadeFor = unchecked(f.MadeFor + 1),
+        Patient = f.IsPatient,
     };
 
     private static Wire.FetchAnswer Generated(PeerFetchAnswer a, byte[] items, bool isIntact)

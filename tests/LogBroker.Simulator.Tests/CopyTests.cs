@@ -140,6 +140,48 @@ public sealed class CopyTests
         story.End("{4,5,6}");
     }
 
+    [Fact]
+    public void ANewLeaderAnswersItsProducersBeforeTheLastStep()
+    {
+        MoveScript story = HandedOverUnderLoad(out PartitionReplica leader);
+        Offset first = leader.Core.Table.LastStart;
+        story.Script.Run(200);
+        Assert.True(leader.Core is { IsLeader: true, Lists.IsJoint: true });
+        story.Script.Send(MoveScript.Name, story.Script.Batch(1), new NodeId(4));
+        long answeredTicks = story.Cluster.Scheduler.NowTicks;
+        story.UntilStep(() => story.Voters == "{4,5,6}");
+        Assert.InRange(story.Cluster.Scheduler.NowTicks - answeredTicks, 0, SimScheduler.Ms(50));
+        Assert.Equal(first + 1, leader.Core.Table.LastStart);
+        story.BeginWriting();
+        story.End("{4,5,6}");
+    }
+
+    [Fact]
+    public void TheLastStepDoesNotWaitLongForProducersThatHaveGone()
+    {
+        MoveScript story = HandedOverUnderLoad(out _);
+        story.Script.Run(ProducersFirst.WaitMsMax + 100);
+        Assert.Equal("{4,5,6}", story.Voters);
+        story.BeginWriting();
+        story.End("{4,5,6}");
+    }
+
+    /// <summary>The old leader wrote under two lists, its successor has just begun to serve, and nobody writes any more.</summary>
+    private static MoveScript HandedOverUnderLoad(out PartitionReplica leader)
+    {
+        var story = new MoveScript(nodes: 3, spares: 3);
+        story.Add(4, 5, 6);
+        story.UntilMoved();
+        story.EndWriting();
+        PartitionReplica old = Enumerable.Range(1, 3).Select(story.Replica).Single(r => r!.View.Serves)!;
+        story.Wish(4, 5, 6);
+        story.UntilStep(() => old.Core.IsRenewing);
+        story.Script.Send(MoveScript.Name, story.Script.Batch(1), old.View.Leader);
+        story.UntilStep(() => story.Replica(4)?.View.Serves == true);
+        leader = story.Replica(4)!;
+        return story;
+    }
+
     private static void Reassign(MoveScript story, TopicPartition[] partitions, params int[] nodes) => story.Ask(m => m.Reassign(
         [.. partitions.Select(p => new WantedNodes(p, [.. nodes.Select(n => new NodeId(n))]))], false, CancellationToken.None));
 

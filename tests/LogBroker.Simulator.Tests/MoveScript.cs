@@ -10,7 +10,7 @@ internal sealed class MoveScript
     private const int WaitMsMax = 30_000;
     private const int LookMs = 20;
 
-    private readonly IdempotentProducer _producer;
+    private IdempotentProducer _producer;
 
     /// <summary>Forms a cluster, and makes the partition on its first three nodes at most.</summary>
     public MoveScript(int nodes, int spares, ulong seed = 1, Action<SimCluster>? prepare = null)
@@ -93,6 +93,16 @@ internal sealed class MoveScript
         Offset end = Partition.CommittedEnd;
         Until(() => Partition.AcknowledgedEnd > end, "more is acknowledged");
     }
+
+    /// <summary>The producer ends, and has all its answers.</summary>
+    public void EndWriting()
+    {
+        _producer.End();
+        Until(() => _producer.IsDone ? null : _producer.Condition);
+    }
+
+    /// <summary>Another producer begins.</summary>
+    public void BeginWriting() => _producer = Script.KeepWriting(Name);
 
     /// <summary>Waits until every wish has its outcome, and the replicas that it leaves out are deleted.</summary>
     public void UntilMoved() => Until(() => SimOutcomes.WhyNotReached(Cluster));

@@ -130,14 +130,14 @@ internal sealed class Script
         return producer is { } p ? builder.Finish(p.Id, p.Epoch, sequence).ToArray() : builder.Finish().ToArray();
     }
 
-    /// <summary>Sends a batch to one node after the other until it is acknowledged.</summary>
-    public ProduceOutcome Send(TopicPartition partition, byte[] batch)
+    /// <summary>Sends a batch to one node after the other until it is acknowledged, or to one node only.</summary>
+    public ProduceOutcome Send(TopicPartition partition, byte[] batch, NodeId? to = null)
     {
         for (int turn = 0; turn < 200; turn++)
         {
             ProduceOutcome? outcome = null;
             bool isAnswered = false;
-            _clients.Produce(_link, InTurn(turn), partition, batch, (end, answer) =>
+            _clients.Produce(_link, to ?? InTurn(turn), partition, batch, (end, answer) =>
             {
                 outcome = end == CallEnd.Answered ? answer : null;
                 isAnswered = true;

@@ -114,6 +114,9 @@ internal sealed class LeaderItems(
             faults.NoteItemsRefused(leader, error);
         }
 
+        // Readers wait for high watermarks: consumers, tables, and the broker itself in its own topics.
+        TopicInfo topic = replica.Topic;
+        replica.Core.IsPatient = !reads.HasServedAsFollower && !topic.Config.IsCompacted && !TopicName.IsInternal(topic.Name);
         Offset end = outcome.Position.Offset;
         bool hasRow = rows.Length > before.Length;
         replica.Core.ItemsTaken(result, hasRow ? [.. rows.Skip(before.Length)] : NoRows, end, outcome.Error is not null);

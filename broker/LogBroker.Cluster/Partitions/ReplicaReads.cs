@@ -12,6 +12,10 @@ internal sealed class ReplicaReads(ReplicaContext replica)
 {
     /// <summary>Groups of batches above the high watermark, in log order: where each ends, and its bytes.</summary>
     private readonly Queue<(Offset Next, int Bytes)> _invisible = new();
+    private volatile bool _hasServedAsFollower;
+
+    /// <summary>True once a consumer has read here while another node led. Any thread.</summary>
+    public bool HasServedAsFollower => _hasServedAsFollower;
 
     /// <summary>The fetches that are parked here.</summary>
     public FetchWaiters Waiters { get; } = new();
@@ -29,6 +33,11 @@ internal sealed class ReplicaReads(ReplicaContext replica)
     {
         (ReplicaView view, LogBounds bounds) = OfOneEpoch();
         BrokerError? error = replica.RefusalOfRead(view, item.LeaderEpoch, command.AllowsFollower);
+        if (error is null && view.Leader != replica.Env.Node && view.Leader != NodeId.None)
+        {
+            _hasServedAsFollower = true;
+        }
+
         if (error is null && item.Offset < bounds.LogStart)
         {
             error = PartitionErrors.OutOfRange(replica.Name, item.Offset.Value, bounds.LogStart, bounds.HighWatermark);

@@ -211,6 +211,7 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
             fetch.IsReadmitted, fetch.WantsItems, fetch.LogStart)
         {
             MadeFor = fetch.MadeFor,
+            IsPatient = fetch.IsPatient,
         };
     }
 
@@ -273,6 +274,7 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
             PeerChecks.Offset(fetch.LogStart))
         {
             MadeFor = PeerChecks.Change(fetch.MadeFor),
+            IsPatient = fetch.IsPatient,
         });
     }
 

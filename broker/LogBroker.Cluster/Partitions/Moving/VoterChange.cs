@@ -6,7 +6,7 @@ namespace LogBroker.Cluster;
 /// <summary>
 /// Takes a partition to its wanted nodes while this replica leads it (R42). It compares the lists of the leader's row with the newest wish,
 /// and takes one step: waits for learners, hands over, or begins an epoch with other lists. It remembers nothing that another leader would
-/// need. It runs in every poll, so a step follows the commit of the one before at once.
+/// need. It runs in every poll, so a step follows the commit of the one before at once, except for <see cref="ProducersFirst"/>.
 /// Owned by the partition's loop; what other threads may read says so.
 /// </summary>
 internal sealed class VoterChange
@@ -21,6 +21,7 @@ internal sealed class VoterChange
     private readonly LearnerCopies _copies;
     private readonly HandOver _handOver;
     private readonly MoveReport _report;
+    private readonly ProducersFirst _producersFirst;
     private volatile SettledVoters? _settled;
     private WantedReadiness? _readiness;
     private (Epoch Epoch, NodeId To, long AtMs) _handedOver;
@@ -33,6 +34,7 @@ internal sealed class VoterChange
         _copies = copies;
         _handOver = handOver;
         _report = new MoveReport(replica, copies);
+        _producersFirst = new ProducersFirst(replica);
     }
 
     /// <summary>The outcome that this leader may tell (R39), or null. Any thread.</summary>
@@ -43,6 +45,9 @@ internal sealed class VoterChange
 
     /// <summary>True while this replica leads, and a wish is open or its row has two lists. Any thread.</summary>
     public bool IsMoving => _report.IsShown;
+
+    /// <summary>True while a step waits for a time.</summary>
+    public bool NeedsTick => _producersFirst.IsWaiting;
 
     /// <summary>Takes the next step, if one is due. True when the core has something to be carried out.</summary>
     public bool Step()
@@ -56,6 +61,7 @@ internal sealed class VoterChange
         }
 
         (_seenTopic, _seenOffice) = (topic, office);
+        _producersFirst.Rest();
         VoterWish? wish = core.IsInOffice && _replica.Life == ReplicaLife.Running ? NewestWish(topic, core.Lists) : null;
         if (wish is null)
         {
@@ -86,6 +92,7 @@ internal sealed class VoterChange
     {
         _settled = null;
         _readiness = null;
+        _producersFirst.Rest();
         _copies.Rest();
         _report.Clear();
     }
@@ -160,6 +167,11 @@ internal sealed class VoterChange
     /// <summary>Two lists: on to the wanted one, or back to the old one if neither is wanted. The leader must be in it (R33).</summary>
     private (MoveCause, NodeId) Finish(VoterLists lists, VoterWish wish, long nowMs)
     {
+        if (VoterSets.AreSame(lists.Next, wish.Nodes) && lists.Next.Contains(_replica.Env.Node) && _producersFirst.Holds(nowMs))
+        {
+            return (MoveCause.Changing, NodeId.None);
+        }
+
         bool isOneOfThem = VoterSets.AreSame(lists.Next, wish.Nodes) || VoterSets.AreSame(lists.Voters, wish.Nodes);
         VoterLists next = isOneOfThem ? VoterLists.Of(wish.Nodes, wish.Change) : lists with { Next = [] };
         if (next.Contains(_replica.Env.Node))

@@ -1,0 +1,37 @@
+using LogBroker.Protocol;
+using LogBroker.Raft;
+
+namespace LogBroker.Cluster;
+
+/// <summary>
+/// Holds back the last step of a change until a new leader has answered its producers (R42). They have waited for its election and are on
+/// their way to it. Without an answer between, they would wait for the next election too. Owned by the partition's loop.
+/// </summary>
+internal sealed class ProducersFirst(ReplicaContext replica)
+{
+    /// <summary>For so long producers are expected. They may have to connect and sign in.</summary>
+    internal const int WaitMsMax = 500;
+
+    private (Epoch Epoch, long UntilMs) _wait;
+
+    /// <summary>True while the step is held back, as of the last look.</summary>
+    public bool IsWaiting { get; private set; }
+
+    /// <summary>Looks again; true while the step is held back.</summary>
+    public bool Holds(long nowMs)
+    {
+        RaftCore core = replica.Core;
+        if (_wait.Epoch != core.Epoch)
+        {
+            IReadOnlyList<EpochRow> rows = core.Table.Rows;
+            bool areExpected = replica.View.ServesSince == core.Epoch && rows.Count > 1 && rows[^2].Start < rows[^1].Start;
+            _wait = (core.Epoch, areExpected ? nowMs + WaitMsMax : nowMs);
+        }
+
+        IsWaiting = nowMs < _wait.UntilMs && core.HighWatermark <= core.Table.LastStart;
+        return IsWaiting;
+    }
+
+    /// <summary>No step is held back.</summary>
+    public void Rest() => IsWaiting = false;
+}

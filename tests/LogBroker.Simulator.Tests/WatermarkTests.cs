@@ -1,0 +1,87 @@
+using LogBroker.Cluster;
+using LogBroker.Protocol;
+using LogBroker.Raft;
+using LogBroker.TestKit;
+
+namespace LogBroker.Simulator.Tests;
+
+/// <summary>When a follower hears of a new high watermark (R13).</summary>
+public sealed class WatermarkTests
+{
+    private const int Writes = 100;
+    private const int TickMs = 50;
+
+    private static readonly TopicPartition Topic = new("t", 0);
+
+    [Fact]
+    public void FollowersThatNobodyReadsGetAnAnswerWithoutItemsOnceATickAtMost()
+    {
+        Script script = Start();
+        long fromTicks = script.Cluster.Scheduler.NowTicks;
+        int answers = AnswersWithoutItems(script, Follower(script));
+        long ticks = (script.Cluster.Scheduler.NowTicks - fromTicks) / SimScheduler.Ms(TickMs);
+        Assert.InRange(ticks, 1, Writes / 3);
+        Assert.InRange(answers, 0, ticks + 1);
+    }
+
+    [Fact]
+    public void TheLastHighWatermarkComesWithTheNextTick()
+    {
+        Script script = Start();
+        for (int i = 0; i < 10; i++)
+        {
+            script.Run(333);
+            Offset end = script.Send(Topic, script.Batch(1)).BaseOffset + 1;
+            script.Run(TickMs + 20);
+            Assert.All(Replicas(script), replica => Assert.Equal(end, replica.Live!.Log.Bounds.HighWatermark));
+        }
+    }
+
+    [Fact]
+    public void AFollowerThatWasReadIsToldAtOnce()
+    {
+        Script script = Start();
+        NodeId follower = Follower(script);
+        var fetch = new FetchCommand([new FetchItem(Topic, Offset.Zero, 1024, Epoch.None)], 1, 1024, 0) { AllowsFollower = true };
+        script.AskOnce(follower.Value, b => b.Fetch(fetch, CancellationToken.None))!.Value.Value.Dispose();
+        Assert.InRange(AnswersWithoutItems(script, follower), Writes * 9 / 10, 2 * Writes);
+    }
+
+    [Fact]
+    public void AFollowerOfATableIsToldAtOnce()
+    {
+        Script script = Start(new() { ["cleanup.policy"] = "compact" });
+        Assert.InRange(AnswersWithoutItems(script, Follower(script)), Writes * 9 / 10, 2 * Writes);
+    }
+
+    private static Script Start(Dictionary<string, string>? config = null)
+    {
+        Script script = Script.Start(3);
+        script.Create(Topic.Topic, config: config);
+        script.Ask(b => b.TransferLeader(Topic, new NodeId(1), CancellationToken.None)); // the node that is sent to first
+        script.Send(Topic, script.Batch(1, key: "k"));
+        script.Converge();
+        return script;
+    }
+
+    private static SimReplica[] Replicas(Script script) =>
+        [.. script.Cluster.InService.Select(node => script.Cluster.Checks.Find(node.Id, script.Cluster.Checks.Find(Topic)!.Id)!)];
+
+    private static NodeId Follower(Script script) => Replicas(script).First(replica => !replica.Serves).Node;
+
+    /// <summary>Writes, with a moment after each write in which the follower has everything.</summary>
+    private static int AnswersWithoutItems(Script script, NodeId follower)
+    {
+        PartitionId id = script.Cluster.Checks.Find(Topic)!.Id;
+        int answers = 0;
+        script.Cluster.Network.Sending = (_, to, message) => answers +=
+            to == follower && message is PartitionMessage { Message: FetchResult, Items: null } sent && sent.Partition == id ? 1 : 0;
+        for (int i = 0; i < Writes; i++)
+        {
+            script.Send(Topic, script.Batch(1, key: "k"));
+            script.Run(3);
+        }
+
+        return answers;
+    }
+}
