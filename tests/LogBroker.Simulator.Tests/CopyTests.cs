@@ -166,6 +166,21 @@ public sealed class CopyTests
         story.End("{4,5,6}");
     }
 
+    /// <summary>In etcd the two lists stayed for ever when the leader went just before the last step (etcd-io/etcd#12136).</summary>
+    [Theory]
+    [InlineData(4)]
+    [InlineData(1, 5)]
+    public void TheLastStepIsTakenWhenNodesDieWhileItWaits(params int[] nodes)
+    {
+        MoveScript story = HandedOverUnderLoad(out _);
+        story.Script.Run(100);
+        Assert.Equal("{1,2,3>4,5,6}", story.Voters);
+        Array.ForEach(nodes, story.Destroy);
+        story.UntilStep(() => story.Voters == "{4,5,6}");
+        story.BeginWriting();
+        story.UntilWritten();
+    }
+
     /// <summary>The old leader wrote under two lists, its successor has just begun to serve, and nobody writes any more.</summary>
     private static MoveScript HandedOverUnderLoad(out PartitionReplica leader)
     {

@@ -54,6 +54,25 @@ public sealed class WatermarkTests
         Assert.InRange(AnswersWithoutItems(script, Follower(script)), Writes * 9 / 10, 2 * Writes);
     }
 
+    /// <summary>
+    /// A consumer learns an offset from the leader and asks a follower at once. Redpanda refused that (redpanda-data/redpanda#31581), and
+    /// Kafka let the fetch wait its whole time (KAFKA-14334).
+    /// </summary>
+    [Fact]
+    public void AFirstFetchAtAFollowerWaitsForTheHighWatermarkAndNoLonger()
+    {
+        Script script = Start();
+        NodeId follower = Follower(script);
+        script.Send(Topic, script.Batch(1));
+        Offset last = script.Send(Topic, script.Batch(1)).BaseOffset;
+        long fromTicks = script.Cluster.Scheduler.NowTicks;
+        var fetch = new FetchCommand([new FetchItem(Topic, last, 1024, Epoch.None)], 1, 1024, 2_000) { AllowsFollower = true };
+        using FetchAnswer answer = script.AskOnce(follower.Value, b => b.Fetch(fetch, CancellationToken.None))!.Value.Value;
+        Assert.Null(answer.Items[0].Error);
+        Assert.Equal(last + 1, answer.Items[0].Slice.NextOffset);
+        Assert.InRange(script.Cluster.Scheduler.NowTicks - fromTicks, 0, SimScheduler.Ms(TickMs + 20));
+    }
+
     private static Script Start(Dictionary<string, string>? config = null)
     {
         Script script = Script.Start(3);
