@@ -157,7 +157,7 @@ internal sealed class Followers
         }
     }
 
-    /// <summary>True while a voter has not fetched, or the lag of a learner is being counted.</summary>
+    /// <summary>True while a voter has not fetched, the lag of a learner is being counted, or a high watermark is held.</summary>
     public bool NeedsTick(LogPosition appended, Offset highWatermark)
     {
         foreach (Progress peer in _peers)
