@@ -14,10 +14,7 @@ internal sealed class ProducersFirst(ReplicaContext replica)
 
     private (Epoch Epoch, long UntilMs) _wait;
 
-    /// <summary>True while the step is held back, as of the last look.</summary>
-    public bool IsWaiting { get; private set; }
-
-    /// <summary>Looks again; true while the step is held back.</summary>
+    /// <summary>True while the step is held back. A leader with two lists gets every tick, so the end of the wait is seen.</summary>
     public bool Holds(long nowMs)
     {
         RaftCore core = replica.Core;
@@ -28,10 +25,6 @@ internal sealed class ProducersFirst(ReplicaContext replica)
             _wait = (core.Epoch, areExpected ? nowMs + WaitMsMax : nowMs);
         }
 
-        IsWaiting = nowMs < _wait.UntilMs && core.HighWatermark <= core.Table.LastStart;
-        return IsWaiting;
+        return nowMs < _wait.UntilMs && core.HighWatermark <= core.Table.LastStart;
     }
-
-    /// <summary>No step is held back.</summary>
-    public void Rest() => IsWaiting = false;
 }

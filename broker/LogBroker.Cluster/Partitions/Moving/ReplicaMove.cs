@@ -17,5 +17,5 @@ internal sealed class ReplicaMove
     public LearnerPace Pace { get; }
 
     /// <summary>True while time counts. A move that waits for its turn or for a node needs no ticks: it is woken.</summary>
-    public bool NeedsTick => Copies.HasTurn || Copies.IsThrottled || Pace.IsWaiting || Change.NeedsTick;
+    public bool NeedsTick => Copies.HasTurn || Copies.IsThrottled || Pace.IsWaiting;
 }

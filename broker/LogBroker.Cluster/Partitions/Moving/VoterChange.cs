@@ -46,9 +46,6 @@ internal sealed class VoterChange
     /// <summary>True while this replica leads, and a wish is open or its row has two lists. Any thread.</summary>
     public bool IsMoving => _report.IsShown;
 
-    /// <summary>True while a step waits for a time.</summary>
-    public bool NeedsTick => _producersFirst.IsWaiting;
-
     /// <summary>Takes the next step, if one is due. True when the core has something to be carried out.</summary>
     public bool Step()
     {
@@ -61,7 +58,6 @@ internal sealed class VoterChange
         }
 
         (_seenTopic, _seenOffice) = (topic, office);
-        _producersFirst.Rest();
         VoterWish? wish = core.IsInOffice && _replica.Life == ReplicaLife.Running ? NewestWish(topic, core.Lists) : null;
         if (wish is null)
         {
@@ -92,7 +88,6 @@ internal sealed class VoterChange
     {
         _settled = null;
         _readiness = null;
-        _producersFirst.Rest();
         _copies.Rest();
         _report.Clear();
     }
