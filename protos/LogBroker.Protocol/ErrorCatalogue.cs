@@ -1,5 +1,3 @@
-using System.Collections.Frozen;
-
 namespace LogBroker.Protocol;
 
 /// <summary>The canonical status codes of gRPC, by number; LogBroker.Protocol does not depend on a gRPC library.</summary>
@@ -269,12 +267,13 @@ public static class ErrorCatalogue
             "Have its replicas moved to the other nodes, or replace it by a new node."),
     ];
 
-    private static readonly FrozenDictionary<ErrorCode, ErrorCatalogueEntry> ByCode = Entries.ToFrozenDictionary(e => e.Code);
+    // Not frozen, and by number: the framework has these two precompiled, so the first error of a process does not wait for the compiler.
+    private static readonly Dictionary<int, ErrorCatalogueEntry> ByCode = Entries.ToDictionary(e => (int)e.Code);
 
-    private static readonly FrozenDictionary<string, ErrorCatalogueEntry> ByReason = Entries.ToFrozenDictionary(e => e.Reason);
+    private static readonly Dictionary<string, ErrorCatalogueEntry> ByReason = Entries.ToDictionary(e => e.Reason);
 
     /// <summary>The entry of a code.</summary>
-    public static ErrorCatalogueEntry Get(ErrorCode code) => ByCode[code];
+    public static ErrorCatalogueEntry Get(ErrorCode code) => ByCode[(int)code];
 
     /// <summary>The entry of a reason on the wire, or null when a newer broker sent one that this version does not know.</summary>
     public static ErrorCatalogueEntry? Find(string reason) => ByReason.GetValueOrDefault(reason);

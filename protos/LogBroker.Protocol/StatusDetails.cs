@@ -12,9 +12,10 @@ namespace LogBroker.Protocol;
 /// </summary>
 public static class StatusDetails
 {
-    private const string TypeUrlPrefix = "type.googleapis.com/";
-    private const string ErrorInfoUrl = TypeUrlPrefix + "google.rpc.ErrorInfo";
-    private const string RetryInfoUrl = TypeUrlPrefix + "google.rpc.RetryInfo";
+    // The last segment of a type URL names the type. What stands before it is any host.
+    private const string TypeHost = "type.googleapis.com";
+    private const string ErrorInfoPath = "/google.rpc.ErrorInfo";
+    private const string RetryInfoPath = "/google.rpc.RetryInfo";
 
     /// <summary>The status of an error.</summary>
     public static RpcStatus ToStatus(BrokerError error)
@@ -27,11 +28,11 @@ public static class StatusDetails
         }
 
         var status = new RpcStatus { Code = (int)entry.Status, Message = error.Message };
-        status.Details.Add(new Any { TypeUrl = ErrorInfoUrl, Value = info.ToByteString() });
+        status.Details.Add(new Any { TypeUrl = TypeHost + ErrorInfoPath, Value = info.ToByteString() });
         if (RetryAfter(error.Code) is { } delay)
         {
             var retry = new RetryInfo { RetryDelay = Duration.FromTimeSpan(delay) };
-            status.Details.Add(new Any { TypeUrl = RetryInfoUrl, Value = retry.ToByteString() });
+            status.Details.Add(new Any { TypeUrl = TypeHost + RetryInfoPath, Value = retry.ToByteString() });
         }
 
         return status;
@@ -63,14 +64,14 @@ public static class StatusDetails
     }
 
     /// <summary>The reason, domain and metadata of a status; null when it has none, or they do not parse.</summary>
-    public static ErrorInfo? InfoOf(RpcStatus status) => Find(status, ErrorInfoUrl, ErrorInfo.Parser);
+    public static ErrorInfo? InfoOf(RpcStatus status) => Find(status, ErrorInfoPath, ErrorInfo.Parser);
 
     /// <summary>How long to wait before a retry, as the broker says it, or null.</summary>
     public static TimeSpan? RetryDelayOf(RpcStatus status)
     {
         try
         {
-            return Find(status, RetryInfoUrl, RetryInfo.Parser)?.RetryDelay?.ToTimeSpan();
+            return Find(status, RetryInfoPath, RetryInfo.Parser)?.RetryDelay?.ToTimeSpan();
         }
         catch (InvalidOperationException)
         {
@@ -102,12 +103,12 @@ public static class StatusDetails
         _ => null,
     };
 
-    private static T? Find<T>(RpcStatus status, string typeUrl, MessageParser<T> parser)
+    private static T? Find<T>(RpcStatus status, string typePath, MessageParser<T> parser)
         where T : class, IMessage<T>
     {
         foreach (Any detail in status.Details)
         {
-            if (detail.TypeUrl != typeUrl)
+            if (!detail.TypeUrl.EndsWith(typePath, StringComparison.Ordinal))
             {
                 continue;
             }

@@ -71,6 +71,16 @@ public sealed class ErrorCatalogueTests
     public void Only_errors_that_waiting_helps_say_how_long(ErrorCode code, bool hasDelay) =>
         Assert.Equal(hasDelay, StatusDetails.RetryDelayOf(StatusDetails.ToStatus(new BrokerError(code, ""))) is not null);
 
+    [Theory]
+    [InlineData("types.example/google.rpc.ErrorInfo", true)]
+    [InlineData("types.example/my.google.rpc.ErrorInfo", false)]
+    public void A_detail_is_known_by_the_last_segment_of_its_type(string typeUrl, bool isFound)
+    {
+        RpcStatus status = StatusDetails.ToStatus(new BrokerError(ErrorCode.NotLeader, ""));
+        status.Details[0].TypeUrl = typeUrl;
+        Assert.Equal(isFound, StatusDetails.InfoOf(status) is not null);
+    }
+
     [Fact]
     public void Statuses_that_are_not_understood_keep_their_message()
     {

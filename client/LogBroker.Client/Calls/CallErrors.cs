@@ -17,37 +17,14 @@ internal static class CallErrors
     /// The reason in the details; without details the closest one for the status code. None when the code only says that the server could
     /// not be asked.
     /// </summary>
-    public static ErrorCode ReasonOf(Google.Rpc.Status status)
-    {
-        if (StatusDetails.InfoOf(status) is { Domain: ErrorCatalogue.Domain } info && ErrorCatalogue.Find(info.Reason) is { } entry)
-        {
-            return entry.Code;
-        }
-
-        return (StatusCode)status.Code switch
-        {
-            StatusCode.InvalidArgument => ErrorCode.InvalidArgument,
-            StatusCode.DeadlineExceeded => ErrorCode.Timeout,
-            StatusCode.NotFound => ErrorCode.UnknownTopicOrPartition,
-            StatusCode.AlreadyExists => ErrorCode.TopicAlreadyExists,
-            StatusCode.PermissionDenied => ErrorCode.InternalTopic,
-            StatusCode.Unauthenticated => ErrorCode.Unauthenticated,
-            StatusCode.ResourceExhausted => ErrorCode.Busy,
-            StatusCode.OutOfRange => ErrorCode.OffsetOutOfRange,
-            StatusCode.Unimplemented => ErrorCode.UnsupportedVersion,
-            StatusCode.DataLoss => ErrorCode.PartitionQuarantined,
-            StatusCode.Unavailable or StatusCode.Cancelled => ErrorCode.None,
-            _ => ErrorCode.Internal,
-        };
-    }
+    public static ErrorCode ReasonOf(Google.Rpc.Status status) => ReasonOf(status, StatusDetails.InfoOf(status));
 
     /// <summary>The exception for a failed item or call.</summary>
     public static LogBrokerException ToException(Google.Rpc.Status status, CallStory story, Exception? cause = null)
     {
-        ErrorCode reason = ReasonOf(status);
-        IReadOnlyDictionary<string, string> details = StatusDetails.InfoOf(status) is { } info
-            ? new Dictionary<string, string>(info.Metadata)
-            : NoDetails;
+        Google.Rpc.ErrorInfo? info = StatusDetails.InfoOf(status);
+        ErrorCode reason = ReasonOf(status, info);
+        IReadOnlyDictionary<string, string> details = info is null ? NoDetails : new Dictionary<string, string>(info.Metadata);
         if (reason == ErrorCode.NotAuthorized && "topic".Equals(details.GetValueOrDefault("resource"), StringComparison.OrdinalIgnoreCase))
         {
             // A call about several topics is refused for one of them, and only that one is to fail.
@@ -117,6 +94,30 @@ internal static class CallErrors
         }
 
         return false;
+    }
+
+    private static ErrorCode ReasonOf(Google.Rpc.Status status, Google.Rpc.ErrorInfo? info)
+    {
+        if (info is { Domain: ErrorCatalogue.Domain } && ErrorCatalogue.Find(info.Reason) is { } entry)
+        {
+            return entry.Code;
+        }
+
+        return (StatusCode)status.Code switch
+        {
+            StatusCode.InvalidArgument => ErrorCode.InvalidArgument,
+            StatusCode.DeadlineExceeded => ErrorCode.Timeout,
+            StatusCode.NotFound => ErrorCode.UnknownTopicOrPartition,
+            StatusCode.AlreadyExists => ErrorCode.TopicAlreadyExists,
+            StatusCode.PermissionDenied => ErrorCode.InternalTopic,
+            StatusCode.Unauthenticated => ErrorCode.Unauthenticated,
+            StatusCode.ResourceExhausted => ErrorCode.Busy,
+            StatusCode.OutOfRange => ErrorCode.OffsetOutOfRange,
+            StatusCode.Unimplemented => ErrorCode.UnsupportedVersion,
+            StatusCode.DataLoss => ErrorCode.PartitionQuarantined,
+            StatusCode.Unavailable or StatusCode.Cancelled => ErrorCode.None,
+            _ => ErrorCode.Internal,
+        };
     }
 
     private static string Lowered(string message) =>

@@ -35,6 +35,11 @@ internal sealed class TopicQueue(ProducerCore core, string name)
     /// <summary>Takes over what metadata say.</summary>
     public void Learn(TopicMetadata metadata)
     {
+        if (metadata.Partitions is [{ ReplicaNodeIds.Count: > 1 }, ..])
+        {
+            RefusalRehearsal.Begin();
+        }
+
         PartitionQueue[] gone = [];
         lock (_lock)
         {
