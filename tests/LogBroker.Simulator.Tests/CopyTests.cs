@@ -123,12 +123,15 @@ public sealed class CopyTests
         story.End("{1,2,3}");
     }
 
+    /// <summary>Without producers, for whose next batch the last step waits.</summary>
     [Fact]
     public void TheStepsOfAChangeWaitForNoTick()
     {
         var story = new MoveScript(nodes: 3, spares: 3);
         story.Add(4, 5, 6);
         story.UntilMoved();
+        story.EndWriting();
+        story.Script.Run(ProducersFirst.LatelyMs);
         story.Throttle(1);
         story.Wish(4, 5, 6);
         story.Script.Run(1_000);
@@ -137,6 +140,7 @@ public sealed class CopyTests
         long jointTicks = story.Cluster.Scheduler.NowTicks;
         story.UntilStep(() => story.Voters == "{4,5,6}");
         Assert.InRange(story.Cluster.Scheduler.NowTicks - jointTicks, 0, SimScheduler.Ms(50));
+        story.BeginWriting();
         story.End("{4,5,6}");
     }
 
@@ -162,6 +166,26 @@ public sealed class CopyTests
         MoveScript story = HandedOverUnderLoad(out _);
         story.Script.Run(ProducersFirst.WaitMsMax + 100);
         Assert.Equal("{4,5,6}", story.Voters);
+        story.BeginWriting();
+        story.End("{4,5,6}");
+    }
+
+    /// <summary>Producers whose batches all stand before the two lists have none in that epoch. They waited for two elections.</summary>
+    [Theory]
+    [InlineData(0, true)]
+    [InlineData(ProducersFirst.LatelyMs, false)]
+    public void TheLastStepWaitsOnlyForProducersThatWroteLately(int idleMs, bool isWaiting)
+    {
+        var story = new MoveScript(nodes: 3, spares: 3);
+        story.Add(4, 5, 6);
+        story.UntilMoved();
+        story.EndWriting();
+        story.Script.Send(MoveScript.Name, story.Script.Batch(1));
+        story.Script.Run(idleMs);
+        story.Wish(4, 5, 6);
+        story.UntilStep(() => story.Replica(4)?.View.Serves == true);
+        story.Script.Run(200);
+        Assert.Equal(isWaiting ? "{1,2,3>4,5,6}" : "{4,5,6}", story.Voters);
         story.BeginWriting();
         story.End("{4,5,6}");
     }

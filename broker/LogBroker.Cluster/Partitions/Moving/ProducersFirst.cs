@@ -12,6 +12,9 @@ internal sealed class ProducersFirst(ReplicaContext replica)
     /// <summary>For so long producers are expected. They may have to connect and sign in.</summary>
     internal const int WaitMsMax = 500;
 
+    /// <summary>A record this young tells of producers. The log knows the time of its last append to a second.</summary>
+    internal const int LatelyMs = 5_000;
+
     private (Epoch Epoch, long UntilMs) _wait;
 
     /// <summary>True while the step is held back. A leader with two lists gets every tick, so the end of the wait is seen.</summary>
@@ -20,11 +23,13 @@ internal sealed class ProducersFirst(ReplicaContext replica)
         RaftCore core = replica.Core;
         if (_wait.Epoch != core.Epoch)
         {
-            IReadOnlyList<EpochRow> rows = core.Table.Rows;
-            bool areExpected = replica.View.ServesSince == core.Epoch && rows.Count > 1 && rows[^2].Start < rows[^1].Start;
+            bool areExpected = replica.View.ServesSince == core.Epoch && WasWrittenLately();
             _wait = (core.Epoch, areExpected ? nowMs + WaitMsMax : nowMs);
         }
 
         return nowMs < _wait.UntilMs && core.HighWatermark <= core.Table.LastStart;
     }
+
+    private bool WasWrittenLately() =>
+        replica.Core.End > Offset.Zero && replica.Env.WallClockMs - replica.Log.AppendedMsOf(replica.Core.End - 1, 0) < LatelyMs;
 }
