@@ -163,7 +163,7 @@ public sealed partial class RaftCore
         _fetchDue = true;
     }
 
-    /// <summary>While it is held back, a replica reports its position and asks for no more items: the throttle of a learner.</summary>
+    /// <summary>While it is held back, a replica reports its position and asks for no more items.</summary>
     public void HoldBack(bool isHeldBack)
     {
         _fetchDue |= _isHeldBack && !isHeldBack;

@@ -113,6 +113,12 @@ public interface IDiskFile : IDisposable
     /// <summary>Writes all parts one after the other, in one system call where possible. Failures as for one part.</summary>
     void Write(long at, ReadOnlySpan<ReadOnlyMemory<byte>> parts);
 
+    /// <summary>
+    /// As <see cref="Write(long, ReadOnlySpan{ReadOnlyMemory{byte}})"/>, for bytes that nobody will read soon: the system may drop them
+    /// from memory once they are on the disk. They need a sync like any others.
+    /// </summary>
+    void WriteUncached(long at, ReadOnlySpan<ReadOnlyMemory<byte>> parts) => Write(at, parts);
+
     /// <summary>Cuts the file, or lengthens it with zeros that take no room. Those may be gone when it is opened again.</summary>
     void SetLength(long length);
 

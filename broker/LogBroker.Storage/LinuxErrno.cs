@@ -3,6 +3,7 @@ namespace LogBroker.Storage;
 /// <summary>The error numbers of Linux. <see cref="DiskException.Errno"/> has these on every system.</summary>
 internal static class LinuxErrno
 {
+    public const int Eperm = 1;
     public const int Enoent = 2;
     public const int Eintr = 4;
     public const int Eio = 5;

@@ -132,13 +132,10 @@ internal sealed unsafe class OsDiskFile(string path, int handle) : IDiskFile
             return;
         }
 
-        while (!parts.IsEmpty)
-        {
-            int count = Math.Min(parts.Length, Posix.GatherPartsMax);
-            at += WriteGathered(at, parts[..count]);
-            parts = parts[count..];
-        }
+        WriteInGroups(at, parts, isUncached: false);
     }
+
+    public void WriteUncached(long at, ReadOnlySpan<ReadOnlyMemory<byte>> parts) => WriteInGroups(at, parts, isUncached: true);
 
     public void SetLength(long length)
     {
@@ -236,8 +233,18 @@ internal sealed unsafe class OsDiskFile(string path, int handle) : IDiskFile
         }
     }
 
+    private void WriteInGroups(long at, ReadOnlySpan<ReadOnlyMemory<byte>> parts, bool isUncached)
+    {
+        while (!parts.IsEmpty)
+        {
+            int count = Math.Min(parts.Length, Posix.GatherPartsMax);
+            at += WriteGathered(at, parts[..count], isUncached);
+            parts = parts[count..];
+        }
+    }
+
     /// <summary>One pwritev; what a short write left over follows part by part.</summary>
-    private long WriteGathered(long at, ReadOnlySpan<ReadOnlyMemory<byte>> parts)
+    private long WriteGathered(long at, ReadOnlySpan<ReadOnlyMemory<byte>> parts, bool isUncached)
     {
         var pins = new MemoryHandle[parts.Length];
         Posix.IoVector* vectors = stackalloc Posix.IoVector[parts.Length];
@@ -249,16 +256,7 @@ internal sealed unsafe class OsDiskFile(string path, int handle) : IDiskFile
                 vectors[i] = new Posix.IoVector { Base = (byte*)pins[i].Pointer, Length = parts[i].Length };
             }
 
-            nint written;
-            while ((written = Posix.PWriteV(_handle, vectors, parts.Length, at)) < 0)
-            {
-                int errno = Marshal.GetLastPInvokeError();
-                if (errno != LinuxErrno.Eintr)
-                {
-                    throw OsDisk.Failure("pwritev", Path, errno);
-                }
-            }
-
+            nint written = WriteVectors(at, vectors, parts.Length, isUncached);
             long position = 0;
             foreach (ReadOnlyMemory<byte> part in parts)
             {
@@ -274,6 +272,34 @@ internal sealed unsafe class OsDiskFile(string path, int handle) : IDiskFile
             foreach (ref MemoryHandle pin in pins.AsSpan())
             {
                 pin.Dispose();
+            }
+        }
+    }
+
+    /// <summary>
+    /// An older kernel, another file system or a filter of system calls refuses an uncached write before it writes anything. A plain one
+    /// takes its place.
+    /// </summary>
+    private nint WriteVectors(long at, Posix.IoVector* vectors, int count, bool isUncached)
+    {
+        while (true)
+        {
+            nint written = isUncached
+                ? Posix.PWriteV2(_handle, vectors, count, at, Posix.WriteUncached)
+                : Posix.PWriteV(_handle, vectors, count, at);
+            if (written >= 0)
+            {
+                return written;
+            }
+
+            int errno = Marshal.GetLastPInvokeError();
+            if (isUncached && errno is LinuxErrno.Eopnotsupp or LinuxErrno.Enosys or LinuxErrno.Einval or LinuxErrno.Eperm)
+            {
+                isUncached = false;
+            }
+            else if (errno != LinuxErrno.Eintr)
+            {
+                throw OsDisk.Failure("pwritev", Path, errno);
             }
         }
     }

@@ -183,8 +183,10 @@ public sealed class PartitionLog : IDisposable
     /// <param name="epochMax">The stored epoch of the partition.</param>
     /// <param name="nowMs">The broker's clock, for age and retention.</param>
     /// <param name="sinceMs">When the leader's log got the first of them; null when it does not say.</param>
-    public ReplicationOutcome AppendReplicated(Memory<byte> items, Epoch epochMax, long nowMs, long? sinceMs = null) =>
-        _replicated.Append(items, epochMax, nowMs, sinceMs);
+    /// <param name="committed">The leader's high watermark. Items far below it are not kept in the page cache.</param>
+    public ReplicationOutcome AppendReplicated(
+        Memory<byte> items, Epoch epochMax, long nowMs, long? sinceMs = null, Offset committed = default) =>
+        _replicated.Append(items, epochMax, nowMs, sinceMs, committed);
 
     /// <summary>
     /// Moves the durable position to the mark of a flush turn; only for the owner. False, and nothing changed, when the log was cut in

@@ -22,6 +22,9 @@ internal static unsafe partial class Posix
     /// <summary>For <see cref="PReadV2"/>: what is not in memory is not read (RWF_NOWAIT).</summary>
     public const int ReadNoWait = 8;
 
+    /// <summary>For <see cref="PWriteV2"/>: writeback begins at once, and new pages are dropped after it (RWF_DONTCACHE).</summary>
+    public const int WriteUncached = 0x80;
+
     /// <summary>
     /// For <see cref="FControl"/>: another descriptor for the same file, which child processes do not get (F_DUPFD_CLOEXEC).
     /// </summary>
@@ -108,6 +111,9 @@ internal static unsafe partial class Posix
 
     [LibraryImport(LibC, EntryPoint = "pwritev", SetLastError = true)]
     public static partial nint PWriteV(int file, IoVector* parts, int count, long at);
+
+    [LibraryImport(LibC, EntryPoint = "pwritev2", SetLastError = true)]
+    public static partial nint PWriteV2(int file, IoVector* parts, int count, long at, int flags);
 
     [LibraryImport(LibC, EntryPoint = "ftruncate", SetLastError = true)]
     public static partial int FTruncate(int file, long length);

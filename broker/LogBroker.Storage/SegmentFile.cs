@@ -109,6 +109,19 @@ internal sealed class SegmentFile : IDiskFile
         }
     }
 
+    public void WriteUncached(long at, ReadOnlySpan<ReadOnlyMemory<byte>> parts)
+    {
+        IDiskFile file = Enter(toChange: true);
+        try
+        {
+            file.WriteUncached(at, parts);
+        }
+        finally
+        {
+            ExitWritten();
+        }
+    }
+
     public void SetLength(long length)
     {
         IDiskFile file = Enter(toChange: true);

@@ -64,6 +64,7 @@ internal sealed partial class Simulation
         _swarm = swarm;
         _cluster = new SimCluster(seed, swarm.Nodes, trace, keptLines, swarm.Membership?.Spares ?? 0);
         _cluster.Network.Faults = swarm.Network;
+        _cluster.FetchBytesMax = swarm.FetchBytesMax;
         _cluster.Settings = _cluster.Settings with { CleanerMapBytes = swarm.CleanerMapBytes, OpenFilesMax = swarm.OpenFilesMax };
         _faults = new Faults(_cluster, swarm, _cluster.Random.Fork());
         _clients = new Clients(_cluster, swarm, _cluster.Random.Fork());

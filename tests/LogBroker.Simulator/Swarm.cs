@@ -146,6 +146,9 @@ internal sealed record Swarm
     /// <summary>Bytes of memory for the keys of one compaction.</summary>
     public int CleanerMapBytes { get; init; } = 64 * 1024;
 
+    /// <summary>Bytes of items in one answer to a follower. With few, one that was away needs many, and waits for its disk.</summary>
+    public int FetchBytesMax { get; init; } = SimCluster.FetchBytesUsual;
+
     /// <summary>Segment files that a node has open at once.</summary>
     public int OpenFilesMax { get; init; } = LogEnvironment.OpenFilesMaxDefault;
 
@@ -262,6 +265,7 @@ internal sealed record Swarm
             Wipes = isCluster ? Rate(0.7, 0.3) : 0,
             Flips = isCluster ? Rate(0.7, 0.3) : 0,
             Restores = isCluster && copies.Chance(0.3) ? copies.UpTo(1) : 0,
+            FetchBytesMax = copies.Chance(0.25) ? 1024 : SimCluster.FetchBytesUsual,
             Topics = (int)random.Between(1, 2),
             PartitionsMax = (int)random.Between(1, 3),
             PlainProducers = (int)random.Between(0, 2),

@@ -85,6 +85,14 @@ public sealed class ColdRangeTests
         Assert.False(world.Log.IsProbablyCold(world.Log.Bounds.HighWatermark, 1000));
     }
 
+    /// <summary>A device refuses the flag on every kernel, as a file system without it does.</summary>
+    [Fact]
+    public void A_refused_uncached_write_is_made_as_a_plain_one_whose_failure_counts()
+    {
+        using IDiskFile file = new OsDisk().Open("/dev/full", DiskAccess.ReadWrite);
+        Assert.Throws<DiskFullException>(() => file.WriteUncached(0, [new byte[10]]));
+    }
+
     [Fact]
     public void What_was_just_written_is_resident_on_a_real_disk_and_hints_change_nothing()
     {

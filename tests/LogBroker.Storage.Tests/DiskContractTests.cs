@@ -51,6 +51,24 @@ public abstract class DiskContractTests : IDisposable
         Assert.Equal(5 + ((long)count * bytes), file.Length);
     }
 
+    /// <summary>Each write begins inside the last page of the one before, which the sync between has dropped from memory.</summary>
+    [Fact]
+    public void Uncached_writes_go_on_where_others_ended()
+    {
+        using IDiskFile file = Disk.Open(Root + "/a", DiskAccess.CreateNew);
+        var bytes = new byte[4 * 300_003];
+        new Random(1).NextBytes(bytes);
+        for (int at = 0; at < bytes.Length; at += 300_003)
+        {
+            file.WriteUncached(at, [bytes.AsMemory(at, 3), bytes.AsMemory(at + 3, 300_000)]);
+            file.SyncData();
+        }
+
+        var read = new byte[bytes.Length + 1];
+        Assert.Equal(bytes.Length, file.Read(0, read));
+        Assert.True(read.AsSpan(..^1).SequenceEqual(bytes));
+    }
+
     [Fact]
     public void A_longer_file_is_zeros_without_data_and_a_cut_one_forgets()
     {

@@ -11,6 +11,9 @@ namespace LogBroker.TestKit;
 /// </summary>
 internal sealed class SimCluster
 {
+    /// <summary>As in a real cluster.</summary>
+    public const int FetchBytesUsual = 1024 * 1024;
+
     public const string MetadataTopic = MetadataLog.TopicName;
 
     private readonly SimRandom _ids;
@@ -82,6 +85,9 @@ internal sealed class SimCluster
 
     /// <summary>True when nodes are started with <see cref="ClusterSettings.AutoBalance"/>.</summary>
     public bool BalancesItself { get; set; }
+
+    /// <summary>The <see cref="ClusterSettings.FetchBytesMax"/> that nodes are started with.</summary>
+    public int FetchBytesMax { get; set; } = FetchBytesUsual;
 
     /// <summary>How often segments were replaced by what compaction left of them, over all replicas.</summary>
     public int CompactionsSeen { get; set; }
@@ -189,6 +195,7 @@ internal sealed class SimCluster
         Removed = _ => StopSoon(node),
         ClientAddress = () => $"node-{node.Id}:7070",
         AutoBalance = BalancesItself,
+        FetchBytesMax = FetchBytesMax,
         Seed = Seed,
         Reads = node.Reads,
     };

@@ -74,6 +74,12 @@ public sealed partial class SimDisk
             Write(at, together);
         }
 
+        public void WriteUncached(long at, ReadOnlySpan<ReadOnlyMemory<byte>> parts)
+        {
+            disk.UncachedWrites++;
+            Write(at, parts);
+        }
+
         public void SetLength(long length)
         {
             lock (disk._gate)

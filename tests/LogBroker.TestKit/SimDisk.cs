@@ -34,6 +34,9 @@ public sealed partial class SimDisk : IDisk, ISimulatedDevice
     /// <summary>Told what is about to be read: path, byte and length.</summary>
     public Action<string, long, long>? WillBeNeeded { get; set; }
 
+    /// <summary>How many writes were not to stay in memory.</summary>
+    public int UncachedWrites { get; private set; }
+
     /// <summary>Number of files that are open.</summary>
     public int OpenFiles { get; private set; }
 

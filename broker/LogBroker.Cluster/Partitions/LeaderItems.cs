@@ -19,7 +19,7 @@ internal sealed class LeaderItems(
     LeaderDistance distance,
     ReplicaLogStart logStart,
     PeerFaults faults,
-    LearnerPace pace)
+    FetchPace pace)
 {
     private static readonly EpochRow[] NoRows = [];
 
@@ -107,7 +107,7 @@ internal sealed class LeaderItems(
         ImmutableArray<EpochRow> before = replica.Log.Epochs.Rows;
         Offset from = replica.Log.Bounds.End;
         ReplicationOutcome outcome = replica.Log.AppendReplicated(
-            items.Memory, replica.Core.Epoch, replica.Env.WallClockMs, appendedMs > 0 ? appendedMs : null);
+            items.Memory, replica.Core.Epoch, replica.Env.WallClockMs, appendedMs > 0 ? appendedMs : null, result.HighWatermark);
         ImmutableArray<EpochRow> rows = replica.Log.Epochs.Rows;
         if (outcome.Error is { } error)
         {
@@ -123,7 +123,7 @@ internal sealed class LeaderItems(
         distance.NoteAnswer(result.HighWatermark);
         table.NoteItems(items.Span);
         replica.Env.Metrics.ReplicatedBytes.Add(items.Length);
-        pace.NoteTaken(items.Length);
+        pace.NoteTaken(items.Length, result.HighWatermark);
         if (end > from)
         {
             reads.NoteAppended(end, producers.NoteReplicated(items.Span, end));

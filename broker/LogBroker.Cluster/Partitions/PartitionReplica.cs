@@ -20,6 +20,7 @@ internal sealed class PartitionReplica
     private readonly SentProducers _sentProducers;
     private readonly ReplicaAppends _appends;
     private readonly ReplicaAnswers _answers;
+    private readonly FetchPace _pace;
     private readonly LeaderItems _leaderItems;
     private readonly LeadershipProofs _proofs;
     private readonly Leadership _leadership;
@@ -64,7 +65,8 @@ internal sealed class PartitionReplica
         _appends = new ReplicaAppends(_replica, _producers, conditions, Reads, _answers);
         _leadership = new Leadership(_replica, _producers, conditions, Reads, _answers, Table, LogStart, Distance);
         _move = new ReplicaMove(_replica, _leadership.HandOver);
-        _leaderItems = new LeaderItems(_replica, _producers, _sentProducers, Reads, Table, Distance, LogStart, Faults, _move.Pace);
+        _pace = new FetchPace(_replica, _move.Pace);
+        _leaderItems = new LeaderItems(_replica, _producers, _sentProducers, Reads, Table, Distance, LogStart, Faults, _pace);
         Outbox = new ReplicaOutbox(_replica, _sentProducers, _move.Copies);
         _vote = new ReplicaVote(_replica, _producers, _sentProducers);
         _upkeep = new ReplicaUpkeep(_replica, _producers, LogStart, Table);
@@ -328,7 +330,7 @@ internal sealed class PartitionReplica
 
         if (!IsStopped)
         {
-            _move.Pace.Look();
+            _pace.Look();
             CarryOut();
             if (LogStart.TryMove())
             {

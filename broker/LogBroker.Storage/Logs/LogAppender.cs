@@ -39,7 +39,7 @@ internal sealed class LogAppender(PublishedLog log, LogEnd end, SegmentRoller ro
             totalBytes += bytes.Length;
         }
 
-        AppendOutcome outcome = AppendStamped(batches, totalBytes, nowMs, nowMs);
+        AppendOutcome outcome = AppendStamped(batches, totalBytes, nowMs, nowMs, isBacklog: false);
         log.Env.Metrics.AppendSeconds.Record(log.Env.Time.GetElapsedTime(started).TotalSeconds);
         return outcome;
     }
@@ -96,7 +96,7 @@ internal sealed class LogAppender(PublishedLog log, LogEnd end, SegmentRoller ro
     }
 
     /// <summary>Appends batches whose headers have their offsets and epoch. The leader's log got the first of them at sinceMs.</summary>
-    public AppendOutcome AppendStamped(ReadOnlySpan<Memory<byte>> batches, long totalBytes, long nowMs, long sinceMs)
+    public AppendOutcome AppendStamped(ReadOnlySpan<Memory<byte>> batches, long totalBytes, long nowMs, long sinceMs, bool isBacklog)
     {
         Offset first = log.Bounds.End;
         if ((!log.MayUseHeadroom && !log.Env.Space.TryTake(totalBytes)) || !end.TryClean())
@@ -111,7 +111,7 @@ internal sealed class LogAppender(PublishedLog log, LogEnd end, SegmentRoller ro
             {
                 Segment tail = SegmentFor(batches[done].Span, nowMs);
                 int run = RunThatFits(tail, batches[done..]);
-                end.Write(tail, AsReadOnly(batches.Slice(done, run)));
+                end.Write(tail, AsReadOnly(batches.Slice(done, run)), isBacklog);
                 NoteAppended(tail, batches.Slice(done, run), nowMs);
                 done += run;
             }

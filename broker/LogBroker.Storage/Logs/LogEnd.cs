@@ -41,12 +41,19 @@ internal sealed class LogEnd(PublishedLog log)
         }
     }
 
-    /// <summary>As the other, with one write for all batches.</summary>
-    public void Write(Segment tail, ReadOnlySpan<ReadOnlyMemory<byte>> batches)
+    /// <summary>As the other, with one write for all batches. A backlog is not kept in the page cache.</summary>
+    public void Write(Segment tail, ReadOnlySpan<ReadOnlyMemory<byte>> batches, bool isBacklog)
     {
         try
         {
-            tail.File.Write(tail.Bytes, batches);
+            if (isBacklog)
+            {
+                tail.File.WriteUncached(tail.Bytes, batches);
+            }
+            else
+            {
+                tail.File.Write(tail.Bytes, batches);
+            }
         }
         catch (DiskFullException)
         {

@@ -14,7 +14,10 @@ public readonly record struct ReplicationOutcome(LogPosition Position, BrokerErr
 /// </summary>
 internal sealed class ReplicatedAppender(PublishedLog log, LogAppender appender)
 {
-    public ReplicationOutcome Append(Memory<byte> items, Epoch epochMax, long nowMs, long? sinceMs)
+    /// <summary>So many of the newest bytes of a partition stay in the page cache when a replica catches up: readers want those.</summary>
+    internal const long CachedBytes = 64 * 1024 * 1024;
+
+    public ReplicationOutcome Append(Memory<byte> items, Epoch epochMax, long nowMs, long? sinceMs, Offset committed)
     {
         log.RequireUsable();
         if (log.Damage is { } damage)
@@ -53,7 +56,7 @@ internal sealed class ReplicatedAppender(PublishedLog log, LogAppender appender)
             }
             else if (batch.LeaderEpoch != log.Epochs.Last)
             {
-                error = AppendRun(run, nowMs, sinceMs ?? nowMs) ?? AppendRow(batch, epochMax);
+                error = AppendRun(run, nowMs, sinceMs ?? nowMs, committed) ?? AppendRow(batch, epochMax);
             }
 
             if (error is null)
@@ -62,7 +65,7 @@ internal sealed class ReplicatedAppender(PublishedLog log, LogAppender appender)
             }
         }
 
-        BrokerError? last = AppendRun(run, nowMs, sinceMs ?? nowMs);
+        BrokerError? last = AppendRun(run, nowMs, sinceMs ?? nowMs, committed);
         return new ReplicationOutcome(log.Bounds.Appended, error ?? last);
     }
 
@@ -96,17 +99,26 @@ internal sealed class ReplicatedAppender(PublishedLog log, LogAppender appender)
             : appender.AppendRow(taken, row.Bytes);
     }
 
-    private BrokerError? AppendRun(List<Memory<byte>> run, long nowMs, long sinceMs)
+    private BrokerError? AppendRun(List<Memory<byte>> run, long nowMs, long sinceMs, Offset committed)
     {
         if (run.Count == 0)
         {
             return null;
         }
 
-        AppendOutcome outcome = appender.AppendStamped(CollectionsMarshal.AsSpan(run), run.Sum(b => (long)b.Length), nowMs, sinceMs);
+        long bytes = run.Sum(b => (long)b.Length);
+        bool isBacklog = IsBacklog(bytes, new RecordBatch(run[^1].Span).NextOffset, committed);
+        AppendOutcome outcome = appender.AppendStamped(CollectionsMarshal.AsSpan(run), bytes, nowMs, sinceMs, isBacklog);
         run.Clear();
         return outcome.Error;
     }
+
+    /// <summary>
+    /// True when much more will follow these bytes, if later records are of their size. They would push the newest records of all
+    /// partitions out of memory. A compacted log is read again at once, by its table and the cleaner.
+    /// </summary>
+    private bool IsBacklog(long bytes, Offset next, Offset committed) =>
+        !log.Config.IsCompacted && (double)bytes * (committed - next) / (next - log.Bounds.End) > CachedBytes;
 
     private static BrokerError Refused(string why) => new(ErrorCode.CorruptBatch, why);
 }

@@ -21,18 +21,16 @@ internal sealed class LearnerPace(ReplicaContext replica)
         {
             _ticket = replica.Env.Learners.Fetched.Charge(bytes, rate, replica.Env.RunningMs);
             IsWaiting = true;
-            Look();
         }
     }
 
-    /// <summary>Lets it fetch again when it may.</summary>
+    /// <summary>Ends the wait when the throttle allows.</summary>
     public void Look()
     {
         if (IsWaiting)
         {
             long rate = Rate();
             IsWaiting = rate > 0 && !replica.Env.Learners.Fetched.IsPaid(_ticket, rate, replica.Env.RunningMs);
-            replica.Core.HoldBack(IsWaiting);
         }
     }
 

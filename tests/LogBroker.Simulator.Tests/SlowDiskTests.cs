@@ -1,0 +1,59 @@
+using LogBroker.Cluster;
+using LogBroker.Storage;
+using LogBroker.TestKit;
+
+namespace LogBroker.Simulator.Tests;
+
+/// <summary>A replica that catches up on a disk that is slower than the network (<see cref="FetchPace"/>).</summary>
+public sealed class SlowDiskTests
+{
+    private const int AnswerBytes = 16 * 1024;
+    private const int Batches = 200;
+    private const int BatchRecords = 500;
+
+    /// <summary>The whole backlog went into one flush turn, for which all partitions of the node waited.</summary>
+    [Fact]
+    public void AFollowerFetchesNoFasterThanItSyncs()
+    {
+        MoveScript story = ReturnedToABacklog(out long batchBytes);
+        long unsyncedMax = 0;
+        story.UntilStep(() =>
+        {
+            LogBounds? bounds = story.Replica(3)?.Log.Bounds;
+            unsyncedMax = Math.Max(unsyncedMax, bounds is null ? 0 : (bounds.End - bounds.Durable.Offset) * batchBytes / BatchRecords);
+            return bounds?.Durable.Offset.Value >= Batches * BatchRecords;
+        });
+
+        // Two portions and the rest, of answers that are up to four times the ordinary size.
+        Assert.InRange(unsyncedMax, AnswerBytes, 3 * 4 * AnswerBytes);
+        story.BeginWriting();
+        story.End("{1,2,3}");
+    }
+
+    [Fact]
+    public void AFollowerThatWaitsForItsDiskGoesOnWithAnotherLeader()
+    {
+        MoveScript story = ReturnedToABacklog(out _);
+        story.UntilStep(() => story.Replica(3)?.Log.Bounds is { } bounds && bounds.End - bounds.Durable.Offset > 2 * BatchRecords);
+        story.Node(story.Replica(3)!.View.Leader.Value).Kill(LossMode.LoseUnsynced);
+        story.BeginWriting();
+        story.UntilWritten();
+        Assert.True(story.Replica(3)!.Log.Bounds.Durable.Offset.Value > Batches * BatchRecords);
+    }
+
+    private static MoveScript ReturnedToABacklog(out long batchBytes)
+    {
+        var story = new MoveScript(nodes: 3, spares: 0, prepare: static cluster => cluster.FetchBytesMax = AnswerBytes);
+        story.EndWriting();
+        story.Node(3).Kill(LossMode.LoseUnsynced);
+        batchBytes = story.Script.Batch(BatchRecords).Length;
+        for (int i = 0; i < Batches; i++)
+        {
+            story.Script.Send(MoveScript.Name, story.Script.Batch(BatchRecords));
+        }
+
+        story.Node(3).Pace = new SimPace { DiskTicksMin = SimScheduler.Ms(80), DiskTicksMax = SimScheduler.Ms(100) };
+        story.Node(3).Start();
+        return story;
+    }
+}
