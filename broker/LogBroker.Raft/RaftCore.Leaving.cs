@@ -27,7 +27,7 @@ public sealed partial class RaftCore
             return;
         }
 
-        _farewell = new EndEpoch(Epoch, _followers.Successors(successor));
+        _farewell = new EndEpoch(Epoch, _followers.Successors(successor)) { HighWatermark = IsLeader ? HighWatermark : Offset.Zero };
         SendToVoters(_farewell);
         _endedEpoch = Epoch;
         BecomeFollower(NodeId.None);
@@ -47,6 +47,11 @@ public sealed partial class RaftCore
         if (_endedEpoch == Epoch)
         {
             return; // said before
+        }
+
+        if (Table.LastEpoch == Epoch && !IsLogChanging)
+        {
+            RaiseHighWatermark(Offset.Min(end.HighWatermark, End)); // R13: with the row of this epoch, the log is a prefix of the leader's
         }
 
         _endedEpoch = Epoch;

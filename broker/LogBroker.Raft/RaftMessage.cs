@@ -104,7 +104,11 @@ public sealed record FetchResult(
 }
 
 /// <summary>The sender gives up its leadership; the first of <paramref name="Successors"/> campaigns at once (R18).</summary>
-public sealed record EndEpoch(Epoch Epoch, IReadOnlyList<NodeId> Successors) : RaftMessage(Epoch);
+public sealed record EndEpoch(Epoch Epoch, IReadOnlyList<NodeId> Successors) : RaftMessage(Epoch)
+{
+    /// <summary>The high watermark of this epoch's leader; zero when the sender does not say.</summary>
+    public Offset HighWatermark { get; init; }
+}
 
 /// <summary>A message and where it goes.</summary>
 public readonly record struct RaftEnvelope(NodeId To, RaftMessage Message);

@@ -44,7 +44,7 @@ internal static class PeerSamples
         Fetch with { Message = (FetchRequest)Fetch.Message with { IsPatient = true } },
         Vote,
         Of(new BeginEpoch(Seven)),
-        Of(new EndEpoch(Seven, [new NodeId(3), new NodeId(1)])),
+        Of(new EndEpoch(Seven, [new NodeId(3), new NodeId(1)]) { HighWatermark = new Offset(41) }),
         new Heartbeat(5, new BootId(Guid.NewGuid()), 4, ulong.MaxValue, 9, true)
         {
             Disk = new DiskAge(new DirectoryId(Guid.NewGuid()), 7),
@@ -138,6 +138,7 @@ internal static class PeerSamples
                 var other = Assert.IsType<EndEpoch>(Assert.IsType<PartitionMessage>(actual).Message);
                 Assert.Equal((partition.Partition, end.Epoch), (((PartitionMessage)actual).Partition, other.Epoch));
                 Assert.Equal(end.Successors, other.Successors);
+                Assert.Equal(end.HighWatermark, other.HighWatermark);
                 break;
             default:
                 Assert.Equal(expected, actual);

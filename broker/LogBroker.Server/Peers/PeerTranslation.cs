@@ -141,7 +141,12 @@ internal static class PeerTranslation
                 replica.BeginEpoch = new Wire.BeginEpoch { Epoch = begin.Epoch.Value };
                 break;
             case EndEpoch end:
-                replica.EndEpoch = new Wire.EndEpoch { Epoch = end.Epoch.Value, Successors = { end.Successors.Select(s => s.Value) } };
+                replica.EndEpoch = new Wire.EndEpoch
+                {
+                    Epoch = end.Epoch.Value,
+                    Successors = { end.Successors.Select(s => s.Value) },
+                    HighWatermark = end.HighWatermark.Value,
+                };
                 break;
             default:
                 throw new ArgumentException($"{message.Message.GetType()} has no form on the wire", nameof(message));
@@ -167,7 +172,10 @@ internal static class PeerTranslation
         Wire.Replica.MessageOneofCase.BeginEpoch => new BeginEpoch(PeerChecks.Epoch(replica.BeginEpoch.Epoch)),
         Wire.Replica.MessageOneofCase.EndEpoch => new EndEpoch(
             PeerChecks.Epoch(replica.EndEpoch.Epoch),
-            [.. PeerChecks.AtMost(replica.EndEpoch.Successors, "successors", VotersMax).Select(PeerChecks.Node)]),
+            [.. PeerChecks.AtMost(replica.EndEpoch.Successors, "successors", VotersMax).Select(PeerChecks.Node)])
+        {
+            HighWatermark = PeerChecks.Offset(new Offset(replica.EndEpoch.HighWatermark)),
+        },
         _ => throw PeerNonsense.Because("a Replica frame without a message"),
     };
 
