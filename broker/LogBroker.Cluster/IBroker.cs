@@ -214,7 +214,11 @@ public readonly record struct ProduceOutcome(
     Epoch LeaderEpoch,
     ReachedDurability Durability,
     bool IsDuplicate,
-    long AppendTimeMs);
+    long AppendTimeMs)
+{
+    /// <summary>The node that a move will probably make the leader, or none.</summary>
+    public NodeId NextLeader { get; init; }
+}
 
 /// <summary>Takes the outcomes of batches. Called on the broker's own threads: hand over and return, never block or throw.</summary>
 public interface IProduceSink

@@ -15,7 +15,11 @@ public readonly record struct ProduceAckView(
     int LeaderEpoch,
     Durability Durability,
     bool IsDuplicate,
-    long AppendTimeMs);
+    long AppendTimeMs)
+{
+    /// <summary>The node that a move will probably make the leader; 0 for none.</summary>
+    public int NextLeaderNodeId { get; init; }
+}
 
 /// <summary>
 /// The hand codec of the acks in <c>ProduceResponse</c>: the same bytes as the generated one. Allocates only for errors. The other
@@ -33,6 +37,7 @@ public static class ProduceAckCodec
     private const int DurabilityField = 3;
     private const int DuplicateField = 4;
     private const int AppendTimeMsField = 5;
+    private const int NextLeaderField = 6;
 
     /// <summary>Bytes of the whole message.</summary>
     public static int SizeOf(in ProduceAckView ack) => WireFormat.MessageSize(BodyBytes(ack));
@@ -51,6 +56,7 @@ public static class ProduceAckCodec
             writer.Field(DurabilityField, (int)ack.Durability);
             writer.Field(DuplicateField, ack.IsDuplicate ? 1 : 0);
             writer.Field(AppendTimeMsField, ack.AppendTimeMs);
+            writer.Field(NextLeaderField, ack.NextLeaderNodeId);
         }
         else
         {
@@ -111,7 +117,10 @@ public static class ProduceAckCodec
             state.LeaderEpoch,
             state.Durability,
             state.IsDuplicate,
-            state.AppendTimeMs);
+            state.AppendTimeMs)
+        {
+            NextLeaderNodeId = state.NextLeaderNodeId,
+        };
         return true;
     }
 
@@ -124,7 +133,8 @@ public static class ProduceAckCodec
         + WireFormat.FieldSize(ack.LeaderEpoch)
         + WireFormat.FieldSize((int)ack.Durability)
         + WireFormat.FieldSize(ack.IsDuplicate ? 1 : 0)
-        + WireFormat.FieldSize(ack.AppendTimeMs);
+        + WireFormat.FieldSize(ack.AppendTimeMs)
+        + WireFormat.FieldSize(ack.NextLeaderNodeId);
 
     private static bool TryMergeAck(in ReadOnlySequence<byte> body, ref State state)
     {
@@ -193,6 +203,9 @@ public static class ProduceAckCodec
                 case AppendTimeMsField << 3:
                     isRead = reader.TryReadInt64(out state.AppendTimeMs);
                     break;
+                case NextLeaderField << 3:
+                    isRead = reader.TryReadInt32(out state.NextLeaderNodeId);
+                    break;
                 default:
                     isRead = reader.TrySkip(tag);
                     break;
@@ -223,5 +236,6 @@ public static class ProduceAckCodec
         public Durability Durability;
         public bool IsDuplicate;
         public long AppendTimeMs;
+        public int NextLeaderNodeId;
     }
 }

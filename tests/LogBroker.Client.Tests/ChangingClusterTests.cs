@@ -32,6 +32,43 @@ public sealed class ChangingClusterTests
         Assert.Equal(1, (await producer.ProduceAsync("t", ProducerFaultTests.Record(1, 0)).AsTask().WaitAsync(Patience)).Offset);
     }
 
+    [Fact]
+    public async Task AProducerConnectsToTheNextLeaderBeforeItLeads()
+    {
+        await using FakeCluster cluster = await FakeCluster.StartAsync();
+        IReadOnlyDictionary<int, string> all = cluster.Node(1).Peers;
+        await using LogBrokerClient client = OfFirstNodeAlone(cluster, new FakeTimeProvider());
+        await using Producer producer = client.CreateProducer();
+        await producer.ProduceAsync("t", ProducerFaultTests.Record(0, 0)).AsTask().WaitAsync(Patience);
+        Assert.Null(client.Calls.Servers.AddressOf(3));
+        (cluster.Node(1).Peers, cluster.Node(1).NextLeader) = (all, 3);
+        await producer.ProduceAsync("t", ProducerFaultTests.Record(1, 0)).AsTask().WaitAsync(Patience);
+        await Wait.UntilAsync(() => cluster.Node(3).StreamsOpened == 1);
+        Assert.Equal(0, cluster.Node(3).BatchesSeen);
+        cluster.Elect(0, 3);
+        Assert.Equal(2, (await producer.ProduceAsync("t", ProducerFaultTests.Record(2, 0)).AsTask().WaitAsync(Patience)).Offset);
+        Assert.Equal((0, 1), (cluster.Node(2).StreamsOpened, cluster.Node(3).StreamsOpened));
+    }
+
+    [Theory]
+    [InlineData(3)]
+    [InlineData(99)]
+    public async Task ANextLeaderThatIsDeadOrUnknownHoldsNothingUp(int nodeId)
+    {
+        await using FakeCluster cluster = await FakeCluster.StartAsync();
+        await using LogBrokerClient client = OfFirstNodeAlone(cluster, new FakeTimeProvider());
+        await using Producer producer = client.CreateProducer();
+        client.Calls.Servers.Learn(3, cluster.Node(3).Address);
+        await cluster.Node(3).KillAsync();
+        cluster.Node(1).NextLeader = nodeId;
+        for (int i = 0; i < 20; i++)
+        {
+            Assert.Equal(i, (await producer.ProduceAsync("t", ProducerFaultTests.Record(i, 0)).AsTask().WaitAsync(Patience)).Offset);
+        }
+
+        Assert.InRange(cluster.Node(1).MetadataAsked, 1, 2);
+    }
+
     /// <summary>Clients of other brokers had nobody left to ask when all nodes were replaced while they were idle.</summary>
     [Fact]
     public async Task AnIdleClientLearnsNewNodesAndForgetsRemovedOnes()

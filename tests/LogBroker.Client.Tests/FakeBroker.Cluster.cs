@@ -80,6 +80,12 @@ internal sealed partial class FakeBroker
 
     public int AcksSent => _acksSent;
 
+    /// <summary>Produce streams that were opened.</summary>
+    public int StreamsOpened => _streamsOpened;
+
+    /// <summary>Whom receipts name as the next leader.</summary>
+    public int NextLeader { get; set; }
+
     public int FetchesSeen => _fetchesSeen;
 
     public int ControllerRefusals => _controllerRefusals;
@@ -87,6 +93,7 @@ internal sealed partial class FakeBroker
     // Calls run side by side.
     private int _metadataAsked;
     private int _acksSent;
+    private int _streamsOpened;
     private int _fetchesSeen;
     private int _controllerRefusals;
 

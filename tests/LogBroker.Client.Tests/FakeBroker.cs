@@ -272,6 +272,7 @@ internal sealed partial class FakeBroker : IAsyncDisposable
                 ProduceRequest request = requests.Current;
                 if (request.Open is not null)
                 {
+                    Interlocked.Increment(ref _streamsOpened);
                     var opened = new ProduceOpened
                     {
                         NodeId = NodeId,
@@ -381,7 +382,7 @@ internal sealed partial class FakeBroker : IAsyncDisposable
         var ack = new ProduceAck { CorrelationId = batch.CorrelationId };
         if (receipt is not null)
         {
-            ack.Receipt = receipt;
+            ack.Receipt = new WireReceipt(receipt) { NextLeaderNodeId = NextLeader };
         }
         else
         {

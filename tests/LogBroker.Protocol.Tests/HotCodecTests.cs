@@ -149,6 +149,7 @@ public sealed class HotCodecTests
                 Durability = ack.Durability,
                 Duplicate = ack.IsDuplicate,
                 AppendTimeMs = ack.AppendTimeMs,
+                NextLeaderNodeId = ack.NextLeaderNodeId,
             };
         }
 
@@ -207,7 +208,8 @@ public sealed class HotCodecTests
             && view.LeaderEpoch == (ack.Receipt?.LeaderEpoch ?? 0)
             && view.Durability == (ack.Receipt?.Durability ?? 0)
             && view.IsDuplicate == (ack.Receipt?.Duplicate ?? false)
-            && view.AppendTimeMs == (ack.Receipt?.AppendTimeMs ?? 0));
+            && view.AppendTimeMs == (ack.Receipt?.AppendTimeMs ?? 0)
+            && view.NextLeaderNodeId == (ack.Receipt?.NextLeaderNodeId ?? 0));
     }
 
     private static bool AgreesOnFetch(byte[] bytes)

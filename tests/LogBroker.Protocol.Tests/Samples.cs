@@ -79,8 +79,12 @@ internal static class Samples
         from durability in Ints
         from duplicate in Gen.Elements(false, true)
         from time in Longs
+        from next in Ints
         select error is null
             ? new ProduceAckView(unchecked((ulong)correlation), null, offset, epoch, (Durability)durability, duplicate, time)
+            {
+                NextLeaderNodeId = next,
+            }
             : new ProduceAckView(unchecked((ulong)correlation), error, 0, 0, 0, false, 0);
 
     /// <summary>

@@ -144,6 +144,28 @@ public sealed class CopyTests
         story.End("{4,5,6}");
     }
 
+    [Theory]
+    [InlineData(5, 5, 4, 6)]
+    [InlineData(3, 5, 3, 6)]
+    [InlineData(0, 5, 1, 6)]
+    public void ReceiptsNameTheNextLeaderWhileAMoveTakesThePartitionAway(int next, params int[] nodes)
+    {
+        var story = new MoveScript(nodes: 3, spares: 3);
+        story.Add(4, 5, 6);
+        story.Wish(1, 2, 3);
+        story.UntilMoved();
+        story.Until(() => story.Replica(1)!.View.Serves, "node 1 leads");
+        NodeId Named() => story.Script.Send(MoveScript.Name, story.Script.Batch(1)).NextLeader;
+        Assert.Equal(NodeId.None, Named());
+        story.Throttle(1);
+        story.Wish(nodes);
+        story.Script.Run(500);
+        Assert.Equal(next, Named().Value);
+        story.Cancel();
+        story.UntilMoved();
+        Assert.Equal(NodeId.None, Named());
+    }
+
     [Fact]
     public void ANewLeaderAnswersItsProducersBeforeTheLastStep()
     {

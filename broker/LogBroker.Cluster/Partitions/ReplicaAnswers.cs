@@ -80,7 +80,10 @@ internal sealed class ReplicaAnswers(ReplicaContext replica)
             ack.LeaderEpoch,
             reached ?? ReachedDurability.None,
             ack.IsDuplicate,
-            hasOffset ? ack.AppendTimeMs : -1));
+            hasOffset ? ack.AppendTimeMs : -1)
+        {
+            NextLeader = replica.NextLeader,
+        });
     }
 
     /// <summary>What has been reached, if it is what the producer asked for; else null.</summary>

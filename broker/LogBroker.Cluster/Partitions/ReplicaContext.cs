@@ -44,6 +44,9 @@ internal sealed class ReplicaContext(ReplicaEnvironment env, ReplicaTurns turns,
     /// <summary>Bytes that producers have appended since the replica was opened. The loop's.</summary>
     public long AppendedBytes { get; set; }
 
+    /// <summary>Whom receipts name while this replica leads a move away from itself. The loop's.</summary>
+    public NodeId NextLeader { get; set; }
+
     /// <summary>The partition's index in its topic.</summary>
     public required int Index { get; init; }
 

@@ -142,6 +142,9 @@ internal sealed class ProduceStream : IProduceSink, IDisposable
         return error is null
             ? new ProduceAckView(batch.CorrelationId, null, outcome.BaseOffset.Value, outcome.LeaderEpoch.Value,
                 (Durability)outcome.Durability, outcome.IsDuplicate, outcome.AppendTimeMs)
+            {
+                NextLeaderNodeId = outcome.NextLeader.Value,
+            }
             : new ProduceAckView(batch.CorrelationId, ErrorMap.ToStatus(error), 0, 0, default, false, 0);
     }
 

@@ -10,6 +10,8 @@ internal sealed class LeaderRoutes
 {
     private readonly ProducerCore _core;
     private readonly ConcurrentDictionary<string, Lazy<NodeSender>> _senders = new(StringComparer.OrdinalIgnoreCase);
+    private readonly Lock _closing = new();
+    private bool _isClosed;
 
     public LeaderRoutes(ProducerCore core)
     {
@@ -79,9 +81,31 @@ internal sealed class LeaderRoutes
         }
     }
 
+    /// <summary>Opens a stream to a node that will lead a partition of a topic, so that no batch waits for that. Never fails.</summary>
+    public async Task ConnectAheadAsync(int nodeId, string topic)
+    {
+        if (_core.Calls.Servers.AddressOf(nodeId) is null)
+        {
+            await RefreshAsync(topic, isElsewhere: false).ConfigureAwait(false);
+        }
+
+        lock (_closing)
+        {
+            if (!_isClosed && _core.Calls.Servers.AddressOf(nodeId) is { } server)
+            {
+                SenderOf(server).OpenAhead();
+            }
+        }
+    }
+
     /// <summary>Closes the streams. What is unanswered then is lost.</summary>
     public async Task CloseAsync()
     {
+        lock (_closing)
+        {
+            _isClosed = true;
+        }
+
         _core.Metadata.LeaderChanged -= OnLeaderChanged;
         foreach (Lazy<NodeSender> sender in _senders.Values)
         {

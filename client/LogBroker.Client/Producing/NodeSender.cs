@@ -20,6 +20,7 @@ internal sealed class NodeSender
 
     private readonly Task _loop;
     private volatile ProduceStream? _stream;
+    private bool _isWantedAhead;
     private LogBrokerException? _openFailure;
     private int _openFailures;
     private long _openNotBefore;
@@ -40,6 +41,13 @@ internal sealed class NodeSender
         {
             partition.BackOff(this, new LogBrokerException(ErrorCode.ShuttingDown, "the producer is disposed of"));
         }
+    }
+
+    /// <summary>Has the loop try once to open a stream, though there is no batch for it yet.</summary>
+    public void OpenAhead()
+    {
+        Volatile.Write(ref _isWantedAhead, true);
+        _ready.Writer.TryWrite(null);
     }
 
     /// <summary>Wakes the loop when the server ends the stream: without a new batch it would not notice.</summary>
@@ -95,6 +103,11 @@ internal sealed class NodeSender
                     LogEvents.SenderFailed(_core.Log, Server, e);
                     partition.BackOff(this, new LogBrokerException(ErrorCode.Internal, e.Message, e));
                 }
+            }
+
+            if (Interlocked.Exchange(ref _isWantedAhead, false) && _stream is not { IsUsable: true })
+            {
+                await OpenAsync().ConfigureAwait(false);
             }
 
             if (_stream is { IsUsable: true } stream)

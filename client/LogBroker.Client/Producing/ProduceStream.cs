@@ -21,6 +21,7 @@ internal sealed class ProduceStream
     private readonly Dictionary<ulong, (ProducerBatch Batch, int Attempt, int Bytes)> _outstanding = [];
 
     private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private HashSet<int>? _nextLeaders; // those that receipts have named; the reading loop's
     private ulong _lastId;
     private long _outstandingBytes;
     private int _batchesMax = 1;
@@ -267,6 +268,11 @@ internal sealed class ProduceStream
         ProducerBatch batch = answered.Batch;
         if (ack.Error is null)
         {
+            if (ack.NextLeaderNodeId != 0 && (_nextLeaders ??= []).Add(ack.NextLeaderNodeId))
+            {
+                _ = _core.Routes.ConnectAheadAsync(ack.NextLeaderNodeId, batch.Owner.Topic);
+            }
+
             batch.Owner.OnAck(batch, answered.Attempt, ack);
         }
         else

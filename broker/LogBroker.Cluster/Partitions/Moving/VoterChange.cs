@@ -67,6 +67,7 @@ internal sealed class VoterChange
         }
 
         _settled = SettledAs(wish);
+        _replica.NextLeader = NextLeader.Of(_replica, wish);
         long nowMs = _replica.Env.RunningMs;
         bool wasLeader = core.IsLeader;
         (MoveCause cause, NodeId node) = _settled is null ? GoTowards(wish, nowMs) : (MoveCause.Telling, NodeId.None);
@@ -88,6 +89,7 @@ internal sealed class VoterChange
     {
         _settled = null;
         _readiness = null;
+        _replica.NextLeader = NodeId.None;
         _copies.Rest();
         _report.Clear();
     }
