@@ -1,4 +1,5 @@
 using LogBroker.Cluster;
+using LogBroker.Protocol;
 using LogBroker.Storage;
 using LogBroker.TestKit;
 
@@ -41,6 +42,20 @@ public sealed class SlowDiskTests
         Assert.True(story.Replica(3)!.Log.Bounds.Durable.Offset.Value > Batches * BatchRecords);
     }
 
+    /// <summary>In Redpanda such a partition took no writes until the follower had everything (redpanda-data/redpanda#2592).</summary>
+    [Fact]
+    public void ALeadershipTransferToAFollowerThatIsFarBehindStopsNoProducer()
+    {
+        MoveScript story = ReturnedToABacklog(out _);
+        story.Node(3).Pace = new SimPace { DiskTicksMin = SimScheduler.Ms(400), DiskTicksMax = SimScheduler.Ms(500) };
+        story.UntilStep(() => story.Replica(3)?.Log.Bounds.End.Value > 20 * BatchRecords);
+        NodeId leader = story.Replica(3)!.View.Leader;
+        ReplicaView before = story.Replica(leader.Value)!.View;
+        Result<NodeId>? answer = story.Script.AskOnce(leader.Value, b => b.TransferLeader(MoveScript.Name, new NodeId(3), default));
+        Assert.Contains("did not have all records", answer?.Error?.Message, StringComparison.Ordinal);
+        Assert.Same(before, story.Replica(leader.Value)!.View);
+    }
+
     private static MoveScript ReturnedToABacklog(out long batchBytes)
     {
         var story = new MoveScript(nodes: 3, spares: 0, prepare: static cluster => cluster.FetchBytesMax = AnswerBytes);
@@ -52,6 +67,7 @@ public sealed class SlowDiskTests
             story.Script.Send(MoveScript.Name, story.Script.Batch(BatchRecords));
         }
 
+        story.Script.Run(3_000); // it counts as in sync for two seconds
         story.Node(3).Pace = new SimPace { DiskTicksMin = SimScheduler.Ms(80), DiskTicksMax = SimScheduler.Ms(100) };
         story.Node(3).Start();
         return story;

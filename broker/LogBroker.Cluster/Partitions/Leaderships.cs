@@ -77,7 +77,10 @@ internal sealed class Leaderships(ReplicaEnvironment env, ClusterView cluster, C
                 ErrorCode.Timeout, $"node {target} is stopping; node {env.Node} leads partition {partition} on");
         }
 
-        if (!env.Peers.IsHeard(target) || !await replica.Leave(target, LeaveWaitMs, must: false).WaitAsync(cancellation))
+        // Producers are stopped only for a node that is near: one that catches up would keep them waiting in vain.
+        if (!env.Peers.IsHeard(target)
+            || !await watches.Until(() => !IsFarBehind(replica, target), LeaveWaitMs).WaitAsync(cancellation)
+            || !await replica.Leave(target, LeaveWaitMs, must: false).WaitAsync(cancellation))
         {
             return new BrokerError(
                 ErrorCode.Timeout, $"node {target} did not have all records of partition {partition} in time; node {env.Node} leads on");
@@ -187,6 +190,9 @@ internal sealed class Leaderships(ReplicaEnvironment env, ClusterView cluster, C
             && MayLead(replica, preferred);
         return isDue ? preferred : NodeId.None;
     }
+
+    private static bool IsFarBehind(PartitionReplica replica, NodeId node) =>
+        replica.Progress.Any(p => p.Node == node && p is { IsInSync: false, LagRecords: > ProgressWatch.InSyncLagRecords });
 
     private bool MayLead(PartitionReplica replica, NodeId node) =>
         env.Peers.IsHeard(node)

@@ -11,7 +11,7 @@ namespace LogBroker.Cluster;
 internal sealed class ProgressWatch(ReplicaContext replica)
 {
     /// <summary>Under load a follower is always a little behind: one that misses no more than this is in sync.</summary>
-    private const long InSyncLagRecords = 10_000;
+    public const long InSyncLagRecords = 10_000;
 
     /// <summary>A follower that misses more than that is in sync for this long.</summary>
     private const long InSyncLagMs = 2_000;
