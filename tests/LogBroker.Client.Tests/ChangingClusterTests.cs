@@ -69,6 +69,20 @@ public sealed class ChangingClusterTests
         Assert.InRange(cluster.Node(1).MetadataAsked, 1, 2);
     }
 
+    /// <summary>Closing a producer took a minute while it connected to a server that did not answer (vertx-kafka-client#271).</summary>
+    [Fact]
+    public async Task AProducerClosesAtOnceWhileTheNextLeaderDoesNotAnswer()
+    {
+        await using FakeCluster cluster = await FakeCluster.StartAsync();
+        await using LogBrokerClient client = cluster.Client(new LogBrokerClientOptions { TimeProvider = new FakeTimeProvider() });
+        Producer producer = client.CreateProducer();
+        (cluster.Node(1).NextLeader, cluster.Node(3).OpenGate) = (3, new TaskCompletionSource().Task);
+        await producer.ProduceAsync("t", ProducerFaultTests.Record(0, 0)).AsTask().WaitAsync(Patience);
+        await Wait.UntilAsync(() => cluster.Node(3).StreamsOpened == 1);
+        await producer.DisposeAsync().AsTask().WaitAsync(Patience);
+        Assert.False(client.Calls.Servers.IsTroubled(cluster.Node(3).Address));
+    }
+
     /// <summary>Clients of other brokers had nobody left to ask when all nodes were replaced while they were idle.</summary>
     [Fact]
     public async Task AnIdleClientLearnsNewNodesAndForgetsRemovedOnes()

@@ -83,6 +83,9 @@ internal sealed partial class FakeBroker
     /// <summary>Produce streams that were opened.</summary>
     public int StreamsOpened => _streamsOpened;
 
+    /// <summary>A produce stream is answered when this completes.</summary>
+    public Task OpenGate { get; set; } = Task.CompletedTask;
+
     /// <summary>Whom receipts name as the next leader.</summary>
     public int NextLeader { get; set; }
 

@@ -273,6 +273,7 @@ internal sealed partial class FakeBroker : IAsyncDisposable
                 if (request.Open is not null)
                 {
                     Interlocked.Increment(ref _streamsOpened);
+                    await OpenGate.WaitAsync(cut.Token);
                     var opened = new ProduceOpened
                     {
                         NodeId = NodeId,

@@ -138,7 +138,7 @@ public sealed class UnavailableProducerTests
         string server = deaf.LocalEndpoint.ToString()!;
         broker.LeaderOf = _ => (2, server, 1);
         await client.Metadata.RefreshAsync("t", CancellationToken.None);
-        var sender = new NodeSender(core, server);
+        var sender = new NodeSender(core, server, CancellationToken.None);
         var partition = new PartitionQueue(core, new TopicQueue(core, "t"), 0);
         LogBrokerException? failure = null;
         DeliveryCallback callback = (_, in _, error) => failure = error;

@@ -10,8 +10,8 @@ internal sealed class LeaderRoutes
 {
     private readonly ProducerCore _core;
     private readonly ConcurrentDictionary<string, Lazy<NodeSender>> _senders = new(StringComparer.OrdinalIgnoreCase);
-    private readonly Lock _closing = new();
-    private bool _isClosed;
+    private readonly CancellationTokenSource _closing = new(); // has no timer, and is never disposed of
+    private readonly Lock _lock = new(); // no sender is made ahead while the others close
 
     public LeaderRoutes(ProducerCore core)
     {
@@ -89,9 +89,9 @@ internal sealed class LeaderRoutes
             await RefreshAsync(topic, isElsewhere: false).ConfigureAwait(false);
         }
 
-        lock (_closing)
+        lock (_lock)
         {
-            if (!_isClosed && _core.Calls.Servers.AddressOf(nodeId) is { } server)
+            if (!_closing.IsCancellationRequested && _core.Calls.Servers.AddressOf(nodeId) is { } server)
             {
                 SenderOf(server).OpenAhead();
             }
@@ -101,11 +101,13 @@ internal sealed class LeaderRoutes
     /// <summary>Closes the streams. What is unanswered then is lost.</summary>
     public async Task CloseAsync()
     {
-        lock (_closing)
+        Task opensEnded;
+        lock (_lock)
         {
-            _isClosed = true;
+            opensEnded = _closing.CancelAsync();
         }
 
+        await opensEnded.ConfigureAwait(false);
         _core.Metadata.LeaderChanged -= OnLeaderChanged;
         foreach (Lazy<NodeSender> sender in _senders.Values)
         {
@@ -113,8 +115,8 @@ internal sealed class LeaderRoutes
         }
     }
 
-    private NodeSender SenderOf(string server) =>
-        _senders.GetOrAdd(server, static (s, core) => new Lazy<NodeSender>(() => new NodeSender(core, s)), _core).Value;
+    private NodeSender SenderOf(string server) => _senders.GetOrAdd(
+        server, static (s, routes) => new Lazy<NodeSender>(() => new NodeSender(routes._core, s, routes._closing.Token)), this).Value;
 
     private void OnLeaderChanged(TopicPartition changed)
     {

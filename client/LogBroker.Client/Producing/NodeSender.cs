@@ -18,6 +18,7 @@ internal sealed class NodeSender
     private readonly Channel<PartitionQueue?> _ready = Channel.CreateUnbounded<PartitionQueue?>(
         new UnboundedChannelOptions { SingleReader = true, AllowSynchronousContinuations = false });
 
+    private readonly CancellationToken _closing;
     private readonly Task _loop;
     private volatile ProduceStream? _stream;
     private bool _isWantedAhead;
@@ -25,9 +26,10 @@ internal sealed class NodeSender
     private int _openFailures;
     private long _openNotBefore;
 
-    public NodeSender(ProducerCore core, string server)
+    public NodeSender(ProducerCore core, string server, CancellationToken closing)
     {
         _core = core;
+        _closing = closing;
         Server = server;
         _loop = Task.Run(RunAsync);
     }
@@ -89,25 +91,22 @@ internal sealed class NodeSender
         {
             while (ready.TryRead(out PartitionQueue? partition))
             {
-                if (partition is null)
-                {
-                    continue;
-                }
-
                 try
                 {
-                    await ServeAsync(partition).ConfigureAwait(false);
+                    if (partition is not null)
+                    {
+                        await ServeAsync(partition).ConfigureAwait(false);
+                    }
+                    else if (Interlocked.Exchange(ref _isWantedAhead, false) && _stream is not { IsUsable: true })
+                    {
+                        await OpenAsync().ConfigureAwait(false);
+                    }
                 }
                 catch (Exception e)
                 {
                     LogEvents.SenderFailed(_core.Log, Server, e);
-                    partition.BackOff(this, new LogBrokerException(ErrorCode.Internal, e.Message, e));
+                    partition?.BackOff(this, new LogBrokerException(ErrorCode.Internal, e.Message, e));
                 }
-            }
-
-            if (Interlocked.Exchange(ref _isWantedAhead, false) && _stream is not { IsUsable: true })
-            {
-                await OpenAsync().ConfigureAwait(false);
             }
 
             if (_stream is { IsUsable: true } stream)
@@ -201,7 +200,7 @@ internal sealed class NodeSender
 
         try
         {
-            _stream = await ProduceStream.OpenAsync(_core, Server, OnLeaving).ConfigureAwait(false);
+            _stream = await ProduceStream.OpenAsync(_core, Server, OnLeaving, _closing).ConfigureAwait(false);
             _openFailures = 0;
             _openNotBefore = 0;
             return _stream;
@@ -211,7 +210,11 @@ internal sealed class NodeSender
             _openFailure = e;
             _openFailures++;
             _openNotBefore = _core.Now() + _core.Ticks(_core.Retry.Wait(_openFailures, e.RetryAfter));
-            _core.Routes.LeadersAreInDoubt(Server, isUnreachable: e is ServerUnreachableException);
+            if (!_closing.IsCancellationRequested)
+            {
+                _core.Routes.LeadersAreInDoubt(Server, isUnreachable: e is ServerUnreachableException);
+            }
+
             return null;
         }
     }

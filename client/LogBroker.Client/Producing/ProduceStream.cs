@@ -52,12 +52,14 @@ internal sealed class ProduceStream
     /// <param name="core">The producer.</param>
     /// <param name="server">HOST:PORT.</param>
     /// <param name="onLeaving">Called when the server says that it will end the stream: nothing more may be sent.</param>
+    /// <param name="closing">Ends the wait, as its timeout does.</param>
     /// <exception cref="LogBrokerException">It was refused, or the server cannot be reached.</exception>
-    public static async Task<ProduceStream> OpenAsync(ProducerCore core, string server, Action onLeaving)
+    public static async Task<ProduceStream> OpenAsync(ProducerCore core, string server, Action onLeaving, CancellationToken closing)
     {
         var call = core.Channels.For(server, ChannelUse.Produce).Duplex(ProduceStreamMethod.Produce);
         var stream = new ProduceStream(core, server, call, onLeaving);
         using var timeout = new CancellationTokenSource(core.OpenTimeout, core.Clock);
+        using CancellationTokenRegistration early = closing.UnsafeRegister(static t => ((CancellationTokenSource)t!).Cancel(), timeout);
         try
         {
             await stream.SendOpenAsync(timeout.Token).ConfigureAwait(false);
