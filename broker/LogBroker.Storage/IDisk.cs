@@ -110,14 +110,11 @@ public interface IDiskFile : IDisposable
     /// <exception cref="DiskFullException">No room.</exception>
     void Write(long at, ReadOnlySpan<byte> bytes);
 
-    /// <summary>Writes all parts one after the other, in one system call where possible. Failures as for one part.</summary>
-    void Write(long at, ReadOnlySpan<ReadOnlyMemory<byte>> parts);
-
     /// <summary>
-    /// As <see cref="Write(long, ReadOnlySpan{ReadOnlyMemory{byte}})"/>, for bytes that nobody will read soon: the system may drop them
-    /// from memory once they are on the disk. They need a sync like any others.
+    /// Writes all parts one after the other, in one system call where possible. Failures as for one part. With
+    /// <paramref name="isUncached"/> the system may drop them from memory once they are on the disk. They need a sync all the same.
     /// </summary>
-    void WriteUncached(long at, ReadOnlySpan<ReadOnlyMemory<byte>> parts) => Write(at, parts);
+    void Write(long at, ReadOnlySpan<ReadOnlyMemory<byte>> parts, bool isUncached = false);
 
     /// <summary>Cuts the file, or lengthens it with zeros that take no room. Those may be gone when it is opened again.</summary>
     void SetLength(long length);

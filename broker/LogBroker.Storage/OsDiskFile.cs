@@ -112,9 +112,9 @@ internal sealed unsafe class OsDiskFile(string path, int handle) : IDiskFile
         }
     }
 
-    public void Write(long at, ReadOnlySpan<ReadOnlyMemory<byte>> parts)
+    public void Write(long at, ReadOnlySpan<ReadOnlyMemory<byte>> parts, bool isUncached = false)
     {
-        if (parts.Length == 1)
+        if (parts.Length == 1 && !isUncached)
         {
             Write(at, parts[0].Span);
             return;
@@ -126,16 +126,19 @@ internal sealed unsafe class OsDiskFile(string path, int handle) : IDiskFile
             total += part.Length;
         }
 
-        if (total <= CopyTogetherBytesMax)
+        if (total <= CopyTogetherBytesMax && !isUncached)
         {
             WriteCopied(at, parts, (int)total);
             return;
         }
 
-        WriteInGroups(at, parts, isUncached: false);
+        while (!parts.IsEmpty)
+        {
+            int count = Math.Min(parts.Length, Posix.GatherPartsMax);
+            at += WriteGathered(at, parts[..count], isUncached);
+            parts = parts[count..];
+        }
     }
-
-    public void WriteUncached(long at, ReadOnlySpan<ReadOnlyMemory<byte>> parts) => WriteInGroups(at, parts, isUncached: true);
 
     public void SetLength(long length)
     {
@@ -230,16 +233,6 @@ internal sealed unsafe class OsDiskFile(string path, int handle) : IDiskFile
         finally
         {
             ArrayPool<byte>.Shared.Return(together);
-        }
-    }
-
-    private void WriteInGroups(long at, ReadOnlySpan<ReadOnlyMemory<byte>> parts, bool isUncached)
-    {
-        while (!parts.IsEmpty)
-        {
-            int count = Math.Min(parts.Length, Posix.GatherPartsMax);
-            at += WriteGathered(at, parts[..count], isUncached);
-            parts = parts[count..];
         }
     }
 

@@ -96,25 +96,12 @@ internal sealed class SegmentFile : IDiskFile
         }
     }
 
-    public void Write(long at, ReadOnlySpan<ReadOnlyMemory<byte>> parts)
+    public void Write(long at, ReadOnlySpan<ReadOnlyMemory<byte>> parts, bool isUncached = false)
     {
         IDiskFile file = Enter(toChange: true);
         try
         {
-            file.Write(at, parts);
-        }
-        finally
-        {
-            ExitWritten();
-        }
-    }
-
-    public void WriteUncached(long at, ReadOnlySpan<ReadOnlyMemory<byte>> parts)
-    {
-        IDiskFile file = Enter(toChange: true);
-        try
-        {
-            file.WriteUncached(at, parts);
+            file.Write(at, parts, isUncached);
         }
         finally
         {

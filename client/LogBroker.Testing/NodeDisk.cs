@@ -197,11 +197,11 @@ internal sealed class NodeDisk(IDisk disk) : IDisk, IDisposable
             file.Write(at, bytes);
         }
 
-        public void Write(long at, ReadOnlySpan<ReadOnlyMemory<byte>> parts)
+        public void Write(long at, ReadOnlySpan<ReadOnlyMemory<byte>> parts, bool isUncached = false)
         {
             owner.Enter("pwritev", Path);
             owner.RequireRoom(needsRoom: true, "pwritev", Path);
-            file.Write(at, parts);
+            file.Write(at, parts, isUncached);
         }
 
         public void SetLength(long length)

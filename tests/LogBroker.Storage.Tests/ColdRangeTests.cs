@@ -90,7 +90,7 @@ public sealed class ColdRangeTests
     public void A_refused_uncached_write_is_made_as_a_plain_one_whose_failure_counts()
     {
         using IDiskFile file = new OsDisk().Open("/dev/full", DiskAccess.ReadWrite);
-        Assert.Throws<DiskFullException>(() => file.WriteUncached(0, [new byte[10]]));
+        Assert.Throws<DiskFullException>(() => file.Write(0, [new byte[10]], isUncached: true));
     }
 
     [Fact]

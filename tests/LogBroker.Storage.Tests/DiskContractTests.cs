@@ -60,7 +60,7 @@ public abstract class DiskContractTests : IDisposable
         new Random(1).NextBytes(bytes);
         for (int at = 0; at < bytes.Length; at += 300_003)
         {
-            file.WriteUncached(at, [bytes.AsMemory(at, 3), bytes.AsMemory(at + 3, 300_000)]);
+            file.Write(at, [bytes.AsMemory(at, 3), bytes.AsMemory(at + 3, 300_000)], isUncached: true);
             file.SyncData();
         }
 

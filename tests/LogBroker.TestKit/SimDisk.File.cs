@@ -55,8 +55,13 @@ public sealed partial class SimDisk
             }
         }
 
-        public void Write(long at, ReadOnlySpan<ReadOnlyMemory<byte>> parts)
+        public void Write(long at, ReadOnlySpan<ReadOnlyMemory<byte>> parts, bool isUncached = false)
         {
+            if (isUncached)
+            {
+                disk.UncachedWrites++;
+            }
+
             int bytes = 0;
             foreach (ReadOnlyMemory<byte> part in parts)
             {
@@ -72,12 +77,6 @@ public sealed partial class SimDisk
             }
 
             Write(at, together);
-        }
-
-        public void WriteUncached(long at, ReadOnlySpan<ReadOnlyMemory<byte>> parts)
-        {
-            disk.UncachedWrites++;
-            Write(at, parts);
         }
 
         public void SetLength(long length)

@@ -46,14 +46,7 @@ internal sealed class LogEnd(PublishedLog log)
     {
         try
         {
-            if (isBacklog)
-            {
-                tail.File.WriteUncached(tail.Bytes, batches);
-            }
-            else
-            {
-                tail.File.Write(tail.Bytes, batches);
-            }
+            tail.File.Write(tail.Bytes, batches, isUncached: isBacklog);
         }
         catch (DiskFullException)
         {

@@ -76,7 +76,7 @@ internal sealed class PortableFile(string path, SafeFileHandle handle) : IDiskFi
         }
     }
 
-    public void Write(long at, ReadOnlySpan<ReadOnlyMemory<byte>> parts)
+    public void Write(long at, ReadOnlySpan<ReadOnlyMemory<byte>> parts, bool isUncached = false)
     {
         byte[] piece = ArrayPool<byte>.Shared.Rent(PieceBytes);
         try
