@@ -298,6 +298,7 @@ internal static class ServerNode
         HandshakeTimeout = options.Config.Duration(ConfigTable.HandshakeTimeout),
         MessageReadTimeout = options.Config.Duration(ConfigTable.MessageReadTimeout),
         StreamIdleTimeout = options.Config.Duration(ConfigTable.StreamIdleTimeout),
+        OffersDirectConnections = true,
         Observer = metrics,
         Guard = listen => gate.Guard(listen, Door.Grpc),
         Admit = CallPass.AdmitAsync,

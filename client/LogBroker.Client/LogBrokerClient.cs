@@ -35,6 +35,7 @@ public sealed partial class LogBrokerClient : IAsyncDisposable
         _calls = new BrokerCalls(options);
         _clusterCalls = new ClusterCalls(_calls);
         Metadata = new MetadataCache(_calls, _clusterCalls);
+        TableCalls = new TableCalls(Calls, Metadata);
         Topics = new TopicsAdmin(new TopicsCalls(_calls, Metadata));
         Cluster = new ClusterAdmin(_clusterCalls);
         Groups = new GroupsAdmin(new GroupsCalls(_calls, Metadata, _clusterCalls));
@@ -60,6 +61,8 @@ public sealed partial class LogBrokerClient : IAsyncDisposable
     internal BrokerCalls Calls => _calls;
 
     internal MetadataCache Metadata { get; }
+
+    internal TableCalls TableCalls { get; }
 
     /// <summary>Makes a producer of bytes for any number of topics. One per program is enough. Dispose of it to flush it.</summary>
     /// <exception cref="ArgumentException">An option is out of its range.</exception>

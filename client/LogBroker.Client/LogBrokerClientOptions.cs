@@ -56,6 +56,12 @@ public sealed record LogBrokerClientOptions
     /// <summary>The longest wait between two retries, unless the broker asks for a longer one. Default 250 ms.</summary>
     public TimeSpan RetryBackoffMax { get; init; } = TimeSpan.FromMilliseconds(250);
 
+    /// <summary>
+    /// Lets busy producers, readers and tables open a second connection to the same port, which carries their records without HTTP/2.
+    /// Where that fails, as behind a proxy, they stay on gRPC. False spares such a proxy the attempts. Default true.
+    /// </summary>
+    public bool DirectConnections { get; init; } = true;
+
     /// <summary>Receives the log. Event ids are stable. Default: nothing is logged.</summary>
     public ILoggerFactory LoggerFactory { get; init; } = NullLoggerFactory.Instance;
 

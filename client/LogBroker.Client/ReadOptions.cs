@@ -10,7 +10,7 @@ public sealed record ReadOptions
     /// </summary>
     public int PrefetchBytes { get; init; } = 16 * 1024 * 1024;
 
-    /// <summary>The largest answer to ask for. Default 4 MiB; 1 KiB to 32 MiB.</summary>
+    /// <summary>The most bytes that one broker may have in flight to this reader. Default 4 MiB; 1 KiB to 32 MiB.</summary>
     public int FetchMaxBytes { get; init; } = Limits.FetchBytesDefault;
 
     /// <summary>The most to ask of one partition at a time. Default 1 MiB; 1 KiB to 32 MiB.</summary>

@@ -12,7 +12,11 @@ public readonly record struct FetchedHead(
     RpcStatus? Error,
     long LogStartOffset,
     long HighWatermark,
-    int LeaderEpoch);
+    int LeaderEpoch)
+{
+    /// <summary>The id of the partition in a fetch stream; else 0.</summary>
+    public long Id { get; init; }
+}
 
 /// <summary>A <c>FetchedPartition</c> parsed in place: topic and batches are slices of the response's bytes and die with them.</summary>
 public struct FetchedPartitionView
@@ -35,6 +39,9 @@ public struct FetchedPartitionView
     /// <summary>The epoch of the leader that answered.</summary>
     public int LeaderEpoch { get; internal set; }
 
+    /// <summary>The id of the partition in a fetch stream; else 0.</summary>
+    public long Id { get; internal set; }
+
     /// <summary>Record batches behind each other.</summary>
     public ReadOnlySequence<byte> Batches { get; internal set; }
 }
@@ -53,6 +60,7 @@ public static class FetchCodec
     private const int LogStartOffsetField = 4;
     private const int HighWatermarkField = 5;
     private const int LeaderEpochField = 6;
+    private const int IdField = 7;
     private const int BatchesField = 15;
 
     /// <summary>Bytes of one partition with its batches; a response has the sum of its partitions.</summary>
@@ -81,6 +89,7 @@ public static class FetchCodec
         writer.Field(LogStartOffsetField, head.LogStartOffset);
         writer.Field(HighWatermarkField, head.HighWatermark);
         writer.Field(LeaderEpochField, head.LeaderEpoch);
+        writer.Field(IdField, head.Id);
         if (batchesBytes != 0)
         {
             writer.Length(BatchesField, batchesBytes);
@@ -114,6 +123,7 @@ public static class FetchCodec
         + WireFormat.FieldSize(head.LogStartOffset)
         + WireFormat.FieldSize(head.HighWatermark)
         + WireFormat.FieldSize(head.LeaderEpoch)
+        + WireFormat.FieldSize(head.Id)
         + WireFormat.BytesSize(batchesBytes);
 
     private static bool TryReadField(uint tag, ref WireReader reader, ref FetchedPartitionView partition)
@@ -143,6 +153,10 @@ public static class FetchCodec
             case LeaderEpochField << 3:
                 isRead = reader.TryReadInt32(out int leaderEpoch);
                 partition.LeaderEpoch = leaderEpoch;
+                return isRead;
+            case IdField << 3:
+                isRead = reader.TryReadInt64(out long id);
+                partition.Id = id;
                 return isRead;
             case (BatchesField << 3) | WireFormat.LengthDelimited:
                 isRead = reader.TryReadBytes(out ReadOnlySequence<byte> batches);

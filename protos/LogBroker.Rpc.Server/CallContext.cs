@@ -23,6 +23,9 @@ public static class CallContext
 
         internal ServerCall Call => context.GetHttpContext().Features.GetRequiredFeature<ServerCall>();
 
+        /// <summary>Exempts the call from <see cref="GrpcServerOptions.StreamIdleTimeout"/>: its client may only listen.</summary>
+        public void AllowIdleRequests() => context.Call.MayIdle = true;
+
         /// <summary>Gives something back when the call has ended and its response was written, in whatever way that comes.</summary>
         public void DisposeAtEnd(IDisposable owned) => context.Call.Owned = owned;
     }

@@ -17,6 +17,7 @@ internal sealed class CallGuard(
     IEnumerable<IMethod> methods,
     GrpcServerOptions options,
     CallRegistry registry,
+    DirectListener direct,
     CancellationToken stopping,
     ILogger logger)
 {
@@ -79,6 +80,7 @@ internal sealed class CallGuard(
         var activity = CallTracing.Start(method, context.Request.Headers, context.Connection);
         options.Observer?.CallStarted(method);
         var status = Grpc.Core.Status.DefaultCancelled;
+        string? ticket = direct.Issue(context, call);
         try
         {
             await next(context);
@@ -86,6 +88,7 @@ internal sealed class CallGuard(
         }
         finally
         {
+            direct.Revoke(ticket);
             registry.Exit(call);
             CallTracing.End(activity, status);
             options.Observer?.CallEnded(method, status.StatusCode, options.TimeProvider.GetElapsedTime(call.StartedAt));

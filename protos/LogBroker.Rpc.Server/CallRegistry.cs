@@ -175,7 +175,7 @@ internal sealed class CallRegistry : IDisposable
             return Overdue.Flush;
         }
 
-        return IsOver(call.Waits.IdleSince, _options.StreamIdleTimeout, now) ? Overdue.Stream : null;
+        return !call.MayIdle && IsOver(call.Waits.IdleSince, _options.StreamIdleTimeout, now) ? Overdue.Stream : null;
     }
 
     private bool IsOver(long since, TimeSpan timeout, long now) =>

@@ -22,9 +22,9 @@ internal static class Codecs
             int size = marshaller.GetSize(message);
             context.SetPayloadLength(size);
             var output = context.GetBufferWriter();
-            if (size > GrpcServer.BufferedBytesMax && output is ResponsePipe pipe)
+            if (output is ResponsePipe pipe && size > pipe.WholeMessageBytesMax)
             {
-                pipe.Follow((rest, cancellationToken) => marshaller.SerializeAsync(message, rest, cancellationToken));
+                Follow(pipe, marshaller, message);
             }
             else
             {
@@ -49,4 +49,8 @@ internal static class Codecs
                 throw e.ForServer();
             }
         });
+
+    /// <summary>A method of its own, so that small messages do not pay for the closure.</summary>
+    private static void Follow<T>(ResponsePipe pipe, Marshaller<T> marshaller, T message) =>
+        pipe.Follow((rest, cancellationToken) => marshaller.SerializeAsync(message, rest, cancellationToken));
 }

@@ -34,6 +34,7 @@ public sealed class GrpcServer : IAsyncDisposable
     private readonly IServer _kestrel;
     private readonly GrpcApplication _application;
     private readonly CallRegistry _registry;
+    private readonly DirectListener _direct;
     private readonly List<ListenOptions> _listens = [];
     private readonly IHostApplicationLifetime _lifetime;
     private readonly ILogger _logger;
@@ -47,6 +48,7 @@ public sealed class GrpcServer : IAsyncDisposable
         _logger = loggerFactory.CreateLogger<GrpcServer>();
         _options = options;
         _registry = new CallRegistry(options, _logger);
+        _direct = new DirectListener(options);
         _host = Build(services, loggerFactory);
         _lifetime = _host.Lifetime;
         _kestrel = _host.Services.GetRequiredService<IServer>();
@@ -97,7 +99,7 @@ public sealed class GrpcServer : IAsyncDisposable
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.Services.AddSingleton<ILoggerFactory>(new PackageLoggers(loggers));
         AddGrpc(builder.Services, services);
-        var guard = new PrefaceGuard(_options, _logger);
+        var guard = new PrefaceGuard(_options, _direct, _logger);
         builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel =>
         {
             _options.ApplyTo(kestrel);
@@ -115,7 +117,10 @@ public sealed class GrpcServer : IAsyncDisposable
         var memory = new TransportBlocks.Factory();
         builder.Services.AddSingleton<IMemoryPoolFactory<byte>>(memory);
         builder.Services.AddSingleton<IConnectionListenerFactory>(
-            new SocketListeners(_options.Descriptors, memory, _options.TimeProvider, loggers));
+            new SocketListeners(_options.Descriptors, memory, _options.TimeProvider, loggers)
+            {
+                DefersPipes = _options.OffersDirectConnections,
+            });
         return builder.Build();
     }
 
@@ -147,7 +152,8 @@ public sealed class GrpcServer : IAsyncDisposable
     private GrpcApplication Pipeline(GrpcServices services)
     {
         _host.UseRouting();
-        _host.Use(next => new CallGuard(next, Methods(), _options, _registry, _lifetime.ApplicationStopping, _logger).InvokeAsync);
+        _host.Use(next =>
+            new CallGuard(next, Methods(), _options, _registry, _direct, _lifetime.ApplicationStopping, _logger).InvokeAsync);
         _host.MapGrpcService<GrpcServices>();
         if (services.Health is not null)
         {

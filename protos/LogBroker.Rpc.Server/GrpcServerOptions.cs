@@ -92,6 +92,9 @@ public sealed record GrpcServerOptions
     /// <summary>Time for a handler to return after its call was cancelled, before its stream is reset; default 1 s.</summary>
     public TimeSpan CancelledCallGrace { get; init; } = TimeSpan.FromSeconds(1);
 
+    /// <summary>Lets duplex calls that ask for it move their messages to a direct connection; default false.</summary>
+    public bool OffersDirectConnections { get; init; }
+
     /// <summary>Puts connection middleware, such as TLS, in front of each address; null for none.</summary>
     public Action<ListenOptions>? Guard { get; init; }
 

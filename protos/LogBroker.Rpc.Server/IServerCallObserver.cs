@@ -20,4 +20,14 @@ public interface IServerCallObserver
     /// <param name="method">Null when the service or method is unknown.</param>
     /// <param name="status">What the client was told.</param>
     void CallRefused(IMethod? method, Grpc.Core.StatusCode status);
+
+    /// <summary>A direct connection was attached to its call (1), or was closed (-1).</summary>
+    void DirectConnectionsChanged(int change)
+    {
+    }
+
+    /// <summary>A direct connection had no valid ticket, or there were too many.</summary>
+    void DirectConnectionRejected()
+    {
+    }
 }

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Net.Sockets;
 using System.Text;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.Logging;
@@ -7,9 +8,10 @@ namespace LogBroker.Rpc.Server;
 
 /// <summary>
 /// Looks at the first bytes of each connection before Kestrel does: who does not begin with HTTP/2's preface (RFC 9113 §3.4)
-/// within the handshake timeout is closed. Without it a silent connection would live as long as an idle one. Thread-safe.
+/// within the handshake timeout is closed. Without it a silent connection would live as long as an idle one. A direct connection goes
+/// to the <see cref="DirectListener"/>. Thread-safe.
 /// </summary>
-internal sealed class PrefaceGuard(GrpcServerOptions options, ILogger logger)
+internal sealed class PrefaceGuard(GrpcServerOptions options, DirectListener direct, ILogger logger)
 {
     private readonly PeriodicLine _refusals = new(TimeSpan.FromSeconds(10), options.TimeProvider);
 
@@ -24,10 +26,20 @@ internal sealed class PrefaceGuard(GrpcServerOptions options, ILogger logger)
 
     private async Task GuardAsync(ConnectionContext connection, ConnectionDelegate next)
     {
-        var input = connection.Transport.Input;
         using var timeout = new CancellationTokenSource(options.HandshakeTimeout, options.TimeProvider);
         try
         {
+            if (options.OffersDirectConnections && await PeekAsync(connection, timeout.Token) == DirectProtocol.Preface[0])
+            {
+                if (!await direct.ServeAsync(connection, timeout.Token))
+                {
+                    LogRefusal(connection, "begins with the preface of neither HTTP/2 nor a direct connection");
+                }
+
+                return;
+            }
+
+            var input = connection.Transport.Input;
             while (true)
             {
                 var result = await input.ReadAsync(timeout.Token);
@@ -55,11 +67,27 @@ internal sealed class PrefaceGuard(GrpcServerOptions options, ILogger logger)
             connection.Abort(new ConnectionAbortedException("No HTTP/2 preface within the handshake timeout."));
             return;
         }
-        catch (IOException)
+        catch (Exception e) when (DirectConnection.IsLoss(e))
         {
             return;
         }
         await next(connection);
+    }
+
+    /// <summary>The first byte, which stays unread, or 0 when none comes. It does not start the pipes of the connection.</summary>
+    private static async Task<byte> PeekAsync(ConnectionContext connection, CancellationToken cancellation)
+    {
+        byte[] first = [0];
+        if (connection is AcceptedConnection { HasPipes: false } plain)
+        {
+            await plain.Socket.ReceiveAsync(first, SocketFlags.Peek, cancellation);
+            return first[0];
+        }
+
+        ReadOnlySequence<byte> read = (await connection.Transport.Input.ReadAsync(cancellation)).Buffer;
+        read.Slice(0, Math.Min(1, read.Length)).CopyTo(first);
+        connection.Transport.Input.AdvanceTo(read.Start);
+        return first[0];
     }
 
     private static Verdict Look(in ReadOnlySequence<byte> buffer)

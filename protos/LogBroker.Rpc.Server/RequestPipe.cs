@@ -8,26 +8,35 @@ namespace LogBroker.Rpc.Server;
 /// <summary>
 /// The requests of a call on their way from Kestrel to the gRPC package, which takes one message at a time. Refuses a message by its
 /// prefix, and tells how long the client keeps the call waiting. What arrived together is held until the last message of it was taken,
-/// and given back then: that is what opens the client's window again. For one reader at a time.
+/// and given back then: that is what opens the client's window again. It follows the client's switch markers to the call's direct
+/// connection and back. For one reader at a time.
 /// </summary>
-internal sealed class RequestPipe(PipeReader body, ServerCall call) : PipeReader, IRequestBodyPipeFeature
+internal sealed class RequestPipe(PipeReader http2, ServerCall call) : PipeReader, IRequestBodyPipeFeature
 {
     private readonly bool _isStream = call.Method.Type is Grpc.Core.MethodType.ClientStreaming or Grpc.Core.MethodType.DuplexStreaming;
+    private readonly PipeReader _http2 = http2;
+    private PipeReader _input = http2;
     private ReadOnlySequence<byte> _held;
     private bool _isHolding;
     private bool _isCompleted;
     private bool _isWithinMessage;
     private bool _hasOnlyMessage;
+    private volatile bool _hasSwitched;
+
+    /// <summary>True once the client has switched to the direct connection, and so has confirmed that it is its own. Any thread.</summary>
+    public bool HasSwitched => _hasSwitched;
 
     /// <summary>The largest message, in bytes, from the next one on.</summary>
     public int MessageBytesMax { get; set; } = call.Options.ReceiveBytesMax;
 
     PipeReader IRequestBodyPipeFeature.Reader => this;
 
+    private bool IsDirect => _input != _http2;
+
     /// <inheritdoc/>
     public override ValueTask<ReadResult> ReadAsync(CancellationToken cancellationToken = default)
     {
-        if (_isHolding)
+        if (_isHolding && !TrySwitch())
         {
             return new(Look());
         }
@@ -41,24 +50,24 @@ internal sealed class RequestPipe(PipeReader body, ServerCall call) : PipeReader
 
         try
         {
-            var read = body.ReadAsync(cancellationToken);
-            return read.IsCompletedSuccessfully ? new(Hold(read.Result)) : WaitAsync(read);
+            var read = _input.ReadAsync(cancellationToken);
+            return read.IsCompletedSuccessfully ? HoldAndRead(read.Result, cancellationToken) : WaitAsync(read, cancellationToken);
         }
-        catch (IOException)
+        catch (Exception e) when (IsLoss(e))
         {
-            throw call.Cancelled();
+            throw Lost();
         }
     }
 
     /// <inheritdoc/>
     public override bool TryRead(out ReadResult result)
     {
-        if (!_isHolding && body.TryRead(out var read))
+        if (!_isHolding && _input.TryRead(out var read))
         {
             Hold(read);
         }
 
-        result = _isHolding ? Look() : default;
+        result = _isHolding && !TrySwitch() ? Look() : default;
         return _isHolding;
     }
 
@@ -87,7 +96,7 @@ internal sealed class RequestPipe(PipeReader body, ServerCall call) : PipeReader
         _isWithinMessage = !_held.Slice(consumed).IsEmpty;
         _isHolding = false;
         _held = default;
-        body.AdvanceTo(consumed, examined);
+        _input.AdvanceTo(consumed, examined);
     }
 
     /// <summary>What nobody has read goes back to Kestrel.</summary>
@@ -96,19 +105,19 @@ internal sealed class RequestPipe(PipeReader body, ServerCall call) : PipeReader
         if (_isHolding)
         {
             _isHolding = false;
-            body.AdvanceTo(_held.Start);
+            _input.AdvanceTo(_held.Start);
             _held = default;
         }
     }
 
     /// <inheritdoc/>
-    public override void CancelPendingRead() => body.CancelPendingRead();
+    public override void CancelPendingRead() => _input.CancelPendingRead();
 
     /// <inheritdoc/>
-    public override void Complete(Exception? exception = null) => body.Complete(exception);
+    public override void Complete(Exception? exception = null) => _input.Complete(exception);
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-    private async ValueTask<ReadResult> WaitAsync(ValueTask<ReadResult> read)
+    private async ValueTask<ReadResult> WaitAsync(ValueTask<ReadResult> read, CancellationToken cancellationToken)
     {
         if (!_isStream)
         {
@@ -125,22 +134,55 @@ internal sealed class RequestPipe(PipeReader body, ServerCall call) : PipeReader
 
         try
         {
-            return Hold(await read);
+            return await HoldAndRead(await read, cancellationToken);
         }
-        catch (IOException)
+        catch (Exception e) when (IsLoss(e))
         {
             // The client has reset the stream, or the connection is lost.
-            throw call.Cancelled();
+            throw Lost();
         }
     }
 
-    private ReadResult Hold(in ReadResult read)
+    private bool IsLoss(Exception e) => IsDirect ? DirectConnection.IsLoss(e) : e is IOException;
+
+    private OperationCanceledException Lost() => IsDirect ? call.DirectLost() : call.Cancelled();
+
+    private ValueTask<ReadResult> HoldAndRead(in ReadResult read, CancellationToken cancellationToken)
+    {
+        Hold(read);
+        return ReadAsync(cancellationToken);
+    }
+
+    private void Hold(in ReadResult read)
     {
         _held = read.Buffer;
         _isHolding = true;
         _isCompleted |= read.IsCompleted;
         ThrowIfForced();
-        return Look();
+        if (_isCompleted && IsDirect)
+        {
+            // Requests end on HTTP/2. Otherwise a connection that was cut would pass for their end.
+            throw Lost();
+        }
+    }
+
+    /// <summary>Follows a switch marker, if one comes next. A call switches once each way; a further marker is a bad message.</summary>
+    private bool TrySwitch()
+    {
+        if (call.Direct is not { } direct
+            || _held.Length < GrpcProtocol.PrefixBytes
+            || !new SequenceReader<byte>(_held).IsNext(DirectProtocol.SwitchFlag)
+            || (HasSwitched && !IsDirect))
+        {
+            return false;
+        }
+
+        AdvanceTo(_held.GetPosition(GrpcProtocol.PrefixBytes));
+        GiveBack();
+        _input = IsDirect ? _http2 : direct.Input;
+        _isCompleted = false;
+        _hasSwitched = true;
+        return true;
     }
 
     /// <summary>The buffer begins with a message, of which it may have only a part.</summary>

@@ -1,5 +1,7 @@
+using System.Buffers;
 using System.IO.Pipelines;
 using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
 using Microsoft.AspNetCore.Http.Features;
 
 namespace LogBroker.Rpc.Server;
@@ -7,12 +9,27 @@ namespace LogBroker.Rpc.Server;
 /// <summary>
 /// The responses of a call on their way from the gRPC package to Kestrel. Waiting for a flush is the back-pressure: it lasts while the
 /// client's window is closed. A large message is written by the flush behind it, a piece at a time, so that of what a client does not
-/// read no more than <see cref="GrpcServer.BufferedBytesMax"/> waits in memory. For one writer at a time.
+/// read no more than <see cref="GrpcServer.BufferedBytesMax"/> waits in memory. When the client has switched its requests to a direct
+/// connection, the responses follow after the next flush. For one writer at a time.
 /// </summary>
-internal sealed class ResponsePipe(IHttpResponseBodyFeature body, ServerCall call) : PipeWriter, IHttpResponseBodyFeature
+internal sealed class ResponsePipe(IHttpResponseBodyFeature body, ServerCall call) : PipeWriter, IHttpResponseBodyFeature, ISocketOutput
 {
-    private readonly PipeWriter _output = body.Writer;
+    /// <summary>On a plaintext direct connection a smaller message costs less as a copy than as a further system call.</summary>
+    private const int CopiedBytesMax = 16 * 1024;
+
+    private PipeWriter _output = body.Writer;
+    private DirectConnection? _direct;
     private Func<PipeWriter, CancellationToken, ValueTask>? _rest;
+    private bool _isWithinMessage;
+
+    /// <summary>A larger message is not written at once; see <see cref="Follow"/>.</summary>
+    public int WholeMessageBytesMax => PlainSocket is null ? GrpcServer.BufferedBytesMax : CopiedBytesMax;
+
+    /// <inheritdoc/>
+    public SafeHandle? PlainSocket => _direct?.PlainSocket;
+
+    /// <summary>True when the direct connection has taken the last response and the marker after it.</summary>
+    public bool HasEndedDirectly { get; private set; }
 
     /// <summary>True when enough waits to be worth a flush, whatever follows.</summary>
     public bool IsFull => _rest is not null || _output.UnflushedBytes >= GrpcServer.BufferedBytesMax;
@@ -34,7 +51,21 @@ internal sealed class ResponsePipe(IHttpResponseBodyFeature body, ServerCall cal
     public void Follow(Func<PipeWriter, CancellationToken, ValueTask> rest) => _rest = rest;
 
     /// <summary>Writes what still has to follow at the end of a call.</summary>
-    public ValueTask EndAsync() => _rest is null ? default : WriteRestAsync(default);
+    public async ValueTask EndAsync()
+    {
+        if (_rest is not null)
+        {
+            await WriteRestAsync(default);
+        }
+
+        if (_direct is not null && !call.IsOver)
+        {
+            // The status follows on HTTP/2.
+            _output.Write(DirectProtocol.SwitchMarker.Span);
+            await FlushAsync();
+            HasEndedDirectly = true;
+        }
+    }
 
     /// <inheritdoc/>
     public override ValueTask<FlushResult> FlushAsync(CancellationToken cancellationToken = default)
@@ -42,6 +73,11 @@ internal sealed class ResponsePipe(IHttpResponseBodyFeature body, ServerCall cal
         if (_rest is not null)
         {
             return FlushRestAsync(cancellationToken);
+        }
+
+        if (_direct is null && !_isWithinMessage && call.Request.HasSwitched && call.Direct is { IsAccepted: true } direct)
+        {
+            return SwitchAsync(direct, cancellationToken);
         }
 
         var flush = _output.FlushAsync(cancellationToken);
@@ -76,6 +112,14 @@ internal sealed class ResponsePipe(IHttpResponseBodyFeature body, ServerCall cal
         return body.CompleteAsync();
     }
 
+    private async ValueTask<FlushResult> SwitchAsync(DirectConnection direct, CancellationToken cancellationToken)
+    {
+        _output.Write(DirectProtocol.SwitchMarker.Span);
+        ValueTask<FlushResult> flush = _output.FlushAsync(cancellationToken);
+        (_direct, _output) = (direct, direct.Output);
+        return await WaitAsync(flush);
+    }
+
     private async ValueTask<FlushResult> FlushRestAsync(CancellationToken cancellationToken)
     {
         await WriteRestAsync(cancellationToken);
@@ -88,7 +132,13 @@ internal sealed class ResponsePipe(IHttpResponseBodyFeature body, ServerCall cal
         _rest = null;
         try
         {
+            _isWithinMessage = true;
             await rest(this, cancellationToken);
+            _isWithinMessage = false;
+        }
+        catch when (_direct is not null)
+        {
+            throw call.DirectLost();
         }
         catch
         {
@@ -106,6 +156,11 @@ internal sealed class ResponsePipe(IHttpResponseBodyFeature body, ServerCall cal
         {
             return Look(await flush);
         }
+        catch when (_direct is not null)
+        {
+            // Also when the flush was cancelled: a part of it may have been sent.
+            throw call.DirectLost();
+        }
         finally
         {
             call.Waits.Flushed();
@@ -113,5 +168,5 @@ internal sealed class ResponsePipe(IHttpResponseBodyFeature body, ServerCall cal
     }
 
     private FlushResult Look(in FlushResult flushed) =>
-        flushed.IsCompleted || call.Forced is not null ? throw call.Cancelled() : flushed;
+        flushed.IsCompleted || call.Forced is not null ? throw (_direct is null ? call.Cancelled() : call.DirectLost()) : flushed;
 }

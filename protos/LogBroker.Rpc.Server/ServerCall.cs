@@ -18,6 +18,7 @@ internal sealed class ServerCall : IHttpRequestLifetimeFeature, IDisposable
     private CancellationTokenSource? _cancellation;
     private CancellationTokenRegistration _aborted;
     private ForcedEnd? _forced;
+    private volatile DirectConnection? _direct;
     private bool _isFinished;
 
     /// <summary>Puts itself between Kestrel and the package.</summary>
@@ -59,6 +60,12 @@ internal sealed class ServerCall : IHttpRequestLifetimeFeature, IDisposable
 
     public ResponsePipe Response { get; }
 
+    /// <summary>The direct connection that has presented the call's ticket, or null.</summary>
+    public DirectConnection? Direct => _direct;
+
+    /// <summary>True when the call does not end for want of requests.</summary>
+    public bool MayIdle { get; set; }
+
     /// <summary>What the call waits for, and since when: told by its pipes, read by the sweep.</summary>
     public CallWaits Waits { get; } = new();
 
@@ -91,6 +98,24 @@ internal sealed class ServerCall : IHttpRequestLifetimeFeature, IDisposable
         var token = RequestAborted;
         CancelToken();
         return new OperationCanceledException("The call is cancelled.", token);
+    }
+
+    /// <summary>Gives the call a direct connection, which it releases at its end. False when it has ended. Any thread.</summary>
+    public bool TryAttach(DirectConnection direct)
+    {
+        lock (_lock)
+        {
+            // Asking for the token also has a reset by the client close the connection.
+            _direct = _isFinished || RequestAborted.IsCancellationRequested ? null : direct;
+            return _direct is not null;
+        }
+    }
+
+    /// <summary>Ends the call because its direct connection has ended. Returns the exception for the handler.</summary>
+    public OperationCanceledException DirectLost()
+    {
+        Force(new(Grpc.Core.StatusCode.Unavailable, "The direct connection of the call was lost."));
+        return Cancelled();
     }
 
     /// <summary>Cancels the call from outside of its flow; the first one wins. It ends with this status, or a reset.</summary>
@@ -153,6 +178,7 @@ internal sealed class ServerCall : IHttpRequestLifetimeFeature, IDisposable
 
         _aborted.Unregister();
         Request.GiveBack();
+        _direct?.Release(Response.HasEndedDirectly);
         Owned?.Dispose();
     }
 
@@ -184,13 +210,16 @@ internal sealed class ServerCall : IHttpRequestLifetimeFeature, IDisposable
     private void CancelToken()
     {
         CancellationTokenSource? cancellation;
+        DirectConnection? direct;
         lock (_lock)
         {
             cancellation = _cancellation;
+            direct = _isFinished ? null : _direct;
         }
 
         // Not here: the callbacks are the handler's code, and this may be a timer's thread.
         _ = cancellation?.CancelAsync();
+        direct?.Abort();
     }
 }
 

@@ -22,8 +22,8 @@ public sealed class SocketListeners(
 
     private readonly ILogger _log = loggers.CreateLogger<SocketListeners>();
 
-    /// <summary>Makes the connections; null for Kestrel's, which have pipes.</summary>
-    public Func<Socket, ConnectionContext>? Connect { get; init; }
+    /// <summary>True makes each connection an <see cref="AcceptedConnection"/>; false starts Kestrel's pipes at once.</summary>
+    public bool DefersPipes { get; init; }
 
     /// <summary>Memory for connections that carry much: see <see cref="TransportBlocks"/>.</summary>
     public static IMemoryPoolFactory<byte> LargeBlocks() => new TransportBlocks.Factory();
@@ -44,7 +44,8 @@ public sealed class SocketListeners(
 
         socket.Listen(new SocketTransportOptions().Backlog);
         var connections = new SocketConnectionContextFactory(Options(), loggers.CreateLogger(KestrelsCategory));
-        return new ValueTask<IConnectionListener>(new SocketListener(socket, connections, descriptors, time, _log, connect: Connect));
+        Func<Socket, ConnectionContext>? connect = DefersPipes ? accepted => new AcceptedConnection(accepted, connections.Create) : null;
+        return new ValueTask<IConnectionListener>(new SocketListener(socket, connections, descriptors, time, _log, connect: connect));
     }
 
     private SocketConnectionFactoryOptions Options()

@@ -20,6 +20,9 @@ public abstract class AsyncCall : IDisposable
         set => _call.ReceiveBytesMax = value;
     }
 
+    /// <summary>True while responses arrive on a direct connection; see <see cref="CallOptions.AllowDirectConnection"/>.</summary>
+    public bool IsDirect => _call.Direct is { CarriesResponses: true };
+
     /// <summary>How the call ended.</summary>
     /// <exception cref="InvalidOperationException">It has not ended, or its end was not read yet.</exception>
     public Status GetStatus() => _call.Ended().Status;

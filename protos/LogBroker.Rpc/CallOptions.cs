@@ -17,4 +17,10 @@ public readonly struct CallOptions(
 
     /// <summary>Cancels the call.</summary>
     public CancellationToken CancellationToken { get; } = cancellationToken;
+
+    /// <summary>
+    /// Lets a busy duplex call move its messages to a direct connection, where the server offers one: a second connection to the same
+    /// address, without HTTP/2's frames. Where that connection cannot be made, the call stays on HTTP/2. Default false.
+    /// </summary>
+    public bool AllowDirectConnection { get; init; }
 }

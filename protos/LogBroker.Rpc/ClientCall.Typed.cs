@@ -37,6 +37,7 @@ internal sealed class ClientCall<TRequest, TResponse> : ClientCall
         GrpcChannel channel, Method<TRequest, TResponse> method, in CallOptions options)
     {
         var call = new ClientCall<TRequest, TResponse>(channel, method, RequestContent.Stream(), streams: true);
+        call.Direct = options.AllowDirectConnection ? new DirectUpgrade(call, call.Writer!.SwitchAsync) : null;
         call.Begin(options);
         return call;
     }

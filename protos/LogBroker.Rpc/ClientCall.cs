@@ -56,6 +56,15 @@ internal abstract class ClientCall : IDisposable
     /// <summary>Status and trailers; null while the call runs.</summary>
     public CallEnd? CurrentEnd => Volatile.Read(ref _end);
 
+    /// <summary>Null when the call may not use a direct connection.</summary>
+    public DirectUpgrade? Direct { get; protected set; }
+
+    /// <summary>The ticket in the response headers, or null. Only after they have arrived.</summary>
+    public string? DirectTicket => ResponseHead.First(_response!.Headers, DirectProtocol.TicketHeader);
+
+    /// <summary>True when the trailers have another status than OK. Only after the body was read to its end.</summary>
+    public bool HasFailureInTrailers => ResponseHead.StatusOf(_response!.TrailingHeaders) is { IsOk: false };
+
     public CallEnd Ended() =>
         CurrentEnd ?? throw new InvalidOperationException("The call has not ended, or its end was not read yet.");
 
@@ -84,6 +93,7 @@ internal abstract class ClientCall : IDisposable
             _cancellation.Cancel();
         }
 
+        Direct?.Close();
         lock (_lock)
         {
             _response?.Dispose();
@@ -146,6 +156,10 @@ internal abstract class ClientCall : IDisposable
         request.Headers.TryAddWithoutValidation(GrpcProtocol.AcceptEncodingHeader, GrpcProtocol.IdentityEncoding);
         AddHeaders(request, Channel.Options.Headers);
         AddHeaders(request, options.Headers);
+        if (Direct is not null)
+        {
+            request.Headers.TryAddWithoutValidation(DirectProtocol.RequestHeader, DirectProtocol.Version);
+        }
         if (options.Timeout is { } timeout)
         {
             request.Headers.TryAddWithoutValidation(GrpcProtocol.TimeoutHeader, TimeoutCoding.Encode(timeout));

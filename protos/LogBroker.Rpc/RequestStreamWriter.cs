@@ -20,7 +20,11 @@ internal sealed class RequestStreamWriter<T>(ClientCall call, Marshaller<T> mars
     private const int CopiedTailBytesMax = 8 * 1024;
 
     private readonly PooledBuffer _buffer = new();
+
+    /// <summary>Held while HTTP/2 is written, because the switch to a direct connection comes from another thread.</summary>
+    private readonly SemaphoreSlim _http2 = new(1);
     private Stream? _stream;
+    private volatile Stream? _direct;
     private bool _completed;
 
     public ValueTask WriteAsync(T message, WriteHint hint = WriteHint.Flush, CancellationToken cancellationToken = default)
@@ -52,7 +56,15 @@ internal sealed class RequestStreamWriter<T>(ClientCall call, Marshaller<T> mars
             return;
         }
 
+        await _http2.WaitAsync().ConfigureAwait(false);
         _completed = true;
+        _http2.Release();
+        if (_direct is not null)
+        {
+            // The requests end where they began.
+            _buffer.Write(DirectProtocol.SwitchMarker.Span);
+        }
+
         if (_buffer.Length > 0)
         {
             await SendAsync(default, flush: false, default).ConfigureAwait(false);
@@ -62,6 +74,26 @@ internal sealed class RequestStreamWriter<T>(ClientCall call, Marshaller<T> mars
         call.Content.Complete();
     }
 
+    /// <summary>Sends all later requests on a direct connection. Any thread.</summary>
+    public async Task SwitchAsync(Stream direct)
+    {
+        await _http2.WaitAsync().ConfigureAwait(false);
+        try
+        {
+            if (!_completed)
+            {
+                _stream ??= await call.Content.TakeStreamAsync().ConfigureAwait(false);
+                await _stream.WriteAsync(DirectProtocol.SwitchMarker, call.Cancelled).ConfigureAwait(false);
+                await _stream.FlushAsync(call.Cancelled).ConfigureAwait(false);
+                _direct = direct;
+            }
+        }
+        finally
+        {
+            _http2.Release();
+        }
+    }
+
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
     private async ValueTask SendAsync(ReadOnlyMemory<byte> tail, bool flush, CancellationToken cancellationToken)
     {
@@ -69,23 +101,29 @@ internal sealed class RequestStreamWriter<T>(ClientCall call, Marshaller<T> mars
         var registration = cancellationToken.CanBeCanceled
             ? cancellationToken.UnsafeRegister(static state => ((ClientCall)state!).End(Status.Cancelled), call)
             : default;
+        bool maySwitch = call.Direct is not null && _direct is null;
+        if (maySwitch)
+        {
+            await _http2.WaitAsync(CancellationToken.None).ConfigureAwait(false);
+        }
+
         try
         {
-            _stream ??= await call.Content.TakeStreamAsync().ConfigureAwait(false);
+            Stream stream = _direct ?? (_stream ??= await call.Content.TakeStreamAsync().ConfigureAwait(false));
             if (_buffer.Length > 0)
             {
-                await _stream.WriteAsync(_buffer.Written, call.Cancelled).ConfigureAwait(false);
+                await stream.WriteAsync(_buffer.Written, call.Cancelled).ConfigureAwait(false);
             }
 
             _buffer.Clear(KeptBytesMax);
             if (!tail.IsEmpty)
             {
-                await _stream.WriteAsync(tail, call.Cancelled).ConfigureAwait(false);
+                await stream.WriteAsync(tail, call.Cancelled).ConfigureAwait(false);
             }
 
             if (flush)
             {
-                await _stream.FlushAsync(call.Cancelled).ConfigureAwait(false);
+                await stream.FlushAsync(call.Cancelled).ConfigureAwait(false);
             }
         }
         catch (Exception exception)
@@ -97,6 +135,10 @@ internal sealed class RequestStreamWriter<T>(ClientCall call, Marshaller<T> mars
         finally
         {
             registration.Unregister();
+            if (maySwitch)
+            {
+                _http2.Release();
+            }
         }
     }
 

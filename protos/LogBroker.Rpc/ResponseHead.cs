@@ -61,7 +61,8 @@ internal static class ResponseHead
         return metadata;
     }
 
-    private static string? First(HttpHeaders headers, string name)
+    /// <summary>The first value of a header, or null.</summary>
+    public static string? First(HttpHeaders headers, string name)
     {
         if (!headers.NonValidated.TryGetValues(name, out var values))
         {

@@ -30,8 +30,11 @@ internal sealed class ResponseStreamReader<T>(ClientCall call, Marshaller<T> mar
     private int _lastFrameBytes;
 
     private Stream? _stream;
+    private bool _isSwitchDue;
 
     public T Current { get; private set; } = default!;
+
+    private bool IsDirect => call.Direct is { CarriesResponses: true };
 
     public ValueTask<bool> MoveNext(CancellationToken cancellationToken = default)
     {
@@ -67,6 +70,13 @@ internal sealed class ResponseStreamReader<T>(ClientCall call, Marshaller<T> mar
                     return false;
                 }
 
+                if (_array[_start] == DirectProtocol.SwitchFlag && call.Direct is { IsConnected: true })
+                {
+                    _start += GrpcProtocol.PrefixBytes;
+                    _isSwitchDue = true;
+                    return false;
+                }
+
                 _frameBytes = checked(MessagePrefix.Read(_array.AsSpan(_start), call.ReceiveBytesMax) + GrpcProtocol.PrefixBytes);
             }
             if (available < _frameBytes)
@@ -80,8 +90,9 @@ internal sealed class ResponseStreamReader<T>(ClientCall call, Marshaller<T> mar
             _lastFrameBytes = _frameBytes;
             _frameBytes = 0;
             message = marshaller.TakesBody
-                ? marshaller.DeserializeTaken(GiveArray(), bodyAt, bodyBytes)
+                ? GiveBody(bodyAt, bodyBytes)
                 : marshaller.Deserialize(new ReadOnlySequence<byte>(_array, bodyAt, bodyBytes));
+            call.Direct?.OnResponse();
             return true;
         }
         catch (RpcException exception)
@@ -117,11 +128,17 @@ internal sealed class ResponseStreamReader<T>(ClientCall call, Marshaller<T> mar
 
             while (true)
             {
-                var room = MakeRoom();
-                var read = await _stream.ReadAsync(room, call.Cancelled).ConfigureAwait(false);
+                if (_isSwitchDue)
+                {
+                    _isSwitchDue = false;
+                    _stream = await call.Direct!.SwitchResponsesAsync(_stream).ConfigureAwait(false);
+                }
+
+                // The end of the call closes a direct connection, so its reads need no token.
+                var read = await _stream.ReadAsync(MakeRoom(), IsDirect ? default : call.Cancelled).ConfigureAwait(false);
                 if (read == 0)
                 {
-                    return AtEnd();
+                    return IsDirect ? throw new EndOfStreamException() : AtEnd();
                 }
 
                 _end += read;
@@ -138,7 +155,7 @@ internal sealed class ResponseStreamReader<T>(ClientCall call, Marshaller<T> mar
         }
         catch (Exception exception)
         {
-            var failure = call.Fail(exception);
+            var failure = IsDirect ? await call.Direct!.FailAsync(exception).ConfigureAwait(false) : call.Fail(exception);
             cancellationToken.ThrowIfCancellationRequested();
             throw failure;
         }
@@ -172,7 +189,7 @@ internal sealed class ResponseStreamReader<T>(ClientCall call, Marshaller<T> mar
         }
         var wanted = Math.Max(_frameBytes, available + 1);
         var capacity = Math.Max(FirstBytes, Math.Min(
-            wanted, Math.Max(TrustedBytesMax, (int)Math.Min(Array.MaxLength, 4L * available))));
+            wanted, Math.Max(TrustedBytesMax, (int)Math.Min(Array.MaxLength, 4L * Math.Max(available, _lastFrameBytes)))));
         if (_array.Length < capacity)
         {
             var grown = ArrayPool<byte>.Shared.Rent(capacity);
@@ -192,6 +209,19 @@ internal sealed class ResponseStreamReader<T>(ClientCall call, Marshaller<T> mar
         return expected > FirstBytes && expected > available && expected - available < room.Length
             ? room[..(expected - available)]
             : room;
+    }
+
+    /// <summary>Gives the marshaller an array with the message. A small message is copied, or it would keep a large array alive.</summary>
+    private T GiveBody(int at, int bytes)
+    {
+        if (bytes >= _array.Length / 2)
+        {
+            return marshaller.DeserializeTaken(GiveArray(), at, bytes);
+        }
+
+        byte[] copy = ArrayPool<byte>.Shared.Rent(bytes);
+        _array.AsSpan(at, bytes).CopyTo(copy);
+        return marshaller.DeserializeTaken(copy, 0, bytes);
     }
 
     /// <summary>Lets the array go, and keeps what has arrived behind the message on another one.</summary>

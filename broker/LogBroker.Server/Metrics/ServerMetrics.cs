@@ -22,6 +22,8 @@ internal sealed class ServerMetrics : IServerCallObserver, IDisposable
     private readonly Meter _meter = new(MeterName, ServerVersion.Text);
     private readonly Histogram<double> _requestSeconds;
     private readonly UpDownCounter<long> _inFlight;
+    private readonly UpDownCounter<long> _direct;
+    private readonly Counter<long> _directRejected;
     private readonly long _startedAt;
     private readonly TimeProvider _time;
 
@@ -35,6 +37,9 @@ internal sealed class ServerMetrics : IServerCallObserver, IDisposable
             "logbroker_request_duration_seconds", "s", "Calls from arrival to status; streams count as one call.",
             tags: null, SecondsBuckets.LatencyToHours);
         _inFlight = _meter.CreateUpDownCounter<long>("logbroker_requests_in_flight", null, "Calls whose handlers run now.");
+        _direct = _meter.CreateUpDownCounter<long>("logbroker_direct_connections", null, "Open direct connections of gRPC streams.");
+        _directRejected = _meter.CreateCounter<long>(
+            "logbroker_direct_connections_rejected_total", null, "Direct connections without a valid ticket, or beyond their limit.");
         _meter.CreateObservableGauge("logbroker_build_info", () => new Measurement<long>(1,
             new KeyValuePair<string, object?>("version", ServerVersion.Text),
             new KeyValuePair<string, object?>("commit", ServerVersion.Commit)), null, "The build; the value is always 1.");
@@ -69,6 +74,12 @@ internal sealed class ServerMetrics : IServerCallObserver, IDisposable
 
     /// <inheritdoc/>
     public void CallRefused(IMethod? method, StatusCode status) => Record(method, status, TimeSpan.Zero);
+
+    /// <inheritdoc/>
+    public void DirectConnectionsChanged(int change) => _direct.Add(change);
+
+    /// <inheritdoc/>
+    public void DirectConnectionRejected() => _directRejected.Add(1);
 
     /// <inheritdoc/>
     public void Dispose() => _meter.Dispose();

@@ -84,6 +84,13 @@ internal sealed class Visit(Gatekeeper gate, Door door, IPAddress host) : IDispo
     public Task<string?> CountClientAsync(Caller caller, string clientId) =>
         _ofClient is { IsCompletedSuccessfully: true, Result: null } counted ? counted : BeginCount(caller.Identity.User, clientId);
 
+    /// <summary>True when a quota limits the connections of this address, or of a user with a client id.</summary>
+    public bool HasConnectionQuota(string user, string clientId)
+    {
+        bool IsSet(string key) => gate.Quotas.Find(key, host) is not null || gate.Quotas.Find(key, user, clientId) is not null;
+        return IsSet(QuotaKeys.MaxConnections) || IsSet(QuotaKeys.ConnectionCreationRate);
+    }
+
     /// <inheritdoc/>
     public void Dispose()
     {

@@ -13,12 +13,14 @@ internal sealed class CallPass(Caller caller, string clientId) : ICallPass
     /// <summary>Probes have no identity.</summary>
     private const string Probe = "/grpc.health.v1.Health/Check";
 
-    private volatile object? _request;
-    private volatile AccessRules? _checkedWith;
+    private volatile Allowed? _allowed;
 
     public Caller Caller => caller;
 
     public Throttle Throttle => caller.ThrottleOf(clientId);
+
+    /// <inheritdoc/>
+    public bool MayConnectDirectly => !caller.Visit.HasConnectionQuota(caller.Identity.User, clientId);
 
     /// <summary>The pass of a call that runs.</summary>
     public static CallPass Of(ServerCallContext context) => (CallPass)context.GetHttpContext().Features.GetRequiredFeature<ICallPass>();
@@ -56,16 +58,49 @@ internal sealed class CallPass(Caller caller, string clientId) : ICallPass
     /// <summary>Null when the caller has the rights that a request needs, else the refusal.</summary>
     public BrokerError? Check(object request)
     {
-        _checkedWith = caller.Visit.Gate.State.Rules;
-        _request = request;
-        return CallRights.Check(caller, request);
+        AccessRules rules = caller.Visit.Gate.State.Rules;
+        BrokerError? denied = CallRights.Check(caller, request);
+        _allowed = denied is null ? new Allowed(request) { Rules = rules } : null;
+        return denied;
     }
 
     /// <inheritdoc/>
-    public string? Review() =>
-        caller.Review() ?? (_request is { } request && _checkedWith != caller.Visit.Gate.State.Rules ? Check(request)?.Message : null);
+    public string? Review() => caller.Review() ?? CheckAgain()?.Message;
+
+    /// <summary>Ends the call now if the next <see cref="Review"/> would. For streams, before they send records.</summary>
+    public void RequireValid()
+    {
+        if (Review() is { } why)
+        {
+            throw Unavailable(why).ToException();
+        }
+    }
 
     private static Google.Rpc.Status Unavailable(string why) => new() { Code = (int)StatusCode.Unavailable, Message = why };
+
+    /// <summary>Checks the last request that was allowed, if the ACLs have changed since.</summary>
+    private BrokerError? CheckAgain()
+    {
+        AccessRules rules = caller.Visit.Gate.State.Rules;
+        if (_allowed is not { } allowed || allowed.Rules == rules)
+        {
+            return null;
+        }
+
+        BrokerError? denied = CallRights.Check(caller, allowed.Request);
+        if (denied is null)
+        {
+            allowed.Rules = rules;
+        }
+
+        return denied;
+    }
+
+    /// <summary>A request, and the ACLs that last allowed it.</summary>
+    private sealed record Allowed(object Request)
+    {
+        public required AccessRules Rules { get; set; }
+    }
 }
 
 /// <summary>What services ask of the pass of their call.</summary>

@@ -13,6 +13,7 @@ internal static class CallRights
     public static BrokerError? Check(Caller caller, object request) => request switch
     {
         FetchRequest r => caller.CheckTopics(Read, r.Partitions.Select(p => p.Topic)),
+        StreamedTopics r => caller.CheckTopics(Read, r.Names),
         ReadRequest r => caller.CheckTopic(Read, r.Topic),
         SearchRequest r => caller.CheckTopic(Read, r.Topic),
         TableGetRequest r => caller.CheckTopic(Read, r.Topic),

@@ -1,4 +1,3 @@
-using System.Globalization;
 using Grpc.Core;
 using LogBroker.Cluster;
 using LogBroker.Protocol;
@@ -15,6 +14,11 @@ internal sealed class ConsumerService(IBroker broker, StreamLimits limits)
     {
         var table = new ServiceTable(services, ServiceNames.Consumer);
         table.Unary<FetchRequest, FetchOut>(nameof(Fetch), new FetchOutMarshaller(), Fetch);
+        table.Duplex(
+            "StreamFetch",
+            Rpc.Marshaller.Protobuf(StreamFetchRequest.Parser),
+            new FetchOutMarshaller(),
+            (requests, responses, context) => new FetchStream(broker, context).RunAsync(requests, responses));
         table.ServerStreaming<ReadRequest, ReadOut>("Read", new ReadOutMarshaller(), (request, responses, context) =>
             new ReadStream(broker, limits, request, responses, context).RunAsync());
         table.Unary<ListOffsetsRequest, ListOffsetsResponse>(nameof(ListOffsets), ListOffsets);
@@ -38,58 +42,18 @@ internal sealed class ConsumerService(IBroker broker, StreamLimits limits)
     private static Result<LogQuery> Relative(LogQueryKind kind, long value, string field) =>
         ErrorMap.OutOfRange(field, value, 0, long.MaxValue) is { } error ? error : new LogQuery(kind, value);
 
-    private static BrokerError? Check(FetchRequest request)
+    private static FetchCommand CommandOf(FetchRequest request, Throttle throttle) => new(
+        request.Partitions.Select(FetchRequests.ItemOf).ToArray(),
+        FetchRequests.BytesMinOf(request.MinBytes),
+        throttle.FetchBytesOf(FetchRequests.BytesMaxOf(request.MaxBytes)),
+        request.MaxWaitMs)
     {
-        if (request.Partitions.Count == 0)
-        {
-            return ErrorMap.Invalid("partitions", "(empty)", "must name at least one");
-        }
-
-        var error = ErrorMap.TooMany("partitions", request.Partitions.Count, Limits.PartitionsPerFetchMax)
-            ?? ErrorMap.OutOfRange("min_bytes", request.MinBytes, 0, int.MaxValue)
-            ?? ErrorMap.OutOfRange("max_bytes", request.MaxBytes, 0, int.MaxValue)
-            ?? ErrorMap.OutOfRange("max_wait_ms", request.MaxWaitMs, 0, Limits.FetchWaitMsMax);
-        for (int i = 0; error is null && i < request.Partitions.Count; i++)
-        {
-            error = Negative(i, "max_bytes", request.Partitions[i].MaxBytes)
-                ?? Negative(i, "leader_epoch", request.Partitions[i].LeaderEpoch);
-        }
-
-        return error;
-    }
-
-    /// <summary>The field's name is put together only for an error: every fetch comes here twice for each partition.</summary>
-    private static BrokerError? Negative(int index, string field, int value) =>
-        value >= 0 ? null : ErrorMap.OutOfRange(FieldOf(index, field), value, 0, int.MaxValue);
-
-    private static string FieldOf(int index, string field) => string.Create(CultureInfo.InvariantCulture, $"partitions[{index}].{field}");
-
-    private static FetchCommand CommandOf(FetchRequest request, Throttle throttle)
-    {
-        var items = new FetchItem[request.Partitions.Count];
-        for (int i = 0; i < items.Length; i++)
-        {
-            var one = request.Partitions[i];
-            items[i] = new FetchItem(
-                new TopicPartition(one.Topic, one.Partition),
-                new Offset(one.Offset),
-                one.MaxBytes == 0 ? Limits.FetchPartitionBytesDefault : Math.Min(one.MaxBytes, Limits.FetchBytesMax),
-                new Epoch(one.LeaderEpoch));
-        }
-
-        return new FetchCommand(
-            items,
-            Math.Max(1, Math.Min(request.MinBytes, Limits.FetchBytesMax)),
-            throttle.FetchBytesOf(request.MaxBytes == 0 ? Limits.FetchBytesDefault : Math.Min(request.MaxBytes, Limits.FetchBytesMax)),
-            request.MaxWaitMs)
-        {
-            AllowsFollower = request.AllowFollower,
-        };
-    }
+        AllowsFollower = request.AllowFollower,
+    };
 
     private async Task<FetchOut> Fetch(FetchRequest request, ServerCallContext context)
     {
-        if (Check(request) is { } error)
+        if (FetchRequests.Check(request) is { } error)
         {
             return ErrorMap.Refuse<FetchOut>(context, error);
         }
@@ -117,21 +81,13 @@ internal sealed class ConsumerService(IBroker broker, StreamLimits limits)
 
     private static FetchOut Answer(FetchRequest request, FetchAnswer answer)
     {
-        var heads = new FetchedHead[request.Partitions.Count];
-        for (int i = 0; i < heads.Length; i++)
+        var response = new FetchOut();
+        for (int i = 0; i < request.Partitions.Count; i++)
         {
-            var asked = request.Partitions[i];
-            ref readonly var item = ref answer.Items[i];
-            heads[i] = new FetchedHead(
-                asked.Topic,
-                asked.Partition,
-                item.Error is null ? null : ErrorMap.ToStatus(item.Error),
-                item.LogStart.Value,
-                item.HighWatermark.Value,
-                item.LeaderEpoch.Value);
+            response.Add(new TopicPartition(request.Partitions[i].Topic, request.Partitions[i].Partition), answer.Items[i]);
         }
 
-        return new FetchOut(heads, answer);
+        return response;
     }
 
     private async Task<ListOffsetsResponse> ListOffsets(ListOffsetsRequest request, ServerCallContext context)

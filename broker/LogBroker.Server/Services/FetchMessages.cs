@@ -9,18 +9,22 @@ using LogBroker.Storage;
 
 namespace LogBroker.Server;
 
-/// <summary>The answer of a fetch: envelopes, and leases on the bytes that follow them, which belong to the call.</summary>
-internal sealed class FetchOut(FetchedHead[] heads, FetchAnswer answer)
+/// <summary>A fetch response: for each partition its header fields, and the slice that follows them. It does not own the slices.</summary>
+internal sealed class FetchOut
 {
-    /// <summary>Stands for the answer of a call that is refused.</summary>
-    public FetchOut()
-        : this([], new FetchAnswer([]))
+    public List<(FetchedHead Head, LogSlice Slice)> Partitions { get; } = [];
+
+    public void Add(TopicPartition partition, in FetchedItem item, long id = 0)
     {
+        var head = new FetchedHead(
+            partition.Topic,
+            partition.Partition,
+            item.Error is null ? null : ErrorMap.ToStatus(item.Error),
+            item.LogStart.Value,
+            item.HighWatermark.Value,
+            item.LeaderEpoch.Value);
+        Partitions.Add((head with { Id = id }, item.Slice));
     }
-
-    public FetchedHead[] Heads => heads;
-
-    public FetchAnswer Answer => answer;
 }
 
 /// <summary>Writes envelope and leased bytes straight into the response. Thread-safe.</summary>
@@ -29,9 +33,9 @@ internal sealed class FetchOutMarshaller : Marshaller<FetchOut>
     public override int GetSize(FetchOut message)
     {
         long size = 0;
-        for (int i = 0; i < message.Heads.Length; i++)
+        foreach ((FetchedHead head, LogSlice slice) in message.Partitions)
         {
-            size += FetchCodec.SizeOf(message.Heads[i], message.Answer.Items[i].Slice.Length);
+            size += FetchCodec.SizeOf(head, slice.Length);
         }
 
         return checked((int)size);
@@ -39,30 +43,29 @@ internal sealed class FetchOutMarshaller : Marshaller<FetchOut>
 
     public override void Serialize(FetchOut message, IBufferWriter<byte> output)
     {
-        for (int i = 0; i < message.Heads.Length; i++)
+        foreach ((FetchedHead head, LogSlice slice) in message.Partitions)
         {
-            WriteHead(message, i, output);
-            LeaseWriting.Write(message.Answer.Items[i].Slice, output);
+            WriteHead(head, slice.Length, output);
+            LeaseWriting.Write(slice, output);
         }
     }
 
     public override async ValueTask SerializeAsync(FetchOut message, PipeWriter output, CancellationToken cancellationToken)
     {
-        for (int i = 0; i < message.Heads.Length; i++)
+        foreach ((FetchedHead head, LogSlice slice) in message.Partitions)
         {
-            WriteHead(message, i, output);
-            await LeaseWriting.WriteAsync(message.Answer.Items[i].Slice, output, cancellationToken);
+            WriteHead(head, slice.Length, output);
+            await LeaseWriting.WriteAsync(slice, output, cancellationToken);
         }
     }
 
     public override FetchOut Deserialize(in ReadOnlySequence<byte> body) =>
         throw new InvalidOperationException("the broker only writes this message");
 
-    private static void WriteHead(FetchOut message, int i, IBufferWriter<byte> output)
+    private static void WriteHead(in FetchedHead head, int batchesBytes, IBufferWriter<byte> output)
     {
-        int batchesBytes = message.Answer.Items[i].Slice.Length;
-        int size = FetchCodec.HeadBytes(message.Heads[i], batchesBytes);
-        FetchCodec.WriteHead(message.Heads[i], batchesBytes, output.GetSpan(size)[..size]);
+        int size = FetchCodec.HeadBytes(head, batchesBytes);
+        FetchCodec.WriteHead(head, batchesBytes, output.GetSpan(size)[..size]);
         output.Advance(size);
     }
 }

@@ -1,17 +1,25 @@
 using System.Buffers;
 using System.IO.Pipelines;
+using System.Runtime.InteropServices;
 using LogBroker.Rpc.Server;
 using LogBroker.Storage;
 
 namespace LogBroker.Server;
 
 /// <summary>
-/// The last copy: from a lease into the response writer, in pieces of at most <see cref="PieceBytesMax"/>, so that little is buffered.
+/// Writes a slice into a response. A plaintext direct connection takes it without a copy. Otherwise it is copied once, in pieces of at
+/// most <see cref="PieceBytesMax"/>, so that little is buffered.
 /// </summary>
 internal static class LeaseWriting
 {
     /// <summary>Bytes per copy.</summary>
     public const int PieceBytesMax = 64 * 1024;
+
+    /// <summary>A smaller slice is copied, and goes out with its header in one system call.</summary>
+    private const int SentBytesMin = 16 * 1024;
+
+    /// <summary>.NET can wait for a full socket only by sending to it. So many bytes are copied for that.</summary>
+    private const int WaitingBytes = 256;
 
     /// <summary>Writes all bytes of a lease without waiting.</summary>
     public static void Write(LogSlice slice, IBufferWriter<byte> output)
@@ -28,6 +36,12 @@ internal static class LeaseWriting
     /// </summary>
     public static async ValueTask WriteAsync(LogSlice slice, PipeWriter output, CancellationToken cancellationToken)
     {
+        if (slice.Length >= SentBytesMin && output is ISocketOutput { PlainSocket: { } socket })
+        {
+            await SendAsync(slice, socket, output, cancellationToken);
+            return;
+        }
+
         for (int at = 0; at < slice.Length;)
         {
             await MakeRoomAsync(output, cancellationToken);
@@ -40,12 +54,27 @@ internal static class LeaseWriting
         output.UnflushedBytes >= GrpcServer.BufferedBytesMax ? FlushAsync(output, cancellationToken) : ValueTask.CompletedTask;
 
     /// <summary>Writes the bytes of a lease from a place on, at most a piece; how many.</summary>
-    public static int WritePiece(LogSlice slice, int at, IBufferWriter<byte> output)
+    public static int WritePiece(LogSlice slice, int at, IBufferWriter<byte> output, int bytesMax = PieceBytesMax)
     {
-        int count = Math.Min(PieceBytesMax, slice.Length - at);
+        int count = Math.Min(bytesMax, slice.Length - at);
         slice.CopyTo(at, output.GetSpan(count)[..count]);
         output.Advance(count);
         return count;
+    }
+
+    private static async ValueTask SendAsync(LogSlice slice, SafeHandle socket, PipeWriter output, CancellationToken cancellationToken)
+    {
+        for (int at = 0; at < slice.Length;)
+        {
+            await FlushAsync(output, cancellationToken);
+            int sent = slice.Send(socket, at, slice.Length - at);
+            at += sent;
+            if (at < slice.Length)
+            {
+                // A slice that sent nothing may be unable to, as on the portable disk.
+                at += WritePiece(slice, at, output, sent > 0 ? WaitingBytes : PieceBytesMax);
+            }
+        }
     }
 
     private static async ValueTask FlushAsync(PipeWriter output, CancellationToken cancellationToken)

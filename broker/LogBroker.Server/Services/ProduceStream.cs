@@ -1,4 +1,4 @@
-using System.Threading.Channels;
+using System.Collections.Concurrent;
 using LogBroker.Cluster;
 using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
@@ -9,7 +9,8 @@ namespace LogBroker.Server;
 
 /// <summary>
 /// One produce stream. Its reader hands batches to the broker in order; outcomes come back on the broker's threads and are queued
-/// for its writer, which sends as many as there are before each flush. Owned by one call.
+/// for its writer, which sends as many as there are before each flush. An outcome that is ready as soon as its batch is handed over is
+/// sent on the reader's thread. Owned by one call.
 /// </summary>
 internal sealed class ProduceStream : IProduceSink, IDisposable
 {
@@ -20,10 +21,14 @@ internal sealed class ProduceStream : IProduceSink, IDisposable
     private readonly IBroker _broker;
     private readonly CallPass _pass;
     private readonly InFlightBatches _inFlight;
-    private readonly Channel<QueuedAnswer> _answers =
-        Channel.CreateUnbounded<QueuedAnswer>(new UnboundedChannelOptions { SingleReader = true });
+    private readonly ConcurrentQueue<QueuedAnswer> _answers = new();
+    private readonly AsyncSignal _queued = new();
     private readonly ITimer _heartbeats;
     private volatile bool _isQuiet;
+    private volatile bool _isComplete;
+
+    /// <summary>The reader's thread while it hands a batch to the broker; else 0.</summary>
+    private volatile int _handingThread;
 
     public ProduceStream(IBroker broker, StreamLimits limits, CallPass pass)
     {
@@ -35,7 +40,7 @@ internal sealed class ProduceStream : IProduceSink, IDisposable
     }
 
     /// <summary>Queues an answer that is no ack.</summary>
-    public void Say(ProduceResponse response) => _answers.Writer.TryWrite(new QueuedAnswer(default, response, NoSlot));
+    public void Say(ProduceResponse response) => Queue(new QueuedAnswer(default, response, NoSlot));
 
     /// <summary>Hands one batch to the broker; completes when the next may follow.</summary>
     public async ValueTask HandAsync(ProduceIn message, CancellationToken cancellationToken)
@@ -80,24 +85,34 @@ internal sealed class ProduceStream : IProduceSink, IDisposable
     public void Completed(ulong correlationId, in ProduceOutcome outcome)
     {
         int slot = (int)correlationId;
-        _answers.Writer.TryWrite(new QueuedAnswer(AckOf(_inFlight[slot], outcome), null, slot));
+        Queue(new QueuedAnswer(AckOf(_inFlight[slot], outcome), null, slot));
     }
 
     /// <summary>Waits until every batch was answered.</summary>
     public Task WhenAnsweredAsync(CancellationToken cancellationToken) => _inFlight.WhenEmptyAsync(cancellationToken);
 
     /// <summary>No more answers will come: the writer ends when it has sent what is queued.</summary>
-    public void Complete() => _answers.Writer.TryComplete();
+    public void Complete()
+    {
+        _isComplete = true;
+        _queued.Set();
+    }
 
     /// <summary>Sends answers until <see cref="Complete"/>.</summary>
     public async Task SendAsync(IAsyncStreamWriter<ProduceOut> responses, CancellationToken cancellationToken)
     {
         // One for all: it is written when WriteAsync has returned.
         var message = new ProduceOut();
-        while (await _answers.Reader.WaitToReadAsync(cancellationToken))
+        while (!_isComplete || !_answers.IsEmpty)
         {
+            if (_answers.IsEmpty)
+            {
+                await _queued.WaitAsync();
+                continue;
+            }
+
             _isQuiet = false;
-            while (_answers.Reader.TryRead(out var answer))
+            while (_answers.TryDequeue(out var answer))
             {
                 (message.Ack, message.Other) = (answer.Ack, answer.Other);
                 await responses.WriteAsync(message, WriteHint.Buffer, cancellationToken);
@@ -123,14 +138,35 @@ internal sealed class ProduceStream : IProduceSink, IDisposable
     private ValueTask Produce(in ProduceCommand command, BatchBuffer batch)
     {
         using var timed = _pass.Throttle.TimeRequest();
-        return _broker.Produce(command, batch, this);
+        _handingThread = Environment.CurrentManagedThreadId;
+        try
+        {
+            return _broker.Produce(command, batch, this);
+        }
+        finally
+        {
+            _handingThread = 0;
+            if (!_answers.IsEmpty)
+            {
+                _queued.Set(inline: true);
+            }
+        }
+    }
+
+    private void Queue(in QueuedAnswer answer)
+    {
+        _answers.Enqueue(answer);
+        if (_handingThread != Environment.CurrentManagedThreadId)
+        {
+            _queued.Set();
+        }
     }
 
     private void Beat()
     {
         if (_isQuiet)
         {
-            _answers.Writer.TryWrite(new QueuedAnswer(default, Heartbeat, NoSlot));
+            Say(Heartbeat);
         }
 
         _isQuiet = true;

@@ -16,14 +16,44 @@ internal sealed class TablesService(IBroker broker)
     {
         var table = new ServiceTable(services, ServiceNames.Tables);
         table.Unary<TableGetRequest, TableGetResponse>(nameof(Get), Get);
+        table.Duplex<TableGetRequest, TableStreamGetResponse>(nameof(StreamGet), StreamGet);
         table.ServerStreaming<TableScanRequest, TableScanResponse>(nameof(Scan), Scan);
     }
 
     private async Task<TableGetResponse> Get(TableGetRequest request, ServerCallContext context)
     {
+        Result<TableGetResponse> found = await FindAsync(request, CallPass.Of(context).Throttle, context.CancellationToken);
+        return found.IsOk ? found.Value : ErrorMap.Refuse<TableGetResponse>(context, found.Error);
+    }
+
+    private async Task StreamGet(
+        IAsyncStreamReader<TableGetRequest> requests, IServerStreamWriter<TableStreamGetResponse> responses, ServerCallContext context)
+    {
+        CallPass pass = CallPass.Of(context);
+        var output = new BufferedResponses<TableStreamGetResponse>(responses, context);
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, context.Stopping);
+        while (await requests.MoveNext(end.Token))
+        {
+            await pass.Throttle.WaitAsync(QuotaKeys.RequestPercentage, end.Token);
+            pass.RequireValid();
+            ValueTask<Result<TableGetResponse>> finding;
+            using (pass.Throttle.TimeRequest())
+            {
+                finding = CallRights.Check(pass.Caller, requests.Current) is { } denied
+                    ? new(denied)
+                    : FindAsync(requests.Current, pass.Throttle, end.Token);
+            }
+
+            Result<TableGetResponse> found = await finding;
+            await output.WriteAsync(found.IsOk ? new() { Found = found.Value } : new() { Error = ErrorMap.ToStatus(found.Error) });
+        }
+    }
+
+    private async ValueTask<Result<TableGetResponse>> FindAsync(TableGetRequest request, Throttle throttle, CancellationToken cancellation)
+    {
         if (ErrorMap.TooMany("keys", request.Keys.Count, Limits.TableKeysMax) is { } error)
         {
-            return ErrorMap.Refuse<TableGetResponse>(context, error);
+            return error;
         }
 
         var keys = new ReadOnlyMemory<byte>[request.Keys.Count];
@@ -37,12 +67,11 @@ internal sealed class TablesService(IBroker broker)
             Linearizable = request.Linearizable,
             AllowsFollower = request.AllowFollower,
         };
-        Throttle throttle = CallPass.Of(context).Throttle;
-        await throttle.WaitAsync(QuotaKeys.ConsumerByteRate, context.CancellationToken);
-        var answer = await broker.GetTable(ask, context.CancellationToken);
+        await throttle.WaitAsync(QuotaKeys.ConsumerByteRate, cancellation);
+        var answer = await broker.GetTable(ask, cancellation);
         if (!answer.IsOk)
         {
-            return ErrorMap.Refuse<TableGetResponse>(context, answer.Error);
+            return answer.Error;
         }
 
         var response = new TableGetResponse { Freshness = FreshnessOf(answer.Value.Freshness) };

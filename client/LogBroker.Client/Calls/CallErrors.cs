@@ -78,6 +78,10 @@ internal static class CallErrors
     public static bool IsTlsRefusal(Exception? e) =>
         e is not null && (e is UntrustedServerException or TlsRequiredException || IsTlsRefusal(e.InnerException));
 
+    /// <summary>True when the broker is too old for a method, or a proxy does not let that method through.</summary>
+    public static bool IsMethodUnavailable(RpcException e) =>
+        e.StatusCode is StatusCode.Unimplemented or StatusCode.PermissionDenied && e.RpcStatus is null;
+
     /// <summary>True when the request cannot have reached a server: no connection was made.</summary>
     public static bool WasNeverSent(RpcException e)
     {

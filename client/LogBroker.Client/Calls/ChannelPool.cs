@@ -31,10 +31,12 @@ internal sealed class ChannelPool : IDisposable
     private readonly GrpcChannelOptions _options;
     private readonly GrpcChannelOptions _fetchOptions;
     private readonly Func<string, string> _route;
+    private readonly bool _allowsDirect;
 
     public ChannelPool(LogBrokerClientOptions options, ILogger log)
     {
         _route = options.Route;
+        _allowsDirect = options.DirectConnections;
         TlsFiles? tls = options.Tls is null ? null : new TlsFiles(options.Tls);
         _options = new GrpcChannelOptions
         {
@@ -55,6 +57,10 @@ internal sealed class ChannelPool : IDisposable
             static (key, options) => new Lazy<GrpcChannel>(
                 () => GrpcChannel.ForAddress((options.Tls is null ? "http://" : "https://") + key.Address, options)),
             use == ChannelUse.Fetch ? _fetchOptions : _options).Value;
+
+    /// <summary>The options of a long stream that carries records.</summary>
+    public CallOptions StreamOptions(CancellationToken cancellation = default) =>
+        new(cancellationToken: cancellation) { AllowDirectConnection = _allowsDirect };
 
     public void Dispose()
     {

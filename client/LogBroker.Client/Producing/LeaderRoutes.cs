@@ -19,14 +19,14 @@ internal sealed class LeaderRoutes
         core.Metadata.LeaderChanged += OnLeaderChanged;
     }
 
-    /// <summary>Brings a partition to the sender of its leader.</summary>
-    public void Schedule(PartitionQueue partition)
+    /// <summary>Brings a partition to the sender of its leader; see <see cref="NodeSender.Post"/>.</summary>
+    public void Schedule(PartitionQueue partition, bool maySendInline = false)
     {
         if (_core.Metadata.LeaderOf(partition.Topic, partition.Partition) is { } leader)
         {
             NodeSender sender = SenderOf(leader.Server);
             partition.AssignTo(sender);
-            sender.Post(partition);
+            sender.Post(partition, maySendInline);
             return;
         }
 

@@ -1,5 +1,6 @@
 using System.Threading.Channels;
 using LogBroker.Protocol;
+using LogBroker.Rpc;
 
 namespace LogBroker.Client;
 
@@ -10,6 +11,9 @@ namespace LogBroker.Client;
 /// </summary>
 internal sealed class NodeSender
 {
+    /// <summary>A larger record is not compressed and sent on the thread of its caller.</summary>
+    public const int InlineBytesMax = 16 * 1024;
+
     /// <summary>How long a stream may take to end after the last batch.</summary>
     private static readonly TimeSpan GoodbyeTime = TimeSpan.FromSeconds(2);
 
@@ -18,6 +22,7 @@ internal sealed class NodeSender
     private readonly Channel<PartitionQueue?> _ready = Channel.CreateUnbounded<PartitionQueue?>(
         new UnboundedChannelOptions { SingleReader = true, AllowSynchronousContinuations = false });
 
+    private readonly AsyncSignal _posted = new();
     private readonly CancellationToken _closing;
     private readonly Task _loop;
     private volatile ProduceStream? _stream;
@@ -37,9 +42,11 @@ internal sealed class NodeSender
     public string Server { get; }
 
     /// <summary>Hands over a partition that has something to send.</summary>
-    public void Post(PartitionQueue partition)
+    /// <param name="partition">The partition.</param>
+    /// <param name="maySendInline">True when the caller holds no lock, and has one small record: an idle stream takes it at once.</param>
+    public void Post(PartitionQueue partition, bool maySendInline = false)
     {
-        if (!_ready.Writer.TryWrite(partition))
+        if (!TryPost(partition, maySendInline && _stream is { IsUsable: true, IsIdle: true }))
         {
             partition.BackOff(this, new LogBrokerException(ErrorCode.ShuttingDown, "the producer is disposed of"));
         }
@@ -49,11 +56,11 @@ internal sealed class NodeSender
     public void OpenAhead()
     {
         Volatile.Write(ref _isWantedAhead, true);
-        _ready.Writer.TryWrite(null);
+        TryPost(null);
     }
 
     /// <summary>Wakes the loop when the server ends the stream: without a new batch it would not notice.</summary>
-    private void OnLeaving() => _ready.Writer.TryWrite(null);
+    private void OnLeaving() => TryPost(null);
 
     /// <summary>Breaks the stream: its batches are sent again over another one.</summary>
     public void Break(LogBrokerException why) => _stream?.Abort(why);
@@ -62,12 +69,20 @@ internal sealed class NodeSender
     public async Task CloseAsync()
     {
         _ready.Writer.TryComplete();
+        _posted.Set();
         await EndsInTimeAsync(_loop).ConfigureAwait(false);
         if (_stream is { } stream)
         {
             await stream.CompleteAsync().ConfigureAwait(false);
             await EndsInTimeAsync(stream.Ended).ConfigureAwait(false);
         }
+    }
+
+    private bool TryPost(PartitionQueue? partition, bool inline = false)
+    {
+        bool isPosted = _ready.Writer.TryWrite(partition);
+        _posted.Set(inline);
+        return isPosted;
     }
 
     /// <summary>Waits a little for the end of the stream, then breaks it.</summary>
@@ -87,8 +102,14 @@ internal sealed class NodeSender
     private async Task RunAsync()
     {
         ChannelReader<PartitionQueue?> ready = _ready.Reader;
-        while (await ready.WaitToReadAsync().ConfigureAwait(false))
+        while (!ready.Completion.IsCompleted)
         {
+            if (!ready.TryPeek(out _))
+            {
+                await _posted.WaitAsync().ConfigureAwait(false);
+                continue;
+            }
+
             while (ready.TryRead(out PartitionQueue? partition))
             {
                 try

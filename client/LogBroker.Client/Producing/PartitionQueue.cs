@@ -116,7 +116,7 @@ internal sealed class PartitionQueue
 
         if (mustSchedule)
         {
-            _core.Routes.Schedule(this);
+            _core.Routes.Schedule(this, maySendInline: record.Value is not { Length: > NodeSender.InlineBytesMax });
         }
 
         return outcome;

@@ -45,6 +45,9 @@ internal sealed class ProduceStream
     /// <summary>False when nothing more may be sent: it has ended, or the server has said that it will.</summary>
     public bool IsUsable => !_isLeaving && !Volatile.Read(ref _isDead);
 
+    /// <summary>True when no batch waits for its acknowledgement, as of a moment ago.</summary>
+    public bool IsIdle => Volatile.Read(ref _outstandingBytes) == 0;
+
     /// <summary>How long to wait before coming back, as the server asked when it ended the stream.</summary>
     public TimeSpan ReturnAfter { get; private set; }
 
@@ -56,7 +59,7 @@ internal sealed class ProduceStream
     /// <exception cref="LogBrokerException">It was refused, or the server cannot be reached.</exception>
     public static async Task<ProduceStream> OpenAsync(ProducerCore core, string server, Action onLeaving, CancellationToken closing)
     {
-        var call = core.Channels.For(server, ChannelUse.Produce).Duplex(ProduceStreamMethod.Produce);
+        var call = core.Channels.For(server, ChannelUse.Produce).Duplex(ProduceStreamMethod.Produce, core.Channels.StreamOptions());
         var stream = new ProduceStream(core, server, call, onLeaving);
         using var timeout = new CancellationTokenSource(core.OpenTimeout, core.Clock);
         using CancellationTokenRegistration early = closing.UnsafeRegister(static t => ((CancellationTokenSource)t!).Cancel(), timeout);
@@ -214,11 +217,14 @@ internal sealed class ProduceStream
 
     private async Task ReadAsync()
     {
+        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        var caller = new DeferredContinuation();
         LogBrokerException why;
         try
         {
-            while (await _call.ResponseStream.MoveNext().ConfigureAwait(false))
+            while (await caller.RunDuring(_call.ResponseStream.MoveNext()))
             {
+                using DeferredContinuation.Scope collecting = caller.Collect();
                 Take(_call.ResponseStream.Current);
                 while (_call.ResponseStream.TryRead(out ProduceIn more))
                 {
@@ -233,6 +239,7 @@ internal sealed class ProduceStream
             why = Translate(e);
         }
 
+        caller.QueueKept();
         End(why);
     }
 

@@ -212,6 +212,7 @@ internal sealed partial class ProducerBatch
                 source.Fail(failure);
                 break;
             case DeliveryCallback callback:
+                DeferredContinuation.Release();
                 try
                 {
                     callback(placed.Delivery.State, receipt, failure);

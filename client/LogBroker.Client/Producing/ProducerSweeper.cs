@@ -15,7 +15,10 @@ internal sealed class ProducerSweeper : IAsyncDisposable
     public ProducerSweeper(ProducerCore core)
     {
         _core = core;
-        _period = TimeSpan.FromMilliseconds(Math.Clamp(core.Options.Linger.TotalMilliseconds / 2, 1, 20));
+
+        // Without a linger only retries wait for a sweep.
+        TimeSpan shortestWait = core.Options.Linger > TimeSpan.Zero ? core.Options.Linger : core.Calls.Options.RetryBackoff / 2;
+        _period = TimeSpan.FromMilliseconds(Math.Clamp(shortestWait.TotalMilliseconds / 2, 1, 20));
         _timer = core.Clock.CreateTimer(
             static sweeper => ((ProducerSweeper)sweeper!).Sweep(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }

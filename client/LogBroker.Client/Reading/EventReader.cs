@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using LogBroker.Protocol;
 
 namespace LogBroker.Client;
@@ -59,6 +60,7 @@ internal sealed class EventReader : IAsyncDisposable
         _cancellation.Dispose();
     }
 
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     private async ValueTask<bool> MoveOnAsync()
     {
         _token.ThrowIfCancellationRequested();

@@ -30,6 +30,7 @@ internal sealed class FetchedPart : IDisposable
     {
         Topic = topic;
         Partition = view.Partition;
+        Id = view.Id;
         Error = view.Error;
         LogStartOffset = view.LogStartOffset;
         HighWatermark = view.HighWatermark;
@@ -45,6 +46,9 @@ internal sealed class FetchedPart : IDisposable
     public string Topic { get; }
 
     public int Partition { get; }
+
+    /// <summary>The id of the partition in a fetch stream.</summary>
+    public long Id { get; }
 
     /// <summary>The broker that gave it.</summary>
     public string? Server { get; set; }
@@ -64,11 +68,18 @@ internal sealed class FetchedPart : IDisposable
     public void Dispose() => Interlocked.Exchange(ref _body, null)?.DropUser();
 }
 
-/// <summary>The fetch call, with a codec that leaves the batches in the buffer in which they arrived.</summary>
+/// <summary>The fetch calls, with a codec that leaves the batches in the buffer in which they arrived.</summary>
 internal static class FetchMethod
 {
     public static readonly Method<FetchRequest, List<FetchedPart>> Fetch = new(
         MethodType.Unary, ServiceNames.Consumer, "Fetch", Marshaller.Protobuf(FetchRequest.Parser), new AnswerMarshaller());
+
+    public static readonly Method<StreamFetchRequest, List<FetchedPart>> StreamFetch = new(
+        MethodType.DuplexStreaming,
+        ServiceNames.Consumer,
+        "StreamFetch",
+        Marshaller.Protobuf(StreamFetchRequest.Parser),
+        Fetch.ResponseMarshaller);
 
     private sealed class AnswerMarshaller : Marshaller<List<FetchedPart>>
     {

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Threading.Channels;
 
 namespace LogBroker.Client;
@@ -10,9 +11,24 @@ internal sealed class FetchedItems(long prefetchBytes)
 {
     private readonly PrefetchBudget _budget = new(prefetchBytes);
     private readonly Channel<FetchedItem> _items =
-        Channel.CreateUnbounded<FetchedItem>(new UnboundedChannelOptions { SingleReader = true });
+        Channel.CreateUnbounded<FetchedItem>(new UnboundedChannelOptions { SingleReader = true, AllowSynchronousContinuations = true });
 
-    public ChannelReader<FetchedItem> Reader => _items.Reader;
+    /// <summary>Takes the next item, if there is one.</summary>
+    public bool TryRead(out FetchedItem item) => _items.Reader.TryRead(out item);
+
+    /// <summary>Waits for an item; false after <see cref="Close"/>. The caller never continues inside the code that added it.</summary>
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    public async ValueTask<bool> WaitToReadAsync(CancellationToken cancellation)
+    {
+        try
+        {
+            return await _items.Reader.WaitToReadAsync(cancellation).ConfigureAwait(false);
+        }
+        finally
+        {
+            await DeferredContinuation.Yield();
+        }
+    }
 
     /// <summary>Completes when more may be fetched.</summary>
     public ValueTask WaitForRoomAsync(CancellationToken cancellation) => _budget.WaitAsync(cancellation);

@@ -1,4 +1,3 @@
-using System.Threading.Channels;
 using LogBroker.Protocol;
 
 namespace LogBroker.Client;
@@ -6,7 +5,7 @@ namespace LogBroker.Client;
 /// <summary>
 /// Fetches ahead for one reader. It chooses the server of each partition, with one <see cref="FetchLoop"/> for each server, and moves
 /// partitions to another one. After a restart or a change of leaders it continues at the same offset. Results come in order per partition.
-/// Partitions may be added and removed at any time; a poll is interrupted to add one.
+/// Partitions may be added and removed at any time.
 /// </summary>
 internal sealed class Fetcher : IAsyncDisposable
 {
@@ -41,7 +40,7 @@ internal sealed class Fetcher : IAsyncDisposable
     /// <summary>Cancelled when the reader is disposed of.</summary>
     public CancellationToken Stopping => _stop.Token;
 
-    public ChannelReader<FetchedItem> Items => _items.Reader;
+    public FetchedItems Items => _items;
 
     private TimeProvider Clock => Calls.Options.TimeProvider;
 
@@ -112,23 +111,40 @@ internal sealed class Fetcher : IAsyncDisposable
     /// <summary>Completes when the reader has taken enough of what was fetched.</summary>
     public ValueTask WaitForRoomAsync() => _items.WaitForRoomAsync(_stop.Token);
 
-    /// <summary>False when a partition was added meanwhile: then it is to be asked for as well.</summary>
-    public bool TryBeginPoll(FetchLane mine, CancellationTokenSource poll)
+    /// <summary>Names a partition in a request, at its next offset.</summary>
+    public Protocol.V1.FetchPartition RequestFor(PartitionCursor cursor) => new()
+    {
+        Topic = cursor.Topic,
+        Partition = cursor.Partition,
+        Offset = cursor.FetchOffset,
+        MaxBytes = Options.PartitionMaxBytes,
+    };
+
+    /// <summary>All partitions of a server that are still wanted.</summary>
+    public PartitionCursor[] CursorsOf(FetchLane mine)
     {
         lock (_lock)
         {
-            mine.Poll = mine.IsWoken ? null : poll;
-            return !mine.IsWoken;
+            mine.RemoveAll(static c => c.IsDone || c.IsRemoved);
+            return [.. mine];
         }
     }
 
-    public void EndPoll(FetchLane mine)
+    /// <summary>Sets <see cref="FetchLane.OnAdded"/>, and calls it if a partition was added since the last snapshot.</summary>
+    public void Listen(FetchLane mine, Action? onAdded)
     {
         lock (_lock)
         {
-            mine.Poll = null;
+            mine.OnAdded = onAdded;
+            if (mine.IsWoken)
+            {
+                onAdded?.Invoke();
+            }
         }
     }
+
+    /// <summary>True when another server than this one should serve a partition by now.</summary>
+    public bool BelongsElsewhere(PartitionCursor cursor, string server) => ServerOf(cursor) is { } better && !IsSame(better, server);
 
     /// <summary>Moves partitions away from a server that cannot serve them now, after a wait unless another one is known.</summary>
     public void MoveAway(FetchLane mine, PartitionCursor[] cursors, LogBrokerException why)
@@ -140,7 +156,7 @@ internal sealed class Fetcher : IAsyncDisposable
 
         lock (_lock)
         {
-            mine.RemoveAll(c => Array.IndexOf(cursors, c) >= 0);
+            mine.RemoveAll(cursors.ToHashSet().Contains);
         }
 
         long leaderOnlyUntil = Clock.GetTimestamp() + (long)(LeaderOnlyTime.TotalSeconds * Clock.TimestampFrequency);
@@ -160,7 +176,7 @@ internal sealed class Fetcher : IAsyncDisposable
         {
             foreach (PartitionCursor cursor in mine)
             {
-                if (ServerOf(cursor) is { } better && !IsSame(better, server))
+                if (BelongsElsewhere(cursor, server))
                 {
                     (gone ??= []).Add(cursor);
                 }
@@ -305,10 +321,9 @@ internal sealed class Fetcher : IAsyncDisposable
                 _loops.Add(Task.Run(loop.RunAsync));
             }
 
-            // A poll that waits for records of others would have this one wait as well. It is disposed of after this lock was taken again.
             mine.Add(cursor);
             mine.IsWoken = true;
-            _ = mine.Poll?.CancelAsync();
+            mine.OnAdded?.Invoke();
         }
 
         return true;

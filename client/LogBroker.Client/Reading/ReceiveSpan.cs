@@ -3,10 +3,30 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Client;
 
-/// <summary>The span of a fetch that returned records, from its request to its answer. Asked for only when somebody listens.</summary>
+/// <summary>Reports the wait for a fetch response to metrics, and to traces if it has records.</summary>
 internal static class ReceiveSpan
 {
-    public static void Emit(string server, List<FetchedPart> parts, DateTimeOffset end, TimeSpan duration, string clientId)
+    /// <summary>Called before the parts are handed over, because their bytes may go at any time after that.</summary>
+    public static void Report(BrokerCalls calls, string server, List<FetchedPart> parts, long begin)
+    {
+        if (parts.Count > 0 && (Telemetry.OperationSeconds.Enabled || Telemetry.Source.HasListeners()))
+        {
+            Telemetry.Report(calls.Log, (calls.Options, server, parts, begin), static s => Measure(s.Options, s.server, s.parts, s.begin));
+        }
+    }
+
+    private static void Measure(LogBrokerClientOptions options, string server, List<FetchedPart> parts, long begin)
+    {
+        TimeSpan duration = options.TimeProvider.GetElapsedTime(begin);
+        Telemetry.OperationSeconds.Record(
+            duration.TotalSeconds, Telemetry.Tags("fetch", "receive", parts[0].Topic, parts[0].Partition, server));
+        if (Telemetry.Source.HasListeners())
+        {
+            Emit(server, parts, options.TimeProvider.GetUtcNow(), duration, options.ClientId);
+        }
+    }
+
+    private static void Emit(string server, List<FetchedPart> parts, DateTimeOffset end, TimeSpan duration, string clientId)
     {
         FetchedPart? first = null;
         long records = 0;

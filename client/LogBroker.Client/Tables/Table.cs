@@ -27,7 +27,7 @@ public sealed class Table<TKey, TValue> : ITable<TKey, TValue>, IAsyncDisposable
     {
         options.Validate();
         Topic = topic;
-        _calls = new TableCalls(client.Calls, client.Metadata);
+        _calls = client.TableCalls;
         _keys = keys;
         _values = values;
         _options = options;
@@ -37,7 +37,7 @@ public sealed class Table<TKey, TValue> : ITable<TKey, TValue>, IAsyncDisposable
     /// <summary>The topic.</summary>
     public string Topic { get; }
 
-    /// <summary>The newest value of a key.</summary>
+    /// <summary>The newest value of a key. Concurrent callers share requests.</summary>
     /// <param name="key">The key; not null.</param>
     /// <param name="options">How to read; null for the table's own.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
@@ -45,8 +45,10 @@ public sealed class Table<TKey, TValue> : ITable<TKey, TValue>, IAsyncDisposable
     public async ValueTask<TableEntry<TKey, TValue>> GetAsync(
         TKey key, TableReadOptions? options = null, CancellationToken cancellationToken = default)
     {
-        IReadOnlyList<TableEntry<TKey, TValue>> found = await GetManyAsync([key], options, cancellationToken).ConfigureAwait(false);
-        return found[0];
+        TableReadOptions chosen = options ?? _options;
+        chosen.Validate();
+        TableAnswer found = await _calls.GetAsync(Topic, Bytes(key), chosen, cancellationToken).ConfigureAwait(false);
+        return Entry(key, found.Partition, found.Entry, found.Freshness);
     }
 
     /// <summary>

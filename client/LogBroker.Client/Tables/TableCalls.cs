@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
 using Google.Protobuf;
 using LogBroker.Protocol;
@@ -11,21 +12,33 @@ namespace LogBroker.Client;
 /// <summary>An entry as a partition's view has it.</summary>
 internal readonly record struct TableAnswer(int Partition, WireEntry Entry, WireFreshness Freshness);
 
-/// <summary>Asks the views of partitions, at their leaders or replicas. Thread-safe: no state.</summary>
+/// <summary>Asks the views of partitions, at their leaders or replicas. One for each client. Thread-safe.</summary>
 internal sealed class TableCalls(BrokerCalls calls, MetadataCache metadata)
 {
     private const int KeysMax = 1_000;
     private const int HopsMax = 3;
 
+    private readonly LookupRoutes _routes = new(calls);
+    private readonly ConcurrentDictionary<(string Topic, int Partition, TableReadOptions Options), SharedLookups> _shared = new();
+
+    /// <summary>Looks up one key, in a request that concurrent callers may share.</summary>
+    public async ValueTask<TableAnswer> GetAsync(string topic, byte[] key, TableReadOptions options, CancellationToken cancellation)
+    {
+        cancellation.ThrowIfCancellationRequested();
+        TopicMetadata known = await metadata.GetAsync(topic, cancellation).ConfigureAwait(false);
+        SharedLookups shared = _shared.GetOrAdd(
+            (topic, PartitionOf(key, known), options),
+            static (at, self) => new SharedLookups(
+                (keys, begin, token) => self.AskInPartsAsync(new(at.Topic, at.Partition), keys, at.Options, begin, token), self.Clock),
+            this);
+        return await shared.GetAsync(key, cancellation).ConfigureAwait(false);
+    }
+
     /// <summary>One answer per key, in order.</summary>
     public async Task<TableAnswer[]> GetAsync(string topic, byte[][] keys, TableReadOptions options, CancellationToken cancellation)
     {
         TopicMetadata known = await metadata.GetAsync(topic, cancellation).ConfigureAwait(false);
-        if (keys.Length == 1)
-        {
-            return await AskAsync(topic, PartitionOf(keys[0], known), keys, options, cancellation).ConfigureAwait(false);
-        }
-
+        long begin = Clock.GetTimestamp();
         var answers = new TableAnswer[keys.Length];
         await Task.WhenAll(Enumerable.Range(0, keys.Length)
             .GroupBy(i => PartitionOf(keys[i], known))
@@ -33,7 +46,7 @@ internal sealed class TableCalls(BrokerCalls calls, MetadataCache metadata)
             .Select(async ask =>
             {
                 TableAnswer[] part = await AskInPartsAsync(
-                    topic, ask.Partition, [.. ask.Some.Select(i => keys[i])], options, cancellation).ConfigureAwait(false);
+                    new(topic, ask.Partition), [.. ask.Some.Select(i => keys[i])], options, begin, cancellation).ConfigureAwait(false);
                 for (int i = 0; i < part.Length; i++)
                 {
                     answers[ask.Some[i]] = part[i];
@@ -67,7 +80,7 @@ internal sealed class TableCalls(BrokerCalls calls, MetadataCache metadata)
     private async IAsyncEnumerable<TableAnswer> ScanOneAsync(
         TableScanRequest request, TableReadOptions options, [EnumeratorCancellation] CancellationToken cancellation)
     {
-        var walk = new Walk(this, new TopicPartition(request.Topic, request.Partition), options, cancellation);
+        var walk = new Walk(this, new TopicPartition(request.Topic, request.Partition), options, Clock.GetTimestamp(), cancellation);
         for (bool isOver = false; !isOver;)
         {
             string server = await walk.ServerAsync().ConfigureAwait(false);
@@ -105,40 +118,42 @@ internal sealed class TableCalls(BrokerCalls calls, MetadataCache metadata)
 
     /// <summary>Asks for some of the keys at a time. Only the server knows whether one answer has room for all values.</summary>
     private async Task<TableAnswer[]> AskInPartsAsync(
-        string topic, int partition, byte[][] keys, TableReadOptions options, CancellationToken cancellation)
+        TopicPartition partition, byte[][] keys, TableReadOptions options, long begin, CancellationToken cancellation)
     {
         try
         {
-            return await AskAsync(topic, partition, keys, options, cancellation).ConfigureAwait(false);
+            return await AskAsync(partition, keys, options, begin, cancellation).ConfigureAwait(false);
         }
         catch (LogBrokerException e) when (e.Reason == ErrorCode.LimitExceeded && keys.Length > 1)
         {
             int half = keys.Length / 2;
-            TableAnswer[] front = await AskInPartsAsync(topic, partition, keys[..half], options, cancellation).ConfigureAwait(false);
-            TableAnswer[] back = await AskInPartsAsync(topic, partition, keys[half..], options, cancellation).ConfigureAwait(false);
+            TableAnswer[] front = await AskInPartsAsync(partition, keys[..half], options, Clock.GetTimestamp(), cancellation)
+                .ConfigureAwait(false);
+            TableAnswer[] back = await AskInPartsAsync(partition, keys[half..], options, Clock.GetTimestamp(), cancellation)
+                .ConfigureAwait(false);
             return [.. front, .. back];
         }
     }
 
     private async Task<TableAnswer[]> AskAsync(
-        string topic, int partition, byte[][] keys, TableReadOptions options, CancellationToken cancellation)
+        TopicPartition partition, byte[][] keys, TableReadOptions options, long begin, CancellationToken cancellation)
     {
         var request = new TableGetRequest
         {
-            Topic = topic,
-            Partition = partition,
+            Topic = partition.Topic,
+            Partition = partition.Partition,
             Linearizable = options.Linearizable,
             AllowFollower = options.AllowFollowers,
         };
         request.Keys.Add(keys.Select(static k => UnsafeByteOperations.UnsafeWrap(k)));
-        var walk = new Walk(this, new TopicPartition(topic, partition), options, cancellation);
+        var walk = new Walk(this, partition, options, begin, cancellation);
         while (true)
         {
             string server = await walk.ServerAsync().ConfigureAwait(false);
             try
             {
-                TableGetResponse response = await calls.OnceAsync(
-                    server, GroupMethods.TableGet, request, walk.AttemptTimeout, cancellation).ConfigureAwait(false);
+                TableGetResponse response = await _routes.GetAsync(
+                    server, request, walk.AttemptTimeout, cancellation).ConfigureAwait(false);
                 if (response.Entries.Count != keys.Length)
                 {
                     throw new LogBrokerException(
@@ -149,7 +164,7 @@ internal sealed class TableCalls(BrokerCalls calls, MetadataCache metadata)
                 }
 
                 WireFreshness freshness = response.Freshness ?? new WireFreshness();
-                return [.. response.Entries.Select(e => new TableAnswer(partition, e, freshness))];
+                return [.. response.Entries.Select(e => new TableAnswer(partition.Partition, e, freshness))];
             }
             catch (RpcException e)
             {
@@ -162,10 +177,11 @@ internal sealed class TableCalls(BrokerCalls calls, MetadataCache metadata)
     private static int PartitionOf(byte[] key, TopicMetadata topic) => KeyPartitioner.Instance.Choose(key, topic.Partitions.Count);
 
     /// <summary>One question, sent to one server after the other until its time is over.</summary>
-    private sealed class Walk(TableCalls owner, TopicPartition partition, TableReadOptions options, CancellationToken cancellation)
+    private sealed class Walk(
+        TableCalls owner, TopicPartition partition, TableReadOptions options, long begin, CancellationToken cancellation)
     {
         private readonly BrokerCalls _calls = owner.Calls;
-        private long _begin = owner.Calls.Options.TimeProvider.GetTimestamp();
+        private long _begin = begin;
         private int _attempt = 1;
         private int _hops;
         private bool _isLeaderOnly;
@@ -234,6 +250,8 @@ internal sealed class TableCalls(BrokerCalls calls, MetadataCache metadata)
             ? owner.Metadata.ReplicaOf(partition.Topic, partition.Partition)
             : owner.Metadata.LeaderOf(partition.Topic, partition.Partition))?.Server;
     }
+
+    private TimeProvider Clock => calls.Options.TimeProvider;
 
     private BrokerCalls Calls => calls;
 

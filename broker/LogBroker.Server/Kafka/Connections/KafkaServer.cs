@@ -45,7 +45,7 @@ internal sealed class KafkaServer : IAsyncDisposable
         bool hasTls = options.Gate.Options.EncryptsClients;
         var transport = new SocketListeners(DescriptorBudget.Ordinary, hasTls ? SocketListeners.LargeBlocks() : null, options.Time, loggers)
         {
-            Connect = hasTls ? null : static socket => new SocketConnection(socket),
+            DefersPipes = !hasTls,
         };
         _kestrel = new KestrelServer(Options.Create(kestrel), transport, loggers);
     }

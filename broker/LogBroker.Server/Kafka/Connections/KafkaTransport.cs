@@ -1,6 +1,7 @@
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
+using LogBroker.Rpc.Server;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
@@ -14,7 +15,7 @@ internal abstract class KafkaTransport
     public abstract SafeHandle? PlainSocket { get; }
 
     /// <summary>The transport of a connection that Kestrel has accepted.</summary>
-    public static KafkaTransport Of(ConnectionContext connection) => connection is SocketConnection plain
+    public static KafkaTransport Of(ConnectionContext connection) => connection is AcceptedConnection plain
         ? new Plain(plain.Socket)
         : new Encrypted(connection, connection.Features.GetRequiredFeature<ISslStreamFeature>().SslStream);
 

@@ -1,0 +1,74 @@
+using System.Globalization;
+using LogBroker.Cluster;
+using LogBroker.Protocol;
+using LogBroker.Protocol.V1;
+
+namespace LogBroker.Server;
+
+/// <summary>Validates the requests of <c>Fetch</c> and <c>StreamFetch</c>, and fills in their defaults. Pure.</summary>
+internal static class FetchRequests
+{
+    /// <summary>Returns the first field that is invalid, or null.</summary>
+    public static BrokerError? Check(FetchRequest request)
+    {
+        if (request.Partitions.Count == 0)
+        {
+            return ErrorMap.Invalid("partitions", "(empty)", "must name at least one");
+        }
+
+        BrokerError? error = ErrorMap.TooMany("partitions", request.Partitions.Count, Limits.PartitionsPerFetchMax)
+            ?? CheckLimits(request.MinBytes, request.MaxBytes, request.MaxWaitMs);
+        for (int i = 0; error is null && i < request.Partitions.Count; i++)
+        {
+            error = Check(request.Partitions[i], "partitions", i);
+        }
+
+        return error;
+    }
+
+    /// <inheritdoc cref="Check(FetchRequest)"/>
+    public static BrokerError? Check(StreamFetchRequest request, bool isFirst)
+    {
+        BrokerError? error = ErrorMap.OutOfRange("credit_bytes", request.CreditBytes, 0, int.MaxValue);
+        if (request.Options is { } options)
+        {
+            error ??= isFirst
+                ? CheckLimits(options.MinBytes, options.MaxBytes, options.MaxWaitMs)
+                : ErrorMap.Invalid("options", "(set)", "may be in the first request only; open another stream to change them");
+        }
+
+        for (int i = 0; error is null && i < request.Add.Count; i++)
+        {
+            error = request.Add[i].From is { } from
+                ? Check(from, "add", i)
+                : ErrorMap.Invalid(FieldOf("add", i, "from"), "(none)", "must name a topic, a partition and an offset");
+        }
+
+        return error;
+    }
+
+    public static FetchItem ItemOf(FetchPartition one) => new(
+        new TopicPartition(one.Topic, one.Partition),
+        new Offset(one.Offset),
+        one.MaxBytes == 0 ? Limits.FetchPartitionBytesDefault : Math.Min(one.MaxBytes, Limits.FetchBytesMax),
+        new Epoch(one.LeaderEpoch));
+
+    public static int BytesMinOf(int minBytes) => Math.Clamp(minBytes, 1, Limits.FetchBytesMax);
+
+    public static int BytesMaxOf(int maxBytes) => maxBytes == 0 ? Limits.FetchBytesDefault : Math.Min(maxBytes, Limits.FetchBytesMax);
+
+    private static BrokerError? CheckLimits(int minBytes, int maxBytes, int maxWaitMs) =>
+        ErrorMap.OutOfRange("min_bytes", minBytes, 0, int.MaxValue)
+        ?? ErrorMap.OutOfRange("max_bytes", maxBytes, 0, int.MaxValue)
+        ?? ErrorMap.OutOfRange("max_wait_ms", maxWaitMs, 0, Limits.FetchWaitMsMax);
+
+    private static BrokerError? Check(FetchPartition one, string list, int index) =>
+        Negative(list, index, "max_bytes", one.MaxBytes) ?? Negative(list, index, "leader_epoch", one.LeaderEpoch);
+
+    /// <summary>The field's name is put together only for an error: every fetch comes here twice for each partition.</summary>
+    private static BrokerError? Negative(string list, int index, string field, int value) =>
+        value >= 0 ? null : ErrorMap.OutOfRange(FieldOf(list, index, field), value, 0, int.MaxValue);
+
+    private static string FieldOf(string list, int index, string field) =>
+        string.Create(CultureInfo.InvariantCulture, $"{list}[{index}].{field}");
+}

@@ -1,0 +1,187 @@
+using Grpc.Core;
+using LogBroker.Cluster;
+using LogBroker.Protocol;
+using LogBroker.Protocol.V1;
+using LogBroker.Rpc.Server;
+using AsyncSignal = LogBroker.Rpc.AsyncSignal;
+
+namespace LogBroker.Server;
+
+/// <summary>The topics that a fetch stream reads. Its permissions are checked for these while it runs.</summary>
+internal sealed record StreamedTopics(string[] Names);
+
+/// <summary>
+/// One <c>StreamFetch</c> call. The send loop owns the partitions, and fetches for as long as there is credit; a stream without credit
+/// holds no slice. The receive loop adds credit, and passes changes of the partitions to the send loop, one at a time. An invalid request
+/// ends the call. After the client's last request the stream ends with its credit or its last partition.
+/// </summary>
+internal sealed class FetchStream(IBroker broker, ServerCallContext context)
+{
+    private readonly CallPass _pass = CallPass.Of(context);
+    private readonly AsyncSignal _wake = new();
+    private readonly AsyncSignal _applied = new();
+    private readonly FetchOut _response = new();
+
+    /// <summary>Ends the wait of the current fetch. The send loop replaces it before it looks for the reason.</summary>
+    private CancellationTokenSource _interrupt = new();
+    private StreamFetchRequest? _change;
+    private long _creditBytes;
+    private volatile bool _hasAllRequests;
+
+    public async Task RunAsync(IAsyncStreamReader<StreamFetchRequest> requests, IServerStreamWriter<FetchOut> responses)
+    {
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, context.Stopping);
+        using CancellationTokenRegistration waking = end.Token.UnsafeRegister(static s => ((FetchStream)s!).WakeBoth(), this);
+        Task receiving = ReceiveAsync(requests, end);
+        try
+        {
+            await SendAsync(new BufferedResponses<FetchOut>(responses, context), end.Token);
+        }
+        finally
+        {
+            await end.CancelAsync();
+            await receiving;
+        }
+
+        if (context.Stopping.IsCancellationRequested)
+        {
+            ErrorMap.Refuse(context, new BrokerError(ErrorCode.ShuttingDown, "the node is stopping"));
+        }
+    }
+
+    private static void Require(BrokerError? error)
+    {
+        if (error is not null)
+        {
+            throw ErrorMap.Exception(error);
+        }
+    }
+
+    private async Task ReceiveAsync(IAsyncStreamReader<StreamFetchRequest> requests, CancellationTokenSource end)
+    {
+        try
+        {
+            for (bool isFirst = true; await requests.MoveNext(end.Token); isFirst = false)
+            {
+                StreamFetchRequest request = requests.Current;
+                Require(FetchRequests.Check(request, isFirst));
+                if (isFirst || request.Add.Count > 0 || request.Remove.Count > 0)
+                {
+                    await PassChangeAsync(request, end.Token);
+                }
+
+                Interlocked.Add(ref _creditBytes, request.CreditBytes);
+                _wake.Set();
+            }
+
+            _hasAllRequests = true;
+            _wake.Set();
+        }
+        catch (OperationCanceledException)
+        {
+            await end.CancelAsync();
+        }
+        catch
+        {
+            await end.CancelAsync();
+            throw;
+        }
+    }
+
+    private async Task PassChangeAsync(StreamFetchRequest request, CancellationToken end)
+    {
+        Interlocked.Exchange(ref _change, request);
+        Interrupt();
+        while (Volatile.Read(ref _change) is not null && !end.IsCancellationRequested)
+        {
+            await _applied.WaitAsync();
+        }
+    }
+
+    private void Interrupt()
+    {
+        _ = Volatile.Read(ref _interrupt).CancelAsync();
+        _wake.Set();
+    }
+
+    private void WakeBoth()
+    {
+        Interrupt();
+        _applied.Set();
+    }
+
+    private async Task SendAsync(BufferedResponses<FetchOut> responses, CancellationToken end)
+    {
+        StreamedPartitions? partitions = null;
+        while (!end.IsCancellationRequested)
+        {
+            bool hasAllRequests = _hasAllRequests;
+            if (_interrupt.IsCancellationRequested)
+            {
+                Interlocked.Exchange(ref _interrupt, new CancellationTokenSource());
+            }
+            else if (Interlocked.Exchange(ref _change, null) is { } change)
+            {
+                Apply(change, partitions ??= new StreamedPartitions(change.Options ?? new()));
+            }
+            else if (partitions is { Count: > 0 } && Volatile.Read(ref _creditBytes) > 0)
+            {
+                using FetchAnswer? fetched = await FetchAsync(partitions, _interrupt.Token);
+                if (fetched is not null)
+                {
+                    Charge(partitions.Advance(fetched, _response));
+                    await responses.WriteAsync(_response, cancellationToken: CancellationToken.None);
+                }
+            }
+            else if (hasAllRequests)
+            {
+                return;
+            }
+            else
+            {
+                await _wake.WaitAsync();
+            }
+        }
+    }
+
+    private void Apply(StreamFetchRequest change, StreamedPartitions partitions)
+    {
+        using Throttle.RequestTimer timed = _pass.Throttle.TimeRequest();
+        Require(partitions.Apply(change) ?? _pass.Check(new StreamedTopics(partitions.Topics)));
+        context.AllowIdleRequests();
+        _applied.Set();
+    }
+
+    /// <summary>Waits for the caller's quotas and then for batches. Returns null when it was interrupted.</summary>
+    private async ValueTask<FetchAnswer?> FetchAsync(StreamedPartitions partitions, CancellationToken interrupt)
+    {
+        try
+        {
+            Throttle throttle = _pass.Throttle;
+            await throttle.WaitAsync(QuotaKeys.ConsumerByteRate, interrupt);
+            await throttle.WaitAsync(QuotaKeys.RequestPercentage, interrupt);
+            int bytesMax = throttle.FetchBytesOf((int)Math.Min(Volatile.Read(ref _creditBytes), Limits.FetchBytesMax));
+            ValueTask<Result<FetchAnswer>> fetching;
+            using (throttle.TimeRequest())
+            {
+                fetching = broker.Fetch(partitions.NextFetch(bytesMax), interrupt);
+            }
+
+            Result<FetchAnswer> fetched = await fetching;
+            Require(fetched.Error);
+            return fetched.Value;
+        }
+        catch (OperationCanceledException) when (interrupt.IsCancellationRequested)
+        {
+            return null;
+        }
+    }
+
+    /// <summary>Checks that the caller may still have a response, and takes its bytes from the credit and the quota.</summary>
+    private void Charge(long bytes)
+    {
+        _pass.RequireValid();
+        Interlocked.Add(ref _creditBytes, -bytes);
+        _pass.Throttle.Charge(QuotaKeys.ConsumerByteRate, bytes);
+    }
+}

@@ -1,0 +1,122 @@
+using System.Runtime.CompilerServices;
+
+namespace LogBroker.Client;
+
+/// <summary>
+/// Lets the caller that a response completes continue on the thread that has received the response. Waking another thread costs more
+/// than everything else that a small response needs. The caller's code may block, so it must not run inside the receive loop: it runs after
+/// the loop has begun its next wait, and can be resumed on any other thread. Owned by one receive loop.
+/// </summary>
+/// <remarks>
+/// The loop must have yielded once, so that the code that started it is not on its stack. One continuation is kept for each wait; further
+/// ones go to the thread pool.
+/// </remarks>
+internal sealed class DeferredContinuation
+{
+    [ThreadStatic]
+    private static DeferredContinuation? _collecting;
+
+    private IThreadPoolWorkItem? _kept;
+
+    /// <summary>Runs a continuation later on this thread if a receive loop collects here, and else on the thread pool.</summary>
+    public static void Schedule(IThreadPoolWorkItem continuation)
+    {
+        if (_collecting is { _kept: null } loop)
+        {
+            loop._kept = continuation;
+        }
+        else
+        {
+            ThreadPool.UnsafeQueueUserWorkItem(continuation, preferLocal: true);
+        }
+    }
+
+    /// <summary>Awaited by code that may have been resumed inside a receive loop, before it returns to the caller.</summary>
+    public static YieldAwaiter Yield() => default;
+
+    /// <summary>Stops collecting on this thread, because a callback of the user follows, which may block.</summary>
+    public static void Release()
+    {
+        _collecting?.QueueKept();
+        _collecting = null;
+    }
+
+    /// <summary>Collects on this thread until the scope is disposed of.</summary>
+    public Scope Collect()
+    {
+        _collecting = this;
+        return default;
+    }
+
+    /// <summary>Awaits the loop's next response, and runs what was collected in the meantime.</summary>
+    public ResponseAwaiter RunDuring(ValueTask<bool> next)
+    {
+        if (next.IsCompleted)
+        {
+            QueueKept();
+        }
+
+        return new ResponseAwaiter(this, next.ConfigureAwait(false).GetAwaiter());
+    }
+
+    /// <summary>Leaves what was collected to the thread pool. For a loop that ends, or waits for something else.</summary>
+    public void QueueKept()
+    {
+        if (TakeKept() is { } kept)
+        {
+            ThreadPool.UnsafeQueueUserWorkItem(kept, preferLocal: false);
+        }
+    }
+
+    private IThreadPoolWorkItem? TakeKept()
+    {
+        IThreadPoolWorkItem? kept = _kept;
+        _kept = null;
+        return kept;
+    }
+
+    public readonly ref struct Scope
+    {
+        public void Dispose() => _collecting = null;
+    }
+
+    public readonly struct ResponseAwaiter(DeferredContinuation loop, ConfiguredValueTaskAwaitable<bool>.ConfiguredValueTaskAwaiter next)
+        : ICriticalNotifyCompletion
+    {
+        public bool IsCompleted => loop._kept is null && next.IsCompleted;
+
+        public ResponseAwaiter GetAwaiter() => this;
+
+        public bool GetResult() => next.GetResult();
+
+        public void OnCompleted(Action continuation) => UnsafeOnCompleted(continuation);
+
+        public void UnsafeOnCompleted(Action continuation)
+        {
+            // Taken first: from the next line on, the loop may run on another thread.
+            IThreadPoolWorkItem? kept = loop.TakeKept();
+            next.UnsafeOnCompleted(continuation);
+            kept?.Execute();
+        }
+    }
+
+    public readonly struct YieldAwaiter : ICriticalNotifyCompletion
+    {
+        public bool IsCompleted => false;
+
+        public YieldAwaiter GetAwaiter() => this;
+
+        public void GetResult()
+        {
+        }
+
+        public void OnCompleted(Action continuation) => UnsafeOnCompleted(continuation);
+
+        public void UnsafeOnCompleted(Action continuation) => Schedule(new WorkItem(continuation));
+    }
+
+    private sealed class WorkItem(Action continuation) : IThreadPoolWorkItem
+    {
+        public void Execute() => continuation();
+    }
+}

@@ -1,0 +1,132 @@
+using LogBroker.Protocol;
+using LogBroker.Protocol.V1;
+using LogBroker.Rpc;
+
+namespace LogBroker.Client;
+
+/// <summary>Fetches with one call for each response, from a broker that has no fetch streams. It leaves a server that hangs.</summary>
+internal sealed class LongPoll(Fetcher fetcher, FetchedPartTaker taker, string server, FetchLane mine)
+{
+    private readonly BrokerCalls _calls = fetcher.Calls;
+    private readonly ReadOptions _options = fetcher.Options;
+    private readonly CancellationToken _stop = fetcher.Stopping;
+
+    private TimeProvider Clock => _calls.Options.TimeProvider;
+
+    /// <summary>Makes one call, and hands over its response. A partition that is added meanwhile interrupts it.</summary>
+    public async Task FetchOnceAsync(PartitionCursor[] cursors)
+    {
+        List<FetchedPart> parts;
+        using var poll = CancellationTokenSource.CreateLinkedTokenSource(_stop);
+        fetcher.Listen(mine, () => _ = poll.CancelAsync());
+        try
+        {
+            long begin = Clock.GetTimestamp();
+            using AsyncUnaryCall<List<FetchedPart>> call = _calls.Channels.For(server, ChannelUse.Fetch).Unary(
+                FetchMethod.Fetch,
+                RequestFor(cursors),
+                new CallOptions(timeout: _options.FetchMaxWait + _calls.Options.RequestTimeout, cancellationToken: poll.Token));
+            if (await IsHangingAsync(cursors, call.ResponseAsync).ConfigureAwait(false))
+            {
+                Forget(call.ResponseAsync);
+                fetcher.MoveAway(mine, cursors, new ServerUnreachableException($"{server} does not answer") { Endpoint = server });
+                return;
+            }
+
+            parts = await call.ResponseAsync.ConfigureAwait(false);
+            ReceiveSpan.Report(_calls, server, parts, begin);
+        }
+        catch (RpcException e)
+        {
+            _stop.ThrowIfCancellationRequested();
+            if (!poll.IsCancellationRequested)
+            {
+                fetcher.MoveAway(mine, cursors, CallErrors.ToException(e, new CallStory(server, cursors[0].Topic)));
+            }
+
+            return;
+        }
+        finally
+        {
+            fetcher.Listen(mine, null);
+        }
+
+        await TakeAllAsync(cursors, parts).ConfigureAwait(false);
+    }
+
+    private async Task TakeAllAsync(PartitionCursor[] cursors, List<FetchedPart> parts)
+    {
+        int taken = 0;
+        try
+        {
+            while (taken < parts.Count)
+            {
+                FetchedPart part = parts[taken];
+                PartitionCursor? cursor = taken < cursors.Length ? cursors[taken] : null;
+                if (cursor is null || part.Partition != cursor.Partition || part.Topic != cursor.Topic)
+                {
+                    throw new LogBrokerException(ErrorCode.Internal, $"{server} answered a fetch for other partitions than asked");
+                }
+
+                part.Server = server;
+                taken++;
+                if (await taker.TakeAsync(server, cursor, part).ConfigureAwait(false) is { } why)
+                {
+                    fetcher.MoveAway(mine, [cursor], why);
+                }
+            }
+        }
+        finally
+        {
+            // Those before it are the reader's.
+            for (; taken < parts.Count; taken++)
+            {
+                parts[taken].Dispose();
+            }
+        }
+    }
+
+    private FetchRequest RequestFor(PartitionCursor[] cursors)
+    {
+        var request = new FetchRequest
+        {
+            MinBytes = _options.FetchMinBytes,
+            MaxBytes = _options.FetchMaxBytes,
+            MaxWaitMs = (int)_options.FetchMaxWait.TotalMilliseconds,
+            AllowFollower = _options.AllowFollowers,
+        };
+        request.Partitions.Add(cursors.Select(fetcher.RequestFor));
+        return request;
+    }
+
+    /// <summary>Waits for the response, or until the server is known to hang.</summary>
+    private async ValueTask<bool> IsHangingAsync(PartitionCursor[] cursors, Task response)
+    {
+        var silence = new ServerSilence(fetcher, server);
+        while (!response.IsCompleted && _calls.Servers.HasSeveral)
+        {
+            await response.WaitAsync(ServerSilence.CheckInterval, Clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (!response.IsCompleted && silence.IsHanging(cursors))
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    /// <summary>An answer that nobody waits for any more: its memory goes back.</summary>
+    private static void Forget(Task<List<FetchedPart>> answer) => answer.ContinueWith(
+        static late =>
+        {
+            if (late.IsCompletedSuccessfully)
+            {
+                late.Result.ForEach(static p => p.Dispose());
+            }
+            else
+            {
+                _ = late.Exception;
+            }
+        },
+        TaskScheduler.Default);
+}

@@ -1,0 +1,71 @@
+namespace LogBroker.Client;
+
+/// <summary>
+/// Decides whether a server that sends nothing hangs, or only has no records. It asks other nodes for the leaders, in growing intervals,
+/// so that an idle reader costs little. <see cref="Reset"/> is thread-safe; the rest is for one caller at a time.
+/// </summary>
+internal sealed class ServerSilence(Fetcher fetcher, string server)
+{
+    /// <summary>How often <see cref="IsHanging"/> is worth calling.</summary>
+    public static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(500);
+
+    private static readonly TimeSpan RefreshFirst = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan RefreshIntervalMax = TimeSpan.FromSeconds(4);
+
+    /// <summary>How much longer than requested a server may take, when there are other replicas to ask.</summary>
+    private static readonly TimeSpan FollowerGrace = TimeSpan.FromSeconds(3);
+
+    private readonly BrokerCalls _calls = fetcher.Calls;
+    private readonly ReadOptions _options = fetcher.Options;
+    private long _since = fetcher.Calls.Options.TimeProvider.GetTimestamp();
+    private long _refreshedAt;
+    private Task _refreshing = Task.CompletedTask;
+
+    /// <summary>The timestamp at which the silence began.</summary>
+    public long Since => Volatile.Read(ref _since);
+
+    private TimeProvider Clock => _calls.Options.TimeProvider;
+
+    /// <summary>Notes that the server has responded, or that it owed no response until now.</summary>
+    public void Reset() => Volatile.Write(ref _since, Clock.GetTimestamp());
+
+    /// <summary>True when the response is overdue, or another node leads one of the partitions.</summary>
+    public bool IsHanging(PartitionCursor[] cursors)
+    {
+        long since = Since;
+        TimeSpan silence = Clock.GetElapsedTime(since);
+        if (silence < RefreshFirst)
+        {
+            return false;
+        }
+
+        bool isOverdue = silence > _options.FetchMaxWait + _calls.Options.RequestTimeout;
+        if (isOverdue || !_calls.Servers.HasSeveral)
+        {
+            return isOverdue;
+        }
+
+        TimeSpan age = Clock.GetElapsedTime(Math.Max(since, _refreshedAt));
+        if (_refreshing.IsCompleted && (age >= RefreshIntervalMax || age >= silence * 0.6))
+        {
+            _refreshedAt = Clock.GetTimestamp();
+            _refreshing = RefreshAsync(cursors);
+        }
+
+        return _options.AllowFollowers
+            ? silence > _options.FetchMaxWait + FollowerGrace
+            : cursors.Any(cursor => fetcher.BelongsElsewhere(cursor, server));
+    }
+
+    private async Task RefreshAsync(PartitionCursor[] cursors)
+    {
+        try
+        {
+            await fetcher.RefreshAsync(cursors).ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is LogBrokerException or OperationCanceledException or ObjectDisposedException)
+        {
+            LogEvents.MetadataNotRefreshed(_calls.Log, cursors[0].Topic, e.Message);
+        }
+    }
+}

@@ -1,0 +1,65 @@
+using LogBroker.Protocol;
+using LogBroker.Protocol.V1;
+
+namespace LogBroker.Client;
+
+/// <summary>
+/// The partitions that the server has in one fetch stream, by their ids. An id is never used again, so a response that was in flight
+/// during a seek cannot be taken for one of the new position. Thread-safe.
+/// </summary>
+internal sealed class StreamedCursors(Fetcher fetcher, FetchLane lane)
+{
+    private readonly Lock _lock = new();
+    private readonly Dictionary<long, PartitionCursor> _byId = [];
+    private long _lastId;
+
+    /// <summary>The partition with an id, or null when it has left the stream.</summary>
+    public PartitionCursor? Find(long id)
+    {
+        lock (_lock)
+        {
+            return _byId.GetValueOrDefault(id);
+        }
+    }
+
+    /// <summary>Notes that the server has dropped a partition. If the lane still has it, the next update adds it again.</summary>
+    public void OnDropped(long id)
+    {
+        lock (_lock)
+        {
+            _byId.Remove(id);
+        }
+    }
+
+    /// <summary>Puts the differences to the lane into a request, and returns the lane's partitions.</summary>
+    public PartitionCursor[] Update(StreamFetchRequest request)
+    {
+        // The lane is read under the lock: a partition that has just moved to another server must not be added again.
+        lock (_lock)
+        {
+            PartitionCursor[] wanted = fetcher.CursorsOf(lane);
+            if (wanted.Length == _byId.Count && !_byId.Values.Any(static c => c.IsDone || c.IsRemoved))
+            {
+                return wanted;
+            }
+
+            HashSet<PartitionCursor> missing = [.. wanted];
+            foreach ((long id, PartitionCursor cursor) in _byId)
+            {
+                if (!missing.Remove(cursor))
+                {
+                    _byId.Remove(id);
+                    request.Remove.Add(id);
+                }
+            }
+
+            foreach (PartitionCursor cursor in wanted.Where(missing.Contains).Take(Limits.PartitionsPerFetchMax))
+            {
+                _byId.Add(++_lastId, cursor);
+                request.Add.Add(new StreamFetchPartition { Id = _lastId, From = fetcher.RequestFor(cursor), UntilOffset = cursor.Until });
+            }
+
+            return wanted;
+        }
+    }
+}

@@ -1,0 +1,140 @@
+using System.Diagnostics;
+using System.Threading.Channels;
+using LogBroker.Protocol;
+using LogBroker.Protocol.V1;
+using LogBroker.Rpc;
+
+namespace LogBroker.Client;
+
+/// <summary>
+/// One <c>StreamGet</c> call, which all tables of a client share for one server. Responses come in the order of the requests. When the
+/// stream ends, its open requests get no response, and their callers repeat them as unary calls. Thread-safe.
+/// </summary>
+internal sealed class LookupStream
+{
+    public static readonly Method<TableGetRequest, TableStreamGetResponse> Method = new(
+        MethodType.DuplexStreaming,
+        ServiceNames.Tables,
+        "StreamGet",
+        Marshaller.Protobuf(TableGetRequest.Parser),
+        Marshaller.Protobuf(TableStreamGetResponse.Parser));
+
+    /// <summary>The least time between two streams to one server, which may be too old to have them.</summary>
+    private static readonly TimeSpan ReopenInterval = TimeSpan.FromSeconds(10);
+
+    private readonly Channel<Pending> _unsent = Channel.CreateUnbounded<Pending>();
+    private readonly Channel<Pending> _sent = Channel.CreateUnbounded<Pending>();
+    private readonly CancellationTokenSource _end = new();
+    private readonly AsyncSignal _queued = new();
+    private readonly TimeProvider _clock;
+    private readonly long _openedAt;
+
+    public LookupStream(BrokerCalls calls, string server)
+    {
+        _clock = calls.Options.TimeProvider;
+        _openedAt = _clock.GetTimestamp();
+        _ = RunAsync(calls.Channels, server);
+    }
+
+    /// <summary>True when it has ended, and another one may be opened.</summary>
+    public bool IsReplaceable => _end.IsCancellationRequested && _clock.GetElapsedTime(_openedAt) >= ReopenInterval;
+
+    /// <summary>Sends a request, and returns its response. Returns null when the stream has ended without one.</summary>
+    /// <exception cref="RpcException">The server has refused the request, or has not responded in time.</exception>
+    public async ValueTask<TableGetResponse?> TryGetAsync(TableGetRequest request, TimeSpan timeout, CancellationToken cancellation)
+    {
+        var pending = new Pending(request);
+        if (timeout <= TimeSpan.Zero || !_unsent.Writer.TryWrite(pending))
+        {
+            return null;
+        }
+
+        _queued.Set(inline: true);
+        Task<TableStreamGetResponse?> responded = pending.Task.WaitAsync(timeout, _clock, cancellation);
+        if (!responded.IsCompleted)
+        {
+            await ((Task)responded).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await DeferredContinuation.Yield();
+        }
+
+        if (responded.IsFaulted)
+        {
+            await _end.CancelAsync().ConfigureAwait(false);
+            throw new RpcException(new Rpc.Status(StatusCode.DeadlineExceeded, "The deadline of the call passed."));
+        }
+
+        TableStreamGetResponse? response = await responded.ConfigureAwait(false);
+        return response?.Error is { } error ? throw new RpcException(error) : response?.Found;
+    }
+
+    private async Task RunAsync(ChannelPool channels, string server)
+    {
+        // The stream outlives the look-up that opens it, and its trace.
+        Activity.Current = null;
+        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        var caller = new DeferredContinuation();
+        try
+        {
+            using AsyncDuplexStreamingCall<TableGetRequest, TableStreamGetResponse> call =
+                channels.For(server, ChannelUse.Control).Duplex(Method, channels.StreamOptions(_end.Token));
+            _ = SendAsync(call.RequestStream);
+            while (await caller.RunDuring(call.ResponseStream.MoveNext()) && _sent.Reader.TryRead(out Pending? pending))
+            {
+                using DeferredContinuation.Scope collecting = caller.Collect();
+                pending.SetResult(call.ResponseStream.Current);
+            }
+        }
+        catch (Exception e) when (e is RpcException or ObjectDisposedException)
+        {
+            // If the cause lasts, the unary calls report it.
+        }
+        finally
+        {
+            await _end.CancelAsync().ConfigureAwait(false);
+            _queued.Set();
+            Close(_unsent);
+            Close(_sent);
+        }
+    }
+
+    private async Task SendAsync(IClientStreamWriter<TableGetRequest> requests)
+    {
+        try
+        {
+            while (!_end.IsCancellationRequested)
+            {
+                if (!_unsent.Reader.TryRead(out Pending? pending))
+                {
+                    await _queued.WaitAsync().ConfigureAwait(false);
+                }
+                else if (_sent.Writer.TryWrite(pending))
+                {
+                    WriteHint hint = _unsent.Reader.TryPeek(out _) ? WriteHint.Buffer : WriteHint.Flush;
+                    await requests.WriteAsync(pending.Request, hint).ConfigureAwait(false);
+                }
+                else
+                {
+                    pending.SetResult(null);
+                }
+            }
+        }
+        catch (RpcException)
+        {
+            await _end.CancelAsync().ConfigureAwait(false);
+        }
+    }
+
+    private static void Close(Channel<Pending> queue)
+    {
+        queue.Writer.Complete();
+        while (queue.Reader.TryRead(out Pending? pending))
+        {
+            pending.SetResult(null);
+        }
+    }
+
+    private sealed class Pending(TableGetRequest request) : TaskCompletionSource<TableStreamGetResponse?>
+    {
+        public TableGetRequest Request => request;
+    }
+}

@@ -1,0 +1,115 @@
+using System.Diagnostics;
+using LogBroker.Protocol;
+
+namespace LogBroker.Client;
+
+/// <summary>Requests keys of one partition. <paramref name="begin"/> is the timestamp from which the request timeout counts.</summary>
+internal delegate Task<TableAnswer[]> KeysRequest(byte[][] keys, long begin, CancellationToken cancellation);
+
+/// <summary>
+/// Lets concurrent look-ups in one partition share requests. A look-up is sent at once while few requests are in flight. Otherwise it
+/// waits for one of them to end, and goes with all others that waited. No look-up joins a request that was sent before it began, so a
+/// linearizable read stays linearizable. Thread-safe.
+/// </summary>
+internal sealed class SharedLookups(KeysRequest request, TimeProvider clock)
+{
+    private const int InFlightMax = 2;
+
+    /// <summary>Keeps a shared request far below any broker's size limit, so that no key fails for the size of another.</summary>
+    private const int KeyBytesMax = 32 * 1024;
+
+    private readonly Lock _lock = new();
+    private readonly Queue<Lookup> _waiting = new();
+    private int _inFlight;
+
+    /// <summary>Looks up one key. Cancelling it leaves the look-ups that share its request alone.</summary>
+    public Task<TableAnswer> GetAsync(byte[] key, CancellationToken cancellation)
+    {
+        long begin = clock.GetTimestamp();
+        lock (_lock)
+        {
+            if (_inFlight == InFlightMax)
+            {
+                var lookup = new Lookup(key, begin, cancellation);
+                _waiting.Enqueue(lookup);
+                return lookup.Task.WaitAsync(cancellation);
+            }
+
+            _inFlight++;
+        }
+
+        return GetAloneAsync(key, begin, cancellation);
+    }
+
+    private async Task<TableAnswer> GetAloneAsync(byte[] key, long begin, CancellationToken cancellation)
+    {
+        try
+        {
+            return (await request([key], begin, cancellation).ConfigureAwait(false))[0];
+        }
+        finally
+        {
+            _ = SendWaitingAsync();
+        }
+    }
+
+    private async Task SendWaitingAsync()
+    {
+        while (TakeWaiting() is { } lookups)
+        {
+            // The request belongs to no single caller's trace.
+            Activity.Current = null;
+            try
+            {
+                TableAnswer[] found = await request([.. lookups.Select(static l => l.Key)], lookups[0].Begin, CancellationToken.None)
+                    .ConfigureAwait(false);
+                for (int i = 0; i < found.Length; i++)
+                {
+                    lookups[i].SetResult(found[i]);
+                }
+            }
+            catch (Exception e)
+            {
+                lookups.ForEach(lookup => lookup.Fail(e));
+            }
+        }
+    }
+
+    /// <summary>The look-ups of the next request. Null when none waits; then one request less is in flight.</summary>
+    private List<Lookup>? TakeWaiting()
+    {
+        lock (_lock)
+        {
+            List<Lookup>? taken = null;
+            int bytes = 0;
+            while (_waiting.TryPeek(out Lookup? next)
+                && (taken is null || (taken.Count < Limits.TableKeysMax && next.Key.Length <= KeyBytesMax - bytes)))
+            {
+                if (!_waiting.Dequeue().IsCancelled)
+                {
+                    (taken ??= []).Add(next);
+                    bytes += next.Key.Length;
+                }
+            }
+
+            _inFlight -= taken is null ? 1 : 0;
+            return taken;
+        }
+    }
+
+    private sealed class Lookup(byte[] key, long begin, CancellationToken cancellation)
+        : TaskCompletionSource<TableAnswer>(TaskCreationOptions.RunContinuationsAsynchronously)
+    {
+        public byte[] Key => key;
+
+        public long Begin => begin;
+
+        public bool IsCancelled => cancellation.IsCancellationRequested;
+
+        public void Fail(Exception why)
+        {
+            SetException(why);
+            _ = Task.Exception; // counts as observed, because the caller may have cancelled
+        }
+    }
+}

@@ -1,0 +1,93 @@
+using System.IO.Pipelines;
+using System.Net.Sockets;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Connections.Features;
+using Microsoft.AspNetCore.Http.Features;
+
+namespace LogBroker.Rpc.Server;
+
+/// <summary>
+/// An accepted socket that gets Kestrel's pipes only when <see cref="Transport"/> is first used. Those pipes have loops of their own that
+/// receive and send, which costs a copy and a thread hop each way; a protocol that wants neither uses <see cref="Socket"/> instead.
+/// Kestrel counts and ends the connection in both cases. Thread-safe.
+/// </summary>
+public sealed class AcceptedConnection : ConnectionContext
+{
+    private readonly Func<Socket, ConnectionContext> _startPipes;
+    private readonly CancellationTokenSource _closed = new();
+    private readonly Lock _lock = new();
+    private volatile ConnectionContext? _piped;
+    private bool _isAborted;
+
+    internal AcceptedConnection(Socket socket, Func<Socket, ConnectionContext> startPipes)
+    {
+        _startPipes = startPipes;
+        Socket = socket;
+        LocalEndPoint = socket.LocalEndPoint;
+        RemoteEndPoint = socket.RemoteEndPoint;
+        ConnectionClosed = _closed.Token;
+    }
+
+    /// <summary>The socket. Not to be read or written once <see cref="HasPipes"/> is true.</summary>
+    public Socket Socket { get; }
+
+    /// <summary>True once <see cref="Transport"/> was used, as TLS does.</summary>
+    public bool HasPipes => _piped is not null;
+
+    /// <inheritdoc/>
+    public override string ConnectionId { get; set; } = Guid.NewGuid().ToString("N");
+
+    /// <inheritdoc/>
+    public override IFeatureCollection Features { get; } = new FeatureCollection();
+
+    /// <inheritdoc/>
+    public override IDictionary<object, object?> Items { get; set; } = new Dictionary<object, object?>();
+
+    /// <inheritdoc/>
+    public override IDuplexPipe Transport
+    {
+        get => (_piped ?? StartPipes()).Transport;
+        set => (_piped ?? StartPipes()).Transport = value;
+    }
+
+    /// <inheritdoc/>
+    public override void Abort(ConnectionAbortedException abortReason)
+    {
+        lock (_lock)
+        {
+            _isAborted = true;
+        }
+
+        if (_piped is { } piped)
+        {
+            piped.Abort(abortReason);
+            return;
+        }
+
+        Socket.Dispose();
+        _closed.Cancel();
+    }
+
+    /// <inheritdoc/>
+    public override ValueTask DisposeAsync()
+    {
+        if (_piped is { } piped)
+        {
+            return piped.DisposeAsync();
+        }
+
+        Abort();
+        return default;
+    }
+
+    private ConnectionContext StartPipes()
+    {
+        lock (_lock)
+        {
+            ConnectionContext piped = _isAborted ? throw new IOException("The connection was closed.") : _startPipes(Socket);
+            Features.Set(piped.Features.Get<IMemoryPoolFeature>());
+            ConnectionClosed = piped.ConnectionClosed;
+            return _piped = piped;
+        }
+    }
+}

@@ -1,0 +1,76 @@
+using System.Buffers;
+using System.IO.Pipelines;
+using System.Net.Sockets;
+using System.Runtime.InteropServices;
+using Microsoft.AspNetCore.Connections;
+
+namespace LogBroker.Rpc.Server;
+
+/// <summary>
+/// The server's end of a direct connection (<see cref="DirectProtocol"/>). Its pipes belong to one call, from the moment that the ticket
+/// is accepted until <see cref="Release"/>. <see cref="Abort"/> is thread-safe.
+/// </summary>
+internal sealed class DirectConnection
+{
+    private const int BufferBytes = 64 * 1024;
+
+    private static readonly StreamPipeReaderOptions Reading = new(bufferSize: BufferBytes, minimumReadSize: 4096);
+    private static readonly StreamPipeWriterOptions Writing = new(minimumBufferSize: BufferBytes);
+
+    private readonly ConnectionContext _connection;
+    private readonly TaskCompletionSource<bool> _released = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private volatile bool _isAccepted;
+
+    public DirectConnection(ConnectionContext connection)
+    {
+        _connection = connection;
+        if (connection is AcceptedConnection { HasPipes: false, Socket: var socket })
+        {
+            // These pipes receive and send on the thread of their caller, and a flush ends when the socket has all bytes.
+            var stream = new NetworkStream(socket);
+            (Input, Output) = (PipeReader.Create(stream, Reading), PipeWriter.Create(stream, Writing));
+            PlainSocket = socket.SafeHandle;
+        }
+        else
+        {
+            (Input, Output) = (connection.Transport.Input, connection.Transport.Output);
+        }
+    }
+
+    public PipeReader Input { get; }
+
+    public PipeWriter Output { get; }
+
+    /// <inheritdoc cref="ISocketOutput.PlainSocket"/>
+    public SafeHandle? PlainSocket { get; }
+
+    /// <summary>True once <see cref="AcceptAsync"/> has finished with <see cref="Output"/>.</summary>
+    public bool IsAccepted => _isAccepted;
+
+    /// <summary>Completes when the call has ended: with true when its last responses were written here.</summary>
+    public Task<bool> Released => _released.Task;
+
+    /// <summary>True for the exceptions with which the pipes report that the connection has ended.</summary>
+    public static bool IsLoss(Exception e) => e is IOException or SocketException or ObjectDisposedException or ConnectionAbortedException;
+
+    /// <summary>Notifies the client that its ticket is valid. If that fails, the client does not switch.</summary>
+    public async Task AcceptAsync()
+    {
+        try
+        {
+            Output.Write(DirectProtocol.Accepted);
+            await Output.FlushAsync();
+            _isAccepted = true;
+        }
+        catch (Exception e) when (IsLoss(e))
+        {
+            Abort();
+        }
+    }
+
+    /// <summary>Closes the connection at once, which ends a read or a flush that waits.</summary>
+    public void Abort() => _connection.Abort();
+
+    /// <summary>Ends the call's use of the pipes.</summary>
+    public void Release(bool hasLastResponses) => _released.TrySetResult(hasLastResponses);
+}

@@ -1,0 +1,12 @@
+using System.Runtime.InteropServices;
+
+namespace LogBroker.Rpc.Server;
+
+/// <summary>Implemented by the writer that <see cref="Marshaller{T}.SerializeAsync"/> gets, so that it can send without a copy.</summary>
+public interface ISocketOutput
+{
+    /// <summary>
+    /// The non-blocking socket of a plaintext direct connection, else null. After a flush, bytes may be sent to it past the writer.
+    /// </summary>
+    SafeHandle? PlainSocket { get; }
+}
