@@ -26,6 +26,12 @@ public sealed record BrokerSettings
     /// </summary>
     public int OpenFilesMax { get; init; } = LogEnvironment.OpenFilesMaxDefault;
 
+    /// <summary>Segments that are mapped at once, if the system allows as many. With 0, all reads are copied.</summary>
+    public int MappingsMax { get; init; } = int.MaxValue;
+
+    /// <summary>The time for which a stalled reader may hold a deleted segment, counted from its read.</summary>
+    public int StalledReadMsMax { get; init; } = DeletedSegments.LeaseAgeMsMax;
+
     /// <summary>Threads that run partitions; 0 means one per core.</summary>
     public int PartitionLoops { get; init; }
 
@@ -104,6 +110,8 @@ public sealed record BrokerSettings
         [
             ("NodeId", NodeId.Value, 1, int.MaxValue),
             ("OpenFilesMax", OpenFilesMax, 1, int.MaxValue),
+            ("MappingsMax", MappingsMax, 0, int.MaxValue),
+            ("StalledReadMsMax", StalledReadMsMax, 1, int.MaxValue),
             ("PartitionLoops", PartitionLoops, 0, 1024),
             ("PartitionsDefault", PartitionsDefault, 1, Limits.PartitionsPerTopicMax),
             ("MetadataSegmentBytes", MetadataSegmentBytes, Limits.SegmentBytesMin, int.MaxValue),

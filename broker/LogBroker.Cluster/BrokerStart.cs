@@ -132,7 +132,9 @@ internal sealed class BrokerStart
         {
             Log = around.Loggers.CreateLogger("LogBroker.Storage"),
             RaiseFormat = directory.RaiseFormat,
+            DeletedSegments = { SliceAgeMsMax = settings.StalledReadMsMax },
         };
+        logs.Mappings.SetLimit(around.Disk.MappingLimitOf(directory.Path).AtMost(settings.MappingsMax));
         IBrokerThreads threads = isPumped
             ? new PumpedThreads(logs, isOneOfSeveral: settings.Cluster is not null)
             : new BrokerThreads(logs, settings.PartitionLoops);

@@ -258,6 +258,8 @@ internal static class ServerNode
         TopicDefaults = options.TopicDefaults,
         PartitionLoops = (int)options.Config.Number(ConfigTable.PartitionLoops),
         OpenFilesMax = OpenFilesMax,
+        MappingsMax = options.Config.Text(ConfigTable.Reads) == "copied" ? 0 : (int)options.Config.Number(ConfigTable.MaxMappings),
+        StalledReadMsMax = (int)options.Config.Number(ConfigTable.StalledReadTimeout),
         DiskHeadroomBytes = options.Config.Number(ConfigTable.DiskHeadroom) is > 0 and var bytes ? bytes : null,
         ProduceBytesMax = options.Config.Number(ConfigTable.MaxBytesInFlightTotal),
         FetchWaitersMax = (int)options.Config.Number(ConfigTable.MaxFetchWaiters),

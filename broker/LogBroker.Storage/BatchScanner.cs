@@ -18,7 +18,7 @@ internal enum ScanStep
 
 /// <summary>
 /// Walks through the batches of a segment file in order, with one buffer, and checks the header and CRC of each. The caller checks their
-/// order and epochs. For recovery, rebuilding of indexes and the verifier. Not thread-safe.
+/// order and epochs. For recovery, compaction, rebuilding of indexes and the verifier. Not thread-safe.
 /// </summary>
 internal sealed class BatchScanner(IDiskFile file, long from) : IDisposable
 {
@@ -32,6 +32,16 @@ internal sealed class BatchScanner(IDiskFile file, long from) : IDisposable
     private long _bufferStart = from;
     private int _bufferBytes;
     private int _batchBytes;
+    private MappedRange _mapped;
+    private ReadOnlyMemory<byte> _current;
+
+    /// <summary>Walks through a closed segment that the caller holds, in its mapping where possible.</summary>
+    public BatchScanner(Segment segment)
+        : this(segment.File, 0)
+    {
+        _fileBytes = Math.Min(_fileBytes, segment.Bytes);
+        _mapped = new MappedRange(segment);
+    }
 
     /// <summary>Where the present batch begins; after <see cref="ScanStep.Blank"/> or <see cref="ScanStep.Bad"/>, where it would.</summary>
     public long Position { get; private set; } = from;
@@ -43,10 +53,10 @@ internal sealed class BatchScanner(IDiskFile file, long from) : IDisposable
     public string Fault { get; private set; } = "";
 
     /// <summary>The present batch, good until the next step.</summary>
-    public RecordBatch Current => new(_buffer.AsSpan((int)(Position - _bufferStart), _batchBytes));
+    public RecordBatch Current => new(CurrentMemory.Span);
 
     /// <summary>The bytes of the present batch, good until the next step.</summary>
-    public ReadOnlyMemory<byte> CurrentMemory => _buffer.AsMemory((int)(Position - _bufferStart), _batchBytes);
+    public ReadOnlyMemory<byte> CurrentMemory => _current[.._batchBytes];
 
     /// <summary>Goes to the next batch.</summary>
     /// <exception cref="DiskReadException">The disk could not be read.</exception>
@@ -54,6 +64,7 @@ internal sealed class BatchScanner(IDiskFile file, long from) : IDisposable
     {
         Position += _batchBytes;
         _batchBytes = 0;
+        _mapped.Expire();
         ReadOnlySpan<byte> header = Bytes(BatchHeader.Bytes);
         if (header.IndexOfAnyExcept((byte)0) < 0)
         {
@@ -112,6 +123,7 @@ internal sealed class BatchScanner(IDiskFile file, long from) : IDisposable
 
     public void Dispose()
     {
+        _mapped.Release();
         ArrayPool<byte>.Shared.Return(_buffer);
         _buffer = [];
     }
@@ -125,6 +137,12 @@ internal sealed class BatchScanner(IDiskFile file, long from) : IDisposable
     /// <summary>Up to <paramref name="count"/> bytes at the position; fewer at the end of the file.</summary>
     private ReadOnlySpan<byte> Bytes(int count)
     {
+        if (Position + count <= _fileBytes && _mapped.TryPopulate(Position, count, aheadBytes: ReadBytes))
+        {
+            _current = _mapped.From(Position)[..count];
+            return _current.Span;
+        }
+
         int from = (int)(Position - _bufferStart);
         if (from + count > _bufferBytes)
         {
@@ -132,7 +150,8 @@ internal sealed class BatchScanner(IDiskFile file, long from) : IDisposable
             from = (int)(Position - _bufferStart);
         }
 
-        return _buffer.AsSpan(from, count);
+        _current = _buffer.AsMemory(from, count);
+        return _current.Span;
     }
 
     private int Fill(int count)

@@ -6,11 +6,14 @@ namespace LogBroker.Storage;
 /// </summary>
 public sealed class DeletedSegments(TimeProvider time)
 {
-    /// <summary>Age in milliseconds after which a lease on a deleted segment is revoked.</summary>
+    /// <summary>The default of <see cref="SliceAgeMsMax"/>.</summary>
     public const int LeaseAgeMsMax = 60_000;
 
     private readonly Lock _gate = new();
     private readonly List<Segment> _held = [];
+
+    /// <summary>Age in milliseconds after which a slice of a deleted segment is revoked.</summary>
+    public int SliceAgeMsMax { get; set; } = LeaseAgeMsMax;
 
     /// <summary>Bytes of deleted segments that are still held.</summary>
     public long HeldBytes
@@ -25,7 +28,7 @@ public sealed class DeletedSegments(TimeProvider time)
     }
 
     /// <summary>Revokes leases that are too old and forgets segments nobody holds. Called at intervals.</summary>
-    public void Sweep() => Sweep(LeaseAgeMsMax);
+    public void Sweep() => Sweep(SliceAgeMsMax);
 
     internal void Sweep(int leaseAgeMsMax)
     {

@@ -70,6 +70,9 @@ public interface IDisk
     /// </summary>
     long BirthOf(string path) => 0;
 
+    /// <summary>Returns how many files of a directory may be mapped at once (<see cref="IDiskFile.Map"/>).</summary>
+    MappingLimit MappingLimitOf(string directory) => new(0, "mapped reads need Linux and Storage:Disk=auto");
+
     /// <summary>
     /// Locks a file, which is created if needed, against other processes and other holders in this one. Null when someone else holds it.
     /// The lock ends with the process, or when it is disposed of.
@@ -105,6 +108,11 @@ public interface IDiskFile : IDisposable
     /// <exception cref="DiskReadException">The disk could not be read.</exception>
     /// <exception cref="ObjectDisposedException">The socket is closed.</exception>
     int Send(SafeHandle socket, long at, int bytes) => 0;
+
+    /// <summary>Maps the first <paramref name="bytes"/> bytes, even if the file is shorter. The caller disposes of the mapping.</summary>
+    /// <exception cref="DiskBusyException">The process has too many mappings, or no address space left.</exception>
+    /// <exception cref="NotSupportedException">Files of this disk cannot be mapped.</exception>
+    IDiskMapping Map(int bytes) => throw new NotSupportedException($"the disk of {Path} does not map files");
 
     /// <summary>Writes all bytes. On failure any part of them may have been written.</summary>
     /// <exception cref="DiskFullException">No room.</exception>

@@ -27,6 +27,7 @@ public sealed class LogEnvironment
         Time = time;
         DeletedSegments = new DeletedSegments(time);
         Files = new OpenFiles(disk, fatal, openFilesMax);
+        Mappings = new MappingCache(this, MappingCache.CountMaxDefault);
     }
 
     /// <summary>All file access.</summary>
@@ -49,6 +50,9 @@ public sealed class LogEnvironment
 
     /// <summary>The segment files that are open.</summary>
     internal OpenFiles Files { get; }
+
+    /// <summary>The segments that are mapped.</summary>
+    public MappingCache Mappings { get; }
 
     /// <summary>Deleted files that leases still hold.</summary>
     public DeletedSegments DeletedSegments { get; }

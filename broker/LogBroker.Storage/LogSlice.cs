@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Runtime.InteropServices;
 using LogBroker.Protocol;
 
@@ -37,6 +38,15 @@ public abstract class LogSlice : IDisposable
     /// <exception cref="IOException">The disk could not be read.</exception>
     /// <exception cref="ObjectDisposedException">The socket is closed.</exception>
     public virtual int Send(SafeHandle socket, int start, int bytes) => 0;
+
+    /// <summary>Gives access to all bytes for a computation that does not wait: in place if the slice is mapped, else in a copy.</summary>
+    /// <exception cref="IOException">The disk could not be read.</exception>
+    public virtual SliceMemory Open()
+    {
+        byte[] rented = ArrayPool<byte>.Shared.Rent(Length);
+        CopyTo(0, rented.AsSpan(0, Length));
+        return new SliceMemory(rented, Length);
+    }
 
     /// <summary>Gives the lease back.</summary>
     public abstract void Dispose();

@@ -111,6 +111,9 @@ public sealed class OsDisk : IDisk
             : 0;
 
     /// <inheritdoc/>
+    public MappingLimit MappingLimitOf(string directory) => OsMappingLimit.Of(directory);
+
+    /// <inheritdoc/>
     public IDisposable? TryLock(string path)
     {
         int handle = OpenHandle(path, Posix.OpenReadWrite | Posix.OpenCreate, "open");

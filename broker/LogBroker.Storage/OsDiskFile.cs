@@ -11,7 +11,7 @@ internal sealed unsafe class OsDiskFile(string path, int handle) : IDiskFile
     /// <summary>Parts up to this many bytes in sum are cheaper to copy together than to pin one by one.</summary>
     private const int CopyTogetherBytesMax = 256 * 1024;
 
-    private const int SampleStepBytes = 128 * 1024;
+    private const int SampleStepBytes = 512 * 1024;
 
     private int _handle = handle;
 
@@ -59,6 +59,8 @@ internal sealed unsafe class OsDiskFile(string path, int handle) : IDiskFile
 
         return done;
     }
+
+    public IDiskMapping Map(int bytes) => new OsMapping(_handle, Path, bytes);
 
     public int Send(SafeHandle socket, long at, int bytes)
     {
@@ -188,7 +190,7 @@ internal sealed unsafe class OsDiskFile(string path, int handle) : IDiskFile
     public void WillNeed(long at, long bytes) => PageLoader.Load(_handle, at, bytes);
 
     /// <summary>
-    /// Reads single bytes without waiting, one in each window in which the kernel reads ahead. A file system without such reads, or a
+    /// Reads single bytes without waiting, at both ends of the range and at steps in between. A file system without such reads, or a
     /// filter of system calls, says nothing about the pages.
     /// </summary>
     public bool? IsInMemory(long at, long bytes)

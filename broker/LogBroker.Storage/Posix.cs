@@ -35,6 +35,18 @@ internal static unsafe partial class Posix
     public const int AtWorkingDirectory = -100;
     public const uint StatBirth = 0x800;
 
+    public const int ProtectNone = 0;
+    public const int ProtectRead = 1;
+    public const int MapShared = 1;
+    public const int MapPrivateAnonymous = 0x22;
+    public const int AdviseSequential = 2;
+    public const int AdvisePopulateRead = 22;
+
+    public const int SendNoWait = 0x40;
+    public const int SendNoSignal = 0x4000;
+
+    public const int LimitOfAddressSpace = 9;
+
     private const int LimitOfFiles = 7;
 
     /// <summary>Largest number of parts of one gather write (IOV_MAX).</summary>
@@ -87,6 +99,28 @@ internal static unsafe partial class Posix
         [FieldOffset(88)]
         public uint BirthNanoseconds;
     }
+
+    /// <summary>The part of the result of <see cref="StatFs"/> that is used.</summary>
+    [StructLayout(LayoutKind.Sequential, Size = 256)]
+    public struct FileSystemStatus
+    {
+        public uint Type;
+    }
+
+    [LibraryImport(LibC, EntryPoint = "statfs", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
+    public static partial int StatFs(string path, out FileSystemStatus status);
+
+    [LibraryImport(LibC, EntryPoint = "mmap", SetLastError = true)]
+    public static partial nint MMap(nint address, nint bytes, int protection, int flags, int file, long at);
+
+    [LibraryImport(LibC, EntryPoint = "munmap")]
+    public static partial int MUnmap(nint address, nint bytes);
+
+    [LibraryImport(LibC, EntryPoint = "madvise")]
+    public static partial int MAdvise(nint address, nint bytes, int advice);
+
+    [LibraryImport(LibC, EntryPoint = "send")]
+    public static partial nint Send(SafeHandle socket, nint address, nint bytes, int flags);
 
     [LibraryImport(LibC, EntryPoint = "statx", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     public static partial int StatX(int directory, string path, int flags, uint mask, out FileStatus status);

@@ -12,7 +12,6 @@ internal sealed class Segment
     private const int ReadAheadBytes = 8 * 1024 * 1024;
 
     private readonly Lock _gate = new();
-    private readonly IDisk _disk;
     private readonly SegmentFile _file;
     private readonly string _directory;
 
@@ -28,6 +27,7 @@ internal sealed class Segment
     // Written by the owner of the log, read by anyone.
     private long _bytes;
     private long _next;
+    private RecentAppends _recent;
 
     // Set by the owner after a write, taken by the flush thread before its sync.
     private int _dirty;
@@ -36,9 +36,9 @@ internal sealed class Segment
     // Set by the owner of the log.
     private bool _hasLostName;
 
-    public Segment(IDisk disk, string directory, Offset baseOffset, SegmentFile file, long fileBytes)
+    public Segment(LogEnvironment env, string directory, Offset baseOffset, SegmentFile file, long fileBytes)
     {
-        _disk = disk;
+        Env = env;
         _directory = directory;
         _file = file;
         Base = baseOffset;
@@ -46,6 +46,11 @@ internal sealed class Segment
         _next = baseOffset.Value;
         Index = new SegmentIndex(directory, baseOffset);
     }
+
+    public LogEnvironment Env { get; }
+
+    /// <summary>Its entry in the <see cref="MappingCache"/>, which sets it under its lock. Any thread reads it.</summary>
+    public SegmentMapping? Mapping { get; set; }
 
     public Offset Base { get; }
 
@@ -66,7 +71,7 @@ internal sealed class Segment
     /// <summary>Offset after the last record.</summary>
     public Offset Next => new(Volatile.Read(ref _next));
 
-    /// <summary>Length of the file, room included. Owner only.</summary>
+    /// <summary>Length of the file, room included. Exact only for the owner.</summary>
     public long FileBytes { get; private set; }
 
     /// <summary>Append time of the first record, by the broker's clock; -1 without records. Owner only.</summary>
@@ -91,6 +96,7 @@ internal sealed class Segment
     /// <summary>Publishes that bytes were appended.</summary>
     public void Appended(long bytes, Offset next)
     {
+        _recent.OnAppend(_bytes, Env.Time);
         Volatile.Write(ref _dirty, 1);
         Volatile.Write(ref _next, next.Value);
         Volatile.Write(ref _bytes, bytes);
@@ -158,7 +164,7 @@ internal sealed class Segment
             // btrfs needs room to cut a file: the zeros after the end stay, and a later start cuts them off.
         }
 
-        Index.Close(_disk);
+        Index.Close(Env.Disk);
         IsClosed = true;
         MarkDirty();
         MarkNameUnsynced();
@@ -207,7 +213,7 @@ internal sealed class Segment
 
         if (last)
         {
-            _file.Dispose();
+            CloseFile();
         }
     }
 
@@ -276,7 +282,7 @@ internal sealed class Segment
             }
         }
 
-        _file.Dispose();
+        CloseFile();
         return true;
     }
 
@@ -335,6 +341,11 @@ internal sealed class Segment
     /// </summary>
     public void ReadAhead(long at, int bytes)
     {
+        if (IsJustWritten(at))
+        {
+            return;
+        }
+
         long end = Math.Min(at + bytes + ReadAheadBytes, Bytes);
         long asked = Volatile.Read(ref _readAheadEnd);
         long from = asked > at && asked <= end ? asked : at;
@@ -355,7 +366,20 @@ internal sealed class Segment
     /// read since the start count as in memory. Call while holding the segment.
     /// </summary>
     public bool IsProbablyCold(long at, long bytes) =>
-        !_file.IsOpen || !(_file.IsInMemory(at, bytes) ?? (!IsClosed || Verified.Contains(at, at + bytes)));
+        !_file.IsOpen || !(IsJustWritten(at) || (_file.IsInMemory(at, bytes) ?? (!IsClosed || Verified.Contains(at, at + bytes))));
+
+    /// <summary>
+    /// Throws when another process has truncated the file before a byte. Populating does not detect a truncation inside a page, where a
+    /// mapping shows zeros. Call while holding the segment.
+    /// </summary>
+    public void RequireLength(long end)
+    {
+        long length = _file.Length;
+        if (length < end)
+        {
+            throw new DiskReadException("read", Path, 0, $"the file ends before byte {end}: it was truncated to {length} bytes");
+        }
+    }
 
     /// <summary>Copies bytes out. Call while holding the segment.</summary>
     public void Copy(long at, Span<byte> destination)
@@ -369,8 +393,17 @@ internal sealed class Segment
     /// <summary>Removes the names of all its files, lowest value last: an index without a log is nothing.</summary>
     public void DeleteFiles()
     {
-        Index.DeleteFiles(_disk);
-        _disk.DeleteFile(SegmentName.PathOf(_directory, Base, SegmentName.Log));
+        Index.DeleteFiles(Env.Disk);
+        Env.Disk.DeleteFile(SegmentName.PathOf(_directory, Base, SegmentName.Log));
+    }
+
+    private bool IsJustWritten(long at) => !IsClosed && _recent.Contains(at, Bytes, Env.Time);
+
+    /// <summary>The mapping goes with the descriptor, because either would hold the disk space of a deleted file.</summary>
+    private void CloseFile()
+    {
+        Env.Mappings.Drop(Mapping);
+        _file.Dispose();
     }
 
     /// <summary>Under _gate.</summary>

@@ -70,6 +70,19 @@ internal sealed class SegmentFile : IDiskFile
         }
     }
 
+    public IDiskMapping Map(int bytes)
+    {
+        IDiskFile file = Enter();
+        try
+        {
+            return file.Map(bytes);
+        }
+        finally
+        {
+            Exit();
+        }
+    }
+
     public int Send(SafeHandle socket, long at, int bytes)
     {
         IDiskFile file = Enter();

@@ -64,7 +64,7 @@ internal readonly struct SegmentReader(LogIndexes indexes, Segment segment)
                 return false;
             }
 
-            slice.Fill(start, (int)(position - start), baseOffset, next, hasRecords);
+            slice.Fill(window.TakeRange(start, position), start, (int)(position - start), baseOffset, next, hasRecords);
             indexes.Cursors.Note(segment, next, position);
             return true;
         }
@@ -116,7 +116,7 @@ internal readonly struct SegmentReader(LogIndexes indexes, Segment segment)
                 position += totalBytes;
             }
 
-            slice.Fill(start, (int)(position - start), from.Offset, next, hasRecords: true);
+            slice.Fill(window.TakeRange(start, position), start, (int)(position - start), from.Offset, next, hasRecords: true);
             return true;
         }
         finally

@@ -5,7 +5,8 @@ namespace LogBroker.Storage;
 
 /// <summary>
 /// A lease on whole batches of one segment. <c>_state</c> coordinates its holder with a thread that revokes it: a running copy is waited
-/// for, and a revoked lease refuses further copies. Until it is filled it counts as copying.
+/// for, and a revoked lease refuses further copies. Until it is filled it counts as copying. It holds the mapping that it was read
+/// from, if any, until it is returned or revoked.
 /// </summary>
 internal sealed class SegmentSlice(Segment segment, long issuedAt) : LogSlice
 {
@@ -13,6 +14,7 @@ internal sealed class SegmentSlice(Segment segment, long issuedAt) : LogSlice
     private const int Copying = 1;
     private const int Returned = 2;
 
+    private MappedRange _mapped;
     private long _start;
     private int _length;
     private Offset _base;
@@ -37,8 +39,9 @@ internal sealed class SegmentSlice(Segment segment, long issuedAt) : LogSlice
     internal SegmentSlice? PreviousLease { get; set; }
 
     /// <summary>Says what is leased, before the slice is handed out.</summary>
-    public void Fill(long start, int length, Offset baseOffset, Offset next, bool hasRecords)
+    public void Fill(MappedRange mapped, long start, int length, Offset baseOffset, Offset next, bool hasRecords)
     {
+        _mapped = mapped;
         _hasRecords = hasRecords;
         _start = start;
         _length = length;
@@ -59,12 +62,39 @@ internal sealed class SegmentSlice(Segment segment, long issuedAt) : LogSlice
         Begin(start, destination.Length);
         try
         {
+            if (TryReadMapped(start, destination.Length, out ReadOnlyMemory<byte> bytes))
+            {
+                bytes.Span.CopyTo(destination);
+                return;
+            }
+
             segment.Copy(_start + start, destination);
+            segment.Env.Metrics.CopiedReadBytes.Add(destination.Length);
         }
         finally
         {
-            Volatile.Write(ref _state, Idle);
+            EndAccess();
         }
+    }
+
+    public override SliceMemory Open()
+    {
+        Begin(0, _length);
+        try
+        {
+            if (TryReadMapped(0, _length, out ReadOnlyMemory<byte> bytes))
+            {
+                return new SliceMemory(this, bytes);
+            }
+        }
+        catch
+        {
+            EndAccess();
+            throw;
+        }
+
+        EndAccess();
+        return base.Open();
     }
 
     public override int Send(SafeHandle socket, int start, int bytes)
@@ -72,11 +102,17 @@ internal sealed class SegmentSlice(Segment segment, long issuedAt) : LogSlice
         Begin(start, bytes);
         try
         {
-            return segment.File.Send(socket, _start + start, bytes);
+            long at = _start + start;
+            segment.RequireLength(at + bytes);
+            int sent = _mapped.IsMapped ? _mapped.Send(socket, at, bytes) : segment.File.Send(socket, at, bytes);
+            StorageMetrics metrics = segment.Env.Metrics;
+            (_mapped.IsMapped ? metrics.MappedReadBytes : metrics.CopiedReadBytes).Add(sent);
+            metrics.ZeroCopyBytes.Add(sent);
+            return sent;
         }
         finally
         {
-            Volatile.Write(ref _state, Idle);
+            EndAccess();
         }
     }
 
@@ -84,12 +120,32 @@ internal sealed class SegmentSlice(Segment segment, long issuedAt) : LogSlice
     {
         if (Interlocked.CompareExchange(ref _state, Returned, Idle) == Idle)
         {
+            _mapped.Release();
             segment.Return(this);
         }
     }
 
+    /// <summary>Ends a copy, a send or a read in place: the slice can be revoked again.</summary>
+    public void EndAccess() => Volatile.Write(ref _state, Idle);
+
     /// <summary>Revokes the lease, unless a copy is running: then the next sweep does.</summary>
     public void Revoke() => Dispose();
+
+    /// <summary>The holder may have waited for its client since the range was populated, so the file is checked again.</summary>
+    private bool TryReadMapped(int start, int length, out ReadOnlyMemory<byte> bytes)
+    {
+        bytes = default;
+        _mapped.Expire();
+        if (!_mapped.TryPopulate(_start + start, length))
+        {
+            return false;
+        }
+
+        segment.RequireLength(_start + _length);
+        bytes = _mapped.From(_start + start)[..length];
+        segment.Env.Metrics.MappedReadBytes.Add(length);
+        return true;
+    }
 
     private void Begin(int start, int bytes)
     {

@@ -4,8 +4,8 @@ using LogBroker.Protocol;
 namespace LogBroker.Storage;
 
 /// <summary>
-/// Reads small ranges of a held segment through a rented buffer. A span is valid until the next call. After a jump it reads little, in
-/// sequence more at a time. Dispose of it to return the buffer.
+/// Reads ranges of a held segment: in its mapping, or else through a rented buffer. A span is valid until the next call. After a jump it
+/// reads little, in sequence more at a time. Dispose of it to release the mapping and the buffer.
 /// </summary>
 internal ref struct SegmentWindow(Segment segment)
 {
@@ -14,9 +14,11 @@ internal ref struct SegmentWindow(Segment segment)
 
     private const int BytesMin = 4 * 1024;
 
+    private MappedRange _mapped = new(segment);
     private byte[]? _buffer;
     private ReadOnlySpan<byte> _window;
     private long _start;
+    private long _checksummedEnd;
 
     /// <summary>
     /// Exactly <paramref name="bytes"/> bytes at a position, at most <see cref="BytesMax"/>; shorter only where the appended bytes end.
@@ -36,6 +38,12 @@ internal ref struct SegmentWindow(Segment segment)
     /// <summary>The checksum over a range of any length.</summary>
     public uint Crc(long position, int bytes)
     {
+        _checksummedEnd = position + bytes;
+        if (bytes > BytesMax && TryShowMapped(position, bytes, aheadBytes: BatchHeader.Bytes))
+        {
+            return Crc32C.Compute(_window[..bytes]);
+        }
+
         uint crc = 0;
         while (bytes > 0)
         {
@@ -53,7 +61,53 @@ internal ref struct SegmentWindow(Segment segment)
         return crc;
     }
 
+    /// <summary>Returns exactly these bytes, of any length. They are valid until the next call.</summary>
+    public ReadOnlyMemory<byte> Whole(long position, int bytes)
+    {
+        if (TryShowMapped(position, bytes, aheadBytes: 0))
+        {
+            return _mapped.From(position)[..bytes];
+        }
+
+        ReturnBuffer();
+        _buffer = ArrayPool<byte>.Shared.Rent(Math.Max(bytes, BytesMax));
+        segment.Copy(position, _buffer.AsSpan(0, bytes));
+        return _buffer.AsMemory(0, bytes);
+    }
+
+    /// <summary>
+    /// Populates the rest of a slice's range, so that it is this thread that waits for the disk, and passes the mapping on. Call it last.
+    /// </summary>
+    public MappedRange TakeRange(long start, long end)
+    {
+        if (_checksummedEnd < end)
+        {
+            segment.RequireLength(end); // an earlier read has verified these bytes, and they may be gone since
+        }
+
+        if (_mapped.IsMapped && !_mapped.TryPopulate(start, (int)(end - start)))
+        {
+            _ = Crc(start, (int)(end - start)); // pread names the error, if there is one
+        }
+
+        return _mapped.Move();
+    }
+
     public void Dispose()
+    {
+        _mapped.Release();
+        ReturnBuffer();
+    }
+
+    private bool TryShowMapped(long position, int bytes, int aheadBytes)
+    {
+        bool isMapped = _mapped.TryPopulate(position, bytes, aheadBytes);
+        _window = isMapped ? _mapped.From(position).Span : default;
+        _start = position;
+        return isMapped;
+    }
+
+    private void ReturnBuffer()
     {
         if (_buffer is not null)
         {
@@ -65,8 +119,13 @@ internal ref struct SegmentWindow(Segment segment)
     private void Move(long position, int bytes)
     {
         bool goesOn = position > _start && position <= _start + _window.Length;
-        int wanted = Math.Max(bytes, goesOn ? Math.Min(2 * _window.Length, BytesMax) : BytesMin);
+        int wanted = Math.Max(bytes, goesOn ? 2 * Math.Min(_window.Length, BytesMax / 2) : BytesMin);
         int count = (int)Math.Clamp(segment.Bytes - position, 0, wanted);
+        if (TryShowMapped(position, count, aheadBytes: goesOn ? 3 * count : 0))
+        {
+            return;
+        }
+
         _buffer ??= ArrayPool<byte>.Shared.Rent(BytesMax);
         count = segment.File.Read(position, _buffer.AsSpan(0, count));
         _window = _buffer.AsSpan(0, count);

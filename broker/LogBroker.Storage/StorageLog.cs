@@ -33,4 +33,24 @@ internal static partial class StorageLog
 
     [LoggerMessage(2006, LogLevel.Warning, "No room on the disk of {Directory}: appends are refused until there is")]
     public static partial void DiskFull(ILogger logger, string directory);
+
+    [LoggerMessage(2020, LogLevel.Information, "Reads are mapped, at most {Count} segments at once: {Reason}")]
+    public static partial void ReadsMapped(ILogger logger, int count, string reason);
+
+    [LoggerMessage(2021, LogLevel.Information, "Reads are copied: {Reason}")]
+    public static partial void ReadsCopied(ILogger logger, string reason);
+
+    [LoggerMessage(
+        2022,
+        LogLevel.Warning,
+        "All {Count} mappings are in use, so reads of other segments are copied meanwhile. To map more, raise Storage:MaxMappings or "
+        + "vm.max_map_count. This is logged once")]
+    public static partial void MappingsExhausted(ILogger logger, int count);
+
+    [LoggerMessage(
+        2023,
+        LogLevel.Warning,
+        "A segment cannot be mapped: {Reason}. Until the next start at most {Count} segments are mapped, and other reads are copied. "
+        + "Check vm.max_map_count and the file system, or set Storage:Reads=copied")]
+    public static partial void MappingFailed(ILogger logger, string reason, int count);
 }

@@ -34,6 +34,12 @@ public sealed class StorageMetrics : IDisposable
         CompactionRecordsRemoved = _meter.CreateCounter<long>(
             "logbroker_cleaner_records_removed_total", null, "Superseded records and expired tombstones removed.");
         DiskFullRefusals = _meter.CreateCounter<long>("logbroker_disk_full_refusals_total", null, "Groups refused for want of room.");
+        Mappings = _meter.CreateUpDownCounter<long>("logbroker_segment_mappings", null, "Memory mappings of segments.");
+        MappedBytes = _meter.CreateUpDownCounter<long>("logbroker_segment_mapped_bytes", "By", "Address space that these mappings take.");
+        MappedReadBytes = _meter.CreateCounter<long>("logbroker_read_mapped_bytes_total", "By", "Bytes served from mappings.");
+        CopiedReadBytes = _meter.CreateCounter<long>("logbroker_read_copied_bytes_total", "By", "Bytes served by pread or sendfile.");
+        ZeroCopyBytes = _meter.CreateCounter<long>(
+            "logbroker_read_zero_copy_bytes_total", "By", "Bytes of both paths that were sent without a copy in user space.");
     }
 
     /// <summary>Duration of single syncs of data files; its count is the number of syncs.</summary>
@@ -80,6 +86,21 @@ public sealed class StorageMetrics : IDisposable
 
     /// <summary>Groups refused because the disk is full.</summary>
     public Counter<long> DiskFullRefusals { get; }
+
+    /// <summary>Mappings of segments.</summary>
+    public UpDownCounter<long> Mappings { get; }
+
+    /// <summary>The sum of their lengths.</summary>
+    public UpDownCounter<long> MappedBytes { get; }
+
+    /// <summary>Bytes that slices served from a mapping.</summary>
+    public Counter<long> MappedReadBytes { get; }
+
+    /// <summary>Bytes that slices served without a mapping.</summary>
+    public Counter<long> CopiedReadBytes { get; }
+
+    /// <summary>Bytes that <see cref="LogSlice.Send"/> sent.</summary>
+    public Counter<long> ZeroCopyBytes { get; }
 
     /// <inheritdoc/>
     public void Dispose() => _meter.Dispose();

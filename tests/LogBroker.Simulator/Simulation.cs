@@ -66,6 +66,7 @@ internal sealed partial class Simulation
         _cluster.Network.Faults = swarm.Network;
         _cluster.FetchBytesMax = swarm.FetchBytesMax;
         _cluster.Settings = _cluster.Settings with { CleanerMapBytes = swarm.CleanerMapBytes, OpenFilesMax = swarm.OpenFilesMax };
+        _cluster.Settings = _cluster.Settings with { MappingsMax = swarm.MappingsMax };
         _faults = new Faults(_cluster, swarm, _cluster.Random.Fork());
         _clients = new Clients(_cluster, swarm, _cluster.Random.Fork());
         _changes = new TopicChanges(_clients);

@@ -152,6 +152,9 @@ internal sealed record Swarm
     /// <summary>Segment files that a node has open at once.</summary>
     public int OpenFilesMax { get; init; } = LogEnvironment.OpenFilesMaxDefault;
 
+    /// <summary>Segments that a node maps at once; with 0 it copies.</summary>
+    public int MappingsMax { get; init; } = MappingCache.CountMaxDefault;
+
     /// <summary>
     /// The mixture of a seed on compacted topics: small segments that roll each second, so that replicas compact again and again, each when
     /// it comes to it, while nodes are away, leaders change and disks lose what was not synced.
@@ -176,7 +179,8 @@ internal sealed record Swarm
         swarm = random.Chance(0.2) ? WithCompaction(swarm, random) : swarm;
         swarm = random.Chance(0.15) ? WithMemory(swarm) : swarm;
         swarm = random.Chance(0.3) ? swarm with { OpenFilesMax = 2 } : swarm;
-        return random.Chance(0.17) && swarm.Nodes > 1 ? swarm with { OldVersions = 0.2 + random.UpTo(0.5) } : swarm;
+        swarm = random.Chance(0.17) && swarm.Nodes > 1 ? swarm with { OldVersions = 0.2 + random.UpTo(0.5) } : swarm;
+        return random.Chance(0.5) ? swarm with { MappingsMax = random.Next(3) } : swarm;
     }
 
     /// <summary>The mixture of a seed with nodes that are replaced by another version again and again.</summary>

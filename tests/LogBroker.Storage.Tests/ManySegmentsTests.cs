@@ -4,8 +4,8 @@ using LogBroker.TestKit;
 namespace LogBroker.Storage.Tests;
 
 /// <summary>
-/// Fifty times as many segments as files may be open, with real descriptors, threads that read all over the log, and a writer and a
-/// retention beside them. 100,000 segments used to need as many mappings, and the system allows 65,530.
+/// Fifty times as many segments as files may be open or mapped, with real descriptors, threads that read all over the log, and a writer
+/// and a retention beside them. 100,000 segments used to need as many mappings, and the system allows 65,530.
 /// </summary>
 public sealed class ManySegmentsTests : IDisposable, IFlushListener
 {
@@ -40,9 +40,10 @@ public sealed class ManySegmentsTests : IDisposable, IFlushListener
         Assert.All(await Task.WhenAll(readers), read => Assert.InRange(read, 1, int.MaxValue));
         Assert.InRange(env.Files.Count, 1, FilesMax + readers.Length);
         Assert.InRange(ThisProcess.DescriptorsUnder(_root), 1, 2 * FilesMax);
-        Assert.Empty(ThisProcess.MapsUnder(_root));
+        Assert.InRange(ThisProcess.MapsUnder(_root).Count(), 1, FilesMax);
         int segments = log.SegmentCount;
         log.Close();
+        Assert.Empty(ThisProcess.MapsUnder(_root));
 
         log = Open(env = Environment());
         Assert.Equal(segments, log.SegmentCount);
@@ -98,6 +99,7 @@ public sealed class ManySegmentsTests : IDisposable, IFlushListener
 
     private PartitionLog Open(LogEnvironment env)
     {
+        env.Mappings.SetLimit(new MappingLimit(FilesMax, "a test"));
         var config = new TopicConfig { SegmentBytesMax = 2048, IndexIntervalBytes = 256 };
         PartitionLog log = PartitionLog.Open(env, Id, _root, config, new LogOpenOptions(NowMs: 1)).Log!;
         log.FlushListener = this;

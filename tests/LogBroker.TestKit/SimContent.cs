@@ -30,6 +30,19 @@ internal sealed class SimContent
         return count;
     }
 
+    /// <summary>Returns a range as a mapping shows it: zeros follow the written bytes.</summary>
+    public ReadOnlyMemory<byte> Slice(long at, int bytes)
+    {
+        if (at + bytes <= _written)
+        {
+            return _bytes.AsMemory((int)at, bytes);
+        }
+
+        var padded = new byte[bytes];
+        Read(at, padded);
+        return padded;
+    }
+
     public void Write(long at, ReadOnlySpan<byte> bytes)
     {
         int end = checked((int)at + bytes.Length);

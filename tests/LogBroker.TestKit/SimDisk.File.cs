@@ -34,6 +34,19 @@ public sealed partial class SimDisk
             }
         }
 
+        public IDiskMapping Map(int bytes)
+        {
+            lock (disk._gate)
+            {
+                disk.Machine.RequireUp();
+                Invariant.Require(!_closed);
+                disk.ThrowFault("mmap", path);
+                file.Handles++;
+                disk.Mappings++;
+                return new Mapping(disk, file, path, bytes);
+            }
+        }
+
         public void WillNeed(long at, long bytes) => disk.WillBeNeeded?.Invoke(path, at, bytes);
 
         public void Write(long at, ReadOnlySpan<byte> bytes)

@@ -23,6 +23,8 @@ internal sealed class SimFile
 
     public int Read(long at, Span<byte> destination) => _seen.Read(at, destination);
 
+    public ReadOnlyMemory<byte> Slice(long at, int bytes) => _seen.Slice(at, bytes);
+
     public byte[] ToArray() => _seen.ToArray();
 
     public void Write(long at, ReadOnlySpan<byte> bytes)

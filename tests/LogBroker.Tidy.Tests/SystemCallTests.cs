@@ -16,6 +16,7 @@ public sealed partial class SystemCallTests
         ["open"] = "openat",
         ["pread"] = "pread64",
         ["pwrite"] = "pwrite64",
+        ["send"] = "sendto",
         ["getrlimit"] = "prlimit64",
         ["_exit"] = "exit_group",
     };

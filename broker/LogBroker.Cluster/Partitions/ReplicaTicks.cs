@@ -19,6 +19,7 @@ internal sealed class ReplicaTicks(
     private PartitionReplica[]? _all;
     private IReadOnlyList<NodeId>? _heard;
     private long _ticks;
+    private Task _unmapping = Task.CompletedTask;
     private long _maintainedMs;
 
     /// <summary>Only those for which a tick can change something: an idle partition with a leader that is heard costs nothing.</summary>
@@ -45,6 +46,7 @@ internal sealed class ReplicaTicks(
     /// <summary>Has all logs look at retention and the age of their segments, at intervals.</summary>
     public void Maintain()
     {
+        DropExpiredMappings();
         long nowMs = env.RunningMs;
         if (nowMs - _maintainedMs < env.Settings.RetentionCheckMs)
         {
@@ -62,6 +64,19 @@ internal sealed class ReplicaTicks(
         if (hosted.Topics.Any(t => t.Partitions.Any(p => p.IsMissing)))
         {
             threads.Start(() => changes.Run(() => hosting.Reconcile()));
+        }
+    }
+
+    /// <summary>Unmaps on the thread pool, so that no heartbeat is late. A simulated broker has only one thread.</summary>
+    private void DropExpiredMappings()
+    {
+        if (env.Cold is null)
+        {
+            env.Logs.Mappings.DropExpired();
+        }
+        else if (_unmapping.IsCompleted && env.Logs.Mappings.HasExpired)
+        {
+            _unmapping = Task.Run(env.Logs.Mappings.DropExpired);
         }
     }
 

@@ -1,4 +1,3 @@
-using System.Buffers;
 using LogBroker.Protocol;
 using LogBroker.Storage;
 
@@ -353,16 +352,14 @@ internal sealed partial class TableView(
             return true;
         }
 
-        byte[] rented = ArrayPool<byte>.Shared.Rent(slice.Length);
+        using SliceMemory batches = slice.Open();
         try
         {
-            slice.CopyTo(0, rented.AsSpan(0, slice.Length));
-            Apply(store, rented.AsMemory(0, slice.Length), slice.NextOffset);
+            Apply(store, batches.Bytes, slice.NextOffset);
         }
         finally
         {
             _fold.Clear();
-            ArrayPool<byte>.Shared.Return(rented);
         }
 
         return true;

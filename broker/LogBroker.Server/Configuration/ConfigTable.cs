@@ -81,6 +81,21 @@ internal static class ConfigTable
         + "calls of .NET on Linux too, to test them. The portable disk is for development only.")
     { Choices = ["auto", "portable"] };
 
+    public static readonly ConfigKey Reads = new("Storage:Reads", ConfigType.Choice, "mapped",
+        "How segments are read. mapped: from memory mappings; where the kernel or the file system does not allow that safely, the "
+        + "broker copies instead and logs why. copied: by pread and sendfile, for network file systems and old kernels.")
+    { Choices = ["mapped", "copied"] };
+
+    public static readonly ConfigKey MaxMappings = new("Storage:MaxMappings", ConfigType.Integer, "16384",
+        "The most segments that are mapped at once. The broker maps fewer if vm.max_map_count is low. While all mappings are in use, "
+        + "reads of other segments are copied.")
+    { Min = 1, Max = 16_384 };
+
+    public static readonly ConfigKey StalledReadTimeout = new("Storage:StalledReadTimeout", ConfigType.Duration, "1m",
+        "How long a response that its client does not take may hold the disk space of a deleted segment. The next retention check "
+        + "after that frees the space, and the response fails.")
+    { Min = 1000, Max = int.MaxValue };
+
     public static readonly ConfigKey SegmentBytes = Topic("Storage:SegmentBytes", ConfigType.Bytes, "segment.bytes");
     public static readonly ConfigKey SegmentAge = Topic("Storage:SegmentAge", ConfigType.Duration, "segment.ms");
     public static readonly ConfigKey IndexIntervalBytes = Topic("Storage:IndexIntervalBytes", ConfigType.Bytes, "index.interval.bytes");
@@ -282,7 +297,8 @@ internal static class ConfigTable
         ClusterPeers, ClusterKeys.Join, ClusterPeerSecretFile, SecurityKeys.PeerTls, ClusterKeys.MetadataVoters, ClusterKeys.AutoBalance,
         .. SecurityKeys.Sections,
         ConsoleKeys.Enabled, ConsoleKeys.AllowedHosts,
-        DataDirectory, Disk, SegmentBytes, SegmentAge, IndexIntervalBytes, DiskHeadroom, DiskLowWatermark, FailureBackoff,
+        DataDirectory, Disk, Reads, MaxMappings, StalledReadTimeout,
+        SegmentBytes, SegmentAge, IndexIntervalBytes, DiskHeadroom, DiskLowWatermark, FailureBackoff,
         RetentionCheckInterval, ClockJumpHold, CleanerInterval, CleanerMemory, CleanerRate, PartitionLoops,
         TopicPartitions, TopicRetentionTime, TopicRetentionBytes, TopicCleanupPolicy, TopicDeleteRetention, TopicMinDirtyRatio,
         TopicMinCompactionLag, TopicMaxCompactionLag, TopicTableTtl, TopicMaxBatchBytes, TopicTimestampType, TopicDurability,

@@ -1,4 +1,3 @@
-using System.Buffers;
 using Google.Protobuf;
 using LogBroker.Cluster;
 using LogBroker.Protocol;
@@ -63,10 +62,8 @@ internal sealed class PartitionSearch(IBroker broker, SearchRequest request, Sea
     /// <summary>Looks through leased batches. The matches in the news lie in the filter's memory.</summary>
     public void Look(LogSlice slice, BatchFilter filter)
     {
-        byte[] batches = ArrayPool<byte>.Shared.Rent(slice.Length);
-        slice.CopyTo(0, batches.AsSpan(0, slice.Length));
-        BrokerError? error = filter.Look(batches.AsSpan(0, slice.Length));
-        ArrayPool<byte>.Shared.Return(batches);
+        using SliceMemory batches = slice.Open();
+        BrokerError? error = filter.Look(batches.Bytes.Span);
         News.Batches = UnsafeByteOperations.UnsafeWrap(filter.Kept);
         News.RecordsSearched += filter.Records;
         News.BytesSearched += filter.Bytes;

@@ -174,7 +174,7 @@ public sealed class LogCleaner(LogEnvironment env, long mapBytes)
             }
 
             var order = new BatchOrder(segment);
-            using var scanner = new BatchScanner(segment.File, 0);
+            using var scanner = new BatchScanner(segment);
             while (scanner.NextPosition < segment.Bytes)
             {
                 if (pace.IsStopped || plan.Log.IsClosed)
@@ -190,11 +190,12 @@ public sealed class LogCleaner(LogEnvironment env, long mapBytes)
                 order.Take(scanner.Current, scanner.Position);
                 int bytes = (int)(scanner.NextPosition - scanner.Position);
                 _bytesRead += bytes;
-                pace.Take(bytes);
                 if (Note(scanner.CurrentMemory, plan.FirstDirty) is { } full)
                 {
                     return full;
                 }
+
+                pace.Take(bytes); // waits only between batches, when no mapped bytes are in use
             }
         }
 

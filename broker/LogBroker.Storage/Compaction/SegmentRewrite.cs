@@ -55,7 +55,7 @@ internal sealed class SegmentRewrite : IDisposable
         disk.DeleteFile(Path);
         _file = plan.Log.Env.Files.Open(Path, DiskAccess.CreateNew);
         _buffer = new byte[BufferBytes];
-        Segment = new Segment(disk, plan.Log.Directory, group[0].Base, _file, 0);
+        Segment = new Segment(plan.Log.Env, plan.Log.Directory, group[0].Base, _file, 0);
     }
 
     public string Path { get; }
@@ -91,6 +91,7 @@ internal sealed class SegmentRewrite : IDisposable
             return null;
         }
 
+        _pace.Take(_buffered);
         FlushBuffer();
         Segment.Recovered(_bytes, _next, endsWithRecord: true);
         Segment.SetFileBytes(_bytes);
@@ -119,7 +120,7 @@ internal sealed class SegmentRewrite : IDisposable
     private bool TryCopy(Segment segment, bool isFirst)
     {
         var order = new BatchOrder(segment);
-        using var scanner = new BatchScanner(segment.File, 0);
+        using var scanner = new BatchScanner(segment);
         while (scanner.NextPosition < segment.Bytes)
         {
             if (_pace.IsStopped || _plan.Log.IsClosed)
@@ -135,13 +136,14 @@ internal sealed class SegmentRewrite : IDisposable
             order.Take(scanner.Current, scanner.Position);
             int bytes = (int)(scanner.NextPosition - scanner.Position);
             BytesRead += bytes;
-            _pace.Take(bytes);
+            long written = _bytes;
             bool isRestated = scanner.Position == 0 && segment.Base > Offset.Zero;
             if (!isRestated || isFirst)
             {
                 Take(scanner.CurrentMemory);
             }
 
+            _pace.Take(bytes + _bytes - written); // waits only between batches, when no mapped bytes are in use
             if (_bytes + _buffered > BytesMax)
             {
                 return false;
@@ -274,7 +276,6 @@ internal sealed class SegmentRewrite : IDisposable
             throw new DiskFullException("compaction into", Path, errno: 0);
         }
 
-        _pace.Take(bytes.Length);
         _file.Write(_bytes, bytes);
         _bytes += bytes.Length;
     }

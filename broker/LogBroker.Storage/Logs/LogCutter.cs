@@ -210,7 +210,7 @@ internal sealed class LogCutter(
 
         old.Release();
         old.Index.DeleteFiles(log.Env.Disk);
-        var segment = new Segment(log.Env.Disk, log.Directory, old.Base, file, position)
+        var segment = new Segment(log.Env, log.Directory, old.Base, file, position)
         {
             FirstAppendMs = old.FirstAppendMs,
             LastAppendMs = old.LastAppendMs,

@@ -184,7 +184,7 @@ internal sealed class SegmentRoller(PublishedLog log, LogEnd end, LogFlush flush
         {
             file = log.Env.Files.Open(path, DiskAccess.CreateNew);
             file.SetLength(log.SegmentBytesLimit);
-            var segment = new Segment(log.Env.Disk, log.Directory, baseOffset, file, log.SegmentBytesLimit);
+            var segment = new Segment(log.Env, log.Directory, baseOffset, file, log.SegmentBytesLimit);
             if (rows.Length > 0)
             {
                 var bytes = new byte[rows.Sum(r => r.Length)];

@@ -1,4 +1,3 @@
-using System.Buffers;
 using LogBroker.Protocol;
 
 namespace LogBroker.Storage;
@@ -151,7 +150,7 @@ internal sealed class TimestampSearch(PublishedLog log, LogIndexes indexes)
                     }
 
                     if (batch.MaxTimestampMs >= timestampMs
-                        && FindInBatch(segment, position, totalBytes, timestampMs, start, limit) is { } hit)
+                        && FindInBatch(segment, position, window.Whole(position, totalBytes), timestampMs, start, limit) is { } hit)
                     {
                         return hit;
                     }
@@ -190,39 +189,30 @@ internal sealed class TimestampSearch(PublishedLog log, LogIndexes indexes)
         return indexes.Rebuild(segment).FloorByTime(timestampMs - 1);
     }
 
-    private static TimestampHit? FindInBatch(Segment segment, long position, int totalBytes, long timestampMs, Offset start, Offset limit)
+    private static TimestampHit? FindInBatch(
+        Segment segment, long position, ReadOnlyMemory<byte> bytes, long timestampMs, Offset start, Offset limit)
     {
-        byte[] buffer = ArrayPool<byte>.Shared.Rent(totalBytes);
-        try
+        var batch = new RecordBatch(bytes.Span);
+        if (batch.Check() is not BatchFault.None and BatchFault fault)
         {
-            Span<byte> bytes = buffer.AsSpan(0, totalBytes);
-            segment.Copy(position, bytes);
-            var batch = new RecordBatch(bytes);
-            if (batch.Check() is not BatchFault.None and BatchFault fault)
-            {
-                throw new LogDamageException(new LogDamage(segment.Path, position, BatchScanner.Describe(fault)));
-            }
-
-            if (batch.Codec != CompressionCodec.None)
-            {
-                return FindInCompressed(buffer.AsMemory(0, totalBytes), timestampMs, start, limit);
-            }
-
-            var records = new RecordCursor(batch);
-            while (records.MoveNext())
-            {
-                if (records.TimestampMs >= timestampMs && records.Offset >= start)
-                {
-                    return records.Offset < limit ? new TimestampHit(records.Offset, records.TimestampMs) : null;
-                }
-            }
-
-            return null;
+            throw new LogDamageException(new LogDamage(segment.Path, position, BatchScanner.Describe(fault)));
         }
-        finally
+
+        if (batch.Codec != CompressionCodec.None)
         {
-            ArrayPool<byte>.Shared.Return(buffer);
+            return FindInCompressed(bytes, timestampMs, start, limit);
         }
+
+        var records = new RecordCursor(batch);
+        while (records.MoveNext())
+        {
+            if (records.TimestampMs >= timestampMs && records.Offset >= start)
+            {
+                return records.Offset < limit ? new TimestampHit(records.Offset, records.TimestampMs) : null;
+            }
+        }
+
+        return null;
     }
 
     /// <summary>A batch that cannot be inflated is found as a whole.</summary>

@@ -50,7 +50,7 @@ internal sealed class RecoveringLog(LogEnvironment env, PartitionId id, string d
     public Segment OpenSegment(Offset baseOffset)
     {
         SegmentFile file = Env.Files.Open(PathOf(baseOffset), DiskAccess.ReadWrite);
-        return new Segment(Env.Disk, Directory, baseOffset, file, file.Length);
+        return new Segment(Env, Directory, baseOffset, file, file.Length);
     }
 
     public void DeleteFiles(Offset baseOffset)

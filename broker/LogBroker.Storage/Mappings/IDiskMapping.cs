@@ -1,0 +1,39 @@
+using System.Runtime.InteropServices;
+
+namespace LogBroker.Storage;
+
+/// <summary>The number of files that may be mapped at once, and what sets that number. With 0, all reads are copied.</summary>
+public readonly record struct MappingLimit(int Count, string Reason)
+{
+    /// <summary>Lowers the limit of the system to the configured one.</summary>
+    public MappingLimit AtMost(int configured) =>
+        configured == 0 ? new(0, "Storage:Reads is copied")
+        : configured < Count ? new(configured, $"Storage:MaxMappings is {configured}")
+        : this;
+}
+
+/// <summary>
+/// A read-only memory mapping of a file, from its first byte. It shows later writes, and stays valid when the file is closed or deleted.
+/// Thread-safe, except that nothing may run during or after <see cref="IDisposable.Dispose"/>.
+/// </summary>
+public interface IDiskMapping : IDisposable
+{
+    /// <summary>The mapped bytes. They may reach beyond the end of the file.</summary>
+    int Length { get; }
+
+    /// <summary>
+    /// Loads the pages of a range, waiting for the disk if needed. Returns false where an access would end the process: after an I/O
+    /// error, or in a page beyond the end of the file. The rest of the file's last page can be populated, and reads as zeros.
+    /// </summary>
+    bool TryPopulate(long at, int bytes);
+
+    /// <summary>Returns a range in place. Touch it only just after <see cref="TryPopulate"/> has succeeded for it.</summary>
+    ReadOnlyMemory<byte> Slice(long at, int bytes);
+
+    /// <summary>
+    /// Sends a range to a socket without waiting for the socket. Returns the number of bytes sent: 0 when the socket is full or has ended,
+    /// or a page cannot be read. The range need not be populated.
+    /// </summary>
+    /// <exception cref="ObjectDisposedException">The socket is closed.</exception>
+    int Send(SafeHandle socket, long at, int bytes);
+}

@@ -1,0 +1,105 @@
+using System.Runtime.InteropServices;
+using LogBroker.Protocol;
+
+namespace LogBroker.Storage;
+
+/// <summary>
+/// One reader's reference to the mapping of a held segment, and the range of it that this reader has populated. All access to mapped bytes
+/// goes through here. After one failure to map or populate it stays unmapped: the reader continues with pread, which either works or
+/// names the error. A mutable struct for one thread at a time; release it once.
+/// </summary>
+internal struct MappedRange(Segment segment)
+{
+    /// <summary>Populating does not pin pages, so it counts only for this long.</summary>
+    public static readonly TimeSpan PopulatedTimeMax = TimeSpan.FromMilliseconds(50);
+
+    private Segment? _segment = segment; // null once it stays unmapped
+    private SegmentMapping? _mapping;
+    private long _start;
+    private long _end;
+    private long _populatedAt;
+
+    public readonly bool IsMapped => _mapping is not null;
+
+    /// <summary>
+    /// Makes a range safe to touch. If that takes a system call, it also populates up to <paramref name="aheadBytes"/> after the range.
+    /// Memory that was returned earlier is invalid afterwards. Returns false when the range must be copied instead.
+    /// </summary>
+    public bool TryPopulate(long at, int bytes, int aheadBytes = 0)
+    {
+        bool continues = _mapping is not null && at >= _start && at <= _end;
+        if (continues && at + bytes <= _end)
+        {
+            return true;
+        }
+
+        if (_segment is null || bytes == 0)
+        {
+            return false;
+        }
+
+        // Never into the preallocated rest: a roll truncates it, and on tmpfs a populated hole takes space.
+        long end = Math.Max(at + bytes, Math.Min(at + bytes + aheadBytes, _segment.Bytes));
+        if (_mapping is null || _mapping.Pages.Length < end)
+        {
+            ReleaseMapping();
+            _mapping = _segment.Env.Mappings.Acquire(_segment, end);
+            continues = false;
+        }
+
+        long from = continues ? _end : at;
+        if (_mapping is null || !_mapping.Pages.TryPopulate(from, (int)(end - from)))
+        {
+            Release();
+            return false;
+        }
+
+        if (!continues)
+        {
+            (_start, _populatedAt) = (at, _segment.Env.Time.GetTimestamp());
+        }
+
+        _end = end;
+        return true;
+    }
+
+    /// <summary>Forgets what was populated too long ago. A reader calls it wherever it may have waited.</summary>
+    public void Expire()
+    {
+        if (_mapping is not null && _segment!.Env.Time.GetElapsedTime(_populatedAt) >= PopulatedTimeMax)
+        {
+            _start = _end = -1;
+        }
+    }
+
+    /// <summary>Returns the populated bytes from a position on.</summary>
+    public readonly ReadOnlyMemory<byte> From(long at)
+    {
+        Invariant.Require(at >= _start && at <= _end);
+        return _mapping!.Pages.Slice(at, (int)(_end - at));
+    }
+
+    /// <summary>See <see cref="IDiskMapping.Send"/>.</summary>
+    public readonly int Send(SafeHandle socket, long at, int bytes) => _mapping!.Pages.Send(socket, at, bytes);
+
+    /// <summary>Passes the reference on to a new owner.</summary>
+    public MappedRange Move()
+    {
+        MappedRange moved = this;
+        this = default;
+        return moved;
+    }
+
+    public void Release()
+    {
+        ReleaseMapping();
+        _segment = null;
+    }
+
+    private void ReleaseMapping()
+    {
+        _mapping?.Release();
+        _mapping = null;
+        _start = _end = -1;
+    }
+}
