@@ -32,6 +32,7 @@ internal static class ServerNode
     /// <summary>Runs until a signal; the exit code.</summary>
     public static Task<int> RunAsync(BrokerOptions options)
     {
+        RocksLibrary.LoadInBackground();
         HostSystem.Choose(isPortable: options.Config.Text(ConfigTable.Disk) == HostSystem.Portable);
         DescriptorBudget.AsksSystem = HostSystem.CallsLinux;
         return ServeAsync(options);

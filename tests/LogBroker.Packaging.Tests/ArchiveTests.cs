@@ -19,6 +19,7 @@ public sealed class ArchiveTests(PackagesFixture packages)
     [HeavyTheory]
     [InlineData("LICENSE", "Apache License")]
     [InlineData("NOTICES.txt", "RocksDB")]
+    [InlineData("NOTICES.txt", "RocksDbSharp")]
     [InlineData("README.txt", "./logbrokerd")]
     [InlineData("systemd/logbroker.sysusers.conf", "u logbroker")]
     [InlineData("share/man/man1/logbroker.1", ".TH ")]
@@ -61,6 +62,10 @@ public sealed class ArchiveTests(PackagesFixture packages)
         string library = Assert.Single(Libraries());
         Assert.Equal("librocksdb.so", Path.GetFileName(library));
     }
+
+    [HeavyFact]
+    public void Its_RocksDbSharp_is_trimmed() =>
+        Assert.DoesNotContain("rocksdb_backup", File.ReadAllText(packages.Unpacked + "/lib/RocksDbSharp.dll"), StringComparison.Ordinal);
 
     [HeavyFact]
     public async Task Without_librocksdb_it_ends_with_one_line_that_says_so()

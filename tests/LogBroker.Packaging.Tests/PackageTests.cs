@@ -87,6 +87,14 @@ public sealed class PackageTests(PackagesFixture packages)
     }
 
     [HeavyFact]
+    public void The_tool_of_the_server_has_the_trimmed_RocksDbSharp()
+    {
+        using var package = Open("logbrokerd");
+        using var assembly = new StreamReader(package.GetEntry("tools/net10.0/any/RocksDbSharp.dll")!.Open());
+        Assert.DoesNotContain("rocksdb_backup", assembly.ReadToEnd(), StringComparison.Ordinal);
+    }
+
+    [HeavyFact]
     public void The_tool_package_is_portable()
     {
         using var package = Open("logbroker");

@@ -43,7 +43,7 @@ public sealed class LayeringTests
         ["LogBroker.Rpc"] = ["Google.Protobuf", "Google.Api.CommonProtos", "Microsoft.Extensions.Logging.Abstractions"],
         ["LogBroker.Kafka"] = [],
         ["LogBroker.Raft"] = [],
-        ["LogBroker.Storage"] = ["Microsoft.Extensions.Logging.Abstractions"],
+        ["LogBroker.Storage"] = ["Microsoft.Extensions.Logging.Abstractions", "RocksDB"],
         ["LogBroker.Cluster"] = ["Microsoft.Extensions.Logging.Abstractions", "Google.Protobuf"],
         ["LogBroker.Client"] = ["Google.Protobuf", "Microsoft.Extensions.Logging.Abstractions"],
         ["LogBroker.Client.Extensions"] =

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using RocksDbSharp;
 
 namespace LogBroker.Storage;
 
@@ -8,7 +9,7 @@ namespace LogBroker.Storage;
 /// </summary>
 /// <remarks>
 /// What a power cut left of batches that were not synced may have holes, and is dropped at opening from the first one on
-/// (<see cref="WalRecoveryMode.PointInTime"/>). That would forget synced batches too where a log is damaged, so these are numbered, and
+/// (<see cref="Recovery.PointInTime"/>). That would forget synced batches too where a log is damaged, so these are numbered, and
 /// <see cref="SyncedMark"/> says which was the last. Without that file only an incomplete record at the end of a log is dropped.
 /// RocksDB does not go on after a write for which there was no room, and ends the process at a second one: it is closed and opened again.
 /// </remarks>
@@ -107,7 +108,7 @@ public sealed class RocksStateStore : IStateStore
 
             return found;
         }
-        catch (RocksException e)
+        catch (RocksDbException e)
         {
             throw _open.Store.Failed("read", e);
         }
@@ -193,7 +194,7 @@ public sealed class RocksStateStore : IStateStore
             }
 
             RocksStore store = RocksStore.Open(
-                directory, logBytesMax, promised is null ? WalRecoveryMode.TolerateCorruptedTailRecords : WalRecoveryMode.PointInTime);
+                directory, logBytesMax, promised is null ? Recovery.TolerateCorruptedTailRecords : Recovery.PointInTime);
             try
             {
                 store.RequireWhole();

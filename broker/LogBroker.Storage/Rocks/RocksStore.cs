@@ -1,3 +1,5 @@
+using RocksDbSharp;
+
 namespace LogBroker.Storage;
 
 /// <summary>
@@ -26,7 +28,7 @@ internal sealed class RocksStore : IDisposable
     /// <exception cref="StateStoreDamagedException">It is there but does not hold together.</exception>
     /// <exception cref="DiskFailedException">The file system refused.</exception>
     public static RocksStore Open(
-        string directory, ulong walBytesMax = 0, WalRecoveryMode walRecovery = WalRecoveryMode.TolerateCorruptedTailRecords)
+        string directory, ulong walBytesMax = 0, Recovery walRecovery = Recovery.TolerateCorruptedTailRecords)
     {
         if (File.Exists(Path.Combine(directory, DamagedName)))
         {
@@ -37,11 +39,11 @@ internal sealed class RocksStore : IDisposable
         {
             return new RocksStore(directory, RocksDatabase.Open(directory, walBytesMax, walRecovery));
         }
-        catch (RocksException e) when (e.IsCorruption || (e.IsFileMissing && File.Exists(Path.Combine(directory, "CURRENT"))))
+        catch (RocksDbException e) when (e.IsCorruption() || (e.IsFileMissing() && File.Exists(Path.Combine(directory, "CURRENT"))))
         {
             throw new StateStoreDamagedException(directory, e.Message);
         }
-        catch (RocksException e)
+        catch (RocksDbException e)
         {
             throw Failure("open", directory, e);
         }
@@ -53,7 +55,7 @@ internal sealed class RocksStore : IDisposable
         {
             return Database.Get(key);
         }
-        catch (RocksException e)
+        catch (RocksDbException e)
         {
             throw Failed("read", e);
         }
@@ -67,27 +69,27 @@ internal sealed class RocksStore : IDisposable
     {
         try
         {
-            using var native = new RocksBatch();
+            using var native = new WriteBatch();
             foreach ((byte[] key, byte[]? value) in batch.Changes)
             {
                 if (value is null)
                 {
-                    native.Delete(key);
+                    native.Delete(key.AsSpan());
                 }
                 else
                 {
-                    native.Put(key, value);
+                    native.Put(key.AsSpan(), value);
                 }
             }
 
             if (more is { } extra)
             {
-                native.Put(extra.Key, extra.Value);
+                native.Put(extra.Key.AsSpan(), extra.Value);
             }
 
             Database.Write(native, isLogged);
         }
-        catch (RocksException e)
+        catch (RocksDbException e)
         {
             throw Failed("write", e);
         }
@@ -100,7 +102,7 @@ internal sealed class RocksStore : IDisposable
         {
             Database.SyncLog();
         }
-        catch (RocksException e)
+        catch (RocksDbException e)
         {
             throw new DiskFailedException("sync", _directory, 0, e.Message);
         }
@@ -117,20 +119,20 @@ internal sealed class RocksStore : IDisposable
             {
             }
         }
-        catch (RocksException e) when (e.IsCorruption)
+        catch (RocksDbException e) when (e.IsCorruption())
         {
             throw new StateStoreDamagedException(_directory, e.Message);
         }
-        catch (RocksException e)
+        catch (RocksDbException e)
         {
             throw Failed("read", e);
         }
     }
 
     /// <summary>What a failure means for the caller. Damage is noted for the next opening.</summary>
-    public DiskException Failed(string operation, RocksException e)
+    public DiskException Failed(string operation, RocksDbException e)
     {
-        if (e.IsCorruption)
+        if (e.IsCorruption())
         {
             NoteDamage();
         }
@@ -157,6 +159,6 @@ internal sealed class RocksStore : IDisposable
         }
     }
 
-    private static DiskException Failure(string operation, string directory, RocksException e) =>
-        e.IsDiskFull ? new DiskFullException(operation, directory, 0) : new DiskFailedException(operation, directory, 0, e.Message);
+    private static DiskException Failure(string operation, string directory, RocksDbException e) =>
+        e.IsDiskFull() ? new DiskFullException(operation, directory, 0) : new DiskFailedException(operation, directory, 0, e.Message);
 }

@@ -1,3 +1,5 @@
+using RocksDbSharp;
+
 namespace LogBroker.Storage;
 
 /// <summary>
@@ -25,7 +27,7 @@ public sealed class RocksTableStore : ITableStore
         {
             return _store.Database.Has(key);
         }
-        catch (RocksException e)
+        catch (RocksDbException e)
         {
             throw _store.Failed("read", e);
         }
@@ -39,11 +41,12 @@ public sealed class RocksTableStore : ITableStore
     {
         try
         {
-            using var native = new RocksBatch();
-            native.DeleteRange(prefix, EndOf(prefix));
+            using var native = new WriteBatch();
+            byte[] end = EndOf(prefix);
+            native.DeleteRange(prefix.ToArray(), (ulong)prefix.Length, end, (ulong)end.Length);
             _store.Database.Write(native, isLogged: false);
         }
-        catch (RocksException e)
+        catch (RocksDbException e)
         {
             throw _store.Failed("write", e);
         }
@@ -73,7 +76,7 @@ public sealed class RocksTableStore : ITableStore
 
             return found;
         }
-        catch (RocksException e)
+        catch (RocksDbException e)
         {
             throw _store.Failed("read", e);
         }

@@ -16,10 +16,10 @@ public sealed class PortableBrokerTests
     {
         string[] calls = await NativeCallsAsync(Portable);
 
-        Assert.Equal(["native call: rocksdb by LogBroker.Storage"], calls);
+        Assert.Empty(calls);
     }
 
-    [HeavyFact]
+    [Fact]
     public async Task Without_the_setting_the_same_watch_sees_calls_of_libc()
     {
         string[] calls = await NativeCallsAsync([]);
