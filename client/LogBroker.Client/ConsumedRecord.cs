@@ -8,32 +8,14 @@ namespace LogBroker.Client;
 /// </summary>
 public readonly struct ConsumedRecord
 {
-    private readonly RecordHeaders _headers;
-    private readonly RecordHeader[]? _ownHeaders;
+    // Small, because every enumerator copies it for every record.
+    private readonly LogRecord _record;
 
-    internal ConsumedRecord(string topic, int partition, in LogRecord record)
-        : this(topic, partition, record.Offset.Value, record.TimestampMs, record.Key, record.Value, record.Headers, null)
-    {
-    }
-
-    private ConsumedRecord(
-        string topic,
-        int partition,
-        long offset,
-        long timestampMs,
-        ReadOnlyMemory<byte>? key,
-        ReadOnlyMemory<byte>? value,
-        RecordHeaders headers,
-        RecordHeader[]? ownHeaders)
+    internal ConsumedRecord(string topic, int partition, LogRecord record)
     {
         Topic = topic;
         Partition = partition;
-        Offset = offset;
-        TimestampMs = timestampMs;
-        Key = key;
-        Value = value;
-        _headers = headers;
-        _ownHeaders = ownHeaders;
+        _record = record;
     }
 
     /// <summary>The topic.</summary>
@@ -43,33 +25,25 @@ public readonly struct ConsumedRecord
     public int Partition { get; }
 
     /// <summary>The record's offset in its partition.</summary>
-    public long Offset { get; }
+    public long Offset => _record.Offset.Value;
 
     /// <summary>The record's time in milliseconds since 1970-01-01, as it was written; -1 for none.</summary>
-    public long TimestampMs { get; }
+    public long TimestampMs => _record.TimestampMs;
 
     /// <summary>The record's time, limited to the years 1 to 9999.</summary>
     public DateTimeOffset Timestamp => RecordTime.Of(TimestampMs);
 
     /// <summary>The key; null is none.</summary>
-    public ReadOnlyMemory<byte>? Key { get; }
+    public ReadOnlyMemory<byte>? Key => Topic is null ? null : _record.Key;
 
     /// <summary>The value; null is a tombstone.</summary>
-    public ReadOnlyMemory<byte>? Value { get; }
+    public ReadOnlyMemory<byte>? Value => Topic is null ? null : _record.Value;
 
     /// <summary>The headers, in order; keys may repeat. Each call decodes them.</summary>
-    public IReadOnlyList<RecordHeader> Headers => _ownHeaders ?? (_headers.Count == 0 ? [] : [.. _headers]);
+    public IReadOnlyList<RecordHeader> Headers => _record.Headers.Count == 0 ? [] : [.. _record.Headers];
 
     /// <summary>A copy of the record with memory of its own.</summary>
-    public ConsumedRecord Copy() => new(
-        Topic,
-        Partition,
-        Offset,
-        TimestampMs,
-        OwnBytes(Key),
-        OwnBytes(Value),
-        default,
-        CopyHeaders());
+    public ConsumedRecord Copy() => new(Topic, Partition, _record.Copy());
 
     internal RecordHeader[] CopyHeaders() =>
         Headers is { Count: > 0 } all ? [.. all.Select(h => h with { Value = OwnBytes(h.Value) })] : [];

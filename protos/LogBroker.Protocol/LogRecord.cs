@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace LogBroker.Protocol;
 
 /// <summary>
@@ -6,14 +8,31 @@ namespace LogBroker.Protocol;
 public readonly struct LogRecord
 {
     private readonly ReadOnlyMemory<byte> _records;
-    private readonly RecordLayout _layout;
+    private readonly BytesAt _key;
+    private readonly BytesAt _value;
+    private readonly int _headersAt;
+    private readonly int _headersCount;
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     internal LogRecord(ReadOnlyMemory<byte> records, in RecordLayout layout, Offset offset, long timestampMs)
     {
-        _records = records;
-        _layout = layout;
+        _records = records[..layout.End];
+        _key = new BytesAt(layout.Key.Start, layout.Key.Length);
+        _value = new BytesAt(layout.Value.Start, layout.Value.Length);
+        _headersAt = layout.HeadersAt;
+        _headersCount = layout.HeadersCount;
         Offset = offset;
         TimestampMs = timestampMs;
+    }
+
+    private LogRecord(in LogRecord original)
+    {
+        this = original;
+        int start = _key.Start;
+        _records = _records[start..].ToArray();
+        _key = _key with { Start = 0 };
+        _value = _value with { Start = _value.Start - start };
+        _headersAt -= start;
     }
 
     /// <summary>Its number in the partition.</summary>
@@ -23,14 +42,17 @@ public readonly struct LogRecord
     public long TimestampMs { get; }
 
     /// <summary>The key, or null; an empty key is not null.</summary>
-    public ReadOnlyMemory<byte>? Key => _layout.Key.In(_records);
+    public ReadOnlyMemory<byte>? Key => _key.In(_records);
 
     /// <summary>The value, or null for a tombstone; an empty value is not null.</summary>
-    public ReadOnlyMemory<byte>? Value => _layout.Value.In(_records);
+    public ReadOnlyMemory<byte>? Value => _value.In(_records);
 
     /// <summary>True when the value is null: the key is deleted.</summary>
-    public bool IsTombstone => _layout.Value.IsNull;
+    public bool IsTombstone => _value.IsNull;
 
     /// <summary>The headers, read when asked for.</summary>
-    public RecordHeaders Headers => new(_records, _layout.HeadersAt, _layout.HeadersCount);
+    public RecordHeaders Headers => new(_records, _headersAt, _headersCount);
+
+    /// <summary>A copy of the record that outlives the bytes of its batch.</summary>
+    public LogRecord Copy() => new(this);
 }

@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace LogBroker.Protocol;
 
 /// <summary>Which part of a record does not parse.</summary>
@@ -30,6 +32,7 @@ internal readonly struct RecordLayout
     /// <summary>Bytes of the shortest record: seven numbers of one byte each.</summary>
     public const int BytesMin = 7;
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private RecordLayout(
         int end, byte attributes, long timestampDeltaMs, int offsetDelta, BytesAt key, BytesAt value, int headersAt, int headersCount)
     {
@@ -122,11 +125,7 @@ internal readonly struct RecordLayout
         record = new RecordLayout(end, attributes, timestampDeltaMs, offsetDelta, key, value, at, headersCount);
         if (headersCount != 0)
         {
-            RecordFault fault = SkipHeaders(bytes, headersCount, ref at, ref faultAt);
-            if (fault != RecordFault.None)
-            {
-                return fault;
-            }
+            return CheckHeaders(bytes, headersCount, at, ref faultAt);
         }
 
         faultAt = at;
@@ -140,7 +139,7 @@ internal readonly struct RecordLayout
         return at;
     }
 
-    private static RecordFault SkipHeaders(ReadOnlySpan<byte> bytes, int count, ref int at, ref int faultAt)
+    private static RecordFault CheckHeaders(ReadOnlySpan<byte> bytes, int count, int at, ref int faultAt)
     {
         for (int i = 0; i < count; i++)
         {
@@ -157,7 +156,8 @@ internal readonly struct RecordLayout
             }
         }
 
-        return RecordFault.None;
+        faultAt = at;
+        return at == bytes.Length ? RecordFault.None : RecordFault.TrailingBytes;
     }
 }
 
@@ -167,10 +167,12 @@ internal readonly record struct BytesAt(int Start, int Length)
     public bool IsNull => Length < 0;
 
     // A bare `null` here would become an empty memory: arrays convert to memory, and so does a null one.
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public ReadOnlyMemory<byte>? In(ReadOnlyMemory<byte> bytes) =>
         IsNull ? default(ReadOnlyMemory<byte>?) : bytes.Slice(Start, Length);
 
     /// <summary>Reads a length and moves behind the bytes it counts; false when they are not there.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static bool TryRead(ReadOnlySpan<byte> bytes, ref int at, out BytesAt found)
     {
         if (!Varint.TryRead(bytes, ref at, out int length) || length < -1 || length > bytes.Length - at)

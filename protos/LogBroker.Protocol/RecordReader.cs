@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace LogBroker.Protocol;
 
 /// <summary>
@@ -23,7 +25,7 @@ public struct RecordReader
     private int _at;
     private int _index;
     private int _lastOffsetDelta;
-    private LogRecord _current;
+    private RecordLayout _layout;
 
     private RecordReader(RecordBatch batch, ReadOnlyMemory<byte> records)
     {
@@ -69,7 +71,18 @@ public struct RecordReader
     public BrokerError? Error { get; private set; }
 
     /// <summary>The record that <see cref="MoveNext"/> went to.</summary>
-    public readonly LogRecord Current => _current;
+    public readonly LogRecord Current
+    {
+        [MethodImpl(MethodImplOptions.AggressiveInlining)]
+        get => new(_records, _layout, CurrentOffset, CurrentTimestampMs);
+    }
+
+    /// <summary>The offset of <see cref="Current"/>, without the cost of the whole record.</summary>
+    public readonly Offset CurrentOffset => BaseOffset + _layout.OffsetDelta;
+
+    /// <summary>The timestamp of <see cref="Current"/>, without the cost of the whole record.</summary>
+    public readonly long CurrentTimestampMs =>
+        TimestampType == TimestampType.LogAppendTime ? MaxTimestampMs : unchecked(_baseTimestampMs + _layout.TimestampDeltaMs);
 
     /// <summary>
     /// Checks header and CRC of the batch that <paramref name="bytes"/> begin with and inflates it if need be, into an array that belongs
@@ -127,25 +140,15 @@ public struct RecordReader
             return false;
         }
 
-        RecordFault fault = RecordLayout.TryRead(_records.Span, _at, int.MaxValue, out RecordLayout layout, out int faultAt);
-        if (fault != RecordFault.None)
+        RecordFault fault = RecordLayout.TryRead(_records.Span, _at, int.MaxValue, out _layout, out int faultAt);
+        if (fault != RecordFault.None || _layout.OffsetDelta <= _lastOffsetDelta || _layout.OffsetDelta > NextOffset - BaseOffset - 1)
         {
-            Error = BatchErrors.Record(fault, _index, PositionOf(faultAt));
+            Error = BadRecord(fault, faultAt);
             return false;
         }
 
-        if (layout.OffsetDelta <= _lastOffsetDelta || layout.OffsetDelta > NextOffset - BaseOffset - 1)
-        {
-            Error = Corrupt($"record {BatchErrors.Number(_index)} has offset delta {BatchErrors.Number(layout.OffsetDelta)}");
-            return false;
-        }
-
-        long timestampMs = TimestampType == TimestampType.LogAppendTime
-            ? MaxTimestampMs
-            : unchecked(_baseTimestampMs + layout.TimestampDeltaMs);
-        _current = new LogRecord(_records, layout, BaseOffset + layout.OffsetDelta, timestampMs);
-        _lastOffsetDelta = layout.OffsetDelta;
-        _at = layout.End;
+        _lastOffsetDelta = _layout.OffsetDelta;
+        _at = _layout.End;
         _index++;
         return true;
     }
@@ -168,6 +171,10 @@ public struct RecordReader
             _ => BatchErrors.Corrupt(BatchHeader.AttributesAt, "header fields contradict each other"),
         };
     }
+
+    private readonly BrokerError BadRecord(RecordFault fault, int faultAt) => fault == RecordFault.None
+        ? Corrupt($"record {BatchErrors.Number(_index)} has offset delta {BatchErrors.Number(_layout.OffsetDelta)}")
+        : BatchErrors.Record(fault, _index, PositionOf(faultAt));
 
     private readonly BrokerError Corrupt(string problem) => BatchErrors.Corrupt(PositionOf(_at), problem);
 

@@ -25,9 +25,10 @@ internal static class Varint
             return true;
         }
 
-        bool isRead = TryReadMany(bytes, ref at, lastByteMax: 0x0F, Int32BytesMax, out ulong raw);
+        (ulong raw, int length) = ReadMany(bytes, at, lastByteMax: 0x0F, Int32BytesMax);
         value = (int)((uint)raw >> 1) ^ -(int)(raw & 1);
-        return isRead;
+        at += length;
+        return length > 0;
     }
 
     /// <inheritdoc cref="TryRead(ReadOnlySpan{byte}, ref int, out int)"/>
@@ -40,9 +41,10 @@ internal static class Varint
             return true;
         }
 
-        bool isRead = TryReadMany(bytes, ref at, lastByteMax: 0x01, Int64BytesMax, out ulong raw);
+        (ulong raw, int length) = ReadMany(bytes, at, lastByteMax: 0x01, Int64BytesMax);
         value = (long)(raw >> 1) ^ -(long)(raw & 1);
-        return isRead;
+        at += length;
+        return length > 0;
     }
 
     /// <summary>Writes a number and returns its length.</summary>
@@ -95,27 +97,27 @@ internal static class Varint
         return true;
     }
 
+    /// <summary>The length is 0 for a bad number. Nothing is passed by reference, so the caller's position stays in a register.</summary>
     [MethodImpl(MethodImplOptions.NoInlining)]
-    private static bool TryReadMany(ReadOnlySpan<byte> bytes, ref int at, byte lastByteMax, int bytesMax, out ulong raw)
+    private static (ulong Raw, int Length) ReadMany(ReadOnlySpan<byte> bytes, int at, byte lastByteMax, int bytesMax)
     {
-        raw = 0;
+        ulong raw = 0;
         int left = Math.Min(bytesMax, bytes.Length - at);
         for (int i = 0; i < left; i++)
         {
             byte b = bytes[at + i];
             if (i == bytesMax - 1 && b > lastByteMax)
             {
-                return false;
+                break;
             }
 
             raw |= (ulong)(b & 0x7F) << (7 * i);
             if (b < 0x80)
             {
-                at += i + 1;
-                return true;
+                return (raw, i + 1);
             }
         }
 
-        return false;
+        return default;
     }
 }

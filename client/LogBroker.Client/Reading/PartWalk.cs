@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using LogBroker.Protocol;
 
 namespace LogBroker.Client;
@@ -19,13 +20,17 @@ internal sealed class PartWalk(int inflatedBytesMax)
 
     public PartitionCursor Cursor => _cursor!;
 
-    public long Offset => _records.Current.Offset.Value;
+    public long Offset => _records.CurrentOffset.Value;
 
-    public long TimestampMs => _records.Current.TimestampMs;
+    public long TimestampMs => _records.CurrentTimestampMs;
 
     public int LeaderEpoch => _records.LeaderEpoch.Value;
 
-    public ConsumedRecord Current => new(_cursor!.Topic, _cursor.Partition, _records.Current);
+    public ConsumedRecord Current
+    {
+        [MethodImpl(MethodImplOptions.AggressiveInlining)]
+        get => new(_cursor!.Topic, _cursor.Partition, _records.Current);
+    }
 
     public void Begin(PartitionCursor cursor, FetchedPart part)
     {
@@ -53,7 +58,7 @@ internal sealed class PartWalk(int inflatedBytesMax)
         {
             while (_isInBatch && _records.MoveNext())
             {
-                if (_records.Current.Offset.Value >= _cursor!.Next)
+                if (_records.CurrentOffset.Value >= _cursor!.Next)
                 {
                     return true;
                 }
