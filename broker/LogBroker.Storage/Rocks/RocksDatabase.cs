@@ -16,6 +16,8 @@ internal sealed class RocksDatabase : SafeHandleZeroOrMinusOneIsInvalid
 {
     private const int TableFormat = 5;
     private const int BlockCacheBytes = 8 * 1024 * 1024;
+    private const int LookupCacheBytes = 128 * 1024 * 1024;
+    private const int BloomBitsPerKey = 10;
 
     private const int OpenFilesMax = 512; // a descriptor each
     private const int InfoLogBytesMax = 4 * 1024 * 1024;
@@ -42,12 +44,20 @@ internal sealed class RocksDatabase : SafeHandleZeroOrMinusOneIsInvalid
     /// <param name="directory">Where it is; its parent exists.</param>
     /// <param name="walBytesMax">Bytes of write-ahead logs before they are flushed; 0 leaves it to RocksDB.</param>
     /// <param name="walRecovery">What a damaged write-ahead log means.</param>
+    /// <param name="servesLookups">True spends memory on reads by key: Bloom filters, and a cache that fills as keys are read.</param>
     /// <exception cref="RocksDbException">It is damaged, open elsewhere, or the file system refused.</exception>
     /// <exception cref="DllNotFoundException">The library is missing or does not fit this system.</exception>
-    public static RocksDatabase Open(string directory, ulong walBytesMax, Recovery walRecovery)
+    public static RocksDatabase Open(string directory, ulong walBytesMax, Recovery walRecovery, bool servesLookups = false)
     {
         RocksLibrary.EnsureLoaded();
         DbOptions options = NewOptions(walBytesMax, walRecovery);
+        if (servesLookups)
+        {
+            // The first call gives the memtable a Bloom filter. Its table options are replaced, because they have a later format.
+            options.OptimizeForPointLookup(1).SetBlockBasedTableFactory(
+                NewTableOptions(LookupCacheBytes).SetFilterPolicy(BloomFilterPolicy.Create(BloomBitsPerKey, false)));
+        }
+
         var database = new RocksDatabase(RocksDb.Open(options, directory));
         GC.KeepAlive(options); // its finalizer frees the native options
         return database;
@@ -55,8 +65,7 @@ internal sealed class RocksDatabase : SafeHandleZeroOrMinusOneIsInvalid
 
     /// <summary>Creates the options for one database, with a block cache of its own.</summary>
     public static DbOptions NewOptions(ulong walBytesMax, Recovery walRecovery) => new DbOptions()
-        .SetBlockBasedTableFactory(
-            new BlockBasedTableOptions().SetFormatVersion(TableFormat).SetBlockCache(Cache.CreateLru(BlockCacheBytes)))
+        .SetBlockBasedTableFactory(NewTableOptions(BlockCacheBytes))
         .SetCompression(Compression.Snappy)
         .SetLevelCompactionDynamicLevelBytes(false)
         .SetCreateIfMissing()
@@ -125,6 +134,9 @@ internal sealed class RocksDatabase : SafeHandleZeroOrMinusOneIsInvalid
         _database.Dispose();
         return true;
     }
+
+    private static BlockBasedTableOptions NewTableOptions(ulong cacheBytes) =>
+        new BlockBasedTableOptions().SetFormatVersion(TableFormat).SetBlockCache(Cache.CreateLru(cacheBytes));
 
     /// <summary>Keeps a database open until it is disposed.</summary>
     internal readonly struct Reference : IDisposable

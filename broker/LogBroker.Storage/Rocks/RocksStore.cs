@@ -25,10 +25,11 @@ internal sealed class RocksStore : IDisposable
     /// <param name="directory">Where it is.</param>
     /// <param name="walBytesMax">Bytes of write-ahead logs before they are flushed; 0 leaves it to RocksDB.</param>
     /// <param name="walRecovery">What a damaged write-ahead log means.</param>
+    /// <param name="servesLookups">See <see cref="RocksDatabase.Open"/>.</param>
     /// <exception cref="StateStoreDamagedException">It is there but does not hold together.</exception>
     /// <exception cref="DiskFailedException">The file system refused.</exception>
     public static RocksStore Open(
-        string directory, ulong walBytesMax = 0, Recovery walRecovery = Recovery.TolerateCorruptedTailRecords)
+        string directory, ulong walBytesMax = 0, Recovery walRecovery = Recovery.TolerateCorruptedTailRecords, bool servesLookups = false)
     {
         if (File.Exists(Path.Combine(directory, DamagedName)))
         {
@@ -37,7 +38,7 @@ internal sealed class RocksStore : IDisposable
 
         try
         {
-            return new RocksStore(directory, RocksDatabase.Open(directory, walBytesMax, walRecovery));
+            return new RocksStore(directory, RocksDatabase.Open(directory, walBytesMax, walRecovery, servesLookups));
         }
         catch (RocksDbException e) when (e.IsCorruption() || (e.IsFileMissing() && File.Exists(Path.Combine(directory, "CURRENT"))))
         {

@@ -15,7 +15,7 @@ public sealed class RocksTableStore : ITableStore
     /// <summary>Opens or creates the store.</summary>
     /// <exception cref="StateStoreDamagedException">It is there but does not hold together.</exception>
     /// <exception cref="DiskFailedException">The file system refused.</exception>
-    public static RocksTableStore Open(string directory) => new(RocksStore.Open(directory));
+    public static RocksTableStore Open(string directory) => new(RocksStore.Open(directory, servesLookups: true));
 
     /// <inheritdoc/>
     public byte[]? Get(ReadOnlySpan<byte> key) => _store.Get(key);

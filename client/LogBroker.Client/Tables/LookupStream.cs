@@ -49,7 +49,8 @@ internal sealed class LookupStream
             return null;
         }
 
-        _queued.Set(inline: true);
+        // On a busy stream, the hop to the thread pool lets the requests of other partitions share the write.
+        _queued.Set(inline: !_sent.Reader.TryPeek(out _));
         Task<TableStreamGetResponse?> responded = pending.Task.WaitAsync(timeout, _clock, cancellation);
         if (!responded.IsCompleted)
         {

@@ -7,20 +7,18 @@ namespace LogBroker.Client;
 internal delegate Task<TableAnswer[]> KeysRequest(byte[][] keys, long begin, CancellationToken cancellation);
 
 /// <summary>
-/// Lets concurrent look-ups in one partition share requests. A look-up is sent at once while few requests are in flight. Otherwise it
-/// waits for one of them to end, and goes with all others that waited. No look-up joins a request that was sent before it began, so a
+/// Lets concurrent look-ups in one partition share requests. A look-up is sent at once if no request is in flight. Otherwise it
+/// waits for that request to end, and goes with all others that waited. No look-up joins a request that was sent before it began, so a
 /// linearizable read stays linearizable. Thread-safe.
 /// </summary>
 internal sealed class SharedLookups(KeysRequest request, TimeProvider clock)
 {
-    private const int InFlightMax = 2;
-
     /// <summary>Keeps a shared request far below any broker's size limit, so that no key fails for the size of another.</summary>
     private const int KeyBytesMax = 32 * 1024;
 
     private readonly Lock _lock = new();
     private readonly Queue<Lookup> _waiting = new();
-    private int _inFlight;
+    private bool _isInFlight;
 
     /// <summary>Looks up one key. Cancelling it leaves the look-ups that share its request alone.</summary>
     public Task<TableAnswer> GetAsync(byte[] key, CancellationToken cancellation)
@@ -28,14 +26,14 @@ internal sealed class SharedLookups(KeysRequest request, TimeProvider clock)
         long begin = clock.GetTimestamp();
         lock (_lock)
         {
-            if (_inFlight == InFlightMax)
+            if (_isInFlight)
             {
                 var lookup = new Lookup(key, begin, cancellation);
                 _waiting.Enqueue(lookup);
                 return lookup.Task.WaitAsync(cancellation);
             }
 
-            _inFlight++;
+            _isInFlight = true;
         }
 
         return GetAloneAsync(key, begin, cancellation);
@@ -72,10 +70,13 @@ internal sealed class SharedLookups(KeysRequest request, TimeProvider clock)
             {
                 lookups.ForEach(lookup => lookup.Fail(e));
             }
+
+            // The callers run first: their next keys then make one request instead of several small ones.
+            await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         }
     }
 
-    /// <summary>The look-ups of the next request. Null when none waits; then one request less is in flight.</summary>
+    /// <summary>The look-ups of the next request. Null when none waits; then no request is in flight.</summary>
     private List<Lookup>? TakeWaiting()
     {
         lock (_lock)
@@ -92,7 +93,7 @@ internal sealed class SharedLookups(KeysRequest request, TimeProvider clock)
                 }
             }
 
-            _inFlight -= taken is null ? 1 : 0;
+            _isInFlight = taken is not null;
             return taken;
         }
     }
