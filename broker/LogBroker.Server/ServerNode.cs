@@ -300,6 +300,7 @@ internal static class ServerNode
         StreamsPerConnectionMax = (int)options.Config.Number(ConfigTable.MaxStreamsPerConnection),
         HandshakeTimeout = options.Config.Duration(ConfigTable.HandshakeTimeout),
         MessageReadTimeout = options.Config.Duration(ConfigTable.MessageReadTimeout),
+        MessageWriteTimeout = options.Config.Duration(ConfigTable.MessageWriteTimeout),
         StreamIdleTimeout = options.Config.Duration(ConfigTable.StreamIdleTimeout),
         OffersDirectConnections = true,
         Observer = metrics,

@@ -52,6 +52,9 @@ internal sealed partial class FakeBroker
     /// <summary>The error that fetches of a partition are answered with, for testing what a reader does about it.</summary>
     public Func<FetchPartition, ErrorCode> FetchFault { get; set; } = _ => ErrorCode.None;
 
+    /// <summary>The status with which it refuses StreamFetch, as an older broker or a service mesh does; null serves it.</summary>
+    public Rpc.StatusCode? StreamRefusal { get; set; }
+
     /// <summary>What is wrong with its replicas, or null.</summary>
     public BrokerError? Damage { get; set; }
 

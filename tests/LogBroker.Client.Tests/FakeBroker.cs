@@ -146,6 +146,11 @@ internal sealed partial class FakeBroker : IAsyncDisposable
                 return await FetchAsync(request, context);
             });
         services.Duplex(
+            Method.Create(ConsumerReflection.Descriptor.Services[0], "StreamFetch", StreamFetchRequest.Parser, FetchResponse.Parser),
+            (requests, responses, context) => StreamRefusal is { } code
+                ? throw new RpcException(new Status(code, "no streams"))
+                : new FakeFetchStream(this, context).RunAsync(requests, responses));
+        services.Duplex(
             Method.Create(ProducerReflection.Descriptor.Services[0], "Produce", ProduceRequest.Parser, ProduceResponse.Parser),
             ProduceAsync);
         Access.AddTo(services, this);
@@ -157,6 +162,7 @@ internal sealed partial class FakeBroker : IAsyncDisposable
             {
                 EndPoints = [new IPEndPoint(IPAddress.Loopback, _port.Numbers[0])],
                 ReceiveBytesMax = Limits.RequestBytesMax,
+                OffersDirectConnections = true,
 
                 // Calls that come through a TlsFront say https.
                 Guard = listen => listen.KestrelServerOptions.AllowAlternateSchemes = true,
@@ -406,18 +412,19 @@ internal sealed partial class FakeBroker : IAsyncDisposable
         return error;
     }
 
-    private async Task<FetchResponse> FetchAsync(FetchRequest request, ServerCallContext context)
+    public async Task<FetchResponse> FetchAsync(FetchRequest request, ServerCallContext context, Task? interrupt = null)
     {
         CancellationToken cancellation = context.CancellationToken;
         using var wait = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         wait.CancelAfter(Math.Max(1, request.MaxWaitMs));
+        Task over = interrupt ?? new TaskCompletionSource().Task;
         Interlocked.Increment(ref _fetchesSeen);
         while (true)
         {
-            Task[] grown = [.. request.Partitions.Select(p => _topics[p.Topic][p.Partition].Grown), LeadershipMoved];
+            Task[] grown = [.. request.Partitions.Select(p => _topics[p.Topic][p.Partition].Grown), LeadershipMoved, over];
             var response = new FetchResponse();
             response.Partitions.Add(request.Partitions.Select(p => FetchOne(p, request.AllowFollower)));
-            if (response.Partitions.Any(p => p.Error is not null || !p.Batches.IsEmpty) || wait.IsCancellationRequested)
+            if (response.Partitions.Any(p => p.Error is not null || !p.Batches.IsEmpty) || wait.IsCancellationRequested || over.IsCompleted)
             {
                 FetchTwist(response);
                 return response;

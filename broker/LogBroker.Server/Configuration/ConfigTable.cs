@@ -261,6 +261,10 @@ internal static class ConfigTable
         "How long a request message may take to arrive completely, from its first byte.")
     { Min = 100, Max = 3_600_000 };
 
+    public static readonly ConfigKey MessageWriteTimeout = new("Limits:MessageWriteTimeout", ConfigType.Duration, "5m",
+        "How long a gRPC response may wait for a client that does not read. Then the call is ended, and its direct connection closed.")
+    { Min = 100, Max = 3_600_000 };
+
     public static readonly ConfigKey StreamIdleTimeout = new("Limits:StreamIdleTimeout", ConfigType.Duration, "10m",
         "The broker ends a produce stream on which nothing, not even a heartbeat, arrived for this long.")
     { Min = 100, Max = DayMs };
@@ -307,7 +311,7 @@ internal static class ConfigTable
         GroupsMinTimeout, GroupsMaxTimeout, GroupsSessionTimeout, GroupsRebalanceTimeout, GroupsInitialRebalanceDelay,
         MaxConnections, MaxHttpConnections, MaxCalls, MaxStreamsPerConnection, MaxRequestBytes, MaxBatchesInFlight, MaxBytesInFlight,
         MaxBytesInFlightTotal, MaxFetchWaiters, ProducerExpiry,
-        HandshakeTimeout, MessageReadTimeout, StreamIdleTimeout, HeartbeatInterval,
+        HandshakeTimeout, MessageReadTimeout, MessageWriteTimeout, StreamIdleTimeout, HeartbeatInterval,
         LogLevel, LogFormat, OtlpEndpoint, OtlpProtocol, OtlpInterval,
     ];
 

@@ -27,7 +27,7 @@ internal sealed class DirectConnection
         if (connection is AcceptedConnection { HasPipes: false, Socket: var socket })
         {
             // These pipes receive and send on the thread of their caller, and a flush ends when the socket has all bytes.
-            var stream = new NetworkStream(socket);
+            var stream = new PingPongStream(socket);
             (Input, Output) = (PipeReader.Create(stream, Reading), PipeWriter.Create(stream, Writing));
             PlainSocket = socket.SafeHandle;
         }

@@ -22,6 +22,9 @@ internal static class BrokerMethods
     public static readonly Method<FetchRequest, FetchResponse> Fetch =
         Method.Create(ConsumerService, "Fetch", FetchRequest.Parser, FetchResponse.Parser);
 
+    public static readonly Method<StreamFetchRequest, FetchResponse> StreamFetch =
+        Method.Create(ConsumerService, "StreamFetch", StreamFetchRequest.Parser, FetchResponse.Parser);
+
     public static readonly Method<ReadRequest, ReadEvent> Read =
         Method.Create(ConsumerService, "Read", ReadRequest.Parser, ReadEvent.Parser);
 

@@ -1,0 +1,68 @@
+using System.Threading.Channels;
+
+namespace LogBroker.Client.Tests;
+
+/// <summary>Concurrent look-ups in one partition. The response to a key is its length, in the place of the partition.</summary>
+public sealed class SharedLookupsTests
+{
+    private readonly Channel<(int Keys, TaskCompletionSource Respond)> _requests = Channel.CreateUnbounded<(int, TaskCompletionSource)>();
+    private readonly SharedLookups _shared;
+
+    public SharedLookupsTests() => _shared = new SharedLookups(RequestAsync, TimeProvider.System);
+
+    [Fact]
+    public async Task Callers_that_wait_share_the_next_request_and_never_one_in_flight()
+    {
+        Task<TableAnswer>[] found = [.. Enumerable.Range(1, 5).Select(bytes => Get(bytes))];
+        (await NextAsync(keys: 1)).SetResult();
+        TaskCompletionSource shared = await NextAsync(keys: 4);
+        Task<TableAnswer> late = Get(5);
+        shared.SetResult();
+        Assert.Equal([1, 2, 3, 4, 5], (await Task.WhenAll(found)).Select(f => f.Partition));
+        Assert.False(late.IsCompleted);
+        (await NextAsync(keys: 1)).SetResult();
+        Assert.Equal(5, (await late).Partition);
+    }
+
+    [Fact]
+    public async Task A_cancelled_caller_leaves_the_others_alone()
+    {
+        using var cancel = new CancellationTokenSource();
+        Task<TableAnswer>[] found = [Get(1), Get(2, cancel.Token), Get(3)];
+        (await NextAsync(keys: 1)).SetResult();
+        TaskCompletionSource shared = await NextAsync(keys: 2);
+        await cancel.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => found[1]);
+        shared.SetResult();
+        Assert.Equal(3, (await found[2]).Partition);
+    }
+
+    [Fact]
+    public async Task A_huge_key_is_requested_alone_and_fails_alone()
+    {
+        Task<TableAnswer>[] found = [Get(1), Get(100_000), Get(3)];
+        (await NextAsync(keys: 1)).SetResult();
+        (await NextAsync(keys: 1)).SetException(new InvalidDataException());
+        (await NextAsync(keys: 1)).SetResult();
+        await Assert.ThrowsAsync<InvalidDataException>(() => found[1]);
+        Assert.Equal(3, (await found[2]).Partition);
+    }
+
+    private Task<TableAnswer> Get(int keyBytes, CancellationToken? cancel = null) =>
+        _shared.GetAsync(new byte[keyBytes], cancel ?? default);
+
+    private async Task<TaskCompletionSource> NextAsync(int keys)
+    {
+        (int requested, TaskCompletionSource respond) = await _requests.Reader.ReadAsync();
+        Assert.Equal(keys, requested);
+        return respond;
+    }
+
+    private async Task<TableAnswer[]> RequestAsync(byte[][] keys, long begin, CancellationToken cancellation)
+    {
+        var respond = new TaskCompletionSource();
+        _requests.Writer.TryWrite((keys.Length, respond));
+        await respond.Task.WaitAsync(cancellation);
+        return [.. keys.Select(key => new TableAnswer(key.Length, new(), new()))];
+    }
+}

@@ -1,0 +1,64 @@
+using System.Collections.Concurrent;
+using System.Net;
+using System.Net.Sockets;
+
+namespace LogBroker.EndToEnd.Tests;
+
+/// <summary>What a proxy does with a connection that is not HTTP/2.</summary>
+public enum ProxyManner
+{
+    Forwards,
+    Refuses,
+    Ignores,
+}
+
+/// <summary>A TCP proxy before the gRPC port of a test's broker. It forwards HTTP/2, and treats direct connections in its manner.</summary>
+internal sealed class DirectProxy : IDisposable
+{
+    private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
+    private readonly ConcurrentQueue<Socket> _direct = new();
+
+    public DirectProxy(ServerProcess server, ProxyManner manner)
+    {
+        _listener.Start();
+        _ = AcceptAsync(server.GrpcAddress, manner);
+    }
+
+    public string Address => _listener.LocalEndpoint.ToString()!;
+
+    public int DirectConnections => _direct.Count;
+
+    /// <summary>Closes the direct connections, and leaves those of HTTP/2 open.</summary>
+    public void CutDirect() => Array.ForEach([.. _direct], socket => socket.Dispose());
+
+    public void Dispose() => _listener.Dispose();
+
+    private async Task AcceptAsync(string server, ProxyManner manner)
+    {
+        while (true)
+        {
+            _ = ServeAsync(await _listener.AcceptSocketAsync(), server, manner);
+        }
+    }
+
+    private async Task ServeAsync(Socket socket, string server, ProxyManner manner)
+    {
+        socket.NoDelay = true;
+        await using var client = new NetworkStream(socket, ownsSocket: true);
+        byte[] first = new byte[1];
+        await socket.ReceiveAsync(first, SocketFlags.Peek);
+        if (first[0] != 'P')
+        {
+            _direct.Enqueue(socket);
+            if (manner != ProxyManner.Forwards)
+            {
+                await client.WriteAsync(manner == ProxyManner.Refuses ? "HTTP/1.1 400 Bad Request\r\n\r\n"u8.ToArray() : []);
+                await client.CopyToAsync(Stream.Null);
+                return;
+            }
+        }
+
+        await using NetworkStream broker = await SecuredServer.ConnectAsync(server);
+        await Task.WhenAny(client.CopyToAsync(broker), broker.CopyToAsync(client));
+    }
+}

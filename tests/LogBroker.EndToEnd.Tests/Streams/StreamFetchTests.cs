@@ -1,0 +1,98 @@
+using LogBroker.Protocol.V1;
+using LogBroker.Rpc;
+using static LogBroker.EndToEnd.Tests.RawFetchStream;
+
+namespace LogBroker.EndToEnd.Tests;
+
+/// <summary>The contract of StreamFetch, as any gRPC client sees it.</summary>
+[Collection(ServerDefinition.Name)]
+public sealed class StreamFetchTests(ServerFixture fixture) : IAsyncDisposable
+{
+    private readonly TestClient _client = new(fixture.Server);
+    private readonly string _topic = "streamed-" + Guid.NewGuid().ToString("N");
+
+    public ValueTask DisposeAsync() => _client.DisposeAsync();
+
+    [Fact]
+    public async Task Batches_are_pushed_until_their_partition_is_removed()
+    {
+        using RawFetchStream stream = await OpenAsync();
+        await stream.SendAsync(new() { Add = { Partition(7, _topic), Partition(8, _topic, 1) }, CreditBytes = 1 << 20 });
+        Assert.Equal(["7:", "8:"], Show(await stream.NextAsync()));
+        await _client.ProduceAsync(_topic, 1, "a", "b");
+        Assert.Equal(["8:ab"], Show(await stream.NextAsync()));
+
+        await stream.SendAsync(new() { Remove = { 8, 99 } });
+        await stream.PingAsync(_topic);
+        await _client.ProduceAsync(_topic, 1, "unwanted");
+        await _client.ProduceAsync(_topic, 0, "c");
+        Assert.Equal(["7:c"], Show(await stream.NextAsync()));
+    }
+
+    [Fact]
+    public async Task Credit_is_overdrawn_by_one_batch_at_most_and_partitions_take_turns()
+    {
+        using RawFetchStream stream = await OpenAsync();
+        foreach (string value in (string[])["a", "b", "c"])
+        {
+            await _client.ProduceAsync(_topic, 0, value);
+            await _client.ProduceAsync(_topic, 1, value);
+        }
+
+        int batchBytes = TestClient.Batch("a").Length;
+        await stream.SendAsync(new()
+        {
+            Options = new() { MaxBytes = 1 },
+            Add = { Partition(1, _topic), Partition(2, _topic, 1) },
+            CreditBytes = (2 * batchBytes) + 1,
+        });
+        Assert.Equal(["1:a", "2:", "2:a", "1:b"], await RestAsync(stream));
+    }
+
+    [Fact]
+    public async Task A_partition_leaves_with_its_error_or_at_its_end()
+    {
+        using RawFetchStream stream = await OpenAsync();
+        await _client.ProduceAsync(_topic, 0, "a");
+        StreamFetchPartition bounded = Partition(1, _topic);
+        bounded.UntilOffset = 1;
+        await stream.SendAsync(new() { Add = { bounded, Partition(2, _topic, 1, offset: 5) }, CreditBytes = 1 << 20 });
+        Assert.Equal(["1:a", "2:OFFSET_OUT_OF_RANGE"], await RestAsync(stream));
+    }
+
+    [Theory]
+    [InlineData("""{"creditBytes": -1}""", "credit_bytes -1 is out of range")]
+    [InlineData("""{"options": {}}""", "first request only")]
+    [InlineData("""{"add": [{"id": 1}]}""", "add[0].from")]
+    [InlineData("""{"add": [{"id": 1, "from": {"maxBytes": -2}}]}""", "add[0].max_bytes -2")]
+    [InlineData("""{"add": [{"id": 4, "from": {}}, {"id": 4, "from": {}}]}""", "add.id 4 is in the stream already")]
+    public async Task An_invalid_request_ends_the_call_with_its_field_on_either_connection(string request, string message)
+    {
+        foreach (bool isDirect in (bool[])[false, true])
+        {
+            using var stream = new RawFetchStream(_client.Channel, isDirect);
+            await (isDirect ? stream.UntilDirectAsync(_topic) : stream.PingAsync(_topic));
+            await stream.SendAsync(StreamFetchRequest.Parser.ParseJson(request));
+            var refusal = TestClient.Explain(await Assert.ThrowsAsync<RpcException>(stream.NextAsync));
+            Assert.Equal("INVALID_ARGUMENT", refusal.Reason);
+            Assert.Contains(message, refusal.Message, StringComparison.Ordinal);
+        }
+    }
+
+    private static IEnumerable<string> Show(IEnumerable<FetchedPartition> partitions) => partitions.Select(p => p.Error is null
+        ? $"{p.Id}:{string.Concat(TestClient.Records(p.Batches).Select(r => r.Value))}"
+        : $"{p.Id}:{TestClient.Explain(p.Error).Reason}");
+
+    /// <summary>Ends the requests, and returns all that comes until the stream ends with OK.</summary>
+    private static async Task<IEnumerable<string>> RestAsync(RawFetchStream stream)
+    {
+        await stream.Call.RequestStream.CompleteAsync();
+        return Show((await stream.Call.ResponseStream.ReadAllAsync().ToListAsync()).SelectMany(r => r.Partitions));
+    }
+
+    private async Task<RawFetchStream> OpenAsync()
+    {
+        await _client.CreateTopicAsync(_topic, 2);
+        return new RawFetchStream(_client.Channel, allowsDirect: false);
+    }
+}
