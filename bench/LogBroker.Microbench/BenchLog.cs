@@ -36,6 +36,8 @@ internal sealed class BenchLog : IDisposable, IFlushListener
 
     public PartitionLog Log { get; }
 
+    public MappingCache Mappings => _environment.Mappings;
+
     /// <summary>A batch of so many records with values of 1,000 bytes, one millisecond apart.</summary>
     public static byte[] Batch(int records, long firstTimestampMs = 1_700_000_000_000)
     {

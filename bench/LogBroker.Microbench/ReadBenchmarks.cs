@@ -6,7 +6,7 @@ namespace LogBroker.Microbench;
 
 /// <summary>
 /// Reads of a log of 128 MiB in batches of 16 KiB that is in the page cache and was checked before: a look-up by offset and by
-/// time, a lease of 64 KiB, and the one copy that follows it.
+/// time, a lease of 64 KiB, and the copy or the scan that follows it. Each is measured with mapped and with copied reads.
 /// </summary>
 public class ReadBenchmarks
 {
@@ -19,9 +19,13 @@ public class ReadBenchmarks
     private readonly Random _random = new(1);
     private readonly BenchLog _log = new();
 
+    [Params("mapped", "copied")]
+    public string Reads { get; set; } = "";
+
     [GlobalSetup]
     public void Setup()
     {
+        _log.Mappings.SetLimit(new MappingLimit(Reads == "mapped" ? MappingCache.CountMaxDefault : 0, "a benchmark"));
         for (int i = 0; i < Batches; i++)
         {
             _ = _log.Append(BenchLog.Batch(RecordsPerBatch, FirstTimestampMs + (i * RecordsPerBatch)));
@@ -59,6 +63,14 @@ public class ReadBenchmarks
         using LogSlice slice = Lease(RandomOffset(), LeaseBytes);
         slice.CopyTo(0, _destination.AsSpan(0, slice.Length));
         return slice.Length;
+    }
+
+    [Benchmark]
+    public bool Scan1MiB()
+    {
+        using LogSlice slice = Lease(RandomOffset(), 1 << 20);
+        using SliceMemory batches = slice.Open();
+        return batches.Bytes.Span.IndexOf("absent"u8) >= 0;
     }
 
     [Benchmark]
