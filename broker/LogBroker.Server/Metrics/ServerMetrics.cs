@@ -44,6 +44,7 @@ internal sealed class ServerMetrics : IServerCallObserver, IDisposable
             new KeyValuePair<string, object?>("version", ServerVersion.Text),
             new KeyValuePair<string, object?>("commit", ServerVersion.Commit)), null, "The build; the value is always 1.");
         _meter.CreateObservableGauge("logbroker_uptime_seconds", () => Uptime.TotalSeconds, "s", "Since the process began.");
+        Gauge("logbroker_anonymous_memory_bytes", "Resident memory without the pages of mapped files.", AnonymousMemory.ReadBytes);
     }
 
     /// <summary>What Kafka's clients do.</summary>
