@@ -1,4 +1,5 @@
 using LogBroker.Client;
+using LogBroker.Kafka;
 using LogBroker.Protocol;
 using LogBroker.Rpc;
 using static LogBroker.EndToEnd.Tests.RawFetchStream;
@@ -46,8 +47,8 @@ public sealed class SecuredStreamTests(SecuredServer secured)
         Task next = stream.NextAsync();
         await ProduceAsync(user);
         await using var kafka = await secured.KafkaAsync(secured.Authority.Issue(user));
-        var fetch = new SampleRequests(user, "", default).Of(Kafka.KafkaApi.Fetch);
-        Assert.True(await kafka.AskAsync<Kafka.FetchResponse>(fetch, 12) is { Responses: [], ThrottleTimeMs: > 0 });
+        var fetch = new SampleRequests(user, "", default).Of(KafkaApi.Fetch);
+        Assert.True(await kafka.AskAsync<FetchResponse>(fetch, 12) is { Responses: [], ThrottleTimeMs: > 0 });
         Assert.False(next.IsCompleted);
         await secured.Admin.Access.DeleteQuotaAsync(new(user), QuotaKeys.ConsumerByteRate);
         await next;
