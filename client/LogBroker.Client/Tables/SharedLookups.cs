@@ -30,7 +30,7 @@ internal sealed class SharedLookups(KeysRequest request, TimeProvider clock)
             {
                 var lookup = new Lookup(key, begin, cancellation);
                 _waiting.Enqueue(lookup);
-                return lookup.Task.WaitAsync(cancellation);
+                return lookup.Task;
             }
 
             _isInFlight = true;
@@ -63,7 +63,7 @@ internal sealed class SharedLookups(KeysRequest request, TimeProvider clock)
                     .ConfigureAwait(false);
                 for (int i = 0; i < found.Length; i++)
                 {
-                    lookups[i].SetResult(found[i]);
+                    lookups[i].Succeed(found[i]);
                 }
             }
             catch (Exception e)
@@ -86,7 +86,7 @@ internal sealed class SharedLookups(KeysRequest request, TimeProvider clock)
             while (_waiting.TryPeek(out Lookup? next)
                 && (taken is null || (taken.Count < Limits.TableKeysMax && next.Key.Length <= KeyBytesMax - bytes)))
             {
-                if (!_waiting.Dequeue().IsCancelled)
+                if (!_waiting.Dequeue().Task.IsCanceled)
                 {
                     (taken ??= []).Add(next);
                     bytes += next.Key.Length;
@@ -98,19 +98,31 @@ internal sealed class SharedLookups(KeysRequest request, TimeProvider clock)
         }
     }
 
-    private sealed class Lookup(byte[] key, long begin, CancellationToken cancellation)
-        : TaskCompletionSource<TableAnswer>(TaskCreationOptions.RunContinuationsAsynchronously)
+    private sealed class Lookup : TaskCompletionSource<TableAnswer>
     {
-        public byte[] Key => key;
+        private readonly CancellationTokenRegistration _cancellation;
 
-        public long Begin => begin;
+        public Lookup(byte[] key, long begin, CancellationToken cancellation)
+            : base(TaskCreationOptions.RunContinuationsAsynchronously)
+        {
+            (Key, Begin) = (key, begin);
+            _cancellation = cancellation.UnsafeRegister(static (lookup, token) => ((Lookup)lookup!).TrySetCanceled(token), this);
+        }
 
-        public bool IsCancelled => cancellation.IsCancellationRequested;
+        public byte[] Key { get; }
+
+        public long Begin { get; }
+
+        public void Succeed(TableAnswer found)
+        {
+            _cancellation.Unregister();
+            TrySetResult(found);
+        }
 
         public void Fail(Exception why)
         {
-            SetException(why);
-            _ = Task.Exception; // counts as observed, because the caller may have cancelled
+            _cancellation.Unregister();
+            TrySetException(why);
         }
     }
 }

@@ -47,7 +47,9 @@ public sealed class Table<TKey, TValue> : ITable<TKey, TValue>, IAsyncDisposable
     {
         TableReadOptions chosen = options ?? _options;
         chosen.Validate();
-        TableAnswer found = await _calls.GetAsync(Topic, Bytes(key), chosen, cancellationToken).ConfigureAwait(false);
+        byte[] bytes = Bytes(key);
+        SharedLookups lookups = await _calls.LookupsOfAsync(Topic, bytes, chosen, cancellationToken).ConfigureAwait(false);
+        TableAnswer found = await lookups.GetAsync(bytes, cancellationToken).ConfigureAwait(false);
         return Entry(key, found.Partition, found.Entry, found.Freshness);
     }
 
@@ -126,11 +128,15 @@ public sealed class Table<TKey, TValue> : ITable<TKey, TValue>, IAsyncDisposable
         }
     }
 
+    /// <summary>The parser has copied the bytes for this entry alone, so plain memory needs no second copy.</summary>
+    private TValue Value(ReadOnlyMemory<byte> bytes) =>
+        _values is MemorySerde ? (TValue)(object)bytes : _values.Deserialize(bytes.Span, isNull: false);
+
     private TableEntry<TKey, TValue> Entry(TKey key, int partition, WireEntry entry, WireFreshness freshness)
     {
         try
         {
-            TValue? value = entry.Found ? _values.Deserialize(entry.Value.Span, isNull: false) : default;
+            TValue? value = entry.Found ? Value(entry.Value.Memory) : default;
             return new TableEntry<TKey, TValue>(
                 key,
                 entry.Found,

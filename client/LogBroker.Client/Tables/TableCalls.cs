@@ -21,17 +21,16 @@ internal sealed class TableCalls(BrokerCalls calls, MetadataCache metadata)
     private readonly LookupRoutes _routes = new(calls);
     private readonly ConcurrentDictionary<(string Topic, int Partition, TableReadOptions Options), SharedLookups> _shared = new();
 
-    /// <summary>Looks up one key, in a request that concurrent callers may share.</summary>
-    public async ValueTask<TableAnswer> GetAsync(string topic, byte[] key, TableReadOptions options, CancellationToken cancellation)
+    /// <summary>The look-ups that share their requests with that of a key.</summary>
+    public async ValueTask<SharedLookups> LookupsOfAsync(string topic, byte[] key, TableReadOptions options, CancellationToken cancellation)
     {
         cancellation.ThrowIfCancellationRequested();
         TopicMetadata known = await metadata.GetAsync(topic, cancellation).ConfigureAwait(false);
-        SharedLookups shared = _shared.GetOrAdd(
+        return _shared.GetOrAdd(
             (topic, PartitionOf(key, known), options),
             static (at, self) => new SharedLookups(
                 (keys, begin, token) => self.AskInPartsAsync(new(at.Topic, at.Partition), keys, at.Options, begin, token), self.Clock),
             this);
-        return await shared.GetAsync(key, cancellation).ConfigureAwait(false);
     }
 
     /// <summary>One answer per key, in order.</summary>
