@@ -32,6 +32,9 @@ internal static class Figures
     public static readonly Figure BrokerCpu =
         new("broker CPU s/GB", Unit.CpuSecondsPerGigabyte, false, r => r.Broker?.CpuSecondsPerGigabyte);
 
+    public static readonly Figure ClientCpu = new(
+        "client CPU s/GB", Unit.CpuSecondsPerGigabyte, false, r => r.Load is { CpuBytes: > 0 } l ? l.CpuSeconds * 1e9 / l.CpuBytes : null);
+
     public static readonly Figure BrokerCpuPercent = new("broker CPU, one core", Unit.PercentOfCore, false, r => r.Broker?.CpuPercent);
 
     public static readonly Figure BusiestNodeCpuPercent =

@@ -24,8 +24,9 @@ internal static partial class ReportPage
             string content = heading switch
             {
                 "results" => ResultTables.Of(runs),
+                "goals" => GoalTable.Of(runs),
                 "machine" => Circumstances.Of(runs),
-                _ => throw new BenchException($"{name}: there is no part '{heading}', only results and machine"),
+                _ => throw new BenchException($"{name}: there is no part '{heading}', only results, goals and machine"),
             };
             return $"<!-- {heading} -->\n\n{content}\n<!-- /{heading} -->";
         });
