@@ -75,6 +75,7 @@ internal sealed class TablesService(IBroker broker)
         }
 
         var response = new TableGetResponse { Freshness = FreshnessOf(answer.Value.Freshness) };
+        response.Entries.Capacity = keys.Length;
         foreach (var record in answer.Value.Entries)
         {
             response.Entries.Add(EntryOf(record));

@@ -95,6 +95,33 @@ public sealed class SdkStreamTests(ServerFixture fixture)
         Assert.Equal(40, read);
     }
 
+    /// <summary>
+    /// Other clients stalled on a message above their credit (nats-io/nats-server#3165), and lost the credit of messages that a seek
+    /// discarded (fsprojects/pulsar-client-dotnet#351).
+    /// </summary>
+    [Fact]
+    public async Task Neither_batches_above_the_credit_nor_seeks_stall_a_consumer()
+    {
+        await using var client = new LogBrokerClient(fixture.Server.GrpcAddress);
+        await using Table<string, string> table = await CreateAsync(client, partitions: 2);
+        int partition = 0;
+        for (int i = 0; i < 20; i++)
+        {
+            partition = (await table.PutAsync("k", new string('v', 30_000))).Partition;
+        }
+
+        var small = new ReadOptions { PrefetchBytes = 64 * 1024, FetchMaxBytes = 1024 };
+        await using Consumer consumer = client.CreateConsumer(new ConsumerOptions { GroupId = _topic, Topics = [_topic], Read = small });
+        using var patience = new CancellationTokenSource(TestClient.CallTime);
+        await using var records = consumer.ConsumeAsync(patience.Token).GetAsyncEnumerator();
+        for (int i = 0; i < 50; i++)
+        {
+            Assert.True(await records.MoveNextAsync());
+            Assert.Equal(i * 7 % 20, records.Current.Offset);
+            await consumer.SeekAsync(new(_topic, partition), Position.At((i + 1) * 7 % 20));
+        }
+    }
+
     private async Task<Table<string, string>> CreateAsync(LogBrokerClient client, int partitions = 1)
     {
         await client.Topics.EnsureAsync(_topic, topic =>

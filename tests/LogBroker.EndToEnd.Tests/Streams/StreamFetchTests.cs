@@ -29,6 +29,7 @@ public sealed class StreamFetchTests(ServerFixture fixture) : IAsyncDisposable
         Assert.Equal(["7:c"], Show(await stream.NextAsync()));
     }
 
+    /// <summary>A first partition that fills every response starved the others in confluentinc/librdkafka#1854.</summary>
     [Fact]
     public async Task Credit_is_overdrawn_by_one_batch_at_most_and_partitions_take_turns()
     {

@@ -102,7 +102,16 @@ internal sealed class StreamedPartitions(StreamFetchOptions options)
             }
         }
 
-        _turn += firstLeftOut ?? 1;
+        if (fetched.Items.Length == 1 && _byId.Count < Count)
+        {
+            // Spares a search through all partitions for each one that ends.
+            _partitions.RemoveAt(_turn);
+        }
+        else
+        {
+            _turn += firstLeftOut ?? 1;
+        }
+
         DropRemoved();
         return bytes;
     }
