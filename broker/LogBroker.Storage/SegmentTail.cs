@@ -16,11 +16,12 @@ internal static class SegmentTail
     /// <summary>End of the data at or after a position, in steps of a buffer; the position itself when there is none.</summary>
     public static long LastByteRange(IDiskFile file, long from, bool stopAtFirst)
     {
-        var buffer = new byte[64 * 1024];
+        byte[]? buffer = null;
         long end = from;
         long at = from;
         while ((at = file.FindData(at)) >= 0)
         {
+            buffer ??= new byte[64 * 1024];
             int count = file.Read(at, buffer);
             if (count == 0)
             {

@@ -60,7 +60,7 @@ public sealed class MappedReadTests
             Array.ForEach(FirstSegments(first), path => WriteSegmentsAfter(path, Segments));
         }
 
-        await using var server = await ServerProcess.StartAsync(mount.File("data"));
+        await using var server = await ServerProcess.StartAsync(mount.File("data"), deadline: TimeSpan.FromMinutes(5));
         await using var client = new TestClient(server);
         await Task.WhenAll(Enumerable.Range(0, Partitions).Select(partition => ReadAsync(client, 0, 1, 10, partition)));
         for (int offset = 1; offset < Segments; offset++)

@@ -52,13 +52,15 @@ public sealed class ServerProcess : IAsyncDisposable
     /// <param name="wrapper">A program and its arguments that the server is started with, such as strace.</param>
     /// <param name="grpc">HOST:PORT for clients.</param>
     /// <param name="kafka">HOST:PORT for Kafka clients; null for what the broker does by itself.</param>
+    /// <param name="deadline">How long the start may take; a minute when null.</param>
     public static async Task<ServerProcess> StartAsync(
         string? dataDirectory = null,
         string[]? arguments = null,
         Dictionary<string, string>? environment = null,
         string[]? wrapper = null,
         string grpc = "127.0.0.1:0",
-        string? kafka = "127.0.0.1:0")
+        string? kafka = "127.0.0.1:0",
+        TimeSpan? deadline = null)
     {
         var own = dataDirectory is null ? new TestDirectory() : null;
         string directory = dataDirectory ?? own!.File("data");
@@ -68,7 +70,7 @@ public sealed class ServerProcess : IAsyncDisposable
         var run = ProgramRun.Start(words[0], words[1..], environment);
         try
         {
-            string ready = await run.WaitForOutputAsync(line => ReadyLine.TryParse(line) is not null, StartTime);
+            string ready = await run.WaitForOutputAsync(line => ReadyLine.TryParse(line) is not null, deadline ?? StartTime);
             return new ServerProcess(run, directory, own, ReadyLine.TryParse(ready)!);
         }
         catch (Exception)
