@@ -17,6 +17,9 @@ internal sealed class OpenFiles(IDisk disk, IFatalFailure fatal, int filesMax)
     /// </summary>
     public const int KeptForRuntime = 32;
 
+    /// <summary>Bounds the search for a file that needs no sync. After a long recovery there is none among thousands.</summary>
+    private const int UnsyncedSkipsMax = 256;
+
     private readonly Lock _gate = new();
 
     // Guarded by _gate. The hand goes round; a file that was used since it last came by is passed over once.
@@ -111,7 +114,8 @@ internal sealed class OpenFiles(IDisk disk, IFatalFailure fatal, int filesMax)
 
     private bool TryCloseOne(bool evenUnsynced)
     {
-        for (int looks = 2 * _open.Count; looks > 0; looks--)
+        int skips = 0;
+        for (int looks = 2 * _open.Count; looks > 0 && skips < UnsyncedSkipsMax; looks--)
         {
             _hand = _hand < _open.Count ? _hand : 0;
             SegmentFile file = _open[_hand];
@@ -121,6 +125,7 @@ internal sealed class OpenFiles(IDisk disk, IFatalFailure fatal, int filesMax)
                 return true;
             }
 
+            skips += !evenUnsynced && file.IsUnsynced ? 1 : 0;
             _hand++;
         }
 
