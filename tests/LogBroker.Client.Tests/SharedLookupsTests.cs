@@ -1,4 +1,5 @@
 using System.Threading.Channels;
+using Microsoft.Extensions.Time.Testing;
 
 namespace LogBroker.Client.Tests;
 
@@ -6,9 +7,10 @@ namespace LogBroker.Client.Tests;
 public sealed class SharedLookupsTests
 {
     private readonly Channel<(int Keys, TaskCompletionSource Respond)> _requests = Channel.CreateUnbounded<(int, TaskCompletionSource)>();
+    private readonly FakeTimeProvider _clock = new();
     private readonly SharedLookups _shared;
 
-    public SharedLookupsTests() => _shared = new SharedLookups(RequestAsync, TimeProvider.System);
+    public SharedLookupsTests() => _shared = new SharedLookups(RequestAsync, _clock);
 
     [Fact]
     public async Task Callers_that_wait_share_the_next_request_and_never_one_in_flight()
@@ -46,6 +48,20 @@ public sealed class SharedLookupsTests
         (await NextAsync(keys: 1)).SetResult();
         await Assert.ThrowsAsync<InvalidDataException>(() => found[1]);
         Assert.Equal(3, (await found[2]).Partition);
+    }
+
+    [Fact]
+    public async Task A_late_caller_does_not_fail_at_the_timeout_of_an_early_one()
+    {
+        Task<TableAnswer>[] early = [Get(1), Get(2)];
+        _clock.Advance(TimeSpan.FromSeconds(29));
+        Task<TableAnswer> late = Get(3);
+        var timeout = new LogBrokerException(Protocol.ErrorCode.Timeout, "the time is over");
+        (await NextAsync(keys: 1)).SetException(timeout);
+        (await NextAsync(keys: 2)).SetException(timeout);
+        await Assert.AllAsync(early, failed => Assert.ThrowsAsync<LogBrokerException>(() => failed));
+        (await NextAsync(keys: 1)).SetResult();
+        Assert.Equal(3, (await late).Partition);
     }
 
     private Task<TableAnswer> Get(int keyBytes, CancellationToken? cancel = null) =>

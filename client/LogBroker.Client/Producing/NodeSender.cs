@@ -26,6 +26,10 @@ internal sealed class NodeSender
     private readonly CancellationToken _closing;
     private readonly Task _loop;
     private volatile ProduceStream? _stream;
+
+    /// <summary>True while the loop runs inline, inside a call of the user.</summary>
+    [ThreadStatic]
+    private static bool _isCallersThread;
     private bool _isWantedAhead;
     private LogBrokerException? _openFailure;
     private int _openFailures;
@@ -81,7 +85,10 @@ internal sealed class NodeSender
     private bool TryPost(PartitionQueue? partition, bool inline = false)
     {
         bool isPosted = _ready.Writer.TryWrite(partition);
+        bool wasCallersThread = _isCallersThread;
+        _isCallersThread |= inline;
         _posted.Set(inline);
+        _isCallersThread = wasCallersThread;
         return isPosted;
     }
 
@@ -102,16 +109,26 @@ internal sealed class NodeSender
     private async Task RunAsync()
     {
         ChannelReader<PartitionQueue?> ready = _ready.Reader;
+        bool hasServed = false;
         while (!ready.Completion.IsCompleted)
         {
             if (!ready.TryPeek(out _))
             {
-                await _posted.WaitAsync().ConfigureAwait(false);
+                ValueTask posted = _posted.WaitAsync();
+                hasServed &= posted.IsCompleted;
+                await posted.ConfigureAwait(false);
                 continue;
             }
 
             while (ready.TryRead(out PartitionQueue? partition))
             {
+                if (hasServed && _isCallersThread)
+                {
+                    // A caller sends its own batch, and not those of others.
+                    await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+                }
+
+                hasServed = true;
                 try
                 {
                     if (partition is not null)

@@ -58,6 +58,7 @@ internal sealed class FetchStream(Fetcher fetcher, FetchedPartTaker taker, strin
             _calls.Channels.For(server, ChannelUse.Fetch).Duplex(FetchMethod.StreamFetch, _calls.Channels.StreamOptions(end.Token));
         using ITimer checks = _calls.Options.TimeProvider.CreateTimer(
             static stream => ((FetchStream)stream!).RequestUpdate(), this, ServerSilence.CheckInterval, ServerSilence.CheckInterval);
+        _silence.OnRefreshed = RequestUpdate;
         fetcher.Listen(lane, RequestUpdate);
         Task sending = SendAsync(call.RequestStream, end);
         try
@@ -90,10 +91,10 @@ internal sealed class FetchStream(Fetcher fetcher, FetchedPartTaker taker, strin
         {
             for (var request = FirstRequest(); !end.IsCancellationRequested; request = new StreamFetchRequest())
             {
-                ValueTask freeSpace = fetcher.Items.WaitForRoomAsync(end.Token);
-                if (!freeSpace.IsCompletedSuccessfully)
+                await fetcher.Items.WaitForRoomAsync(end.Token).ConfigureAwait(false);
+                if (Volatile.Read(ref _creditToReturn) >= _options.FetchMaxBytes)
                 {
-                    await freeSpace.ConfigureAwait(false);
+                    // A server without credit owes no heartbeats.
                     _silence.Reset();
                 }
 

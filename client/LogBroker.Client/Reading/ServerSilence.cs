@@ -10,7 +10,8 @@ internal sealed class ServerSilence(Fetcher fetcher, string server)
     public static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(500);
 
     private static readonly TimeSpan RefreshFirst = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan RefreshIntervalMax = TimeSpan.FromSeconds(4);
+    private static readonly TimeSpan RefreshSecond = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan RefreshInterval = TimeSpan.FromSeconds(4);
 
     /// <summary>How much longer than requested a server may take, when there are other replicas to ask.</summary>
     private static readonly TimeSpan FollowerGrace = TimeSpan.FromSeconds(3);
@@ -23,6 +24,9 @@ internal sealed class ServerSilence(Fetcher fetcher, string server)
 
     /// <summary>The timestamp at which the silence began.</summary>
     public long Since => Volatile.Read(ref _since);
+
+    /// <summary>Called when other nodes have named the leaders, so that <see cref="IsHanging"/> may know more.</summary>
+    public Action? OnRefreshed { get; set; }
 
     private TimeProvider Clock => _calls.Options.TimeProvider;
 
@@ -45,8 +49,9 @@ internal sealed class ServerSilence(Fetcher fetcher, string server)
             return isOverdue;
         }
 
-        TimeSpan age = Clock.GetElapsedTime(Math.Max(since, _refreshedAt));
-        if (_refreshing.IsCompleted && (age >= RefreshIntervalMax || age >= silence * 0.6))
+        TimeSpan last = Clock.GetElapsedTime(since, Math.Max(since, _refreshedAt));
+        TimeSpan due = last < RefreshFirst ? RefreshFirst : last < RefreshSecond ? RefreshSecond : last + RefreshInterval;
+        if (_refreshing.IsCompleted && silence >= due)
         {
             _refreshedAt = Clock.GetTimestamp();
             _refreshing = RefreshAsync(cursors);
@@ -62,6 +67,7 @@ internal sealed class ServerSilence(Fetcher fetcher, string server)
         try
         {
             await fetcher.RefreshAsync(cursors).ConfigureAwait(false);
+            OnRefreshed?.Invoke();
         }
         catch (Exception e) when (e is LogBrokerException or OperationCanceledException or ObjectDisposedException)
         {

@@ -57,23 +57,41 @@ internal sealed class SharedLookups(KeysRequest request, TimeProvider clock)
         {
             // The request belongs to no single caller's trace.
             Activity.Current = null;
-            try
+            while (lookups.Count > 0)
             {
-                TableAnswer[] found = await request([.. lookups.Select(static l => l.Key)], lookups[0].Begin, CancellationToken.None)
-                    .ConfigureAwait(false);
-                for (int i = 0; i < found.Length; i++)
-                {
-                    lookups[i].Succeed(found[i]);
-                }
-            }
-            catch (Exception e)
-            {
-                lookups.ForEach(lookup => lookup.Fail(e));
+                lookups.RemoveRange(0, await SendAsync(lookups).ConfigureAwait(false));
             }
 
             // The callers run first: their next keys then make one request instead of several small ones.
             await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         }
+    }
+
+    /// <summary>Sends one request, within the time of the oldest look-up. Returns how many look-ups have ended.</summary>
+    private async Task<int> SendAsync(List<Lookup> lookups)
+    {
+        long begin = lookups[0].Begin;
+        int ended = 0;
+        try
+        {
+            byte[][] keys = [.. lookups.Select(static l => l.Key)];
+            foreach (TableAnswer found in await request(keys, begin, CancellationToken.None).ConfigureAwait(false))
+            {
+                lookups[ended++].Succeed(found);
+            }
+        }
+        catch (Exception e)
+        {
+            // When the time has run out, the look-ups that began much later still have some of theirs.
+            bool isTimeOver = e is ServerUnreachableException or LogBrokerException { IsRetriable: true };
+            long lastBegin = isTimeOver ? begin + ((clock.GetTimestamp() - begin) / 20) : long.MaxValue;
+            while (ended < lookups.Count && lookups[ended].Begin <= lastBegin)
+            {
+                lookups[ended++].Fail(e);
+            }
+        }
+
+        return ended;
     }
 
     /// <summary>The look-ups of the next request. Null when none waits; then no request is in flight.</summary>

@@ -61,6 +61,17 @@ public sealed class StreamFetchTests(ServerFixture fixture) : IAsyncDisposable
         Assert.Equal(["1:a", "2:OFFSET_OUT_OF_RANGE"], await RestAsync(stream));
     }
 
+    /// <summary>A removal once began the wait anew, and the client took the late heartbeat for a broker that hangs.</summary>
+    [Fact]
+    public void A_removal_delays_no_heartbeat()
+    {
+        var partitions = new LogBroker.Server.StreamedPartitions(new() { MinBytes = 100, MaxWaitMs = 5_000 });
+        Assert.Null(partitions.Apply(new() { Add = { Partition(1, _topic), Partition(2, _topic, 1) } }));
+        Assert.Equal(5_000, partitions.NextFetch(1_000).WaitMsMax);
+        Assert.Null(partitions.Apply(new() { Remove = { 2 } }));
+        Assert.Equal(0, partitions.NextFetch(1_000).WaitMsMax);
+    }
+
     [Theory]
     [InlineData("""{"creditBytes": -1}""", "credit_bytes -1 is out of range")]
     [InlineData("""{"options": {}}""", "first request only")]

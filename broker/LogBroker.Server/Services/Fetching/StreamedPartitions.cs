@@ -15,12 +15,16 @@ internal sealed class StreamedPartitions(StreamFetchOptions options)
     private const int HeartbeatMsMin = 500;
 
     private readonly int _bytesMin = options.MaxWaitMs == 0 ? 1 : FetchRequests.BytesMinOf(options.MinBytes);
-    private readonly List<Streamed> _partitions = [];
-    private readonly Dictionary<long, Streamed> _byId = [];
+    private readonly Dictionary<long, LinkedListNode<Streamed>> _byId = [];
 
-    /// <summary>The items of the current fetch. The first is the partition whose turn it is.</summary>
+    /// <summary>In the order of their turns.</summary>
+    private readonly LinkedList<Streamed> _partitions = [];
+
+    /// <summary>The items of the current fetch: those of the first partitions.</summary>
     private readonly List<FetchItem> _items = [];
-    private int _turn;
+
+    /// <summary>True when a change may have interrupted a wait. Another whole wait would delay the heartbeat.</summary>
+    private bool _isResponseDue;
 
     public int Count => _partitions.Count;
 
@@ -29,12 +33,12 @@ internal sealed class StreamedPartitions(StreamFetchOptions options)
     /// <summary>Removes and adds the partitions of a request. After an error the stream must end.</summary>
     public BrokerError? Apply(StreamFetchRequest request)
     {
+        _isResponseDue = Count > 0;
         foreach (long id in request.Remove)
         {
-            _byId.Remove(id);
+            Remove(id);
         }
 
-        DropRemoved();
         if (ErrorMap.TooMany("the stream", Count + request.Add.Count, Limits.PartitionsPerNodeMax) is { } tooMany)
         {
             return tooMany;
@@ -42,13 +46,13 @@ internal sealed class StreamedPartitions(StreamFetchOptions options)
 
         foreach (StreamFetchPartition add in request.Add)
         {
-            var streamed = new Streamed(add);
+            var streamed = new LinkedListNode<Streamed>(new Streamed(add));
             if (!_byId.TryAdd(add.Id, streamed))
             {
                 return ErrorMap.Invalid("add.id", add.Id.ToString(CultureInfo.InvariantCulture), "is in the stream already; use another");
             }
 
-            _partitions.Add(streamed);
+            _partitions.AddLast(streamed);
         }
 
         return null;
@@ -57,19 +61,20 @@ internal sealed class StreamedPartitions(StreamFetchOptions options)
     /// <summary>The next fetch. It is valid until the next call of any method but <see cref="Advance"/>.</summary>
     public FetchCommand NextFetch(int creditBytes)
     {
-        // A partition with a backlog fills a response by itself, so the others need not be looked at.
-        bool isAlone = _partitions[_turn].HasBacklog && _bytesMin == 1;
-        bool areAllReported = true;
+        int waitMs = _isResponseDue ? 0 : _bytesMin > 1 ? options.MaxWaitMs : Math.Max(options.MaxWaitMs, HeartbeatMsMin);
         _items.Clear();
-        for (int i = 0; i < (isAlone ? 1 : Count); i++)
+        foreach (Streamed streamed in _partitions)
         {
-            _items.Add(InTurn(i).Next);
-            areAllReported &= InTurn(i).IsReported;
+            _items.Add(streamed.Next);
+            waitMs = streamed.IsReported || _bytesMin > 1 ? waitMs : 0;
+            if (streamed.HasBacklog)
+            {
+                // It fills the response, so the partitions after it need not be looked at.
+                waitMs = 0;
+                break;
+            }
         }
 
-        int waitMs = _bytesMin > 1 ? options.MaxWaitMs
-            : isAlone || !areAllReported ? 0
-            : Math.Max(options.MaxWaitMs, HeartbeatMsMin);
         return new FetchCommand(_items, _bytesMin, Math.Min(creditBytes, FetchRequests.BytesMaxOf(options.MaxBytes)), waitMs)
         {
             AllowsFollower = options.AllowFollower,
@@ -80,52 +85,39 @@ internal sealed class StreamedPartitions(StreamFetchOptions options)
     public long Advance(FetchAnswer fetched, FetchOut response)
     {
         long bytes = 0;
-        int? firstLeftOut = null;
+        _isResponseDue = false;
         response.Partitions.Clear();
-        for (int i = 0; i < fetched.Items.Length; i++)
+        LinkedListNode<Streamed>? next = _partitions.First;
+        foreach (ref readonly FetchedItem item in fetched.Items)
         {
-            ref readonly FetchedItem item = ref fetched.Items[i];
-            Streamed streamed = InTurn(i);
+            (LinkedListNode<Streamed> node, Streamed streamed, next) = (next!, next!.Value, next.Next);
             if (item.Slice.Length > 0 || item.Error is not null || !streamed.IsReported)
             {
                 response.Add(streamed.Next.Partition, item, streamed.Id);
             }
 
             bytes += item.Slice.Length;
-            if (!streamed.Advance(item))
+            if (!streamed.Advance(item, mayBeFull: bytes > 0))
             {
-                _byId.Remove(streamed.Id);
+                Remove(streamed.Id);
             }
-            else if (i > 0 && item.Slice.Length == 0 && streamed.HasBacklog)
+            else if (item.Slice.Length > 0 || !streamed.HasBacklog)
             {
-                firstLeftOut ??= i;
+                // Only a partition that did not fit keeps its place.
+                _partitions.Remove(node);
+                _partitions.AddLast(node);
             }
         }
 
-        if (fetched.Items.Length == 1 && _byId.Count < Count)
-        {
-            // Spares a search through all partitions for each one that ends.
-            _partitions.RemoveAt(_turn);
-        }
-        else
-        {
-            _turn += firstLeftOut ?? 1;
-        }
-
-        DropRemoved();
         return bytes;
     }
 
-    private Streamed InTurn(int index) => _partitions[(_turn + index) % Count];
-
-    private void DropRemoved()
+    private void Remove(long id)
     {
-        if (_byId.Count < Count)
+        if (_byId.Remove(id, out LinkedListNode<Streamed>? node))
         {
-            _partitions.RemoveAll(p => !_byId.ContainsKey(p.Id));
+            _partitions.Remove(node);
         }
-
-        _turn %= Math.Max(1, Count);
     }
 
     private sealed class Streamed(StreamFetchPartition added)
@@ -139,10 +131,11 @@ internal sealed class StreamedPartitions(StreamFetchOptions options)
         /// <summary>True once the client has got its high watermark.</summary>
         public bool IsReported { get; private set; }
 
+        /// <summary>True when the last response had no space for all of its records.</summary>
         public bool HasBacklog { get; private set; }
 
         /// <summary>Returns false when the partition leaves the stream.</summary>
-        public bool Advance(in FetchedItem item)
+        public bool Advance(in FetchedItem item, bool mayBeFull)
         {
             if (item.Slice.Length > 0)
             {
@@ -150,7 +143,7 @@ internal sealed class StreamedPartitions(StreamFetchOptions options)
             }
 
             IsReported = true;
-            HasBacklog = Next.Offset < item.HighWatermark;
+            HasBacklog = mayBeFull && Next.Offset < item.HighWatermark;
             return item.Error is null && Next.Offset.Value < _until;
         }
     }
