@@ -15,11 +15,29 @@ public static class BatchMender
     /// <summary>As <see cref="BatchValidator.Check"/>, after mending what can be. A batch that needs nothing costs no more.</summary>
     public static BrokerError? Check(Span<byte> bytes, in BatchRules rules, out BatchFacts facts)
     {
+        ClearUnusedSequence(bytes);
         BrokerError? error = BatchValidator.Check(bytes, rules, out facts);
         bool isDoubtful = error is null
             ? facts.Codec != CompressionCodec.None && HasDoubtfulTimestamp(new RecordBatch(bytes), rules)
             : error.Code is ErrorCode.InvalidTimestamp or ErrorCode.CorruptBatch;
         return isDoubtful && TryMend(bytes, rules) ? BatchValidator.Check(bytes, rules, out facts) : error;
+    }
+
+    /// <summary>
+    /// Sets epoch and sequence of a batch without a producer id to -1. Kafka ignores them, and kafkajs, aiokafka and sarama leave zeros.
+    /// </summary>
+    private static void ClearUnusedSequence(Span<byte> bytes)
+    {
+        if (RecordBatch.TryParse(bytes, Limits.BatchBytesMax, out RecordBatch batch) == BatchFault.None
+            && batch.ProducerId == ProducerId.None
+            && (batch.ProducerEpoch != -1 || batch.BaseSequence != -1)
+            && batch.TotalBytes == bytes.Length
+            && batch.ComputeCrc() == batch.Crc)
+        {
+            BinaryPrimitives.WriteInt16BigEndian(bytes[BatchHeader.ProducerEpochAt..], -1);
+            BinaryPrimitives.WriteInt32BigEndian(bytes[BatchHeader.BaseSequenceAt..], -1);
+            BatchHeader.StampCrc(bytes);
+        }
     }
 
     /// <summary>Whether the largest timestamp of a compressed batch is one that clients write who do not know it.</summary>

@@ -108,6 +108,26 @@ public sealed class BatchMenderTests
         Assert.Equal((ErrorCode.RecordWithoutKey, "3-4,9"), (error!.Code, error.Metadata[RefusedRecords.MetadataKey]));
     }
 
+    /// <summary>The default producers of kafkajs, aiokafka and sarama could not write a single record.</summary>
+    [Theory]
+    [InlineData(0, 0)]
+    [InlineData(-1, 0)]
+    public void Epoch_and_sequence_mean_nothing_without_a_producer_id(short epoch, int sequence)
+    {
+        using var builder = new BatchBuilder(1024);
+        builder.TryAppend(0, "key"u8, "value"u8);
+        byte[] clean = builder.Finish(ProducerId.None, -1, -1).ToArray();
+        byte[] sent = [.. clean];
+        BinaryPrimitives.WriteInt16BigEndian(sent.AsSpan(BatchHeader.ProducerEpochAt), epoch);
+        BinaryPrimitives.WriteInt32BigEndian(sent.AsSpan(BatchHeader.BaseSequenceAt), sequence);
+        var rules = new BatchRules(1024, TimestampType.CreateTime, 0, 0);
+        Assert.Equal(ErrorCode.CorruptBatch, BatchMender.Check(sent, rules, out _)?.Code);
+
+        BatchHeader.StampCrc(sent);
+        Assert.Null(BatchMender.Check(sent, rules, out _));
+        Assert.Equal(clean, sent);
+    }
+
     private static byte[] Of(CompressionCodec codec, params long[] timestamps)
     {
         using var builder = new BatchBuilder(Limits.BatchBytesMax, codec);
