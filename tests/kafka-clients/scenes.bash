@@ -113,7 +113,7 @@ count_words_through_a_kill() {
   "$logbroker" topic create counts --partitions 2 > /dev/null
   awk 'BEGIN { for (i = 0; i < 6000; i++) printf "%d\tthe broker has word%d and word%d\n", i, i % 7, i % 50 }' > lines.lines
   cut -f 2 lines.lines | tr ' ' '\n' | sort | uniq -c | awk '{ print $2 "\t" $1 }' | sort > words.expected
-  "$net_clients" count-words "$kafka" lines counts > words.out 2>&1 &
+  "$net_clients" count-words "$kafka" lines counts > words.err 2>&1 &
   local counter=$!
   children+=("$counter")
   feed lines.lines | produce_confluent lines > lines.out 2>&1 &
@@ -132,7 +132,7 @@ count_words_through_a_kill() {
   wait "$producer" || fail "the producer of lines ended with $?: $(tail -n 5 lines.out)"
   wait_for "the words are counted" has_counted
   kill -TERM "$counter"
-  wait "$counter" || fail "the word count ended with $?: $(tail -n 5 words.out)"
+  wait "$counter" || fail "the word count ended with $?: $(tail -n 5 words.err)"
   pass "Streamiz has counted $(wc -l < words.expected) words through a kill"
   if [ -n "$franz_go" ]; then
     wait "$franz_go" || fail "franz-go ended with $?: $(tail -n 5 franz-go.out)"
@@ -142,8 +142,9 @@ count_words_through_a_kill() {
 
 # No word has fewer than it should. A count may be higher: Streamiz counts at least once.
 has_counted() {
-  "$logbroker" consume counts -K '\t' 2> /dev/null |
-    awk -F '\t' 'NR == FNR { expected[$1] = $2; next } { last[$1] = $2 } END { for (w in expected) if (last[w] < expected[w]) exit 1 }' words.expected -
+  "$logbroker" consume counts -K '\t' 2> counts.err |
+    awk -F '\t' 'NR == FNR { expected[$1] = $2; next } { last[$1] = $2 }
+      END { for (w in expected) if (last[w] < expected[w]) { print w ": " last[w] + 0 " of " expected[w]; exit 1 } }' words.expected - > too-few.err
 }
 
 pass_one_topic_around() {
