@@ -36,7 +36,7 @@ public sealed class ReportPageTests
         string page = System.IO.File.ReadAllText(Path.Combine(RepositoryRoot.Path, "docs", "benchmarks.md"));
         string[] files =
         [
-            "systems", "systems-start", "cluster", "cluster-failover", "cluster-rejoin", "cluster-catch-up", "moves",
+            "systems", "sdk", "systems-start", "cluster", "cluster-failover", "cluster-rejoin", "cluster-catch-up", "moves",
             "groups", "kafka-clients", "kafka-clients-read",
         ];
         var runs = new RunSet(
