@@ -34,8 +34,7 @@ public static class BatchMender
             && batch.TotalBytes == bytes.Length
             && batch.ComputeCrc() == batch.Crc)
         {
-            BinaryPrimitives.WriteInt16BigEndian(bytes[BatchHeader.ProducerEpochAt..], -1);
-            BinaryPrimitives.WriteInt32BigEndian(bytes[BatchHeader.BaseSequenceAt..], -1);
+            BatchHeader.StampProducer(bytes, ProducerId.None, -1, -1);
             BatchHeader.StampCrc(bytes);
         }
     }
