@@ -5,7 +5,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Microbench;
 
-/// <summary>One batch of 1,000 log lines in JSON: compressed by a producer, and read by a consumer that keeps its memory.</summary>
+/// <summary>One batch of 1,000 log lines in JSON: compressed by a producer, checked by the broker, and read by a consumer.</summary>
 public class CodecBenchmarks : IDisposable
 {
     private const int Records = 1000;
@@ -39,6 +39,10 @@ public class CodecBenchmarks : IDisposable
 
     [Benchmark]
     public int Build() => Write().Length;
+
+    [Benchmark]
+    public bool Validate() =>
+        BatchValidator.Check(_batch, new(Limits.BatchBytesMax, TimestampType.CreateTime, 0, long.MaxValue), out _) is null;
 
     [Benchmark]
     public long Read()

@@ -234,7 +234,8 @@ public sealed partial class BatchBuilder : IDisposable
     }
 
     /// <summary>
-    /// Compresses the records behind room for a header; false, with nothing kept, without a codec or when they do not shrink.
+    /// Compresses the records behind room for a header; false, with nothing kept, without a codec, when they do not shrink, or when they
+    /// shrink more than <see cref="InflationBounds"/> allow.
     /// </summary>
     private bool TryCompress()
     {
@@ -252,7 +253,7 @@ public sealed partial class BatchBuilder : IDisposable
             GzipCodec.PadForFirstRelease(_compressed, BatchHeader.Bytes, records.Length);
         }
 
-        if (_compressed.Length < _length)
+        if (_compressed.Length < _length && records.Length <= InflationBounds.Of(_compressed.Length - BatchHeader.Bytes))
         {
             return true;
         }

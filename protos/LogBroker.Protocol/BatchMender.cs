@@ -3,105 +3,83 @@ using System.Buffers.Binary;
 namespace LogBroker.Protocol;
 
 /// <summary>
-/// Takes batches of Kafka's clients as Kafka does: bits that have no meaning from a client are cleared, in the header and in records, and a
-/// wrong <c>maxTimestamp</c> is set right, in place and with a new checksum. The same batch becomes the same each time, so a producer may
-/// send it again. A compressed batch is inflated for this only when its <c>maxTimestamp</c> cannot be true. Pure and thread-safe.
+/// Accepts batches of Kafka's clients as Kafka does: fields that have no meaning from a client are cleared, and those that a broker can
+/// work out are corrected. The same batch becomes the same each time, so a producer may send it again. Pure and thread-safe.
 /// </summary>
 public static class BatchMender
 {
-    /// <summary>Attribute bits that say something when a client sets them: codec, transactional, control.</summary>
-    private const int ClientBits = BatchHeader.CodecMask | BatchHeader.TransactionalBit | BatchHeader.ControlBit;
-
-    /// <summary>As <see cref="BatchValidator.Check"/>, after mending what can be. A batch that needs nothing costs no more.</summary>
+    /// <summary>
+    /// As <see cref="BatchValidator"/>, but corrects what it can in place. A batch that needs nothing costs no more, and one with a wrong
+    /// header costs a second checksum.
+    /// </summary>
     public static BrokerError? Check(Span<byte> bytes, in BatchRules rules, out BatchFacts facts)
     {
-        ClearUnusedSequence(bytes);
-        BrokerError? error = BatchValidator.Check(bytes, rules, out facts);
-        bool isDoubtful = error is null
-            ? facts.Codec != CompressionCodec.None && HasDoubtfulTimestamp(new RecordBatch(bytes), rules)
-            : error.Code is ErrorCode.InvalidTimestamp or ErrorCode.CorruptBatch;
-        return isDoubtful && TryMend(bytes, rules) ? BatchValidator.Check(bytes, rules, out facts) : error;
+        BrokerError? error = BatchValidator.Check(bytes, rules, willMendHeader: true, out facts);
+        if (error is { Code: ErrorCode.CorruptBatch }
+            && bytes.Length >= BatchHeader.Bytes
+            && new RecordBatch(bytes).Codec == CompressionCodec.None
+            && Rebuild(bytes) is { } rebuilt
+            && rebuilt.Length == bytes.Length)
+        {
+            rebuilt.CopyTo(bytes);
+            error = BatchValidator.Check(bytes, rules, willMendHeader: true, out facts);
+        }
+
+        if (error is null)
+        {
+            MendHeader(bytes, ref facts);
+        }
+
+        return error;
     }
 
     /// <summary>
-    /// Sets epoch and sequence of a batch without a producer id to -1. Kafka ignores them, and kafkajs, aiokafka and sarama leave zeros.
+    /// A copy of a batch whose records are numbered from 0 and have no attributes. Null if they are so already, or do not parse. For
+    /// batches that <see cref="Check"/> calls corrupt: it cannot change their size.
     /// </summary>
-    private static void ClearUnusedSequence(Span<byte> bytes)
+    public static byte[]? Rebuild(ReadOnlySpan<byte> bytes)
     {
-        if (RecordBatch.TryParse(bytes, Limits.BatchBytesMax, out RecordBatch batch) == BatchFault.None
-            && batch.ProducerId == ProducerId.None
-            && (batch.ProducerEpoch != -1 || batch.BaseSequence != -1)
-            && batch.TotalBytes == bytes.Length
-            && batch.ComputeCrc() == batch.Crc)
-        {
-            BatchHeader.StampProducer(bytes, ProducerId.None, -1, -1);
-            BatchHeader.StampCrc(bytes);
-        }
-    }
-
-    /// <summary>Whether the largest timestamp of a compressed batch is one that clients write who do not know it.</summary>
-    private static bool HasDoubtfulTimestamp(RecordBatch batch, in BatchRules rules) =>
-        rules.TimestampType == TimestampType.CreateTime
-        && (batch.MaxTimestampMs <= 0 || (batch.RecordsCount == 1 && batch.MaxTimestampMs != batch.BaseTimestampMs));
-
-    /// <summary>False when nothing was to be mended, or the bytes are none that a client meant.</summary>
-    private static bool TryMend(Span<byte> bytes, in BatchRules rules)
-    {
+        using var inflated = new RecordMemory();
+        using var renumbered = new RecordMemory();
         if (RecordBatch.TryParse(bytes, Limits.BatchBytesMax, out RecordBatch batch) != BatchFault.None
             || batch.TotalBytes != bytes.Length
             || batch.ComputeCrc() != batch.Crc
-            || !TryReadLargest(batch, bytes[BatchHeader.Bytes..], out long maxTimestampMs, out bool isChanged))
+            || RecordCodecs.Open(batch, InflationBounds.Of(batch.Records.Length), inflated, out ReadOnlySpan<byte> records) is not null
+            || !RecordRenumbering.TryWriteAll(records, batch.RecordsCount, renumbered)
+            || records.SequenceEqual(renumbered.Written.Span))
         {
-            return false;
+            return null;
         }
 
-        int attributes = batch.Attributes & ClientBits;
-        isChanged |= attributes != batch.Attributes;
-        BinaryPrimitives.WriteUInt16BigEndian(bytes[BatchHeader.AttributesAt..], (ushort)attributes);
-        if (rules.TimestampType == TimestampType.CreateTime && maxTimestampMs != batch.MaxTimestampMs)
-        {
-            BinaryPrimitives.WriteInt64BigEndian(bytes[BatchHeader.MaxTimestampAt..], maxTimestampMs);
-            isChanged = true;
-        }
-
-        if (isChanged)
-        {
-            BatchHeader.StampCrc(bytes);
-        }
-
-        return isChanged;
+        using var compressed = new RecordMemory();
+        IRecordCodec? codec = RecordCodecs.Find(batch.Codec);
+        codec?.Deflate(renumbered.Written.Span, level: null, compressed);
+        byte[] rebuilt = [.. bytes[..BatchHeader.Bytes], .. (codec is null ? renumbered : compressed).Written.Span];
+        BinaryPrimitives.WriteInt32BigEndian(rebuilt.AsSpan(BatchHeader.BatchLengthAt), rebuilt.Length - BatchHeader.LengthPrefixBytes);
+        BatchHeader.StampCrc(rebuilt);
+        return rebuilt;
     }
 
-    /// <summary>Finds the largest timestamp of the records, and clears the attributes of those that are not compressed.</summary>
-    private static bool TryReadLargest(RecordBatch batch, Span<byte> own, out long maxTimestampMs, out bool isChanged)
+    private static void MendHeader(Span<byte> bytes, ref BatchFacts facts)
     {
-        maxTimestampMs = long.MinValue;
-        isChanged = false;
-        using var memory = new RecordMemory();
-        int bytesMax = InflationBounds.Of(own.Length, InflationBounds.BytesMax);
-        if (RecordCodecs.Open(batch, bytesMax, memory, out ReadOnlySpan<byte> records) is not null)
+        // Without a producer id Kafka ignores epoch and sequence, and kafkajs, aiokafka and sarama leave zeros there.
+        if (!facts.ProducerId.IsSome)
         {
-            return false;
+            facts = facts with { ProducerId = ProducerId.None, ProducerEpoch = -1, BaseSequence = -1, LastSequence = -1 };
         }
 
-        int at = 0;
-        for (int i = 0; i < batch.RecordsCount; i++)
+        var batch = new RecordBatch(bytes);
+        if (batch.Attributes == (int)facts.Codec
+            && batch.MaxTimestampMs == facts.MaxTimestampMs
+            && (batch.ProducerId, batch.ProducerEpoch, batch.BaseSequence) == (facts.ProducerId, facts.ProducerEpoch, facts.BaseSequence))
         {
-            if (RecordLayout.TryRead(records, at, int.MaxValue, out RecordLayout record, out _) != RecordFault.None)
-            {
-                return false;
-            }
-
-            if (record.Attributes != 0 && batch.Codec == CompressionCodec.None)
-            {
-                own[RecordLayout.AttributesAt(records, at)] = 0;
-                isChanged = true;
-            }
-
-            maxTimestampMs = Math.Max(maxTimestampMs, unchecked(batch.BaseTimestampMs + record.TimestampDeltaMs));
-            at = record.End;
+            return;
         }
 
-        return batch.RecordsCount > 0;
+        BinaryPrimitives.WriteUInt16BigEndian(bytes[BatchHeader.AttributesAt..], (ushort)facts.Codec);
+        BinaryPrimitives.WriteInt64BigEndian(bytes[BatchHeader.MaxTimestampAt..], facts.MaxTimestampMs);
+        BatchHeader.StampProducer(bytes, facts.ProducerId, facts.ProducerEpoch, facts.BaseSequence);
+        BatchHeader.StampCrc(bytes);
+        facts = facts with { Crc = batch.Crc };
     }
 }

@@ -15,7 +15,7 @@ public enum RewriteOutcome
     /// <summary>All records stay, and nothing is to be noted in it.</summary>
     Unchanged = 0,
 
-    /// <summary>Its records do not parse or inflate: it is to stay as it is.</summary>
+    /// <summary>Its records do not parse or inflate, or have wrong offset deltas: it is to stay as it is.</summary>
     Unreadable,
 
     /// <summary>No record stays.</summary>
@@ -90,7 +90,8 @@ public sealed class BatchRewriter
         int at = 0;
         for (int i = 0; i < batch.RecordsCount; i++)
         {
-            if (RecordLayout.TryRead(records, at, int.MaxValue, out RecordLayout record, out _) != RecordFault.None)
+            if (RecordLayout.TryRead(records, at, int.MaxValue, out RecordLayout record, out _) != RecordFault.None
+                || (record.OffsetDelta != i && RecordRenumbering.AppliesTo(batch)))
             {
                 return false;
             }
@@ -172,7 +173,7 @@ public sealed class BatchRewriter
         return at + body.Length;
     }
 
-    /// <summary>Compresses the records of the result unless that makes them larger, or there is no codec.</summary>
+    /// <summary>Compresses the records of the result unless there is no codec, or they grow, or shrink more than readers accept.</summary>
     private bool TryCompress(CompressionCodec number, bool isForFirstRelease)
     {
         if (RecordCodecs.Find(number) is not { } codec)
@@ -189,7 +190,8 @@ public sealed class BatchRewriter
             GzipCodec.PadForFirstRelease(_compressed, BatchHeader.Bytes, records.Length);
         }
 
-        bool isSmaller = _compressed.Length < _result.Length;
+        bool isSmaller = _compressed.Length < _result.Length
+            && records.Length <= InflationBounds.Of(_compressed.Length - BatchHeader.Bytes);
         if (isSmaller)
         {
             (_result, _compressed) = (_compressed, _result);

@@ -5,12 +5,13 @@ namespace LogBroker.Protocol;
 /// <param name="TimestampType">With <see cref="TimestampType.LogAppendTime"/> the client's timestamps are not checked.</param>
 /// <param name="TimestampMsMin">Smallest accepted timestamp, milliseconds since 1970-01-01, at least 0.</param>
 /// <param name="TimestampMsMax">Largest accepted timestamp: the present plus <see cref="Limits.TimestampAheadMsMax"/>.</param>
-/// <param name="RequiresKeys">True when every record must have a key: a compressed batch is inflated to see that.</param>
+/// <param name="RequiresKeys">True when every record must have a key.</param>
 public readonly record struct BatchRules(
     int BatchBytesMax, TimestampType TimestampType, long TimestampMsMin, long TimestampMsMax, bool RequiresKeys = false)
 {
     /// <summary>
-    /// True for a client of Kafka, whose records may have any number of headers. <see cref="BatchMender"/> does what else Kafka does.
+    /// True for a client of Kafka, whose records may have any number of headers, and -1 for no timestamp. <see cref="BatchMender"/> does
+    /// what else Kafka does.
     /// </summary>
     public bool IsFromKafka { get; init; }
 
@@ -21,7 +22,9 @@ public readonly record struct BatchRules(
 
     /// <summary>Whether a record may have this timestamp.</summary>
     internal bool Accepts(long timestampMs) =>
-        TimestampType == TimestampType.LogAppendTime || (timestampMs >= TimestampMsMin && timestampMs <= TimestampMsMax);
+        (timestampMs >= TimestampMsMin && timestampMs <= TimestampMsMax)
+        || TimestampType == TimestampType.LogAppendTime
+        || (IsFromKafka && timestampMs == -1);
 }
 
 /// <summary>What is known of a batch that was found valid.</summary>
@@ -47,8 +50,8 @@ public readonly record struct BatchFacts(
 
 /// <summary>
 /// Decides whether the bytes of a produce request are one well-formed record batch, so that whatever is appended can be read by
-/// every consumer. Nothing is decoded or copied: an uncompressed batch gets one walk over its lengths and counts, a compressed one
-/// is not inflated unless keys are required. Allocates only on failure and then. Pure and thread-safe.
+/// every consumer. The records get one walk over their lengths and counts; compressed ones are inflated into pooled memory for it.
+/// Allocates nothing per record. Pure and thread-safe.
 /// </summary>
 public static class BatchValidator
 {
@@ -57,7 +60,14 @@ public static class BatchValidator
     /// <c>bytePosition</c>), UnsupportedVersion, UnsupportedCompression, InvalidTimestamp, InvalidArgument, LimitExceeded or
     /// RecordWithoutKey. One that is the fault of some records names them (<see cref="RefusedRecords"/>).
     /// </summary>
-    public static BrokerError? Check(ReadOnlySpan<byte> bytes, in BatchRules rules, out BatchFacts facts)
+    public static BrokerError? Check(ReadOnlySpan<byte> bytes, in BatchRules rules, out BatchFacts facts) =>
+        Check(bytes, rules, willMendHeader: false, out facts);
+
+    /// <summary>
+    /// With <paramref name="willMendHeader"/> it accepts what <see cref="BatchMender"/> corrects in the header afterwards. The facts have
+    /// the true largest timestamp then.
+    /// </summary>
+    internal static BrokerError? Check(ReadOnlySpan<byte> bytes, in BatchRules rules, bool willMendHeader, out BatchFacts facts)
     {
         facts = default;
         BrokerError? error = CheckFrame(bytes, rules.BatchBytesMax);
@@ -73,16 +83,13 @@ public static class BatchValidator
             return BatchErrors.Crc(batch.Crc, crc);
         }
 
-        error = CheckAttributes(batch) ?? CheckCounts(batch) ?? CheckProducer(batch) ?? CheckTimestamps(batch, rules);
-        if (error is null && batch.Codec == CompressionCodec.None)
-        {
-            error = WalkRecords(batch.Records, batch, rules);
-        }
-        else if (error is null && rules.RequiresKeys)
-        {
-            error = WalkInflated(batch, rules);
-        }
-
+        long maxTimestampMs = long.MinValue;
+        error = CheckAttributes(batch, willMendHeader) ?? CheckCounts(batch) ?? CheckProducer(batch, willMendHeader);
+        error ??= willMendHeader ? null : CheckTimestamps(batch, rules);
+        error ??= batch.Codec == CompressionCodec.None
+            ? WalkRecords(batch.Records, batch, rules, out maxTimestampMs)
+            : WalkInflated(batch, rules, out maxTimestampMs);
+        error ??= willMendHeader ? null : CheckLargest(batch, rules, maxTimestampMs);
         if (error is not null)
         {
             return RefusedRecords.Name(error, batch, rules);
@@ -92,7 +99,7 @@ public static class BatchValidator
             batch.TotalBytes,
             batch.RecordsCount,
             batch.Codec,
-            batch.MaxTimestampMs,
+            rules.TimestampType == TimestampType.CreateTime ? maxTimestampMs : batch.MaxTimestampMs,
             batch.ProducerId,
             batch.ProducerEpoch,
             batch.BaseSequence,
@@ -136,9 +143,9 @@ public static class BatchValidator
             $"batchLength says {BatchErrors.Number(totalBytes)} bytes in all, but there are {BatchErrors.Number(bytes.Length)}");
     }
 
-    private static BrokerError? CheckAttributes(RecordBatch batch)
+    private static BrokerError? CheckAttributes(RecordBatch batch, bool willMendHeader)
     {
-        if ((batch.Attributes & (BatchHeader.UnusedBits | BatchHeader.DeleteHorizonBit)) != 0)
+        if (!willMendHeader && (batch.Attributes & (BatchHeader.UnusedBits | BatchHeader.DeleteHorizonBit)) != 0)
         {
             return BatchErrors.Corrupt(BatchHeader.AttributesAt, "attribute bits 6 to 15 must be zero");
         }
@@ -158,7 +165,7 @@ public static class BatchValidator
             return BatchErrors.Codec((int)batch.Codec);
         }
 
-        return batch.TimestampType == TimestampType.LogAppendTime
+        return !willMendHeader && batch.TimestampType == TimestampType.LogAppendTime
             ? BatchErrors.Argument(ErrorCode.InvalidTimestamp, "attributes", "timestamp type LogAppendTime is set by the broker only")
             : null;
     }
@@ -191,9 +198,14 @@ public static class BatchValidator
             : null;
     }
 
-    private static BrokerError? CheckProducer(RecordBatch batch)
+    private static BrokerError? CheckProducer(RecordBatch batch, bool willMendHeader)
     {
         long id = batch.ProducerId.Value;
+        if (willMendHeader && id < 0)
+        {
+            return null;
+        }
+
         if (id == ProducerId.None.Value)
         {
             return batch.ProducerEpoch == -1 && batch.BaseSequence == -1
@@ -204,7 +216,7 @@ public static class BatchValidator
                     "is -1 (none), so producerEpoch and baseSequence must be -1 too");
         }
 
-        if (id <= 0)
+        if (id <= 0 && !willMendHeader)
         {
             return BatchErrors.Argument(ErrorCode.InvalidArgument, "producerId", $"{BatchErrors.Number(id)} must be -1 or positive");
         }
@@ -249,29 +261,38 @@ public static class BatchValidator
             : BatchErrors.Timestamp(field, timestampMs, rules.TimestampMsMin, rules.TimestampMsMax);
     }
 
-    /// <summary>Inflates a batch and looks at every record: compaction must be able to read what it shall compact.</summary>
-    private static BrokerError? WalkInflated(RecordBatch batch, in BatchRules rules)
+    private static BrokerError? CheckLargest(RecordBatch batch, in BatchRules rules, long maxTimestampMs) =>
+        rules.TimestampType == TimestampType.CreateTime && maxTimestampMs != batch.MaxTimestampMs
+            ? BatchErrors.Argument(
+                ErrorCode.InvalidTimestamp,
+                "maxTimestamp",
+                $"{BatchErrors.Number(batch.MaxTimestampMs)} is not the largest of the records, {BatchErrors.Number(maxTimestampMs)}")
+            : null;
+
+    /// <summary>Inflates a batch within the limits that its readers have, and looks at every record.</summary>
+    private static BrokerError? WalkInflated(RecordBatch batch, in BatchRules rules, out long maxTimestampMs)
     {
+        maxTimestampMs = long.MinValue;
         int compressedBytes = batch.Records.Length;
         int bytesMax = rules.IsForFirstRelease
             ? InflationBounds.OfFirstRelease(compressedBytes)
             : InflationBounds.Of(compressedBytes, InflationBounds.BytesMax);
         using var memory = new RecordMemory();
-        return RecordCodecs.Open(batch, bytesMax, memory, out ReadOnlySpan<byte> records) ?? WalkRecords(records, batch, rules);
+        return RecordCodecs.Open(batch, bytesMax, memory, out ReadOnlySpan<byte> records)
+            ?? WalkRecords(records, batch, rules, out maxTimestampMs);
     }
 
     /// <summary>
     /// The one thing the broker does per record: a walk over lengths, counts, offset and time deltas, because a batch that does
     /// not parse would stop every consumer of the partition.
     /// </summary>
-    private static BrokerError? WalkRecords(ReadOnlySpan<byte> records, RecordBatch batch, in BatchRules rules)
+    private static BrokerError? WalkRecords(ReadOnlySpan<byte> records, RecordBatch batch, in BatchRules rules, out long maxTimestampMs)
     {
         int count = batch.RecordsCount;
         long baseTimestampMs = batch.BaseTimestampMs;
         bool isCompressed = batch.Codec != CompressionCodec.None;
-        bool timestampsMatter = rules.TimestampType == TimestampType.CreateTime && !isCompressed;
         int headersMax = isCompressed ? int.MaxValue : rules.HeadersMax;
-        long maxTimestampMs = long.MinValue;
+        maxTimestampMs = long.MinValue;
         int at = 0;
         for (int i = 0; i < count; i++)
         {
@@ -298,33 +319,19 @@ public static class BatchValidator
                 return BatchErrors.WithoutKey(i);
             }
 
-            if (timestampsMatter)
+            long timestampMs = unchecked(baseTimestampMs + record.TimestampDeltaMs);
+            if (!rules.Accepts(timestampMs))
             {
-                long timestampMs = unchecked(baseTimestampMs + record.TimestampDeltaMs);
-                if (timestampMs < rules.TimestampMsMin || timestampMs > rules.TimestampMsMax)
-                {
-                    return CheckTimestamp($"record {BatchErrors.Number(i)} timestamp", timestampMs, rules);
-                }
-
-                maxTimestampMs = Math.Max(maxTimestampMs, timestampMs);
+                return CheckTimestamp($"record {BatchErrors.Number(i)} timestamp", timestampMs, rules);
             }
 
+            maxTimestampMs = Math.Max(maxTimestampMs, timestampMs);
             at = record.End;
         }
 
-        if (at != records.Length)
-        {
-            return BatchErrors.Corrupt(
-                PositionOf(at, batch),
-                $"{BatchErrors.Number(records.Length - at)} bytes behind the last of {BatchErrors.Number(count)} records");
-        }
-
-        return timestampsMatter && maxTimestampMs != batch.MaxTimestampMs
-            ? BatchErrors.Argument(
-                ErrorCode.InvalidTimestamp,
-                "maxTimestamp",
-                $"{BatchErrors.Number(batch.MaxTimestampMs)} is not the largest of the records, {BatchErrors.Number(maxTimestampMs)}")
-            : null;
+        return at == records.Length ? null : BatchErrors.Corrupt(
+            PositionOf(at, batch),
+            $"{BatchErrors.Number(records.Length - at)} bytes behind the last of {BatchErrors.Number(count)} records");
     }
 
     /// <summary>Positions inside a compressed blob mean nothing to anybody: there the blob's own is given.</summary>

@@ -22,6 +22,7 @@ public struct RecordReader
     private ReadOnlyMemory<byte> _records;
     private readonly long _baseTimestampMs;
     private readonly bool _isCompressed;
+    private readonly bool _isNumberedByPosition;
     private int _at;
     private int _index;
     private int _lastOffsetDelta;
@@ -32,6 +33,7 @@ public struct RecordReader
         _records = records;
         _baseTimestampMs = batch.BaseTimestampMs;
         _isCompressed = batch.Codec != CompressionCodec.None;
+        _isNumberedByPosition = RecordRenumbering.AppliesTo(batch);
         _lastOffsetDelta = -1;
         TotalBytes = batch.TotalBytes;
         BaseOffset = batch.BaseOffset;
@@ -78,7 +80,7 @@ public struct RecordReader
     }
 
     /// <summary>The offset of <see cref="Current"/>, without the cost of the whole record.</summary>
-    public readonly Offset CurrentOffset => BaseOffset + _layout.OffsetDelta;
+    public readonly Offset CurrentOffset => BaseOffset + _lastOffsetDelta;
 
     /// <summary>The timestamp of <see cref="Current"/>, without the cost of the whole record.</summary>
     public readonly long CurrentTimestampMs =>
@@ -141,13 +143,14 @@ public struct RecordReader
         }
 
         RecordFault fault = RecordLayout.TryRead(_records.Span, _at, int.MaxValue, out _layout, out int faultAt);
-        if (fault != RecordFault.None || _layout.OffsetDelta <= _lastOffsetDelta || _layout.OffsetDelta > NextOffset - BaseOffset - 1)
+        int offsetDelta = _isNumberedByPosition ? _index : _layout.OffsetDelta;
+        if (fault != RecordFault.None || offsetDelta <= _lastOffsetDelta || offsetDelta > NextOffset - BaseOffset - 1)
         {
             Error = BadRecord(fault, faultAt);
             return false;
         }
 
-        _lastOffsetDelta = _layout.OffsetDelta;
+        _lastOffsetDelta = offsetDelta;
         _at = _layout.End;
         _index++;
         return true;

@@ -112,7 +112,8 @@ public sealed class BadInputTests
         using var bomb = new RecordMemory();
         RecordCodecs.Find(codec)!.Deflate(new byte[inflatedBytes], null, bomb);
         byte[] batch = Batches.Around(bomb.Written.Span, recordsCount: 1, attributes: (int)codec);
-        Assert.Null(BatchValidator.Check(batch, Batches.Rules with { BatchBytesMax = Limits.BatchBytesMax }, out _));
+        BrokerError? refusal = BatchValidator.Check(batch, Batches.Rules with { BatchBytesMax = Limits.BatchBytesMax }, out _);
+        Assert.Equal(ErrorCode.RecordTooLarge, refusal?.Code);
         int bytesMax = InflationBounds.Of(bomb.Length, InflationBounds.BytesMax);
         Assert.InRange(bytesMax, InflationBounds.BytesAlways, InflationBounds.BytesMax);
         long before = GC.GetAllocatedBytesForCurrentThread();

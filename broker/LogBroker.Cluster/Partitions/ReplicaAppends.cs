@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Runtime.InteropServices;
 using LogBroker.Protocol;
 using LogBroker.Storage;
@@ -39,7 +40,15 @@ internal sealed class ReplicaAppends(
             DeadlineMs = replica.Env.RunningMs + command.TimeoutMs,
             Producer = ProducerBatch.None,
         };
-        entry.Error = Admit(batch, RulesOf(topic, command), isInternal, out BatchFacts facts);
+        BatchRules rules = RulesOf(topic, command);
+        entry.Error = Admit(batch, rules, isInternal, out BatchFacts facts);
+        if (entry.Error is { Code: ErrorCode.CorruptBatch } && rules.IsFromKafka && BatchMender.Rebuild(batch.Span) is { } rebuilt)
+        {
+            batch.Return();
+            batch = BatchBuffer.CopyOf(new ReadOnlySequence<byte>(rebuilt));
+            entry.Error = Admit(batch, rules, isInternal, out facts);
+        }
+
         if (entry.Error is null)
         {
             entry.Buffer = batch;

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Runtime.CompilerServices;
 using LogBroker.Protocol;
 
@@ -66,7 +67,7 @@ internal sealed class PartWalk(int inflatedBytesMax)
 
             if (_isInBatch && _records.Error is { } fault)
             {
-                throw Damaged(fault);
+                throw Damaged(fault, _records.NextOffset.Value);
             }
 
             if (!MoveToBatch())
@@ -84,7 +85,7 @@ internal sealed class PartWalk(int inflatedBytesMax)
             BrokerError? error = RecordReader.TryOpen(_rest, inflatedBytesMax, _inflated, out _records);
             if (error is not null)
             {
-                throw Damaged(error);
+                throw Damaged(error, OffsetAfter(_rest.Span));
             }
 
             _rest = _rest[_records.TotalBytes..];
@@ -98,13 +99,29 @@ internal sealed class PartWalk(int inflatedBytesMax)
         return false;
     }
 
-    private LogBrokerException Damaged(BrokerError error) => new(
-        error.Code, $"a batch of {_cursor!.Id} at or behind offset {_cursor.Next} cannot be read: {error.Message}")
+    /// <summary>Where the first batch ends; null if its header cannot be trusted.</summary>
+    private static long? OffsetAfter(ReadOnlySpan<byte> batches) =>
+        RecordBatch.TryParse(batches, int.MaxValue, out RecordBatch batch) == BatchFault.None && batch.Check() == BatchFault.None
+            ? batch.NextOffset.Value
+            : null;
+
+    private LogBrokerException Damaged(BrokerError error, long? nextOffset)
     {
-        Topic = _cursor.Topic,
-        Partition = _cursor.Partition,
-        Offset = _cursor.Next,
-        Endpoint = Part?.Server,
-        Details = error.Metadata,
-    };
+        string message = $"a batch of {_cursor!.Id} at or behind offset {_cursor.Next} cannot be read: {error.Message}";
+        var details = new Dictionary<string, string>(error.Metadata);
+        if (nextOffset?.ToString(CultureInfo.InvariantCulture) is { } next)
+        {
+            message += $"; to skip its records, continue at offset {next}";
+            details["nextOffset"] = next;
+        }
+
+        return new LogBrokerException(error.Code, message)
+        {
+            Topic = _cursor.Topic,
+            Partition = _cursor.Partition,
+            Offset = _cursor.Next,
+            Endpoint = Part?.Server,
+            Details = details,
+        };
+    }
 }

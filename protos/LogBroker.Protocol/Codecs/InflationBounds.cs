@@ -16,7 +16,7 @@ public static class InflationBounds
     public const int BytesAlways = 4 * 1024 * 1024;
 
     /// <summary>The bound for so many compressed bytes, under an absolute one.</summary>
-    internal static int Of(int compressedBytes, int bytesMax) =>
+    internal static int Of(int compressedBytes, int bytesMax = BytesMax) =>
         (int)Math.Min(bytesMax, Math.Max(BytesAlways, (long)compressedBytes * RatioMax));
 
     /// <summary>The bound up to which nodes and clients of the first release read a batch.</summary>

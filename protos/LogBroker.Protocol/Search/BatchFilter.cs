@@ -109,10 +109,12 @@ public sealed class BatchFilter(IRecordMatcher matcher, RecordRange range, Func<
         Offset baseOffset = batch.BaseOffset;
         int keptAt = _kept.Length;
         int keptCount = 0;
+        bool isNumberedByPosition = RecordRenumbering.AppliesTo(batch);
         for (int at = 0, index = 0; at < records.Length; index++)
         {
             RecordFault fault = RecordLayout.TryRead(records, at, int.MaxValue, out RecordLayout layout, out _);
-            Offset offset = baseOffset + layout.OffsetDelta;
+            int offsetDelta = isNumberedByPosition ? index : layout.OffsetDelta;
+            Offset offset = baseOffset + offsetDelta;
             if (fault != RecordFault.None)
             {
                 error = BatchErrors.Record(fault, index, BatchHeader.Bytes);
@@ -136,7 +138,7 @@ public sealed class BatchFilter(IRecordMatcher matcher, RecordRange range, Func<
                 }
 
                 _kept.Write(keptCount++ == 0 ? batch.Bytes[..BatchHeader.Bytes] : []);
-                _kept.Write(record);
+                RecordRenumbering.Write(record, offsetDelta, _kept);
             }
 
             Records++;

@@ -91,7 +91,7 @@ public sealed class BadProduceTests(ServerFixture fixture) : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Input20_the_broker_does_not_inflate_a_compressed_batch()
+    public async Task Input20_a_batch_that_no_reader_would_inflate()
     {
         string topic = await TopicAsync();
         byte[] plain = TestClient.Batch(new string('x', 8 << 20)).ToByteArray();
@@ -107,12 +107,8 @@ public sealed class BadProduceTests(ServerFixture fixture) : IAsyncDisposable
         BinaryPrimitives.WriteInt32BigEndian(batch.AsSpan(8), batch.Length - 12);
         var bomb = Sealed(batch);
         Assert.InRange(bomb.Length, 61, 200_000);
-        var ack = await _client.ProduceAsync(new ProduceBatch { Topic = topic, Records = bomb });
-        Assert.Equal(ProduceAck.ResultOneofCase.Receipt, ack.ResultCase);
-        // It comes back as it went in; a reader refuses to inflate it that far.
-        var fetched = await _client.FetchAsync(topic, 0, 0);
-        Assert.Equal(bomb.Length, fetched.Batches.Length);
-        Assert.Equal(ErrorCode.RecordTooLarge, RecordReader.TryOpen(fetched.Batches.Memory, Limits.BatchBytesMax, out _)?.Code);
+        Assert.Equal("RECORD_TOO_LARGE", (await RefusedAsync(topic, bomb)).Reason);
+        await NothingWasWrittenAsync(topic);
     }
 
     [Fact]
