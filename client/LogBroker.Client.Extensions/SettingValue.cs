@@ -45,6 +45,9 @@ internal static class SettingValue
             ? Enum.Parse<T>(Text(entry), ignoreCase: true)
             : throw Refused(entry, $"is \"{entry.Value}\"; it must be one of {string.Join(", ", Enum.GetNames<T>())}");
 
+    public static IPartitioner Partitioner(IConfigurationSection entry) => StockPartitioners.Find(Text(entry))
+        ?? throw Refused(entry, $"is \"{entry.Value}\"; it must be one of {string.Join(", ", StockPartitioners.Names)}");
+
     public static OptionsValidationException Refused(IConfigurationSection entry, string why) =>
         new(Options.DefaultName, typeof(LogBrokerSettings), [$"{entry.Path} {why}"]);
 }

@@ -34,6 +34,7 @@ internal static class SettingsBinding
         [nameof(ProducerOptions.DeliveryTimeout)] = static (ref o, e) => o = o with { DeliveryTimeout = SettingValue.Time(e) },
         [nameof(ProducerOptions.AckTimeout)] = static (ref o, e) => o = o with { AckTimeout = SettingValue.Time(e) },
         [nameof(ProducerOptions.Compression)] = static (ref o, e) => o = o with { Compression = SettingValue.Choice<Compression>(e) },
+        [nameof(ProducerOptions.Partitioner)] = static (ref o, e) => o = o with { Partitioner = SettingValue.Partitioner(e) },
         [nameof(ProducerOptions.CompressionLevel)] = static (ref o, e) =>
             o = o with { CompressionLevel = SettingValue.IsNone(e) ? null : SettingValue.Number<int>(e) },
         [nameof(ProducerOptions.PropagateTraceContext)] = static (ref o, e) => o = o with { PropagateTraceContext = SettingValue.Truth(e) },

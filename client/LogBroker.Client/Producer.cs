@@ -45,15 +45,16 @@ public sealed class Producer : IProducer, IAsyncDisposable
     }
 
     /// <summary>As <see cref="LogBrokerClient.OpenTable"/>, but it writes through this producer and need not be disposed of.</summary>
-    /// <exception cref="InvalidOperationException">Its partitioner is not the one by which tables find keys.</exception>
+    /// <exception cref="InvalidOperationException">The table would not find keys where its partitioner puts them.</exception>
     public Table<TKey, TValue> OpenTable<TKey, TValue>(
         string topic, ISerde<TKey>? keys = null, ISerde<TValue>? values = null, TableReadOptions? options = null)
     {
         Check.Topic(topic);
-        return Options.Partitioner is KeyPartitioner
+        return (options?.Partitioner is { } named ? named.Equals(Options.Partitioner) : StockPartitioners.All.Contains(Options.Partitioner))
             ? new(_client, topic, keys ?? Serde.Default<TKey>(), values ?? Serde.Default<TValue>(), options ?? new TableReadOptions(), this)
             : throw new InvalidOperationException(
-                $"Partitioner is {Options.Partitioner.GetType().Name}, so table {topic} would not find its keys; open it with the client");
+                $"Partitioner is {Options.Partitioner.GetType().Name}, so table {topic} would not find its keys; open it with the client, "
+                + "or give both the same partitioner");
     }
 
     /// <summary>

@@ -61,7 +61,7 @@ public sealed record ProducerOptions
     public int? CompressionLevel { get; init; }
 
     /// <summary>
-    /// Chooses the partition of records that have a key and name no partition. Default: murmur2 of the key, as Kafka's clients do. Records
+    /// Chooses the partition of records that have a key and name no partition. Default: murmur2 of the key, as Java's client does. Records
     /// without a key go to one partition until a batch is full, then to another.
     /// </summary>
     public IPartitioner Partitioner { get; init; } = KeyPartitioner.Instance;

@@ -45,7 +45,7 @@ public sealed class LayeringTests
         ["LogBroker.Raft"] = [],
         ["LogBroker.Storage"] = ["Microsoft.Extensions.Logging.Abstractions", "RocksDB"],
         ["LogBroker.Cluster"] = ["Microsoft.Extensions.Logging.Abstractions", "Google.Protobuf"],
-        ["LogBroker.Client"] = ["Google.Protobuf", "Microsoft.Extensions.Logging.Abstractions"],
+        ["LogBroker.Client"] = ["Google.Protobuf", "Microsoft.Extensions.Logging.Abstractions", "System.IO.Hashing"],
         ["LogBroker.Client.Extensions"] =
         [
             "Microsoft.Extensions.Configuration.Abstractions", "Microsoft.Extensions.DependencyInjection.Abstractions",

@@ -49,6 +49,9 @@ internal sealed class ProduceCommand
     private readonly Option<string?> _acks = Options.Choice(
         "--acks", null, "ACKS", "quorum (default), leader or none.", "quorum", "leader", "none");
 
+    private readonly Option<string?> _partitioner = Options.Choice(
+        "--partitioner", null, "NAME", "Partition keys by murmur2 (Java; default), crc32 (librdkafka) or fnv1a (sarama).",
+        [.. StockPartitioners.Names]);
     private readonly Option<string?> _compression = CompressionOption();
     private readonly Option<long?> _compressionLevel = Options.Number(
         "--compression-level", null, "N", "How hard the codec tries: gzip 1 to 9, lz4 1 to 17, zstd up to 22.", int.MinValue, int.MaxValue);
@@ -81,7 +84,7 @@ internal sealed class ProduceCommand
             Options =
             {
                 it._delimiter, it._input, it._keyDelimiter, it._keyRegex, it._keyField, it._key, it._headers, it._partition, it._tombstone,
-                it._rate, it._acks, it._compression, it._compressionLevel, it._keepPartitions, it._skip,
+                it._partitioner, it._rate, it._acks, it._compression, it._compressionLevel, it._keepPartitions, it._skip,
             },
             Examples =
             [
@@ -108,6 +111,7 @@ internal sealed class ProduceCommand
         {
             Acks = arguments.GetValue(_acks) switch { "leader" => Acks.Leader, "none" => Acks.None, _ => Acks.Quorum },
             Compression = CompressionOf(arguments.GetValue(_compression)),
+            Partitioner = StockPartitioners.Find(arguments.GetValue(_partitioner)) ?? KeyPartitioner.Instance,
             CompressionLevel = LevelOf(arguments),
             DeliveryTimeout = context.Timeout ?? TimeSpan.FromMinutes(2),
         };

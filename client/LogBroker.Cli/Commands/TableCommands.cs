@@ -45,10 +45,13 @@ internal static class TableCommands
         Option<bool> linearizable = Linearizable();
         Option<bool> fromFollowers = FromFollowers();
         Option<bool> hex = Hex();
+        Option<string?> partitioner = Options.Choice(
+            "--partitioner", null, "NAME", "Look only where murmur2, crc32 or fnv1a puts a key; by default in all three places.",
+            [.. StockPartitioners.Names]);
         return new CliCommand("get", "Show the newest value of keys.")
         {
             Arguments = { topic, keys },
-            Options = { hex, linearizable, fromFollowers },
+            Options = { hex, linearizable, fromFollowers, partitioner },
             Examples =
             [
                 ("table get stock apples", "key, value, partition, offset, time"),
@@ -58,7 +61,10 @@ internal static class TableCommands
             Details = "Exit code 3 when a key is not there; the others are shown all the same.",
             Run = async (context, ct) =>
             {
-                TableReadOptions options = Read(context, linearizable, fromFollowers);
+                TableReadOptions options = Read(context, linearizable, fromFollowers) with
+                {
+                    Partitioner = StockPartitioners.Find(context.Arguments.GetValue(partitioner)),
+                };
                 string[] asked = context.Arguments.GetRequiredValue(keys);
                 ReadOnlyMemory<byte>[] wanted = [.. asked.Select(k => Bytes(k, context.Arguments.GetValue(hex)))];
                 await using LogBrokerClient client = context.CreateClient();

@@ -11,12 +11,13 @@ namespace LogBroker.Client;
 /// from the views that brokers keep, and writes through a producer. Thread-safe: share it. Dispose of it to flush what was written.
 /// </summary>
 /// <remarks>
-/// The partition of a key is that of <see cref="KeyPartitioner"/> and of Kafka's clients. <see cref="GetAsync"/> does not find records that
-/// were written with another partitioner.
+/// It finds keys whichever of the <see cref="StockPartitioners"/> wrote them. Writers of the same key must use the same partitioner,
+/// because partitions have no common order: see <see cref="TableReadOptions.Partitioner"/>.
 /// </remarks>
 public sealed class Table<TKey, TValue> : ITable<TKey, TValue>, IAsyncDisposable
 {
     private readonly TableCalls _calls;
+    private readonly KeyFinder _finder;
     private readonly ISerde<TKey> _keys;
     private readonly ISerde<TValue> _values;
     private readonly TableReadOptions _options;
@@ -31,7 +32,10 @@ public sealed class Table<TKey, TValue> : ITable<TKey, TValue>, IAsyncDisposable
         _keys = keys;
         _values = values;
         _options = options;
-        _producer = new(() => shared?.For<TKey, TValue>(topic, keys, values) ?? client.CreateProducer<TKey, TValue>(topic, keys, values));
+        IPartitioner partitioner = options.Partitioner ?? shared?.Options.Partitioner ?? KeyPartitioner.Instance;
+        _finder = new KeyFinder(_calls, topic, partitioner, isNamed: options.Partitioner is not null);
+        _producer = new(() => shared?.For<TKey, TValue>(topic, keys, values)
+            ?? client.CreateProducer<TKey, TValue>(topic, keys, values, new ProducerOptions { Partitioner = partitioner }));
     }
 
     /// <summary>The topic.</summary>
@@ -47,9 +51,7 @@ public sealed class Table<TKey, TValue> : ITable<TKey, TValue>, IAsyncDisposable
     {
         TableReadOptions chosen = options ?? _options;
         chosen.Validate();
-        byte[] bytes = Bytes(key);
-        SharedLookups lookups = await _calls.LookupsOfAsync(Topic, bytes, chosen, cancellationToken).ConfigureAwait(false);
-        TableAnswer found = await lookups.GetAsync(bytes, cancellationToken).ConfigureAwait(false);
+        TableAnswer found = await _finder.GetAsync(Bytes(key), chosen, cancellationToken).ConfigureAwait(false);
         return Entry(key, found.Partition, found.Entry, found.Freshness);
     }
 
@@ -65,7 +67,7 @@ public sealed class Table<TKey, TValue> : ITable<TKey, TValue>, IAsyncDisposable
         TableReadOptions chosen = options ?? _options;
         chosen.Validate();
         byte[][] bytes = [.. keys.Select(Bytes)];
-        TableAnswer[] answers = await _calls.GetAsync(Topic, bytes, chosen, cancellationToken).ConfigureAwait(false);
+        TableAnswer[] answers = await _finder.GetManyAsync(bytes, chosen, cancellationToken).ConfigureAwait(false);
         return [.. answers.Select((a, i) => Entry(keys[i], a.Partition, a.Entry, a.Freshness))];
     }
 
@@ -100,13 +102,32 @@ public sealed class Table<TKey, TValue> : ITable<TKey, TValue>, IAsyncDisposable
     public ValueTask<ProduceReceipt> PutAsync(TKey key, TValue value, CancellationToken cancellationToken = default) =>
         _producer.Value.ProduceAsync(key, value, cancellationToken: cancellationToken);
 
-    /// <summary>Deletes a key by writing a tombstone.</summary>
+    /// <summary>Deletes a key by writing a tombstone; also where another stock partitioner has written the key.</summary>
     public ValueTask<ProduceReceipt> DeleteAsync(TKey key, CancellationToken cancellationToken = default) =>
-        _producer.Value.Untyped.ProduceAsync(
-            Topic, new ProducerRecord { Key = Bytes(key), Value = default(ReadOnlyMemory<byte>?) }, cancellationToken);
+        DeleteEverywhereAsync(Bytes(key), cancellationToken);
 
     /// <summary>Flushes what was written.</summary>
     public ValueTask DisposeAsync() => _producer.IsValueCreated ? _producer.Value.DisposeAsync() : ValueTask.CompletedTask;
+
+    private async ValueTask<ProduceReceipt> DeleteEverywhereAsync(byte[] key, CancellationToken cancellation)
+    {
+        Producer producer = _producer.Value.Untyped;
+        var tombstone = new ProducerRecord { Key = key, Value = default(ReadOnlyMemory<byte>?) };
+        ProduceReceipt receipt = await producer.ProduceAsync(Topic, tombstone, cancellation).ConfigureAwait(false);
+        try
+        {
+            foreach (int partition in await _finder.OtherPartitionsWithAsync(key, cancellation).ConfigureAwait(false))
+            {
+                await producer.ProduceAsync(Topic, tombstone with { Partition = partition }, cancellation).ConfigureAwait(false);
+            }
+        }
+        catch (LogBrokerException e) when (e.Reason is ErrorCode.NotAuthorized or ErrorCode.NotATable)
+        {
+            // A tombstone needs only the right to write, and any topic accepts it.
+        }
+
+        return receipt;
+    }
 
     private byte[] Bytes(TKey key)
     {

@@ -19,33 +19,35 @@ internal sealed class TableCalls(BrokerCalls calls, MetadataCache metadata)
     private const int HopsMax = 3;
 
     private readonly LookupRoutes _routes = new(calls);
-    private readonly ConcurrentDictionary<(string Topic, int Partition, TableReadOptions Options), SharedLookups> _shared = new();
+    private readonly ConcurrentDictionary<(string Topic, int Partition, bool Linearizable, bool Followers), SharedLookups> _shared = new();
 
-    /// <summary>The look-ups that share their requests with that of a key.</summary>
-    public async ValueTask<SharedLookups> LookupsOfAsync(string topic, byte[] key, TableReadOptions options, CancellationToken cancellation)
+    public async ValueTask<int> PartitionCountAsync(string topic, CancellationToken cancellation)
     {
         cancellation.ThrowIfCancellationRequested();
-        TopicMetadata known = await metadata.GetAsync(topic, cancellation).ConfigureAwait(false);
-        return _shared.GetOrAdd(
-            (topic, PartitionOf(key, known), options),
-            static (at, self) => new SharedLookups(
-                (keys, begin, token) => self.AskInPartsAsync(new(at.Topic, at.Partition), keys, at.Options, begin, token), self.Clock),
-            this);
+        return (await metadata.GetAsync(topic, cancellation).ConfigureAwait(false)).Partitions.Count;
     }
 
+    /// <summary>The look-ups of a partition that share their requests.</summary>
+    public SharedLookups LookupsOf(string topic, int partition, TableReadOptions options) => _shared.GetOrAdd(
+        (topic, partition, options.Linearizable, options.AllowFollowers),
+        static (at, with) => new SharedLookups(
+            (keys, begin, token) => with.Self.AskInPartsAsync(new(at.Topic, at.Partition), keys, with.Options, begin, token),
+            with.Self.Clock),
+        (Self: this, Options: options));
+
     /// <summary>One answer per key, in order.</summary>
-    public async Task<TableAnswer[]> GetAsync(string topic, byte[][] keys, TableReadOptions options, CancellationToken cancellation)
+    public async Task<TableAnswer[]> GetAsync(
+        string topic, (byte[] Key, int Partition)[] keys, TableReadOptions options, CancellationToken cancellation)
     {
-        TopicMetadata known = await metadata.GetAsync(topic, cancellation).ConfigureAwait(false);
         long begin = Clock.GetTimestamp();
         var answers = new TableAnswer[keys.Length];
         await Task.WhenAll(Enumerable.Range(0, keys.Length)
-            .GroupBy(i => PartitionOf(keys[i], known))
+            .GroupBy(i => keys[i].Partition)
             .SelectMany(static p => p.Chunk(KeysMax).Select(some => (Partition: p.Key, Some: some)))
             .Select(async ask =>
             {
                 TableAnswer[] part = await AskInPartsAsync(
-                    new(topic, ask.Partition), [.. ask.Some.Select(i => keys[i])], options, begin, cancellation).ConfigureAwait(false);
+                    new(topic, ask.Partition), [.. ask.Some.Select(i => keys[i].Key)], options, begin, cancellation).ConfigureAwait(false);
                 for (int i = 0; i < part.Length; i++)
                 {
                     answers[ask.Some[i]] = part[i];
@@ -172,8 +174,6 @@ internal sealed class TableCalls(BrokerCalls calls, MetadataCache metadata)
             }
         }
     }
-
-    private static int PartitionOf(byte[] key, TopicMetadata topic) => KeyPartitioner.Instance.Choose(key, topic.Partitions.Count);
 
     /// <summary>One question, sent to one server after the other until its time is over.</summary>
     private sealed class Walk(

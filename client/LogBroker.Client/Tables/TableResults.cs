@@ -12,6 +12,12 @@ public sealed record TableReadOptions
     /// <summary>True: a replica that does not lead may answer, one of the client's rack if possible. Default false.</summary>
     public bool AllowFollowers { get; init; }
 
+    /// <summary>
+    /// The partitioner of the table's writers: a key is looked up in its partition only, and a table that is opened with it writes with it.
+    /// Default null: a key that is not found is also looked up where the other <see cref="StockPartitioners"/> put it.
+    /// </summary>
+    public IPartitioner? Partitioner { get; init; }
+
     /// <summary>Checks that the options do not contradict each other.</summary>
     /// <exception cref="ArgumentException">They do.</exception>
     public void Validate()

@@ -95,7 +95,7 @@ public sealed class RegistrationTests
     [Theory]
     [InlineData("Consumers:c", typeof(ConsumerOptions), "OnAssigned,OnRevoking,OnLost")]
     [InlineData("Consumers:c:Read", typeof(ReadOptions), "")]
-    [InlineData("Producers:p", typeof(ProducerOptions), "Partitioner")]
+    [InlineData("Producers:p", typeof(ProducerOptions), "")]
     [InlineData("Health", typeof(LogBrokerHealthOptions), "")]
     public void EveryOptionThatTextCanSayIsASetting(string section, Type options, string others)
     {

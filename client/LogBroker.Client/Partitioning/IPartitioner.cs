@@ -9,7 +9,7 @@ public interface IPartitioner
     int Choose(ReadOnlySpan<byte> key, int partitions);
 }
 
-/// <summary>Chooses the same partitions as Kafka's clients: <c>(murmur2(key) &amp; 0x7fffffff) % partitions</c>.</summary>
+/// <summary>Chooses the same partitions as Kafka's Java client: <c>(murmur2(key) &amp; 0x7fffffff) % partitions</c>.</summary>
 public sealed class KeyPartitioner : IPartitioner
 {
     private KeyPartitioner()

@@ -1,0 +1,63 @@
+namespace LogBroker.Client;
+
+/// <summary>
+/// Finds the keys of one table: first where its own partitioner puts them, then where the other stock partitioners do, unless the
+/// partitioner was named. Thread-safe.
+/// </summary>
+internal sealed class KeyFinder(TableCalls calls, string topic, IPartitioner own, bool isNamed)
+{
+    private static readonly TableReadOptions Newest = new() { Linearizable = true };
+
+    public async ValueTask<TableAnswer> GetAsync(byte[] key, TableReadOptions options, CancellationToken cancellation)
+    {
+        int count = await calls.PartitionCountAsync(topic, cancellation).ConfigureAwait(false);
+        TableAnswer first =
+            await calls.LookupsOf(topic, FirstOf(key, count, options), options).GetAsync(key, cancellation).ConfigureAwait(false);
+        return first.Entry.Found
+            ? first
+            : (await FindElsewhereAsync(key, count, options, cancellation).ConfigureAwait(false)).FirstOrDefault(first);
+    }
+
+    /// <summary>One result per key, in order.</summary>
+    public async Task<TableAnswer[]> GetManyAsync(byte[][] keys, TableReadOptions options, CancellationToken cancellation)
+    {
+        int count = await calls.PartitionCountAsync(topic, cancellation).ConfigureAwait(false);
+        TableAnswer[] results = await calls.GetAsync(
+            topic, [.. keys.Select(key => (key, FirstOf(key, count, options)))], options, cancellation).ConfigureAwait(false);
+        (int At, int Partition)[] others =
+        [
+            .. Enumerable.Range(0, keys.Length)
+                .Where(at => !results[at].Entry.Found)
+                .SelectMany(at => OthersOf(keys[at], count, options), static (at, partition) => (at, partition)),
+        ];
+        TableAnswer[] elsewhere = await calls.GetAsync(
+            topic, [.. others.Select(other => (keys[other.At], other.Partition))], options, cancellation).ConfigureAwait(false);
+        foreach (((int at, _), TableAnswer result) in others.Zip(elsewhere))
+        {
+            results[at] = result.Entry.Found && !results[at].Entry.Found ? result : results[at];
+        }
+
+        return results;
+    }
+
+    /// <summary>The partitions in which a key would still be found after a tombstone in its own.</summary>
+    public async Task<IEnumerable<int>> OtherPartitionsWithAsync(byte[] key, CancellationToken cancellation)
+    {
+        int count = await calls.PartitionCountAsync(topic, cancellation).ConfigureAwait(false);
+        return (await FindElsewhereAsync(key, count, Newest, cancellation).ConfigureAwait(false)).Select(static found => found.Partition);
+    }
+
+    private async Task<IEnumerable<TableAnswer>> FindElsewhereAsync(
+        byte[] key, int count, TableReadOptions options, CancellationToken cancellation)
+    {
+        TableAnswer[] results = await Task.WhenAll(OthersOf(key, count, options)
+            .Select(partition => calls.LookupsOf(topic, partition, options).GetAsync(key, cancellation))).ConfigureAwait(false);
+        return results.Where(static result => result.Entry.Found);
+    }
+
+    private int FirstOf(byte[] key, int count, TableReadOptions options) => (options.Partitioner ?? own).Choose(key, count);
+
+    private IEnumerable<int> OthersOf(byte[] key, int count, TableReadOptions options) => isNamed || options.Partitioner is not null
+        ? []
+        : StockPartitioners.All.Select(stock => stock.Choose(key, count)).Except([own.Choose(key, count)]);
+}
