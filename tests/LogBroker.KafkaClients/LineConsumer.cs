@@ -2,28 +2,26 @@ using Confluent.Kafka;
 
 namespace LogBroker.KafkaClients;
 
-/// <summary>Prints records as a member of a group, which commits by itself every half second.</summary>
+/// <summary>Prints records as a member of a group.</summary>
 internal static class LineConsumer
 {
     private const int SessionTimeoutMs = 6_000;
     private const int CommitIntervalMs = 500;
 
-    public static void Run(string servers, string topic, string group, bool isClassic, TextWriter output, CancellationToken stop)
-    {
-        var config = new ConsumerConfig
-        {
-            BootstrapServers = servers,
-            GroupId = group,
-            AutoOffsetReset = AutoOffsetReset.Earliest,
-            AutoCommitIntervalMs = CommitIntervalMs,
-            GroupProtocol = isClassic ? GroupProtocol.Classic : GroupProtocol.Consumer,
-        };
-        if (isClassic)
-        {
-            // In the new protocol the broker decides.
-            config.SessionTimeoutMs = SessionTimeoutMs;
-        }
+    /// <summary>The default settings, except that a new group starts at the beginning.</summary>
+    public static ConsumerConfig Default(string servers, string group) =>
+        new() { BootstrapServers = servers, GroupId = group, AutoOffsetReset = AutoOffsetReset.Earliest };
 
+    /// <summary>Settings with frequent commits and short sessions. In the new protocol the broker sets the session timeout.</summary>
+    public static ConsumerConfig Quick(string servers, string group, bool isClassic) => new(Default(servers, group))
+    {
+        AutoCommitIntervalMs = CommitIntervalMs,
+        GroupProtocol = isClassic ? GroupProtocol.Classic : GroupProtocol.Consumer,
+        SessionTimeoutMs = isClassic ? SessionTimeoutMs : null,
+    };
+
+    public static void Run(ConsumerConfig config, string topic, TextWriter output, CancellationToken stop)
+    {
         using var consumer = new ConsumerBuilder<string, string>(config)
             .SetErrorHandler((_, error) => Console.Error.WriteLine($"{error.Code}: {error.Reason}"))
             .Build();

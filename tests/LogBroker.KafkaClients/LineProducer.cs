@@ -2,17 +2,16 @@ using Confluent.Kafka;
 
 namespace LogBroker.KafkaClients;
 
-/// <summary>Writes lines with an idempotent producer.</summary>
+/// <summary>Writes lines as records.</summary>
 internal static class LineProducer
 {
     private const int LinesUnacknowledgedMax = 10_000;
 
-    /// <summary>The exit code: 0 when each line was acknowledged.</summary>
-    public static int Run(string servers, string topic, TextReader lines)
+    /// <summary>Settings with idempotence and compression, and with those of the variable CLIENT_PROPERTIES.</summary>
+    public static ProducerConfig Idempotent(string servers)
     {
-        int failures = 0;
         string[] more = Environment.GetEnvironmentVariable("CLIENT_PROPERTIES")?.Split('\n') ?? [];
-        var config = new ProducerConfig(more.Select(line => line.Split('=', 2)).ToDictionary(pair => pair[0], pair => pair[1]))
+        return new ProducerConfig(more.Select(line => line.Split('=', 2)).ToDictionary(pair => pair[0], pair => pair[1]))
         {
             BootstrapServers = servers,
             EnableIdempotence = true,
@@ -20,6 +19,12 @@ internal static class LineProducer
             LingerMs = 5,
             QueueBufferingMaxMessages = LinesUnacknowledgedMax,
         };
+    }
+
+    /// <summary>The exit code: 0 when each line was acknowledged.</summary>
+    public static int Run(ProducerConfig config, string topic, TextReader lines)
+    {
+        int failures = 0;
         using var producer = new ProducerBuilder<string, string>(config)
             .SetErrorHandler((_, error) => Console.Error.WriteLine($"{error.Code}: {error.Reason}"))
             .Build();

@@ -4,6 +4,7 @@ using LogBroker.KafkaClients;
 const string Usage = """
     Confluent.Kafka and Streamiz as programs. Records are lines: KEY<tab>VALUE.
     The producer takes further settings from the lines KEY=VALUE of the variable CLIENT_PROPERTIES.
+    The word "defaults", after TOPIC of produce or as PROTOCOL, leaves the client its default settings.
 
       produce SERVERS TOPIC                  writes what comes on standard input, idempotently; ends with 0 when all of it is acknowledged
       consume SERVERS TOPIC GROUP PROTOCOL   prints PARTITION<tab>OFFSET<tab>KEY<tab>VALUE until SIGTERM; PROTOCOL is classic or consumer
@@ -19,9 +20,14 @@ using var terminated = PosixSignalRegistration.Create(PosixSignal.SIGTERM, signa
 switch (args)
 {
     case ["produce", var servers, var topic]:
-        return LineProducer.Run(servers, topic, Console.In);
+        return LineProducer.Run(LineProducer.Idempotent(servers), topic, Console.In);
+    case ["produce", var servers, var topic, "defaults"]:
+        return LineProducer.Run(new() { BootstrapServers = servers }, topic, Console.In);
+    case ["consume", var servers, var topic, var group, "defaults"]:
+        LineConsumer.Run(LineConsumer.Default(servers, group), topic, Console.Out, stop.Token);
+        return 0;
     case ["consume", var servers, var topic, var group, "classic" or "consumer"]:
-        LineConsumer.Run(servers, topic, group, isClassic: args[4] == "classic", Console.Out, stop.Token);
+        LineConsumer.Run(LineConsumer.Quick(servers, group, isClassic: args[4] == "classic"), topic, Console.Out, stop.Token);
         return 0;
     case ["count-words", var servers, var from, var to]:
         await WordCount.RunAsync(servers, from, to, stop.Token);

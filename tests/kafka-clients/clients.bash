@@ -43,13 +43,14 @@ produce_confluent() { "$net_clients" produce "$kafka" "$1"; }
 consume_confluent() { "$net_clients" consume "$kafka" "$1" "$2" classic; }
 consume_confluent_new() { "$net_clients" consume "$kafka" "$1" "$2" consumer; }
 
-produce_java() {
-  KAFKA_HEAP_OPTS=-Xmx128m LOG_DIR=$work/java "$KAFKA_HOME/bin/kafka-console-producer.sh" --bootstrap-server "$kafka" --topic "$1" \
-    --reader-property parse.key=true --command-property compression.type=snappy
-}
-consume_java() {
+kafka_tool() { KAFKA_HEAP_OPTS=-Xmx128m LOG_DIR=$work/java "$KAFKA_HOME/bin/kafka-$1.sh" --bootstrap-server "$kafka" "${@:2}"; }
+produce_java() { kafka_tool console-producer --topic "$1" --reader-property parse.key=true --command-property compression.type=snappy; }
+consume_java() { verifiable_consumer "$1" "$2" --session-timeout 6000; }
+
+# The JVM must be a child of the member's shell, which stop_members looks for: kafka_tool in a pipeline would put a shell between them.
+verifiable_consumer() {
   KAFKA_HEAP_OPTS=-Xmx128m LOG_DIR=$work/java "$KAFKA_HOME/bin/kafka-verifiable-consumer.sh" --bootstrap-server "$kafka" --topic "$1" \
-    --group-id "$2" --session-timeout 6000 --reset-policy earliest --enable-autocommit --verbose | sed -un "$record_data"
+    --group-id "$2" --reset-policy earliest --enable-autocommit --verbose "${@:3}" | sed -un "$record_data"
 }
 
 # As it prints a record: "name":"record_data","key":KEY,"value":VALUE,"topic":TOPIC,"partition":PARTITION,"offset":OFFSET.

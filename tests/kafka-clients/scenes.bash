@@ -187,8 +187,8 @@ move_with_kafkas_tool() {
 }
 
 reassign() {
-  KAFKA_HEAP_OPTS=-Xmx128m LOG_DIR=$work/java "$KAFKA_HOME/bin/kafka-reassign-partitions.sh" --bootstrap-server "$kafka" \
-    --reassignment-json-file moves.json "$@" > reassign.out 2>&1 || fail "kafka-reassign-partitions $*: $(cat reassign.out)"
+  kafka_tool reassign-partitions --reassignment-json-file moves.json "$@" > reassign.out 2>&1 ||
+    fail "kafka-reassign-partitions $*: $(cat reassign.out)"
 }
 
 is_at_rest() { [[ $("$logbroker" cluster moves -o json) = *'"atRest": true'* ]]; }
