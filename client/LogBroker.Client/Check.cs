@@ -35,17 +35,10 @@ internal static class Check
         }
     }
 
-    /// <summary>A group id: 1 to 249 bytes without control characters.</summary>
+    /// <summary>A group id: 1 to 1,024 bytes.</summary>
     public static void Group(string group)
     {
         ArgumentNullException.ThrowIfNull(group);
-        Text(group, 1, 249, "group");
-        foreach (char c in group)
-        {
-            if (char.IsControl(c))
-            {
-                throw new ArgumentException($"group {ShownValue.Of(group)} has a control character", nameof(group));
-            }
-        }
+        Text(group, 1, Limits.GroupNameBytesMax, "group");
     }
 }

@@ -60,7 +60,7 @@ public delegate ValueTask RebalanceCallback(
 /// <summary>What a <see cref="Consumer"/> reads and how it is a member of its group.</summary>
 public sealed record ConsumerOptions
 {
-    /// <summary>The group: 1 to 249 bytes of UTF-8.</summary>
+    /// <summary>The group: 1 to 1,024 bytes of UTF-8.</summary>
     public required string GroupId { get; init; }
 
     /// <summary>The topics. They need not exist yet. At least one, unless there is a <see cref="TopicRegex"/>.</summary>
@@ -161,7 +161,7 @@ public sealed record ConsumerOptions
         }
 
         Check.Text(TopicRegex ?? string.Empty, 0, 256, nameof(TopicRegex));
-        Check.Text(GroupInstanceId ?? string.Empty, 0, 249, nameof(GroupInstanceId));
+        Check.Text(GroupInstanceId ?? string.Empty, 0, Protocol.Limits.GroupNameBytesMax, nameof(GroupInstanceId));
         Check.Range(SessionTimeout, TimeSpan.FromMilliseconds(1), TimeSpan.FromMinutes(30), nameof(SessionTimeout));
         Check.Range(RebalanceTimeout, TimeSpan.FromMilliseconds(1), TimeSpan.FromMinutes(30), nameof(RebalanceTimeout));
         Check.Range(MaxPollInterval, TimeSpan.FromSeconds(1), TimeSpan.FromDays(1), nameof(MaxPollInterval));

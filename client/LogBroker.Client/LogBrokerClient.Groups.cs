@@ -7,7 +7,7 @@ public sealed partial class LogBrokerClient
     /// Makes a member of a group that reads topics with the other members. It does nothing before its first request for records. Dispose of
     /// it to leave the group at once.
     /// </summary>
-    /// <param name="group">The group: 1 to 249 bytes.</param>
+    /// <param name="group">The group: 1 to 1,024 bytes.</param>
     /// <param name="topics">At least one; they need not exist yet.</param>
     /// <exception cref="ArgumentException">The group or the topics are not well-formed.</exception>
     public Consumer CreateConsumer(string group, params string[] topics) =>

@@ -209,7 +209,7 @@ public static class ErrorCatalogue
             "A bug or an unforeseen condition in the broker; the log of the broker says more.",
             "Report it."),
         new(ErrorCode.InvalidGroupId, "INVALID_GROUP_ID", CanonicalStatus.InvalidArgument, false, ExitCode.Usage,
-            "A group id is empty, too long, or has control characters.",
+            "A group id is empty or too long.",
             "Choose another id."),
         new(ErrorCode.UnknownGroup, "UNKNOWN_GROUP", CanonicalStatus.NotFound, false, ExitCode.NotFound,
             "There is no such group.",

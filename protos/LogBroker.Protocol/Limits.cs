@@ -12,6 +12,9 @@ public static class Limits
     /// <summary>Longest part of a topic name that is used in a directory name.</summary>
     public const int TopicNameInDirectoryCharsMax = 200;
 
+    /// <summary>Longest group id, and longest instance id, rack and client id of a member, in bytes of UTF-8.</summary>
+    public const int GroupNameBytesMax = 1_024;
+
     /// <summary>Most partitions of one topic.</summary>
     public const int PartitionsPerTopicMax = 10_000;
 

@@ -175,6 +175,23 @@ public sealed class ConsumerBatchTests
         Assert.Equal(5, broker.Groups.CommittedOf("g", "t"));
     }
 
+    [Fact]
+    public async Task AnUnreadableBatchNamesTheOffsetAtWhichToContinue()
+    {
+        await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));
+        await using LogBrokerClient client = Clients.Of(broker);
+        await ConsumerRun.ProduceAsync(client, 0, 1);
+        broker.Partition("t").MakeUnreadable();
+        await ConsumerRun.ProduceAsync(client, 1, 2);
+
+        await using Consumer consumer = client.CreateConsumer(ConsumerRun.Options());
+        var error = await Assert.ThrowsAsync<LogBrokerException>(() => ConsumerRun.TakeAsync(consumer, 1));
+        Assert.Equal("1", error.Details["nextOffset"]);
+        Assert.Contains("continue at offset 1", error.Message);
+        await consumer.SeekAsync(new("t", 0), Position.At(1));
+        Assert.Equal(["1", "2"], await ConsumerRun.TakeAsync(consumer, 2));
+    }
+
     /// <summary>Five good records, and one in a batch that cannot be read.</summary>
     private static async Task<FakeBroker> DamagedAsync()
     {

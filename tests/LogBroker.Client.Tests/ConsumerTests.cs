@@ -355,7 +355,7 @@ public sealed class ConsumerTests
         var good = ConsumerRun.Options();
         good.Validate();
         Assert.Throws<ArgumentException>(() => (good with { GroupId = "" }).Validate());
-        Assert.Throws<ArgumentException>(() => (good with { GroupId = "a\nb" }).Validate());
+        Assert.Throws<ArgumentException>(() => (good with { GroupId = new string('g', 1025) }).Validate());
         Assert.Throws<ArgumentException>(() => (good with { Topics = [] }).Validate());
         Assert.Throws<LogBrokerException>(() => (good with { Topics = ["a/b"] }).Validate());
         Assert.Throws<ArgumentOutOfRangeException>(() => (good with { SessionTimeout = TimeSpan.Zero }).Validate());

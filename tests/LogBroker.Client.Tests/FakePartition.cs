@@ -143,6 +143,16 @@ internal sealed class FakePartition(string topic, int partition, string topicId)
         }
     }
 
+    /// <summary>Makes the last batch one that older brokers stored: its checksum is right, and it is not the gzip that it says.</summary>
+    public void MakeUnreadable()
+    {
+        lock (_lock)
+        {
+            _batches[^1].Bytes[BatchHeader.AttributesAt + 1] = (byte)CompressionCodec.Gzip;
+            BatchHeader.StampCrc(_batches[^1].Bytes);
+        }
+    }
+
     /// <summary>What happens when producer state expires.</summary>
     public void ForgetProducers()
     {

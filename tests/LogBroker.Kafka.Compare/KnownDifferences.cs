@@ -42,7 +42,11 @@ internal static class KnownDifferences
         // Writing.
         new(@"^(produce|bad-batches|rules-of-topics) .*LogStartOffset: - \| 0$", "the start of the log is told with an error too"),
         new(@"a codec that does not exist: .*Unknown \| UnsupportedCompressionType$", "clients then say what the matter is"),
-        new(@"gzip that is none", "batches of topics that are not compacted are not opened: readers find the fault"),
+        new(@"gzip that is none: .*Unknown \| InvalidRecord$", "the fault is the client's"),
+        new(@"a few bytes after the batch: ", "Kafka drops them and acknowledges; they may be the beginning of more records"),
+        new(@"a producer id without an epoch: ", "its retries could not be told from the batches of the producer's first epoch"),
+        new(@"^unusual-records .* gzip, .*(ErrorCode: Unknown \| -|BaseOffset: \S+ \| (-|\d+))$",
+            "wrong offset deltas are corrected, where Kafka fails with an unknown error; later offsets differ by those records"),
         new(@"(magic 3|a length that is too short): .*ErrorCode: CorruptMessage \| InvalidRecord$",
             "some clients send a batch again for ever when it is called corrupt"),
         new(@"^bad-batches .*what was taken: .*attributes 128, .*attributes 0, ", "bits without a meaning are cleared"),
@@ -57,9 +61,7 @@ internal static class KnownDifferences
         new(@"that is not there: .*AbortedTransactions: \[\] \| -$", "without transactions there is no list, as in all other answers"),
 
         // Groups.
-        new(@"^coordinator .*of a group without a name", "a group needs a name"),
-        new(@"^commits .*for no group: .*- \| InvalidGroupId$", "a group needs a name"),
-        new(@"^commits .*a negative offset: .*- \| InvalidRequest$", "no client could go on from there"),
+        new(@"a long regular expression: ", "the limit keeps one member from stalling all groups of its coordinator"),
 
         // The cluster.
         new(@"^cluster .*the quorum.*(Listeners|ReplicaDirectoryId)", "the controller has no port of its own for clients"),

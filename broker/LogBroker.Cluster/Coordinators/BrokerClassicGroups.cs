@@ -1,4 +1,3 @@
-using System.Text;
 using LogBroker.Kafka;
 using LogBroker.Protocol;
 
@@ -52,7 +51,7 @@ internal sealed class BrokerClassicGroups(ClusterView cluster, ClusterFeatures f
     /// <inheritdoc/>
     public async ValueTask<(KafkaError Error, KafkaError[] Offsets)> Commit(ClassicCommit commit, CancellationToken cancellation)
     {
-        if ((calls.Find(commit.Group, out GroupCoordinator coordinator) ?? BrokerGroups.TooMany("offsets", commit.Offsets.Count))
+        if ((calls.FindAny(commit.Group, out GroupCoordinator coordinator) ?? BrokerGroups.TooMany("offsets", commit.Offsets.Count))
             is { } error)
         {
             return (CoordinatorErrors.OfCommit(error), []);
@@ -87,19 +86,13 @@ internal sealed class BrokerClassicGroups(ClusterView cluster, ClusterFeatures f
 
     private static KafkaError CodeOf(ClassicAnswer answer) => ((ClassicAnswer.Code)answer).Error;
 
-    /// <summary>As Kafka: the partition exists, and the text is short enough. An offset may lie beyond the end.</summary>
+    /// <summary>As Kafka: the partition exists, and the text has few enough characters. The offset may be any number.</summary>
     private BrokerError? Check(OffsetToStore offset, out TopicId topic)
     {
         topic = default;
-        int metadataBytes = Encoding.UTF8.GetByteCount(offset.Metadata);
-        if (metadataBytes > BrokerGroups.MetadataBytesMax)
+        if (offset.Metadata.Length > BrokerGroups.MetadataBytesMax)
         {
-            return GroupErrors.MetadataTooLarge(offset.Partition, metadataBytes, BrokerGroups.MetadataBytesMax);
-        }
-
-        if (offset.Offset < 0)
-        {
-            return GroupErrors.BadOffset(offset.Partition, offset.Offset, long.MaxValue, "is negative");
+            return GroupErrors.MetadataTooLarge(offset.Partition, offset.Metadata.Length, BrokerGroups.MetadataBytesMax);
         }
 
         HostedTopic? hosted = cluster.Hosted.Find(offset.Partition.Topic);

@@ -28,7 +28,7 @@ internal sealed class BrokerGroups(
     /// <inheritdoc/>
     public async ValueTask<Result<CoordinatorPlace>> FindCoordinator(string group, CancellationToken cancellation)
     {
-        if ((GroupChecks.GroupId(group) ?? cluster.NotReady ?? await offsetsTopic.Ensure(cancellation)) is { } error)
+        if ((GroupChecks.GroupIdLength(group) ?? cluster.NotReady ?? await offsetsTopic.Ensure(cancellation)) is { } error)
         {
             return error;
         }
@@ -114,7 +114,7 @@ internal sealed class BrokerGroups(
     public async ValueTask<Result<StoredOffset[]>> FetchCommitted(
         string group, string member, int memberEpoch, IReadOnlyList<TopicPartition>? partitions, CancellationToken cancellation)
     {
-        if ((calls.Find(group, out GroupCoordinator coordinator) ?? TooMany("partitions", partitions?.Count ?? 0)) is { } error)
+        if ((calls.FindAny(group, out GroupCoordinator coordinator) ?? TooMany("partitions", partitions?.Count ?? 0)) is { } error)
         {
             return error;
         }
@@ -146,7 +146,7 @@ internal sealed class BrokerGroups(
     /// <inheritdoc/>
     public async ValueTask<Result<DescribedGroup>> Describe(string group, CancellationToken cancellation)
     {
-        if (calls.Find(group, out GroupCoordinator coordinator) is { } error)
+        if (calls.FindAny(group, out GroupCoordinator coordinator) is { } error)
         {
             return error;
         }
@@ -180,7 +180,7 @@ internal sealed class BrokerGroups(
     /// <inheritdoc/>
     public async ValueTask<BrokerError?> Delete(string group, bool validateOnly, CancellationToken cancellation)
     {
-        if (calls.Find(group, out GroupCoordinator coordinator) is { } error)
+        if (calls.FindAny(group, out GroupCoordinator coordinator) is { } error)
         {
             return error;
         }

@@ -8,8 +8,15 @@ internal sealed class CoordinatorCalls(ReplicaEnvironment env, IBrokerThreads th
     /// <summary>The coordinator of a group, or why this node is not that.</summary>
     public BrokerError? Find(string group, out GroupCoordinator coordinator)
     {
+        BrokerError? error = FindAny(group, out coordinator);
+        return group.Length == 0 ? GroupChecks.GroupId(group) : error;
+    }
+
+    /// <summary>As <see cref="Find"/>, also for the empty group id. As in Kafka, that group has offsets and never members.</summary>
+    public BrokerError? FindAny(string group, out GroupCoordinator coordinator)
+    {
         coordinator = null!;
-        if ((GroupChecks.GroupId(group) ?? cluster.NotReady) is { } error)
+        if ((GroupChecks.GroupIdLength(group) ?? cluster.NotReady) is { } error)
         {
             return error;
         }

@@ -81,7 +81,7 @@ internal sealed class GroupDescriptions(
         }
 
         return holders.Keys
-            .Union(group.Offsets.Keys.Where(p => offsets.StoredOf(group, p).Offset >= 0))
+            .Union(group.Offsets.Keys.Where(p => offsets.StoredOf(group, p).IsCommitted))
             .OrderBy(p => p.Topic, StringComparer.Ordinal)
             .ThenBy(p => p.Partition)
             .Select(p => (offsets.StoredOf(group, p), holders.GetValueOrDefault(p, "")));

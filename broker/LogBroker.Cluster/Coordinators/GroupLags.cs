@@ -112,7 +112,8 @@ internal sealed class GroupLags(ReplicaEnvironment env, IBrokerThreads threads, 
             (string topic, int index) = (stored.Partition.Topic, stored.Partition.Partition);
             if (hosted.Find(topic) is { } found && (uint)index < (uint)found.Partitions.Length)
             {
-                var place = new GroupPlace(new PartitionId(found.Info.Id, index), new Offset(stored.Offset));
+                long next = stored is { Offset: LogicalOffset.Latest, IsCommitted: true } ? long.MaxValue : Math.Max(stored.Offset, -1);
+                var place = new GroupPlace(new PartitionId(found.Info.Id, index), new Offset(next));
                 yield return (place, topic, found.Partitions[index]);
             }
         }

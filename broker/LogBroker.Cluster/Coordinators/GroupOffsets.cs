@@ -85,7 +85,7 @@ internal sealed class GroupOffsets(ReplicaEnvironment env, PartitionReplica repl
         IEnumerable<StoredOffset> stored = asked.Select(p => StoredOf(group, p));
         if (partitions is null)
         {
-            stored = stored.Where(s => s.Offset >= 0)
+            stored = stored.Where(s => s.IsCommitted)
                 .OrderBy(s => s.Partition.Topic, StringComparer.Ordinal)
                 .ThenBy(s => s.Partition.Partition);
         }

@@ -87,6 +87,9 @@ public readonly record struct StoredOffset(TopicPartition Partition, long Offset
 {
     /// <summary>Nothing is committed.</summary>
     public static StoredOffset None(TopicPartition partition) => new(partition, -1, -1, "", 0);
+
+    /// <summary>False for <see cref="None"/>. Kafka's clients can commit negative offsets (<see cref="LogicalOffset"/>).</summary>
+    public bool IsCommitted => Offset != -1 || CommittedAtMs > 0;
 }
 
 /// <summary>An offset to set; -1 forgets the commit.</summary>

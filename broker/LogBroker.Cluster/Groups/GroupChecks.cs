@@ -7,12 +7,13 @@ namespace LogBroker.Cluster;
 /// <summary>The rules of what clients send about groups. Pure, thread-safe.</summary>
 public static class GroupChecks
 {
-    /// <summary>Null when a group id has 1 to 249 bytes and no control character, else <see cref="ErrorCode.InvalidGroupId"/>.</summary>
-    public static BrokerError? GroupId(string groupId)
-    {
-        string? problem = groupId.Length == 0 ? "is empty" : NameProblem(groupId);
-        return problem is null ? null : Error(ErrorCode.InvalidGroupId, "group", groupId, problem);
-    }
+    /// <summary>Null when a group id is neither empty nor too long, else <see cref="ErrorCode.InvalidGroupId"/>.</summary>
+    public static BrokerError? GroupId(string groupId) =>
+        groupId.Length == 0 ? Error(ErrorCode.InvalidGroupId, "group", groupId, "is empty") : GroupIdLength(groupId);
+
+    /// <summary>As <see cref="GroupId"/>, but accepts the empty id, which older Java consumers use by default.</summary>
+    internal static BrokerError? GroupIdLength(string groupId) =>
+        NameProblem(groupId) is { } problem ? Error(ErrorCode.InvalidGroupId, "group", groupId, problem) : null;
 
     /// <summary>Null when a member id is 1 to 64 characters of [a-zA-Z0-9_-], else <see cref="ErrorCode.InvalidArgument"/>.</summary>
     public static BrokerError? MemberId(string memberId)
@@ -85,7 +86,7 @@ public static class GroupChecks
                 join.Rack,
                 join.ClientId,
                 join.Host,
-                [.. join.Topics.Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal)],
+                [.. join.Topics.Where(t => TopicName.Check(t) is null).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal)],
                 join.TopicRegex,
                 join.Assignor,
                 sessionMs,
@@ -95,9 +96,11 @@ public static class GroupChecks
             };
     }
 
+    /// <summary>As in Kafka, its clients may subscribe to nothing, and names that no topic can have are skipped.</summary>
     private static BrokerError? Subscription(GroupEvent.MemberJoined join, GroupLimits limits)
     {
-        if (join.Topics.Count == 0 && join.TopicRegex.Length == 0)
+        bool isOurs = join.Protocol == MemberProtocol.LogBroker;
+        if (isOurs && join.Topics.Count == 0 && join.TopicRegex.Length == 0)
         {
             return new BrokerError(ErrorCode.InvalidSubscription, "topics and topic_regex are empty: a member subscribes to something");
         }
@@ -108,7 +111,7 @@ public static class GroupChecks
                 ErrorCode.InvalidSubscription, $"topics has too many entries: {join.Topics.Count} > {limits.TopicsPerMemberMax}");
         }
 
-        return join.Topics.Select(TopicName.Check).FirstOrDefault(e => e is not null);
+        return isOurs ? join.Topics.Select(TopicName.Check).FirstOrDefault(e => e is not null) : null;
     }
 
     private static BrokerError? Timeout(string field, int timeoutMs, GroupLimits limits) =>
@@ -123,9 +126,7 @@ public static class GroupChecks
     private static string? NameProblem(string value)
     {
         int bytesCount = Encoding.UTF8.GetByteCount(value);
-        return bytesCount > GroupLimits.NameBytesMax
-            ? $"is too long: {bytesCount} > {GroupLimits.NameBytesMax} bytes"
-            : value.Any(char.IsControl) ? "has control characters" : null;
+        return bytesCount > Limits.GroupNameBytesMax ? $"is too long: {bytesCount} > {Limits.GroupNameBytesMax} bytes" : null;
     }
 
     private static BrokerError Error(ErrorCode code, string field, string value, string problem) =>

@@ -3,9 +3,6 @@ namespace LogBroker.Cluster;
 /// <summary>Bounds of groups and their members. Immutable.</summary>
 public sealed record GroupLimits
 {
-    /// <summary>Longest group id, instance id, rack and client id, in bytes of UTF-8.</summary>
-    public const int NameBytesMax = 249;
-
     /// <summary>Longest member id, in characters.</summary>
     public const int MemberIdCharsMax = 64;
 
@@ -23,7 +20,7 @@ public sealed record GroupLimits
     public int MembersMax { get; init; } = 5_000;
 
     /// <summary>Most topics that one member names.</summary>
-    public int TopicsPerMemberMax { get; init; } = 1_000;
+    public int TopicsPerMemberMax { get; init; } = 10_000;
 
     /// <summary>Most different regular expressions in one group: each is matched with every topic.</summary>
     public int RegexesPerGroupMax { get; init; } = 100;

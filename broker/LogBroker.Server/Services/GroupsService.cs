@@ -27,7 +27,7 @@ internal sealed class GroupsService(IBroker broker, NodeFacts facts)
     private async Task<Wire.FindCoordinatorResponse> FindCoordinator(
         Wire.FindCoordinatorRequest request, ServerCallContext context)
     {
-        var place = await broker.Groups.FindCoordinator(request.Group, context.CancellationToken);
+        var place = GroupChecks.GroupId(request.Group) ?? await broker.Groups.FindCoordinator(request.Group, context.CancellationToken);
         if (!place.IsOk)
         {
             return ErrorMap.Refuse<Wire.FindCoordinatorResponse>(context, place.Error);
@@ -109,7 +109,8 @@ internal sealed class GroupsService(IBroker broker, NodeFacts facts)
         TopicPartition[]? asked = request.Partitions.Count == 0
             ? null
             : [.. request.Partitions.SelectMany(t => t.Partitions.Select(p => new TopicPartition(t.Topic, p)))];
-        var stored = await broker.Groups.FetchCommitted(request.Group, asked, context.CancellationToken);
+        var stored = GroupChecks.GroupId(request.Group)
+            ?? await broker.Groups.FetchCommitted(request.Group, asked, context.CancellationToken);
         if (!stored.IsOk)
         {
             return ErrorMap.Refuse<Wire.FetchCommittedResponse>(context, stored.Error);
@@ -124,13 +125,16 @@ internal sealed class GroupsService(IBroker broker, NodeFacts facts)
     {
         var response = new Wire.ListGroupsResponse();
         var groups = await broker.Groups.List(context.CancellationToken);
-        response.Groups.Add(groups.Where(group => context.Caller.SeesGroup(group.Group)).Select(GroupMessages.ToMessage));
+
+        // Only Kafka's protocol can name the group with the empty id.
+        response.Groups.Add(groups.Where(g => g.Group.Length > 0 && context.Caller.SeesGroup(g.Group)).Select(GroupMessages.ToMessage));
         return response;
     }
 
     private async Task<Wire.DescribeGroupResponse> DescribeGroup(Wire.DescribeGroupRequest request, ServerCallContext context)
     {
-        var described = await broker.Groups.DescribeFor(context.Caller, request.Group, context.CancellationToken);
+        var described = GroupChecks.GroupId(request.Group)
+            ?? await broker.Groups.DescribeFor(context.Caller, request.Group, context.CancellationToken);
         return described.IsOk
             ? GroupMessages.ToMessage(described.Value)
             : ErrorMap.Refuse<Wire.DescribeGroupResponse>(context, described.Error);
@@ -159,7 +163,7 @@ internal sealed class GroupsService(IBroker broker, NodeFacts facts)
 
     private async Task<Wire.DeleteGroupResponse> DeleteGroup(Wire.DeleteGroupRequest request, ServerCallContext context)
     {
-        var error = await context.ChangesOf(broker).DeleteGroup(request.Group, request.ValidateOnly);
+        var error = GroupChecks.GroupId(request.Group) ?? await context.ChangesOf(broker).DeleteGroup(request.Group, request.ValidateOnly);
         return error is null ? new Wire.DeleteGroupResponse() : ErrorMap.Refuse<Wire.DeleteGroupResponse>(context, error);
     }
 

@@ -70,9 +70,11 @@ internal sealed partial class GroupsCalls(BrokerCalls calls, MetadataCache metad
         {
             FetchCommittedResponse said = await AskAsync(
                 group, GroupMethods.FetchCommitted, new FetchCommittedRequest { Group = group }, cancellation).ConfigureAwait(false);
+            CommittedOffset[] offsets =
+                await CommittedPositions.ResolveAsync(said.Offsets, new OffsetLookup(calls, metadata), cancellation).ConfigureAwait(false);
             return
             [
-                .. said.Offsets.Where(static o => o.Offset >= 0)
+                .. offsets
                     .Select(static o => new GroupOffset(
                         o.Topic, o.Partition, o.Offset, DateTimeOffset.FromUnixTimeMilliseconds(o.CommittedAtMs), o.Metadata))
                     .OrderBy(static o => o.Topic, StringComparer.Ordinal).ThenBy(static o => o.Partition),
@@ -171,7 +173,7 @@ internal sealed partial class GroupsCalls(BrokerCalls calls, MetadataCache metad
             {
                 HighWatermark = p.HighWatermark >= 0 ? p.HighWatermark : bounds[1].GetValueOrDefault(p.Id, -1),
                 LogStart = bounds[0].GetValueOrDefault(p.Id, -1),
-            }),
+            }).Select(CommittedPositions.Resolve),
         ];
     }
 
@@ -215,7 +217,9 @@ internal sealed partial class GroupsCalls(BrokerCalls calls, MetadataCache metad
         p.MemberId,
         p.Committed,
         p.HighWatermark,
-        p.Committed < 0 ? null : DateTimeOffset.FromUnixTimeMilliseconds(p.CommittedAtMs),
+        p.Committed >= 0 || LogicalOffset.IsCommitted(p.Committed, p.CommittedAtMs)
+            ? DateTimeOffset.FromUnixTimeMilliseconds(p.CommittedAtMs)
+            : null,
         p.Metadata);
 
     private static GroupMember Describe(WireMember m) => new()

@@ -133,13 +133,13 @@ internal sealed class Preparation(ConsumerCore core)
 
         foreach (HeldPartition held in open)
         {
-            if (committed.TryGetValue(held.Id, out long offset))
+            if (committed.TryGetValue(held.Id, out long offset) && offset >= 0)
             {
                 core.Holdings.Begin(held, offset, offset);
             }
         }
 
-        await BeginFreshAsync(open.FindAll(h => !committed.ContainsKey(h.Id)), stop).ConfigureAwait(false);
+        await BeginFreshAsync(open.FindAll(h => committed.GetValueOrDefault(h.Id, -1) < 0), committed, stop).ConfigureAwait(false);
     }
 
     private static bool IsWanted(HeldPartition held) => held is { IsPrepared: false, IsGivenUp: false, IsLost: false };
@@ -158,7 +158,7 @@ internal sealed class Preparation(ConsumerCore core)
             }));
             FetchCommittedResponse response = await core.Coordinator.AskAsync(
                 GroupMethods.FetchCommitted, () => request, core.Calls.Options.RequestTimeout, cancellation).ConfigureAwait(false);
-            foreach (CommittedOffset offset in response.Offsets.Where(static o => o.Offset >= 0))
+            foreach (CommittedOffset offset in response.Offsets.Where(CommittedPositions.IsUsable))
             {
                 committed[new TopicPartition(offset.Topic, offset.Partition)] = offset.Offset;
             }
@@ -167,7 +167,9 @@ internal sealed class Preparation(ConsumerCore core)
         return committed;
     }
 
-    private async Task BeginFreshAsync(List<HeldPartition> fresh, CancellationToken cancellation)
+    /// <summary>Begins partitions for which nothing is committed, or a logical offset.</summary>
+    private async Task BeginFreshAsync(
+        List<HeldPartition> fresh, Dictionary<TopicPartition, long> committed, CancellationToken cancellation)
     {
         // A seek says where to begin as well.
         fresh.FindAll(static h => h.IsBegun).ForEach(h => core.Holdings.Begin(h, h.Position, -1));
@@ -177,14 +179,15 @@ internal sealed class Preparation(ConsumerCore core)
             return;
         }
 
-        if (core.Options.AutoOffsetReset == AutoOffsetReset.None)
+        if (core.Options.AutoOffsetReset == AutoOffsetReset.None && fresh.Find(h => !committed.ContainsKey(h.Id)) is { } without)
         {
-            throw Nothing(fresh[0].Id);
+            throw Nothing(without.Id);
         }
 
         Position reset = core.Options.AutoOffsetReset == AutoOffsetReset.Latest ? Position.End : Position.Start;
+        Position StartOf(TopicPartition id) => committed.TryGetValue(id, out long logical) ? CommittedPositions.OfLogical(logical) : reset;
         IReadOnlyList<ListedOffset> listed = await new OffsetLookup(core.Calls, core.Metadata)
-            .ListAsync([.. fresh.Select(h => (h.Id, reset))], cancellation).ConfigureAwait(false);
+            .ListAsync([.. fresh.Select(h => (h.Id, StartOf(h.Id)))], cancellation).ConfigureAwait(false);
         for (int i = 0; i < fresh.Count; i++)
         {
             core.Holdings.Begin(fresh[i], listed[i].Offset, -1);

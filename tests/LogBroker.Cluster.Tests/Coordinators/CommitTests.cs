@@ -123,7 +123,7 @@ public sealed class CommitTests
     {
         await using TestBroker broker = await Open();
         IGroups groups = broker.Broker.Groups;
-        foreach (string bad in new[] { "", new string('g', 250), "a\nb", "ü" + new string('g', 248) })
+        foreach (string bad in new[] { new string('g', 1025), "ü" + new string('g', 1023) })
         {
             Assert.Equal(ErrorCode.InvalidGroupId, (await groups.Commit(bad, "t", 0, 1))?.Code);
             Assert.Equal(ErrorCode.InvalidGroupId, (await groups.FindCoordinator(bad, CancellationToken.None)).Error?.Code);
@@ -132,7 +132,9 @@ public sealed class CommitTests
             Assert.Equal(ErrorCode.InvalidGroupId, Ended(groups, bad));
         }
 
-        await groups.CommitOk(new string('g', 249), "t", 0, 1);
+        Assert.Equal(ErrorCode.InvalidGroupId, (await groups.Commit("", "t", 0, 1))?.Code);
+        Assert.Equal(ErrorCode.InvalidGroupId, Ended(groups, ""));
+        await groups.CommitOk(new string('g', 1024), "t", 0, 1);
     }
 
     [Fact]

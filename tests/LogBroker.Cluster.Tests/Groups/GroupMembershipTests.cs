@@ -212,8 +212,9 @@ public sealed class GroupMembershipTests
     public void AGroupIdHasAForm()
     {
         Assert.Null(GroupChecks.GroupId("billing of März"));
-        Assert.Null(GroupChecks.GroupId(new string('x', 249)));
-        foreach (string bad in (string[])["", "a\nb", new string('x', 250), new string('ü', 125)])
+        Assert.Null(GroupChecks.GroupId(new string('x', 1024)));
+        Assert.Null(GroupChecks.GroupId("billing\n"));
+        foreach (string bad in (string[])["", new string('x', 1025), new string('ü', 513)])
         {
             Assert.Equal(ErrorCode.InvalidGroupId, GroupChecks.GroupId(bad)!.Code);
         }
@@ -223,9 +224,9 @@ public sealed class GroupMembershipTests
     public void FieldsOfAJoinAreBounded()
     {
         var script = new GroupScript(Orders);
-        string tooLong = new('x', 250);
+        string tooLong = new('x', 1025);
         Assert.Contains("instance_id", script.Join("a", j => j with { InstanceId = tooLong })!.Message, StringComparison.Ordinal);
-        Assert.Contains("rack", script.Join("a", j => j with { Rack = "\u0001" })!.Message, StringComparison.Ordinal);
+        Assert.Contains("rack", script.Join("a", j => j with { Rack = tooLong })!.Message, StringComparison.Ordinal);
         Assert.Contains("client_id", script.Join("a", j => j with { ClientId = tooLong })!.Message, StringComparison.Ordinal);
         Assert.Contains("\"uniform\" and \"range\"", script.Join("a", j => j with { Assignor = "x" })!.Message, StringComparison.Ordinal);
         Assert.Contains("member_epoch", script.Join("a", j => j with { MemberEpoch = -1 })!.Message, StringComparison.Ordinal);

@@ -120,10 +120,10 @@ public sealed class GroupSubscriptionTests
     public void ASubscriptionNamesSomethingAndNotTooMuch()
     {
         Assert.Equal(ErrorCode.InvalidSubscription, Ask("")!.Code);
-        string[] many = [.. Enumerable.Range(0, 1_001).Select(i => $"t{i}")];
+        string[] many = [.. Enumerable.Range(0, 10_001).Select(i => $"t{i}")];
         BrokerError error = _script.Join("a", j => j with { Topics = many })!;
         Assert.Equal(ErrorCode.InvalidSubscription, error.Code);
-        Assert.Contains("1001 > 1000", error.Message, StringComparison.Ordinal);
+        Assert.Contains("10001 > 10000", error.Message, StringComparison.Ordinal);
         Assert.Equal(ErrorCode.InvalidTopic, _script.Join("a", j => j with { Topics = ["a b"] })!.Code);
     }
 

@@ -57,7 +57,7 @@ public sealed class BadGroupTests(ServerFixture fixture) : IAsyncDisposable
     [Fact]
     public async Task Input39_group_ids()
     {
-        foreach (string id in (string[])["", new string('g', 250), new string('g', 1 << 20), "a\0b", "line\nbreak"])
+        foreach (string id in (string[])["", new string('g', 1025), new string('g', 1 << 20)])
         {
             var (code, reason, message) = await _client.RefusedAsync(
                 BrokerMethods.FindCoordinator, new FindCoordinatorRequest { Group = id });
@@ -69,7 +69,7 @@ public sealed class BadGroupTests(ServerFixture fixture) : IAsyncDisposable
                 (await _client.RefusedAsync(BrokerMethods.DescribeGroup, new DescribeGroupRequest { Group = id })).Reason);
         }
 
-        await PlaceAsync(new string('g', 249));
+        await PlaceAsync(new string('g', 1024));
     }
 
     [Fact]

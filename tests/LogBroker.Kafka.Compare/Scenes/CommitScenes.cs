@@ -80,7 +80,7 @@ internal static class CommitScenes
             ],
         });
 
-    private static async Task FetchAsync(Scene scene, string what, string group, string topic, params int[] partitions)
+    public static async Task FetchAsync(Scene scene, string what, string group, string topic, params int[] partitions)
     {
         var id = await scene.Stage.IdOfAsync(topic);
         await scene.AskAsync<OffsetFetchResponse>(what, new OffsetFetchRequest
@@ -91,7 +91,7 @@ internal static class CommitScenes
         });
     }
 
-    private static async Task FetchAllAsync(Scene scene, string what, string group)
+    public static async Task FetchAllAsync(Scene scene, string what, string group)
     {
         if (scene.VersionOf(KafkaApi.OffsetFetch) >= 2)
         {

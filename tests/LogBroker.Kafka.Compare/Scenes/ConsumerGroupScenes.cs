@@ -91,7 +91,7 @@ internal static class ConsumerGroupScenes
         await opaque.LeaveAsync("the worker leaves");
     }
 
-    private static ConsumerGroupHeartbeatRequest Join(Scene scene, string group, string topic, string id) => new()
+    public static ConsumerGroupHeartbeatRequest Join(Scene scene, string group, string topic, string id) => new()
     {
         GroupId = group,
         MemberId = IsIdOfClient(scene) ? id : "",

@@ -113,7 +113,7 @@ internal static class ProduceScenes
             "a transactional id", new InitProducerIdRequest { TransactionalId = scene.Name("payments"), TransactionTimeoutMs = 60_000 });
     }
 
-    private static async Task AskAsync(Scene scene, string what, string topic, byte[] batch, short acks = -1, int partition = 0) =>
+    public static async Task AskAsync(Scene scene, string what, string topic, byte[] batch, short acks = -1, int partition = 0) =>
         await AskAsync(scene, what, new ProduceRequest
         {
             Acks = acks,

@@ -12,7 +12,8 @@ internal sealed class DeleteRecordsHandler(IBroker broker)
     protected override async ValueTask<DeleteRecordsResponse?> AnswerAsync(DeleteRecordsRequest request, KafkaCall call)
     {
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(call.Ends);
-        timeout.CancelAfter(Math.Clamp(request.TimeoutMs, 1, Limits.ProduceTimeoutMsMax));
+        timeout.CancelAfter(
+            request.TimeoutMs > 0 ? Math.Min(request.TimeoutMs, Limits.ProduceTimeoutMsMax) : Limits.ProduceTimeoutMsDefault);
 
         // All at once: each waits for a sync of its log.
         Task<DeleteRecordsResponse.DeleteRecordsPartitionResult[]>[] topics = Array.ConvertAll(request.Topics, t => Task.WhenAll(

@@ -90,13 +90,17 @@ internal sealed class ProduceHandler(KafkaCluster cluster)
                     target,
                     ProduceRequests.CorrelationIdOf(number, batch),
                     request.Acks switch { 0 => RequiredAcks.None, 1 => RequiredAcks.Leader, _ => RequiredAcks.Quorum },
-                    Math.Clamp(request.TimeoutMs, 1, Limits.ProduceTimeoutMsMax),
+                    TimeoutMsOf(request),
                     Epoch.None)
                 { IsFromKafka = true };
                 await _broker.Produce(command, call.BatchOf(partition.Records), call.Client.Produces);
             }
         }
     }
+
+    /// <summary>Kafka appends whatever the timeout is: it only limits the wait for followers.</summary>
+    private static int TimeoutMsOf(ProduceRequest request) => Math.Clamp(
+        request.TimeoutMs, request is { Acks: -1, TimeoutMs: > 0 } ? 1 : Limits.ProduceTimeoutMsDefault, Limits.ProduceTimeoutMsMax);
 
     /// <summary>Waits for an election once: a partition that stays without a leader must not hold up the others again and again.</summary>
     private async ValueTask UntilLedAsync(TopicPartition partition, KafkaCall call)

@@ -108,7 +108,7 @@ internal sealed class ConsumerGroupHeartbeatHandler(IBroker broker)
             : !isJoin ? null
             : request.RebalanceTimeoutMs < 0 ? "RebalanceTimeoutMs is missing in a request that joins"
             : request.TopicPartitions is not { Length: 0 } ? "TopicPartitions must be an empty list in a request that joins"
-            : request.SubscribedTopicNames is not { Length: > 0 } && request.SubscribedTopicRegex is not { Length: > 0 }
+            : request.SubscribedTopicNames is null && request.SubscribedTopicRegex is null
                 ? "SubscribedTopicNames and SubscribedTopicRegex are both missing in a request that joins"
             : null;
     }

@@ -17,11 +17,12 @@ public sealed class ClassicGroupTests(GroupDoor door)
     {
         string group = await door.GroupAsync();
         await using KafkaConnection kafka = await door.ConnectAsync();
-        var request = new FindCoordinatorRequest { Key = group, KeyType = kind, CoordinatorKeys = [group, "", group + "-2"] };
+        string tooLong = new('g', 1025);
+        var request = new FindCoordinatorRequest { Key = group, KeyType = kind, CoordinatorKeys = [group, tooLong, group + "-2"] };
         FindCoordinatorResponse one = await kafka.AskAsync<FindCoordinatorResponse>(request, version: 3);
         Assert.Equal(expected, (KafkaError)one.ErrorCode);
         FindCoordinatorResponse many = await kafka.AskAsync<FindCoordinatorResponse>(request, version: 6);
-        Assert.Equal([group, "", group + "-2"], many.Coordinators.Select(c => c.Key));
+        Assert.Equal([group, tooLong, group + "-2"], many.Coordinators.Select(c => c.Key));
         Assert.Equal(expected, (KafkaError)many.Coordinators[2].ErrorCode);
         if (expected == KafkaError.None)
         {

@@ -16,6 +16,8 @@ public sealed class GroupDoor : IAsyncLifetime
     /// <summary>HOST:PORT for Kafka's clients.</summary>
     internal string Kafka => _server!.KafkaAddress;
 
+    internal Uri Metrics => _server!.HttpUri("/metrics");
+
     public async ValueTask InitializeAsync() => _server = await ServerProcess.StartAsync(
         environment: new Dictionary<string, string>
         {

@@ -1,3 +1,4 @@
+using LogBroker.Client;
 using LogBroker.Kafka;
 using LogBroker.KafkaWire;
 
@@ -33,6 +34,35 @@ public sealed class GroupOffsetTests(GroupDoor door)
         Assert.Equal(KafkaError.IllegalGeneration, await CommitAsync(kafka, group, topic, 7, version, member.Id, member.Generation + 1));
         Assert.Equal(KafkaError.UnknownMemberId, await CommitAsync(kafka, group, topic, 7, version, "stranger", member.Generation));
         Assert.Equal(6, await CommittedAsync(kafka, group, topic));
+    }
+
+    /// <summary>kafkajs commits -2 or -1 when retention has passed its offset, and never read again while that was refused.</summary>
+    [Theory]
+    [InlineData(-2, 0)]
+    [InlineData(-1, 3)]
+    public async Task Earliest_and_latest_can_be_committed_and_mean_the_same_to_the_sdk_and_to_lag(long logical, long meant)
+    {
+        string group = await door.GroupAsync();
+        string topic = await door.TopicAsync();
+        await using LogBrokerClient client = door.CreateClient();
+        await using Producer<string, string> producer = client.CreateProducer<string, string>(topic);
+        await Task.WhenAll(Enumerable.Range(0, 3).Select(_ => producer.ProduceAsync("key", "old").AsTask()));
+        await using KafkaConnection kafka = await door.ConnectAsync();
+        Assert.Equal(KafkaError.None, await CommitAsync(kafka, group, topic, logical, 2));
+        Assert.Equal(logical, await CommittedAsync(kafka, group, topic));
+
+        Assert.Equal(meant, Assert.Single(await client.Groups.GetCommittedAsync(group)).Offset);
+        Assert.Equal(3 - meant, (await client.Groups.GetLagAsync(group)).Records);
+        using var http = new HttpClient();
+        string series = $"logbroker_consumer_group_lag_max{{group=\"{group}\"}} {3 - meant}\n";
+        await Wait.UntilAsync(async () => (await http.GetStringAsync(door.Metrics)).Contains(series, StringComparison.Ordinal));
+
+        await using Consumer consumer = client.CreateConsumer(
+            new ConsumerOptions { GroupId = group, Topics = [topic], AutoOffsetReset = AutoOffsetReset.None });
+        Task<long> first = consumer.ConsumeAsync().Select(record => record.Offset).FirstAsync().AsTask();
+        await Wait.UntilAsync(() => Task.FromResult(first.IsCompleted || consumer.Assignment is [{ Position: >= 0 }]));
+        await producer.ProduceAsync("key", "new");
+        Assert.Equal(meant, await first);
     }
 
     [Fact]
