@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 
@@ -6,6 +7,20 @@ namespace LogBroker.Client.Tests;
 
 public sealed partial class SerdeTests
 {
+    /// <summary>The encoder was ignored, so a JSON key went to another partition than with any other client.</summary>
+    [Fact]
+    public void JsonHasTheBytesOfJsonSerializerWithTheSameOptions()
+    {
+        string[] value = ["Köln", "台北", "+49"];
+        JsonSerializerOptions[] all =
+        [
+            new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping },
+            new() { WriteIndented = true, IndentCharacter = '\t', IndentSize = 1, NewLine = "\r\n" },
+            JsonSerializerOptions.Web,
+        ];
+        Assert.All(all, o => Assert.Equal(JsonSerializer.SerializeToUtf8Bytes(value, o), BytesOf(Serde.Json<string[]>(o), value)));
+    }
+
     [Fact]
     public void IntegersAreBigEndian()
     {

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Buffers.Binary;
+using System.Runtime.CompilerServices;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
@@ -83,8 +84,11 @@ internal sealed class NullSerde : ISerde<Nothing>
 
 internal sealed class JsonSerde<T>(JsonTypeInfo<T> typeInfo) : ISerde<T?>
 {
+    private const int DefaultDepthMax = 64;
+
+    /// <summary>One writer for each set of options, because the writer's own options decide escaping and indentation.</summary>
     [ThreadStatic]
-    private static Utf8JsonWriter? _writer;
+    private static ConditionalWeakTable<JsonSerializerOptions, Utf8JsonWriter>? _writers;
 
     public bool Serialize(T? value, IBufferWriter<byte> output)
     {
@@ -93,7 +97,7 @@ internal sealed class JsonSerde<T>(JsonTypeInfo<T> typeInfo) : ISerde<T?>
             return false;
         }
 
-        Utf8JsonWriter writer = _writer ??= new Utf8JsonWriter(output);
+        Utf8JsonWriter writer = (_writers ??= []).GetValue(typeInfo.Options, CreateWriter);
         writer.Reset(output);
         try
         {
@@ -109,4 +113,14 @@ internal sealed class JsonSerde<T>(JsonTypeInfo<T> typeInfo) : ISerde<T?>
     }
 
     public T? Deserialize(ReadOnlySpan<byte> bytes, bool isNull) => isNull ? default : JsonSerializer.Deserialize(bytes, typeInfo);
+
+    private static Utf8JsonWriter CreateWriter(JsonSerializerOptions options) => new(Stream.Null, new JsonWriterOptions
+    {
+        Encoder = options.Encoder,
+        Indented = options.WriteIndented,
+        IndentCharacter = options.IndentCharacter,
+        IndentSize = options.IndentSize,
+        NewLine = options.NewLine,
+        MaxDepth = options.MaxDepth == 0 ? DefaultDepthMax : options.MaxDepth,
+    });
 }
