@@ -60,6 +60,11 @@ public sealed class ServerTests
         Assert.Equal(["0", "1", "2", "3"], await ReadAsync(client, "t"));
     }
 
+    /// <summary>The server's public Program made <c>WebApplicationFactory&lt;Program&gt;</c> ambiguous in the tests of users.</summary>
+    [Fact]
+    public void The_server_has_no_public_type_outside_a_namespace() =>
+        Assert.DoesNotContain(System.Reflection.Assembly.Load("logbrokerd").GetExportedTypes(), type => type.Namespace is null);
+
     [Fact]
     public async Task With_the_disk_and_the_ports_of_Windows_and_macOS_a_killed_node_comes_back()
     {
