@@ -76,6 +76,12 @@ internal static class CliApp
         }
         catch (LogBrokerException e)
         {
+            if (await KafkaPortProbe.IsKafkaPortAsync(e, host.NodePatience, ct))
+            {
+                string message = $"{e.Endpoint} is a Kafka port, for bootstrap.servers; this program speaks gRPC";
+                return Fail(host, context, e, message, ErrorText.GrpcPortHint, ExitCode.Unavailable);
+            }
+
             return Fail(host, context, e, ErrorText.Of(e, context!), ErrorText.HintOf(e, context!), ErrorText.ExitOf(e));
         }
         catch (OperationCanceledException) when (ct.IsCancellationRequested)

@@ -7,6 +7,9 @@ namespace LogBroker.Cli;
 /// <summary>Failures of the SDK in the words, and with the exit code, of the command line.</summary>
 internal static class ErrorText
 {
+    /// <summary>The hint for an address that is not a gRPC port.</summary>
+    public const string GrpcPortHint = "-s takes the gRPC port of a broker: by default 7070; the line 'LogBroker ready' names it";
+
     // Source: RFC 9113, section 7.
     private const long Http2ProtocolError = 0x1;
     private const long Http2Http11Required = 0xd;
@@ -63,6 +66,13 @@ internal static class ErrorText
     /// <summary>The exit code.</summary>
     public static ExitCode ExitOf(LogBrokerException failure) =>
         failure.Reason == ErrorCode.None || IsOtherPort(failure) ? ExitCode.Unavailable : ErrorCatalogue.Get(failure.Reason).Exit;
+
+    /// <summary>True when the server accepted the connection and then closed it without a response.</summary>
+    public static bool WasClosedByServer(LogBrokerException failure) =>
+        failure.Reason is ErrorCode.None or ErrorCode.OutcomeUnknown && !IsOtherPort(failure) && IsOfStream(failure);
+
+    private static bool IsOfStream(Exception? failure) =>
+        failure is not null && (failure is IOException || IsOfStream(failure.InnerException));
 
     /// <summary>A port that no client has business with.</summary>
     private static bool IsOtherPort(LogBrokerException failure) => IsOtherProtocol(failure) || IsPeerPort(failure);
@@ -125,8 +135,7 @@ internal static class ErrorText
 
     private static string? Hint(LogBrokerException failure, CommandContext context) => failure.Reason switch
     {
-        _ when IsOtherPort(failure) =>
-            "-s takes the gRPC port of a broker: by default 7070; the line 'LogBroker ready' names it",
+        _ when IsOtherPort(failure) => GrpcPortHint,
         ErrorCode.Unauthenticated when IsOfHandshake(failure) =>
             "--tls-ca FILE names the cluster's authority; logbroker certs list shows hosts and expiry",
         ErrorCode.Unauthenticated when context.Connection is { Credentials: null, Tls: null or { CertificateFile: null } } =>
@@ -141,6 +150,8 @@ internal static class ErrorText
         ErrorCode.OutcomeUnknown when failure is { Topic: { } topic, Partition: null } =>
             $"see whether it was done: logbroker topic describe {topic}",
         ErrorCode.None when failure.Partition is not null && failure.InnerException is not ServerUnreachableException => LeadersHint,
+        ErrorCode.None when WasClosedByServer(failure) =>
+            "the connection was closed: the broker may have stopped, or this is its Kafka port; " + GrpcPortHint,
         ErrorCode.None => $"is the broker running? start one with logbrokerd, or say where it is with -s HOST:PORT (now {context.Servers})",
         ErrorCode.UnknownTopicOrPartition when failure.Topic is { } topic && failure.Partition is null =>
             context.IsAboutTopics ? "see: logbroker topic list" : $"create it with: logbroker topic create {topic}",

@@ -1,0 +1,39 @@
+using System.Net.Sockets;
+using LogBroker.Client;
+
+namespace LogBroker.Cli;
+
+/// <summary>
+/// Finds out whether a port that closed a gRPC connection speaks Kafka's protocol. Such a port closes without a response, so the failure
+/// alone does not show it.
+/// </summary>
+internal static class KafkaPortProbe
+{
+    /// <summary>Size 10, API 18 (ApiVersions), version 0, a correlation id, and no client id. It needs no authentication.</summary>
+    private static readonly byte[] Request = [0, 0, 0, 10, 0, 18, 0, 0, .. "port"u8, 0xFF, 0xFF];
+
+    /// <summary>True when the server of the failed call responds to a Kafka request in plaintext.</summary>
+    public static async Task<bool> IsKafkaPortAsync(LogBrokerException failure, TimeSpan timeout, CancellationToken ct)
+    {
+        if (!ErrorText.WasClosedByServer(failure) || !Uri.TryCreate("http://" + failure.Endpoint, UriKind.Absolute, out Uri? server))
+        {
+            return false;
+        }
+
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        limit.CancelAfter(timeout);
+        try
+        {
+            using var connection = new TcpClient();
+            await connection.ConnectAsync(server.IdnHost, server.Port, limit.Token);
+            await connection.GetStream().WriteAsync(Request, limit.Token);
+            byte[] sizeAndId = new byte[8];
+            await connection.GetStream().ReadExactlyAsync(sizeAndId, limit.Token);
+            return sizeAndId.AsSpan().EndsWith("port"u8);
+        }
+        catch (Exception e) when (e is IOException or SocketException or OperationCanceledException)
+        {
+            return false;
+        }
+    }
+}
