@@ -1,10 +1,16 @@
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
 
 namespace LogBroker.Client.Extensions;
 
 /// <summary>What one registered handler runs with.</summary>
 internal sealed class HandlerSetup(ClusterServices cluster, Type handler, ConsumerOptions consumer, HandlerOptions options)
 {
+    private static readonly TimeSpan ReplayBackoff = TimeSpan.FromSeconds(5);
+
+    /// <summary>True when it handles the group's dead letters instead of the topic.</summary>
+    public bool IsReplay { get; init; }
+
     /// <summary>Returns what runs the handler. It throws now what can be known now, so that the host does not start.</summary>
     public Func<CancellationToken, Task> Prepare<TKey, TValue>()
     {
@@ -12,11 +18,34 @@ internal sealed class HandlerSetup(ClusterServices cluster, Type handler, Consum
         LogBrokerClient client = cluster.Client;
         ISerde<TKey> keys = cluster.SerdeOf<TKey>();
         ISerde<TValue> values = cluster.SerdeOf<TValue>();
-        return stop => client.HandleAsync<TKey, TValue>(consumer, HandleAsync, options, keys, values, stop);
+        return IsReplay
+            ? stop => ReplayAsync(client, keys, values, stop)
+            : stop => client.HandleAsync<TKey, TValue>(consumer, HandleAsync, options, keys, values, stop);
     }
 
     /// <summary>Makes a handler once. Without this, a service that it lacks would turn every record into a dead letter.</summary>
     public Task TryOutAsync() => InScopeAsync(static _ => Task.CompletedTask);
+
+    /// <summary>Waits while the cluster is unavailable, as a handler does, so that an outage does not stop the host.</summary>
+    private async Task ReplayAsync<TKey, TValue>(LogBrokerClient client, ISerde<TKey> keys, ISerde<TValue> values, CancellationToken stop)
+    {
+        while (true)
+        {
+            try
+            {
+                await client.ReplayDeadLettersAsync<TKey, TValue>(
+                    consumer.Topics.Single(), consumer.GroupId, HandleAsync, options, keys, values, stop).ConfigureAwait(false);
+                return;
+            }
+            catch (LogBrokerException e) when (e.IsRetriable || e is OutcomeUnknownException)
+            {
+                client.Options.LoggerFactory?.CreateLogger("LogBroker.Client").LogWarning(
+                    606, "group {Group}: the replay was interrupted and resumes in {Wait}: {Message}",
+                    consumer.GroupId, ReplayBackoff, e.Message);
+                await Task.Delay(ReplayBackoff, client.Options.TimeProvider, stop).ConfigureAwait(false);
+            }
+        }
+    }
 
     private Task HandleAsync<TKey, TValue>(Record<TKey, TValue> record, CancellationToken cancellation) =>
         InScopeAsync(made => ((IRecordHandler<TKey, TValue>)made).HandleAsync(record, cancellation));

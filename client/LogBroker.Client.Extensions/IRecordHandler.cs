@@ -9,7 +9,7 @@ namespace LogBroker.Client.Extensions;
 public interface IRecordHandler<TKey, TValue> : IRecordHandler
 {
     /// <summary>Handles a record. It is done when this returns, and is retried when it throws. It may come more than once.</summary>
-    /// <param name="record">The record. Its value is null for a tombstone.</param>
+    /// <param name="record">The record. Its value is null for a tombstone; see <see cref="HandlerOptions.SkipTombstones"/>.</param>
     /// <param name="cancellationToken">Cancelled when the attempt takes too long, or a stop or a rebalance cannot wait any longer.</param>
     Task HandleAsync(Record<TKey, TValue> record, CancellationToken cancellationToken);
 

@@ -27,16 +27,34 @@ public static class LogBrokerHandlers
         string group,
         Func<HandlerOptions, HandlerOptions>? configure = null,
         string? serviceKey = null)
+        where THandler : class, IRecordHandler =>
+        Add<THandler>(services, new Subscription(serviceKey, topic, group, IsReplay: false), configure);
+
+    /// <summary>
+    /// Runs <see cref="LogBrokerClient.ReplayDeadLettersAsync"/> once when the host starts. The handler gets the dead letters of this group
+    /// and topic only, each with the position of its original record. Pass the same arguments as to <see cref="AddLogBrokerHandler"/>,
+    /// which may be registered beside it.
+    /// </summary>
+    /// <exception cref="InvalidOperationException">The group has a replay for this topic already.</exception>
+    public static IServiceCollection AddLogBrokerReplay<
+        [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] THandler>(
+        this IServiceCollection services, string topic, string group,
+        Func<HandlerOptions, HandlerOptions>? configure = null, string? serviceKey = null)
+        where THandler : class, IRecordHandler =>
+        Add<THandler>(services, new Subscription(serviceKey, topic, group, IsReplay: true), configure);
+
+    private static IServiceCollection Add<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] THandler>(
+        IServiceCollection services, Subscription subscription, Func<HandlerOptions, HandlerOptions>? configure)
         where THandler : class, IRecordHandler
     {
+        (string? serviceKey, string topic, string group, bool isReplay) = subscription;
         ArgumentNullException.ThrowIfNull(services);
         new ConsumerOptions { GroupId = group, Topics = [topic] }.Validate();
-        var subscription = new Subscription(serviceKey, topic, group);
         if (services.Any(s => !s.IsKeyedService && subscription.Equals(s.ImplementationInstance)))
         {
             throw new InvalidOperationException(
-                $"group {group} has a handler for topic {topic} already, so each would get only some of the records; "
-                + $"give {typeof(THandler).Name} a group of its own");
+                $"group {group} has a {(isReplay ? "replay" : "handler")} for topic {topic} already, "
+                + $"so each would get only some of the records; give {typeof(THandler).Name} a group of its own");
         }
 
         services.AddSingleton(subscription);
@@ -47,10 +65,10 @@ public static class LogBrokerHandlers
             var cluster = new ClusterServices(provider, serviceKey);
             HandlerOptions options = cluster.Settings.Handlers.TryGetValue(group, out HandlerOptions? known) ? known : new HandlerOptions();
             options = configure?.Invoke(options) ?? options;
-            var setup = new HandlerSetup(cluster, typeof(THandler), cluster.ConsumerOf(topic, group), options);
+            var setup = new HandlerSetup(cluster, typeof(THandler), cluster.ConsumerOf(topic, group), options) { IsReplay = isReplay };
             return new HandlerService(setup, THandler.Prepare(setup), provider.GetService<IHostApplicationLifetime>());
         });
     }
 
-    private sealed record Subscription(string? Cluster, string Topic, string Group);
+    private sealed record Subscription(string? Cluster, string Topic, string Group, bool IsReplay);
 }

@@ -68,4 +68,10 @@ public readonly record struct Record<TKey, TValue>(
     DateTimeOffset Timestamp,
     TKey Key,
     TValue Value,
-    IReadOnlyList<RecordHeader> Headers);
+    IReadOnlyList<RecordHeader> Headers)
+{
+    /// <summary>
+    /// In a handler, the number of this attempt, from 1; elsewhere 0. The count restarts after a crash or a rebalance, and in a replay.
+    /// </summary>
+    public int Attempt { get; init; }
+}

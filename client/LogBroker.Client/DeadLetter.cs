@@ -58,6 +58,10 @@ public sealed record DeadLetter(
         Cut(error.Message, 1_000),
         Cut(error.ToString(), 8_000));
 
+    /// <summary>This failure, with the position and the group of an earlier dead letter of the same record.</summary>
+    internal DeadLetter WithOriginOf(DeadLetter earlier) =>
+        earlier with { Attempts = Attempts, ErrorType = ErrorType, Reason = Reason, Details = Details };
+
     /// <summary>The record's headers with these. Those of an earlier failure are replaced, so that they do not pile up.</summary>
     internal RecordHeader[] AddTo(IReadOnlyList<RecordHeader> original)
     {

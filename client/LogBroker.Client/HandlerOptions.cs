@@ -35,6 +35,9 @@ public sealed record HandlerOptions
     /// <summary>Which records wait for each other. Default <see cref="HandlingOrder.Key"/>.</summary>
     public HandlingOrder Order { get; init; }
 
+    /// <summary>True counts a record without a value as done, without calling the handler. Default false: the handler gets null.</summary>
+    public bool SkipTombstones { get; init; }
+
     /// <summary>How often the handler is called for a record, the first time included. Default 5; at least 1.</summary>
     public int Attempts { get; init; } = 5;
 

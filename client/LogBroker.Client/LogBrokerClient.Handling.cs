@@ -39,4 +39,48 @@ public sealed partial class LogBrokerClient
         var call = new HandlerCall<TKey, TValue>(_calls, consumer.GroupId, options, keyDeserializer, valueDeserializer, handler);
         return new HandlerRun(this, consumer, options, call).RunAsync(cancellationToken);
     }
+
+    /// <summary>
+    /// Calls a handler for the dead letters that one group has written for one topic and that no earlier replay has taken, and then
+    /// returns. The handler sees the topic, partition, offset and timestamp of the original record. A record that fails again goes back to
+    /// the dead-letter topic, for the next replay. Each dead letter is handled at least once.
+    /// </summary>
+    /// <param name="topic">The topic of the original records, not the dead-letter topic.</param>
+    /// <param name="group">The group whose handler failed. Its members may keep running.</param>
+    /// <param name="handler">As in <see cref="HandleAsync"/>.</param>
+    /// <param name="options">The options of the group's handler, with the same dead-letter topic; null for the defaults.</param>
+    /// <param name="keyDeserializer">Null for the default of <see cref="Serde"/>.</param>
+    /// <param name="valueDeserializer">Null for the default of <see cref="Serde"/>.</param>
+    /// <param name="cancellationToken">Stops it early. The next replay resumes there.</param>
+    /// <exception cref="ArgumentException">An option is out of its range.</exception>
+    /// <exception cref="LogBrokerException">The cluster is unavailable, or refuses a request. The call is safe to repeat.</exception>
+    public Task<ReplayResult> ReplayDeadLettersAsync<TKey, TValue>(
+        string topic,
+        string group,
+        Func<Record<TKey, TValue>, CancellationToken, Task> handler,
+        HandlerOptions? options = null,
+        IDeserializer<TKey>? keyDeserializer = null,
+        IDeserializer<TValue>? valueDeserializer = null,
+        CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(handler);
+        options ??= new HandlerOptions();
+        var replay = new DeadLetterReplay(this, topic, group, options);
+        var call = new HandlerCall<TKey, TValue>(
+            _calls, replay.ReplayGroup, options, keyDeserializer ?? Serde.Default<TKey>(), valueDeserializer ?? Serde.Default<TValue>(),
+            handler);
+        return replay.RunAsync(call, cancellationToken);
+    }
+
+    /// <summary>
+    /// Reads the dead letters that <see cref="ReplayDeadLettersAsync"/> would take now, and changes nothing.
+    /// <see cref="DeadLetter.From"/> returns their origin and reason.
+    /// </summary>
+    /// <param name="topic">The topic of the original records.</param>
+    /// <param name="group">The group whose handler failed.</param>
+    /// <param name="deadLetterTopic">The handler's <see cref="HandlerOptions.DeadLetterTopic"/>.</param>
+    /// <param name="cancellationToken">Ends the read.</param>
+    public IAsyncEnumerable<ConsumedRecord> ReadDeadLettersAsync(
+        string topic, string group, string? deadLetterTopic = null, CancellationToken cancellationToken = default) =>
+        new DeadLetterReplay(this, topic, group, new HandlerOptions { DeadLetterTopic = deadLetterTopic }).ReadAsync(cancellationToken);
 }

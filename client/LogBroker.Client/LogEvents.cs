@@ -104,6 +104,9 @@ internal static partial class LogEvents
         "group {Group}: {Offsets} were given up without being committed; what was handled since the last commit comes again")]
     public static partial void CommitGivenUp(ILogger log, string group, string offsets);
 
+    [LoggerMessage(EventId = 412, Message = "group {Group}: this member is waiting: {WaitReason}")]
+    public static partial void MemberWaits(ILogger log, LogLevel level, string group, string waitReason);
+
     [LoggerMessage(500, LogLevel.Warning, "The last good certificates stay in use: {Reason}")]
     public static partial void TlsFilesKept(ILogger log, string reason);
 
@@ -130,4 +133,8 @@ internal static partial class LogEvents
         "group {Group}: {Calls} calls of the handler did not end within {Seconds} s after their token was cancelled; "
         + "their records come again, perhaps while they still run")]
     public static partial void HandlersLeftBehind(ILogger log, string group, int calls, double seconds);
+
+    [LoggerMessage(605, LogLevel.Information,
+        "group {Group}: the replay of {Topic} has ended: {Handled} dead letters handled, {FailedAgain} failed again")]
+    public static partial void ReplayEnded(ILogger log, string group, string topic, long handled, long failedAgain);
 }

@@ -8,7 +8,7 @@ namespace LogBroker.Client;
 internal sealed class DeadLetterWriter(LogBrokerClient client) : IAsyncDisposable
 {
     /// <summary>Short, because a stop waits for it. A write that fails is repeated by the caller.</summary>
-    private static readonly ProducerOptions Options = new() { DeliveryTimeout = TimeSpan.FromSeconds(10) };
+    public static readonly ProducerOptions Options = new() { DeliveryTimeout = TimeSpan.FromSeconds(10) };
 
     private readonly Lazy<Producer> _producer = new(() => client.CreateProducer(Options));
     private readonly ConcurrentDictionary<string, Lazy<Task>> _topics = new(StringComparer.Ordinal);

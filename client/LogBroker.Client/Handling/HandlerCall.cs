@@ -11,7 +11,7 @@ internal sealed record AttemptFailure(Exception Error, bool IsUnreadable);
 internal interface IHandlerCall
 {
     /// <summary>Null when the record was handled. Never throws.</summary>
-    Task<AttemptFailure?> TryAsync(ConsumedRecord record, int attempt, CancellationToken abort);
+    Task<AttemptFailure?> TryAsync(PendingRecord pending, int attempt, CancellationToken abort);
 }
 
 /// <summary>
@@ -26,14 +26,18 @@ internal sealed class HandlerCall<TKey, TValue>(
     IDeserializer<TValue> values,
     Func<Record<TKey, TValue>, CancellationToken, Task> handler) : IHandlerCall
 {
-    public async Task<AttemptFailure?> TryAsync(ConsumedRecord record, int attempt, CancellationToken abort)
+    public async Task<AttemptFailure?> TryAsync(PendingRecord pending, int attempt, CancellationToken abort)
     {
-        var span = ProcessSpan.Start(calls, group, record, attempt);
-        AttemptFailure? failure = Deserialize(record, out Record<TKey, TValue> typed)
-            ?? await CallAsync(typed, abort).ConfigureAwait(false);
+        var span = ProcessSpan.Start(calls, group, pending.Record, attempt);
+        AttemptFailure? failure = Deserialize(pending.Record, out Record<TKey, TValue> typed)
+            ?? await CallAsync(AtOrigin(typed, pending.Origin) with { Attempt = attempt }, abort).ConfigureAwait(false);
         span?.End(failure?.Error);
         return failure;
     }
+
+    private static Record<TKey, TValue> AtOrigin(Record<TKey, TValue> record, DeadLetter? origin) => origin is null
+        ? record
+        : record with { Topic = origin.Topic, Partition = origin.Partition, Offset = origin.Offset, Timestamp = origin.Timestamp };
 
     private AttemptFailure? Deserialize(in ConsumedRecord record, out Record<TKey, TValue> typed)
     {

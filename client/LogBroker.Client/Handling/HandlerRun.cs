@@ -34,6 +34,11 @@ internal sealed class HandlerRun
         });
     }
 
+    /// <summary>The dead letters to handle when this is a replay; else null.</summary>
+    public ReplayRange? Replay { get; init; }
+
+    public RecordAttempts Attempts => _attempts;
+
     private ConsumerCore Core => _consumer.Core;
 
     public async Task RunAsync(CancellationToken cancellation)
@@ -112,7 +117,19 @@ internal sealed class HandlerRun
             }
         }
 
-        var pending = new PendingRecord(record, _options.Order);
+        if (Replay?.EndsBefore(record) == true)
+        {
+            work.Drop(record.Offset);
+            return;
+        }
+
+        DeadLetter? origin = Replay?.Select(record);
+        if ((Replay is not null && origin is null) || (_options.SkipTombstones && record.Value is null))
+        {
+            return;
+        }
+
+        var pending = new PendingRecord(record, _options.Order) { Origin = origin };
         if (work.Add(pending))
         {
             ThreadPool.QueueUserWorkItem(

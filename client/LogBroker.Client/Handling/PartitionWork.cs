@@ -48,8 +48,7 @@ internal sealed class PartitionWork(HeldPartition held, PendingRoom room)
         {
             if (_cut is not null || held.IsGivenUp || held.IsLost)
             {
-                _firstDropped = Math.Min(_firstDropped, record.Offset);
-                Changed();
+                Drop(record.Offset);
                 return false;
             }
 
@@ -65,6 +64,16 @@ internal sealed class PartitionWork(HeldPartition held, PendingRoom room)
             _lastOfLane[lane] = record;
             before?.Next = record;
             return before is null;
+        }
+    }
+
+    /// <summary>Leaves a record unhandled, so that no offset after it is committed.</summary>
+    public void Drop(long offset)
+    {
+        lock (_lock)
+        {
+            _firstDropped = Math.Min(_firstDropped, offset);
+            Changed();
         }
     }
 

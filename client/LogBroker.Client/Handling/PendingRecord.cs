@@ -14,6 +14,9 @@ internal sealed class PendingRecord
 
     public ConsumedRecord Record { get; }
 
+    /// <summary>In a replay, where the record came from; else null.</summary>
+    public DeadLetter? Origin { get; init; }
+
     public long Offset => Record.Offset;
 
     public long Bytes { get; }

@@ -11,6 +11,14 @@ internal sealed class RecordAttempts(
 {
     private readonly SemaphoreSlim _places = new(options.Concurrency);
     private readonly RetryPolicy _retry = new(options.RetryBackoff, options.RetryBackoffMax, Random.Shared.NextDouble);
+    private long _handled;
+    private long _deadLettered;
+
+    /// <summary>The number of records for which the handler has returned.</summary>
+    public long Handled => Interlocked.Read(ref _handled);
+
+    /// <summary>The number of dead letters that were written.</summary>
+    public long DeadLettered => Interlocked.Read(ref _deadLettered);
 
     /// <summary>True when the record is done; false when it is left to the next owner of the partition.</summary>
     /// <exception cref="OperationCanceledException">The partition goes, and the record is not done.</exception>
@@ -27,7 +35,8 @@ internal sealed class RecordAttempts(
                     return false;
                 }
 
-                failure = await call.TryAsync(pending.Record, attempt, work.Aborted).ConfigureAwait(false);
+                failure = await call.TryAsync(pending, attempt, work.Aborted).ConfigureAwait(false);
+                Interlocked.Add(ref _handled, failure is null ? 1 : 0);
                 work.End(pending, isDone: failure is null);
             }
             finally
@@ -45,6 +54,7 @@ internal sealed class RecordAttempts(
             if (options.OnFailure == FailurePolicy.DeadLetter && IsFinal(failure, attempt))
             {
                 var letter = DeadLetter.Of(pending.Record, group, failure.IsUnreadable ? 0 : attempt, failure.Error);
+                letter = pending.Origin is { } origin ? letter.WithOriginOf(origin) : letter;
                 return await WriteDeadLetterAsync(work, pending, letter, failure.Error).ConfigureAwait(false);
             }
 
@@ -68,7 +78,8 @@ internal sealed class RecordAttempts(
             {
                 await deadLetters.WriteAsync(topic, pending.Record, letter, work.Aborted).ConfigureAwait(false);
                 isWritten = true;
-                Report(work.Held.Id, topic, letter, error);
+                Interlocked.Increment(ref _deadLettered);
+                Report(work.Held.Id, pending.Offset, topic, letter, error);
                 return true;
             }
             catch (LogBrokerException e)
@@ -86,9 +97,9 @@ internal sealed class RecordAttempts(
         return false;
     }
 
-    private void Report(TopicPartition partition, string topic, DeadLetter letter, Exception error)
+    private void Report(TopicPartition partition, long offset, string topic, DeadLetter letter, Exception error)
     {
-        LogEvents.DeadLetterWritten(calls.Log, error, group, partition, letter.Offset, topic, letter.Attempts);
+        LogEvents.DeadLetterWritten(calls.Log, error, group, partition, offset, topic, letter.Attempts);
         Telemetry.Report(calls.Log, letter, static l => Telemetry.DeadLetters.Add(
             1, Telemetry.GroupTags("process", "process", l.Group, l.Topic, l.Partition, null, l.ErrorType)));
     }

@@ -49,6 +49,22 @@ public sealed class DeadLetterTests(HandlerBroker broker)
         Assert.Equal("a1", Text(Assert.Single(await broker.ReadAsync(topic + ".dead")).Value));
     }
 
+    [Theory]
+    [InlineData(false, "a0,null,,null")]
+    [InlineData(true, "a0,")]
+    public async Task Tombstones_reach_the_handler_unless_they_are_skipped(bool skips, string expected)
+    {
+        string topic = await broker.TopicAsync(1, "a0");
+        foreach (string? value in (string?[])[null, "", null])
+        {
+            await broker.Producer.For<string, string?>(topic).ProduceAsync("a", value);
+        }
+
+        await using var handler = new RunningHandler(broker, topic, Succeed, Quick with { SkipTombstones = skips });
+        await broker.UntilCommittedAsync(topic, 4);
+        Assert.Equal(expected, string.Join(',', handler.Done.Select(v => v ?? "null")));
+    }
+
     [Fact]
     public async Task A_record_that_cannot_be_deserialized_goes_there_at_once_as_it_is()
     {

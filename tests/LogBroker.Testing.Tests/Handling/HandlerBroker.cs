@@ -1,5 +1,6 @@
 using System.Text;
 using LogBroker.Client;
+using LogBroker.EndToEnd.Tests.Cli;
 
 namespace LogBroker.Testing.Tests.Handling;
 
@@ -65,6 +66,8 @@ public sealed class HandlerBroker : IAsyncLifetime
 
     public async Task<List<ConsumedRecord>> ReadAsync(string topic) =>
         await Client.ReadAsync(topic, Position.Start, Position.End).Select(r => r.Copy()).ToListAsync();
+
+    internal Task<CliRun> CliAsync(params string[] args) => CliRun.Of([.. args, "-s", Server.Servers]);
 }
 
 [CollectionDefinition(nameof(HandlerBroker))]

@@ -41,6 +41,28 @@ public sealed class HostedHandlerTests(HandlerBroker broker)
     }
 
     [Fact]
+    public async Task A_replay_runs_beside_the_handler_with_its_configuration()
+    {
+        string topic = await broker.TopicAsync(1, """{"count":7}""");
+        await broker.Producer.For<string, string?>(topic).ProduceAsync("a", null);
+        HandlerOptions options = RunningHandler.Quick with { DeadLetterTopic = topic + ".failed" };
+        await using (new RunningHandler(broker, topic, (_, _) => RunningHandler.FailIf(true), options))
+        {
+            await broker.UntilCommittedAsync(topic, 2);
+        }
+
+        HostApplicationBuilder builder = Builder(
+            ($"Handlers:{topic}:DeadLetterTopic", topic + ".failed"), ($"Handlers:{topic}:SkipTombstones", "true"));
+        var calls = new ConcurrentQueue<Billing>();
+        builder.Services.AddSingleton(calls).AddLogBrokerHandler<Billing>(topic, topic).AddLogBrokerReplay<Billing>(topic, topic);
+        using IHost host = builder.Build();
+        await host.StartAsync();
+        await broker.UntilCommittedAsync($"{topic}:replay:{topic}", 2);
+        await host.StopAsync();
+        Assert.Equal(new Order(7), Assert.Single(calls).Order);
+    }
+
+    [Fact]
     public async Task The_trace_of_the_producer_goes_on_in_the_handler()
     {
         string topic = await broker.TopicAsync(1);

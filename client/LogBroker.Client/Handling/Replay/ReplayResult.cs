@@ -1,0 +1,6 @@
+namespace LogBroker.Client;
+
+/// <summary>What one call of <see cref="LogBrokerClient.ReplayDeadLettersAsync"/> did.</summary>
+/// <param name="Handled">The number of dead letters that the handler has completed.</param>
+/// <param name="FailedAgain">The number that went back to the dead-letter topic, for the next replay.</param>
+public sealed record ReplayResult(long Handled, long FailedAgain);
