@@ -34,7 +34,7 @@ internal sealed record ConsumePlan
         var plan = new ConsumePlan { Partitions = ParsePartitions(partitions) };
         if (from is not null && from.Contains('='))
         {
-            plan = ParseOffsets(plan, from, time);
+            plan = ParseOffsets(plan, from, "--from", time);
         }
         else if (from is not null)
         {
@@ -96,7 +96,9 @@ internal sealed record ConsumePlan
         return isSaid ? [.. partitions] : null;
     }
 
-    private static ConsumePlan ParseOffsets(ConsumePlan plan, string text, TimeProvider time)
+    /// <summary>Reads a list such as <c>0=120,1=98,start</c> into a plan.</summary>
+    /// <exception cref="CliException">It is malformed.</exception>
+    public static ConsumePlan ParseOffsets(ConsumePlan plan, string text, string option, TimeProvider time)
     {
         var offsets = new Dictionary<int, long>();
         Position? others = null;
@@ -105,13 +107,13 @@ internal sealed record ConsumePlan
             int equals = part.IndexOf('=');
             if (equals < 0)
             {
-                others = ParsePosition(part, "--from", time);
+                others = ParsePosition(part, option, time);
             }
             else if (!TryNumber(part[..equals], out int partition)
                 || !long.TryParse(part.AsSpan(equals + 1), NumberStyles.None, CultureInfo.InvariantCulture, out long offset)
                 || !offsets.TryAdd(partition, offset))
             {
-                throw CliException.Usage($"--from: '{part}' is no PARTITION=OFFSET", "for example --from 0=120,1=98");
+                throw CliException.Usage($"{option}: '{part}' is no PARTITION=OFFSET", $"for example {option} 0=120,1=98");
             }
         }
 

@@ -17,19 +17,18 @@ internal static class GroupChangeCommands
             Description = "Only these topics. Default: all for which it has committed something.",
             Arity = ArgumentArity.ZeroOrMore,
         };
-        Option<string?> to = Options.Text("--to", null, "POSITION", "A position in every partition, as in consume --from.");
-        Option<string?> toGroup = Options.Text("--to-group", null, "GROUP", "What another group has committed.");
-        Option<string?> toFile = Options.Text("--to-file", null, "FILE", "What group export wrote; - is stdin.");
+        var target = new ResetTarget();
         Option<bool> apply = Options.Switch("--apply", null, "Change it. Without this the plan is shown and nothing changes.");
         Option<bool> yes = Options.Switch("--yes", "-y", "As in other commands that change something; this one never asks.");
         return new CliCommand("reset", "Show what a group's offsets would be set to; --apply sets them.")
         {
             Arguments = { group, topics },
-            Options = { to, toGroup, toFile, apply, yes },
+            Options = { target.To, target.ToGroup, target.ToFile, target.Partitions, apply, yes },
             Examples =
             [
                 ("group reset billing --to start", "the plan to read everything again; changes nothing"),
                 ("group reset billing orders --to @-1h --apply", "the last hour of one topic again"),
+                ("group reset billing orders --to 1=48 --apply", "partition 1 continues at offset 48; the others stay"),
                 ("group reset billing --to-group billing-old --apply", "goes on where another group is"),
                 ("group reset billing --to-file billing.tsv --apply", "back to what group export wrote"),
             ],
@@ -41,15 +40,7 @@ internal static class GroupChangeCommands
                 return ResetAsync(
                     context,
                     name,
-                    client => PlanAsync(
-                        context,
-                        client,
-                        name,
-                        chosen,
-                        context.Arguments.GetValue(to),
-                        context.Arguments.GetValue(toGroup),
-                        context.Arguments.GetValue(toFile),
-                        ct),
+                    client => target.PlanAsync(context, client, name, chosen, ct),
                     context.Arguments.GetValue(apply),
                     ct);
             },
@@ -171,54 +162,6 @@ internal static class GroupChangeCommands
                 return ExitCode.Ok;
             },
         };
-    }
-
-    private static async Task<OffsetPlan> PlanAsync(
-        CommandContext context,
-        LogBrokerClient client,
-        string group,
-        string[]? topics,
-        string? to,
-        string? toGroup,
-        string? toFile,
-        CancellationToken ct)
-    {
-        if (new[] { to, toGroup, toFile }.Count(t => t is not null) != 1)
-        {
-            throw CliException.Usage("say where to: one of --to, --to-group and --to-file");
-        }
-
-        if (to is not null)
-        {
-            ZoneNote.Write(context, "--to", to);
-            return await client.Groups.PlanResetAsync(group, ConsumePlan.ParsePosition(to, "--to", context.Host.Time), topics, ct);
-        }
-
-        if (toGroup is not null)
-        {
-            return await PlanToGroupAsync(client, group, GroupCommands.CheckedGroup(toGroup), topics, ct);
-        }
-
-        Dictionary<TopicPartition, long> offsets = await OffsetFile.ReadAsync(context, toFile!, ct);
-        Dictionary<TopicPartition, long> wanted = offsets.Where(o => topics is null || topics.Contains(o.Key.Topic)).ToDictionary();
-        return wanted.Count > 0
-            ? await client.Groups.PlanResetAsync(group, wanted, ct)
-            : throw new CliException(ExitCode.NotFound, $"--to-file: there are no offsets of {string.Join(", ", topics!)} in {toFile}");
-    }
-
-    /// <summary>A group that has nothing to give is misspelled more often than meant.</summary>
-    private static async Task<OffsetPlan> PlanToGroupAsync(
-        LogBrokerClient client, string group, string other, string[]? topics, CancellationToken ct)
-    {
-        if ((await client.Groups.GetCommittedAsync(other, ct)).Any(o => topics is null || topics.Contains(o.Topic)))
-        {
-            return await client.Groups.PlanResetToGroupAsync(group, other, topics, ct);
-        }
-
-        throw new CliException(
-            ExitCode.NotFound,
-            $"--to-group: group {other} has committed nothing{(topics is null ? "" : " for " + string.Join(", ", topics))}",
-            "see: logbroker group list");
     }
 
     private static async Task<GroupDescription?> FindAsync(LogBrokerClient client, string group, CancellationToken ct)

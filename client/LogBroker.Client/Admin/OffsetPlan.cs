@@ -21,6 +21,9 @@ public sealed class OffsetPlan
     /// <summary>All partitions of the plan, by topic and number, also those that stay where they are.</summary>
     public IReadOnlyList<OffsetChange> Changes { get; }
 
+    /// <summary>Returns a plan with only some of the changes, such as those of one partition.</summary>
+    public OffsetPlan Where(Func<OffsetChange, bool> predicate) => new(_calls, Group, [.. Changes.Where(predicate)]);
+
     /// <summary>
     /// Sets the offsets, durably, and returns the changes. Up to 10,000 are set at once. More are first checked together and then set
     /// 10,000 at a time: a failure may leave some set, and its message says so.
