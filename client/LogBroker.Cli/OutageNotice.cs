@@ -4,7 +4,7 @@ namespace LogBroker.Cli;
 
 /// <summary>
 /// Writes to stderr, once per outage, what a run is waiting for. It listens to the log of the SDK, where every retry has the values
-/// <c>WaitMs</c> and <c>Message</c>. Thread-safe.
+/// <c>WaitMs</c> and <c>Message</c>. It also passes on why a member of a group gets no records. Thread-safe.
 /// </summary>
 internal sealed class OutageNotice(CommandContext context) : ILogger
 {
@@ -13,6 +13,8 @@ internal sealed class OutageNotice(CommandContext context) : ILogger
 
     /// <summary>When nothing was tried again for this long, the outage is over.</summary>
     internal static readonly TimeSpan OverAfter = TimeSpan.FromSeconds(10);
+
+    private const int MemberWaitsEvent = 412;
 
     private readonly Lock _lock = new();
     private long _began;
@@ -30,6 +32,12 @@ internal sealed class OutageNotice(CommandContext context) : ILogger
     public void Log<TState>(
         LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
     {
+        if (eventId.Id == MemberWaitsEvent)
+        {
+            context.Note(formatter(state, exception));
+            return;
+        }
+
         if (state is not IReadOnlyList<KeyValuePair<string, object?>> values || !values.Any(static v => v.Key == "WaitMs")
             || values.FirstOrDefault(static v => v.Key == "Message").Value is not string message)
         {

@@ -87,7 +87,7 @@ internal static class GroupMessages
     };
 
     /// <summary>A group.</summary>
-    public static Wire.DescribeGroupResponse ToMessage(DescribedGroup described)
+    public static Wire.DescribeGroupResponse ToMessage(DescribedGroup described, TopicCatalog topics)
     {
         var group = described.Group;
         var message = new Wire.DescribeGroupResponse
@@ -104,7 +104,7 @@ internal static class GroupMessages
             Kind = KindOf(group.Kafka),
             ProtocolType = group.Kafka.ProtocolType,
         };
-        message.Members.Add(group.Members.Select(ToMessage));
+        message.Members.Add(group.Members.Select(member => ToMessage(member, topics)));
         message.Partitions.Add(described.Partitions.Select(p => new Wire.GroupPartition
         {
             Topic = p.Committed.Partition.Topic,
@@ -118,7 +118,7 @@ internal static class GroupMessages
         return message;
     }
 
-    private static Wire.GroupMember ToMessage(GroupMemberDescription member)
+    private static Wire.GroupMember ToMessage(GroupMemberDescription member, TopicCatalog topics)
     {
         var message = new Wire.GroupMember
         {
@@ -145,6 +145,8 @@ internal static class GroupMessages
             },
         };
         message.Topics.Add(member.Facts.Topics);
+        message.MissingTopics.Add(member.Facts.Topics.Where(topic => topics.Find(topic) is null));
+        message.Disconnected = !member.IsConnected && message.Protocol == Wire.GroupMember.Types.Protocol.Logbroker;
         message.Held.Add(member.Held.Select(ToMessage));
         message.Target.Add(member.Target.Select(ToMessage));
         message.Revoking.Add(member.Revoking.Select(ToMessage));

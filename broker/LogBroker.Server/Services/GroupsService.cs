@@ -136,7 +136,7 @@ internal sealed class GroupsService(IBroker broker, NodeFacts facts)
         var described = GroupChecks.GroupId(request.Group)
             ?? await broker.Groups.DescribeFor(context.Caller, request.Group, context.CancellationToken);
         return described.IsOk
-            ? GroupMessages.ToMessage(described.Value)
+            ? GroupMessages.ToMessage(described.Value, broker.Topics)
             : ErrorMap.Refuse<Wire.DescribeGroupResponse>(context, described.Error);
     }
 

@@ -16,7 +16,7 @@ const memberColumns = [
     ['State', one => stateBadge(one.state)],
     ['Address', one => h('code', one.address), 'roomy'],
     ['Partitions', one => [listed(one.held), one.revoking.length > 0 && h('small', `has to give up ${listed(one.revoking)}`),
-        one.state === 'waiting' && h('small', `is to get ${listed(one.target)}`)]],
+        one.state === 'waiting' && h('small', `is to get ${listed(one.target)}`), one.waitReason && h('small', one.waitReason)]],
     ['Silent for', one => duration(one.silence), 'number.wide'],
 ];
 

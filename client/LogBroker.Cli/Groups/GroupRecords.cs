@@ -41,10 +41,13 @@ internal static partial class GroupRecords
         record.Add("waitingFor", group.WaitingFor, null, group.WaitingFor.Length > 0);
         record.Add(
             "waitingMs", (long)group.Waiting.TotalMilliseconds, HumanSize.Duration(group.Waiting), group.WaitingFor.Length > 0);
-        record.Add("members", group.Members.Select(Member).ToArray());
+        bool hasStaticMembers = group.Members.Any(m => m.InstanceId.Length > 0);
+        record.Add("members", group.Members.Select(m => Member(m, hasStaticMembers)).ToArray());
         Dictionary<TopicPartition, PartitionLag> byId = lag.Partitions.ToDictionary(p => new TopicPartition(p.Topic, p.Partition));
         record.Add("partitions", group.Partitions
             .Select(p => Partition(p, byId.GetValueOrDefault(new TopicPartition(p.Topic, p.Partition)))).ToArray());
+        record.Add("waitingMembers", group.Members.Where(m => m.WaitReason.Length > 0)
+            .Select(m => new OutputRecord { { "memberId", m.MemberId }, { "reason", m.WaitReason } }).ToArray());
         return record;
     }
 
@@ -81,6 +84,7 @@ internal static partial class GroupRecords
     public static string Shape(GroupDescription group) => string.Join(
         '\n',
         group.Members.Select(m => $"{m.MemberId} {m.Epoch} {m.State} {string.Join(' ', m.Held)} {string.Join(' ', m.Revoking)}")
+            .Concat(group.Members.Select(m => m.WaitReason))
             .Concat(group.Partitions.Select(p => $"{p.Topic}/{p.Partition} {p.MemberId} {p.Committed} {p.LogStart} {p.HighWatermark}"))
             .Append($"{group.State} {group.Epoch} {group.CoordinatorNodeId} {Countdown().Replace(group.WaitingFor, "")}"));
 
@@ -89,10 +93,10 @@ internal static partial class GroupRecords
         ", ",
         group.Members.Select(m => $"{m.MemberId} ({m.ClientId}{(m.Address.Length > 0 ? $" at {m.Address}" : "")})"));
 
-    private static OutputRecord Member(GroupMember member) => new()
+    private static OutputRecord Member(GroupMember member, bool showsInstance) => new()
     {
         { "memberId", member.MemberId },
-        { "instanceId", member.InstanceId, null, member.InstanceId.Length > 0 },
+        { "instanceId", member.InstanceId, null, showsInstance },
         { "clientId", member.ClientId },
         { "rack", member.Rack, null, false },
         { "address", member.Address },

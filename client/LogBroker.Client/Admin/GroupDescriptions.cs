@@ -175,6 +175,9 @@ public sealed record GroupMember
 
     /// <summary>How it speaks with the broker.</summary>
     public GroupMemberProtocol Protocol { get; init; }
+
+    /// <summary>Why it has no partitions, or which of its topics do not exist, in a sentence for people; else empty.</summary>
+    public string WaitReason { get; init; } = "";
 }
 
 /// <summary>A partition of a group.</summary>

@@ -43,6 +43,7 @@ internal sealed partial class GroupsCalls(BrokerCalls calls, MetadataCache metad
             group, GroupMethods.DescribeGroup, new DescribeGroupRequest { Group = group }, cancellation).ConfigureAwait(false);
         GroupPartition[] partitions = await MeasureAsync(
             [.. said.Partitions.Select(Describe), .. Waiting(said)], cancellation).ConfigureAwait(false);
+        var reasons = new WaitReasons(said);
         return new GroupDescription
         {
             Group = said.Group,
@@ -51,7 +52,7 @@ internal sealed partial class GroupsCalls(BrokerCalls calls, MetadataCache metad
             AssignmentEpoch = said.AssignmentEpoch,
             Assignor = said.Assignor,
             CoordinatorNodeId = said.CoordinatorNodeId,
-            Members = [.. said.Members.Select(Describe).OrderBy(static m => m.MemberId, StringComparer.Ordinal)],
+            Members = [.. said.Members.Select(m => Describe(m, reasons)).OrderBy(static m => m.MemberId, StringComparer.Ordinal)],
             Partitions =
             [
                 .. partitions.OrderBy(static p => p.Topic, StringComparer.Ordinal).ThenBy(static p => p.Partition),
@@ -222,7 +223,7 @@ internal sealed partial class GroupsCalls(BrokerCalls calls, MetadataCache metad
             : null,
         p.Metadata);
 
-    private static GroupMember Describe(WireMember m) => new()
+    private static GroupMember Describe(WireMember m, WaitReasons reasons) => new()
     {
         MemberId = m.MemberId,
         InstanceId = m.InstanceId,
@@ -239,6 +240,7 @@ internal sealed partial class GroupsCalls(BrokerCalls calls, MetadataCache metad
         Silence = TimeSpan.FromMilliseconds(m.SilentMs),
         SessionTimeout = TimeSpan.FromMilliseconds(m.SessionTimeoutMs),
         Protocol = (GroupMemberProtocol)m.Protocol,
+        WaitReason = reasons.Of(m),
     };
 
     private static TopicPartition[] Flat(IEnumerable<AssignedPartitions> partitions) =>

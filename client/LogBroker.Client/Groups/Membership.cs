@@ -46,6 +46,8 @@ internal sealed class Membership
     /// <summary>Never fails. The caller gets a permanent failure at its next request.</summary>
     public async Task RunAsync(CancellationToken stop)
     {
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        Task reporting = new WaitReporter(_core, this).RunAsync(ended.Token);
         try
         {
             await RunUntilStoppedAsync(stop).ConfigureAwait(false);
@@ -54,6 +56,9 @@ internal sealed class Membership
         {
             _core.Fail(e, this);
         }
+
+        await ended.CancelAsync().ConfigureAwait(false);
+        await reporting.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     /// <summary>Leaves for good, or for as long as the session of a static member lasts; once. Best effort.</summary>

@@ -1,4 +1,5 @@
 using LogBroker.Cli;
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Time.Testing;
 
 namespace LogBroker.Client.Tests;
@@ -35,6 +36,13 @@ public sealed class OutageNoticeTests
         _time.Advance(OutageNotice.OverAfter);
         Retry(notice, TimeSpan.FromMinutes(1));
         Assert.Equal(2, _stderr.ToString().Count(static c => c == '\n'));
+    }
+
+    [Fact]
+    public void TheReasonOfAWaitingMemberIsPassedOn()
+    {
+        LogEvents.MemberWaits(Create("consume", "t", "-g", "g"), LogLevel.Warning, "g", "topic t does not exist");
+        Assert.Equal("group g: this member is waiting: topic t does not exist\n", _stderr.ToString());
     }
 
     [Fact]
