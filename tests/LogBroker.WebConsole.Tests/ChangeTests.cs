@@ -44,6 +44,41 @@ public sealed class ChangeTests(Chromium browser, Shop shop)
         Assert.False(await shop.Client.Topics.ListAsync(false, Cancellation).AnyAsync(topic => topic.Name == "returns", Cancellation));
     }
 
+    /// <summary>7 and Enter, meant as days, emptied the topic.</summary>
+    [HeavyFact]
+    public async Task A_setting_that_deletes_records_shows_them_and_asks_again()
+    {
+        string site = await shop.SiteAsync();
+        await Shop.WriteAsync(shop.Client, "receipts", 2, Enumerable.Range(0, 60).Select(Shop.Order));
+        await using Tab tab = await browser.OpenAsync(site, "/console/topics/receipts/settings");
+        (string Key, string Value, string Warning)[] changes =
+        [
+            ("retention.ms", "7", "Up to 60 of 60 records will go: those that were written more than 7 milliseconds ago"),
+            ("retention.bytes", "7", "KiB of the oldest records will go"),
+            ("cleanup.policy", "compact", "Of 60 records, compaction keeps only the newest of each key"),
+        ];
+        foreach ((string key, string value, string warning) in changes)
+        {
+            await tab.Button("Change " + key).ClickAsync();
+            await tab.EnterAsync("New value", value);
+            await tab.SeesAsync(warning);
+            await tab.LookAsync("loss-" + key);
+            await tab.Page.Keyboard.PressAsync("Enter");
+            await Expect(tab.Page.Locator("dialog")).ToHaveCountAsync(0);
+        }
+
+        Assert.DoesNotContain((await shop.Client.Topics.GetAsync("receipts", Cancellation)).Config, c => c.Origin == ConfigOrigin.Topic);
+
+        // The timestamps are older than an hour, but retention counts from the append.
+        await tab.Button("Change retention.ms").ClickAsync();
+        await tab.EnterAsync("New value", "3600000");
+        await tab.SeesAsync("Changed retention.ms");
+        await tab.Button("Change retention.ms").ClickAsync();
+        await tab.EnterAsync("New value", "7");
+        await tab.Button("Change and delete").ClickAsync();
+        await Expect(tab.TableRow("7topic")).ToContainTextAsync("retention.ms");
+    }
+
     [HeavyFact]
     public async Task A_group_shows_its_lag_and_is_reset_by_its_plan()
     {

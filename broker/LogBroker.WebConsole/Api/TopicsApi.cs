@@ -66,12 +66,23 @@ internal static class TopicsApi
     public static async Task<object> DeleteAsync(ApiCall call) =>
         new { TopicId = await call.Client.Topics.DeleteAsync(call.Topic, call.Required("id"), cancellationToken: call.Over) };
 
-    /// <summary>Sets one key, or gives it back its default.</summary>
+    /// <summary>Sets one key, or gives it back its default. A change that deletes records is made only when it is confirmed.</summary>
     public static async Task<object> SetAsync(ApiCall call)
     {
-        (string key, string? value) = await call.Exchange.ReadAsync<Setting>();
+        (string key, string? value, bool isConfirmed) = await call.Exchange.ReadAsync<Setting>();
         Dictionary<string, string> set = value is null ? [] : new() { [key] = value };
-        return Summary(await call.Client.Topics.UpdateAsync(call.Topic, set, value is null ? [key] : null, cancellationToken: call.Over));
+        string[] unset = value is null ? [key] : [];
+        if (!isConfirmed)
+        {
+            TopicDescription current = await call.Session.Topics.GetAsync(call.Topic, call.Over);
+            TopicDescription planned = await call.Client.Topics.UpdateAsync(call.Topic, set, unset, validateOnly: true, call.Over);
+            if (await RecordLoss.EstimateAsync(call.Client, current, planned, call.Over) is { } loss)
+            {
+                return new { Loss = loss };
+            }
+        }
+
+        return Summary(await call.Client.Topics.UpdateAsync(call.Topic, set, unset, cancellationToken: call.Over));
     }
 
     private static object Summary(TopicDescription topic) => new
@@ -90,5 +101,5 @@ internal static class TopicsApi
 
     private sealed record NewTopic(int Partitions = 0, int Replicas = 0, bool IsTable = false);
 
-    private sealed record Setting(string Key, string? Value);
+    private sealed record Setting(string Key, string? Value, bool IsConfirmed = false);
 }

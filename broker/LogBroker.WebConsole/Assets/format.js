@@ -24,6 +24,8 @@ export function duration(seconds) {
     return `${seconds > 0 && seconds < 10 ? seconds.toFixed(1) : whole} s`;
 }
 
+export const span = milliseconds => (milliseconds < 1000 ? counted(milliseconds, 'millisecond') : duration(milliseconds / 1000));
+
 /** In UTC, as positions are: a time that is shown can be pasted into "From". */
 export function time(milliseconds) {
     const date = new Date(milliseconds);

@@ -1,13 +1,13 @@
 // One topic: its heading and tabs, its partitions and its settings.
 import { ask, go, topicAddress } from './api.js';
 import { h, update } from './dom.js';
-import { count, counted, size } from './format.js';
+import { count, counted, size, span } from './format.js';
 import { produceView } from './produce.js';
 import { recordView } from './record.js';
 import { recordsView } from './records.js';
 import { settingColumns } from './settings.js';
 import { tableView } from './table.js';
-import { confirm, field, heading, input, links, refreshed, replicas, section, stateBadge, table } from './widgets.js';
+import { confirm, field, heading, input, links, notice, refreshed, replicas, section, stateBadge, table } from './widgets.js';
 
 function partitionsView({ topic, signal }) {
     const columns = [
@@ -25,16 +25,43 @@ function partitionsView({ topic, signal }) {
     return refreshed(signal, () => ask('GET partitions', { topic }, { signal }), all => table('Table of partitions', columns, all));
 }
 
+function confirmLoss(topic, { key, value }, loss, act) {
+    confirm({
+        title: `Delete records of ${topic}?`,
+        content: [
+            h('p', `Setting ${key} to ${value ?? 'its default'} deletes records. This cannot be undone.`),
+            loss.expired > 0 && notice('warn', `Up to ${count(loss.expired)} of ${counted(loss.records, 'record')} will go: `
+                + `those that were written more than ${span(loss.retentionMs)} ago.`),
+            loss.excessBytes > 0 && notice('warn', `Up to ${size(loss.excessBytes)} of the oldest records will go.`),
+            loss.compacts && notice('warn',
+                `Of ${counted(loss.records, 'record')}, compaction keeps only the newest of each key, and removes tombstones.`),
+            loss.offline > 0 && notice('warn', `The records of ${counted(loss.offline, 'offline partition')} could not be counted.`),
+        ],
+        verb: 'Change and delete',
+        isDangerous: true,
+        act,
+    });
+}
+
 function edit(topic, { key, value, documentation }, changed) {
+    async function set(body) {
+        const { loss } = await ask('POST topic-setting', { topic }, { body });
+        if (loss) {
+            setTimeout(confirmLoss, 0, topic, body, loss, () => set({ ...body, isConfirmed: true }));
+            return null;
+        }
+        await changed();
+        return `Changed ${key}`;
+    }
+    const unit = key.endsWith('.ms') ? 'In milliseconds: a day is 86400000. ' : '';
     confirm({
         title: `Change ${key} of ${topic}?`,
-        content: [h('p', documentation), field('New value', input({ name: 'value', value }), `Now ${value}. Empty: back to the default.`)],
+        content: [
+            h('p', documentation),
+            field('New value', input({ name: 'value', value }), `${unit}Now ${value}. Empty: back to the default.`),
+        ],
         verb: 'Change',
-        async act(values) {
-            await ask('POST topic-setting', { topic }, { body: { key, value: values.value.trim() || null } });
-            await changed();
-            return `Changed ${key}`;
-        },
+        act: values => set({ key, value: values.value.trim() || null }),
     });
 }
 

@@ -1,0 +1,75 @@
+using System.Globalization;
+using LogBroker.Client;
+using LogBroker.Protocol;
+
+namespace LogBroker.WebConsole;
+
+/// <summary>What a change of a topic's settings deletes. The numbers are upper bounds, because retention deletes whole segments.</summary>
+/// <param name="Records">The records that the topic has.</param>
+/// <param name="Expired">The records that were appended longer ago than <paramref name="RetentionMs"/>.</param>
+/// <param name="RetentionMs">The new limit of age, where it is tighter; else null.</param>
+/// <param name="ExcessBytes">The bytes by which partitions exceed a tighter limit of size.</param>
+/// <param name="Compacts">True when compaction starts, or may remove records sooner.</param>
+/// <param name="Offline">The partitions that could not be counted.</param>
+internal sealed record RecordLoss(long Records, long Expired, long? RetentionMs, long ExcessBytes, bool Compacts, int Offline)
+{
+    /// <summary>Null when the change deletes none of the records that the topic has now.</summary>
+    public static async Task<RecordLoss?> EstimateAsync(
+        LogBrokerClient client, TopicDescription current, TopicDescription planned, CancellationToken cancellation)
+    {
+        long? Tighter(string policy, string key) =>
+            LimitOf(planned, policy, key) is var limit && limit < LimitOf(current, policy, key) ? limit : null;
+
+        long? ageMs = Tighter("delete", "retention.ms");
+        long? bytes = Tighter("delete", "retention.bytes");
+        bool compacts = (Tighter("compact", "min.compaction.lag.ms") ?? Tighter("compact", "delete.retention.ms")) is not null;
+        if (ageMs is null && bytes is null && !compacts)
+        {
+            return null;
+        }
+
+        PartitionDescription[] online = [.. current.Partitions.Where(p => p.State == PartitionState.Online && p.HighWatermark >= 0)];
+        long records = online.Sum(p => p.HighWatermark - p.LogStartOffset);
+        long expired = ageMs is null ? 0 : await CountOlderAsync(client, current.Name, online, ageMs.Value, cancellation);
+        long excess = bytes is null ? 0 : online.Sum(p => Math.Max(0, p.SizeBytes - bytes.Value));
+        int offline = current.Partitions.Count - online.Length;
+        return offline > 0 || (records > 0 && (expired > 0 || excess > 0 || compacts))
+            ? new RecordLoss(records, expired, ageMs, excess, compacts, offline)
+            : null;
+    }
+
+    /// <summary>The value of a key; unlimited when it is negative, or when the topic lacks the cleanup policy that uses it.</summary>
+    private static long LimitOf(TopicDescription topic, string policy, string key)
+    {
+        string ValueOf(string name) => topic.Config.FirstOrDefault(c => c.Key == name)?.Value ?? "";
+        return ValueOf("cleanup.policy").Contains(policy, StringComparison.OrdinalIgnoreCase)
+            && long.TryParse(ValueOf(key), CultureInfo.InvariantCulture, out long limit) && limit >= 0 ? limit : long.MaxValue;
+    }
+
+    /// <summary>
+    /// A binary search in all partitions at once. A lookup by timestamp would be wrong: retention counts from the append, whatever time
+    /// the producer gave the record. A record of unknown age counts as older.
+    /// </summary>
+    private static async Task<long> CountOlderAsync(
+        LogBrokerClient client, string topic, PartitionDescription[] partitions, long ageMs, CancellationToken cancellation)
+    {
+        await client.Metadata.RefreshAsync(topic, cancellation);
+        var lookup = new OffsetLookup(client.Calls, client.Metadata) { WithAge = true };
+        long[] low = [.. partitions.Select(p => p.LogStartOffset)];
+        long[] high = [.. partitions.Select(p => p.HighWatermark)];
+        long Middle(int i) => low[i] + ((high[i] - low[i]) / 2);
+        while (Enumerable.Range(0, low.Length).Where(i => low[i] < high[i]).ToArray() is { Length: > 0 } open)
+        {
+            IReadOnlyList<ListedOffset?> found = await lookup.ListKnownAsync(
+                [.. open.Select(i => (new TopicPartition(topic, partitions[i].Partition), Position.At(Middle(i))))], cancellation);
+            foreach ((int i, ListedOffset? middle) in open.Zip(found))
+            {
+                (low[i], high[i]) = middle?.Age is not { } age ? (high[i], high[i])
+                    : age.TotalMilliseconds >= ageMs ? (Middle(i) + 1, high[i])
+                    : (low[i], Middle(i));
+            }
+        }
+
+        return low.Select((offset, i) => offset - partitions[i].LogStartOffset).Sum();
+    }
+}
