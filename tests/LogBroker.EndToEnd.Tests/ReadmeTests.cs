@@ -22,7 +22,7 @@ public sealed partial class ReadmeTests
         string source = File.ReadAllText(Path.Combine(RepositoryRoot.Path, "tests/LogBroker.EndToEnd.Tests/ReadmeTests.cs"));
         string shown = CodeBlock().Match(readme).Groups[1].Value.Replace("\"localhost:7070\"", "servers", StringComparison.Ordinal);
         string compiled = Region().Match(source).Groups[1].Value.Replace("output.Add(", "Console.WriteLine(", StringComparison.Ordinal);
-        Assert.Equal(Squeezed(shown), Squeezed(compiled));
+        Assert.Equal(Squeezed(shown), Squeezed("using LogBroker.Client; " + compiled));
     }
 
     private static async Task<string[]> RunExampleAsync(string servers)

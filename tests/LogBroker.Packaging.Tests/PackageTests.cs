@@ -172,6 +172,15 @@ public sealed class PackageTests(PackagesFixture packages)
         }
     }
 
+    /// <summary>Each page worked alone, but after the README's steps the tour had no server to start and only one partition.</summary>
+    [HeavyFact]
+    public async Task The_readme_and_the_tour_work_as_typed()
+    {
+        Command isolated = await Command.RunAsync("unshare", "--map-root-user", "--net", "ip", "link", "set", "lo", "up");
+        Assert.SkipUnless(isolated.ExitCode == 0, "needs network namespaces and ip");
+        (await Command.RunAsync(Command.InRepository("tests/smoke/first-hour.sh"), [packages.Feed], packages.Root, Deadline)).MustSucceed();
+    }
+
     /// <summary>The assemblies that one of ours refers to, and that neither its directory nor the frameworks have.</summary>
     private static IEnumerable<string> MissingReferences(string file)
     {

@@ -18,8 +18,7 @@ public sealed partial class GroupTourTests(Cli.CliBroker broker)
         }
 
         var output = new List<string>();
-        using var stop = new CancellationTokenSource();
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => ExampleAsync(client, output, stop.Token, stop));
+        await ExampleAsync(client, output);
         Assert.EndsWith("en: hello", Assert.Single(output));
         var committed = await client.Groups.GetCommittedAsync("billing");
         Assert.Equal(1, committed.Where(static o => o.Topic == "greetings").Sum(static o => o.Offset));
@@ -32,10 +31,11 @@ public sealed partial class GroupTourTests(Cli.CliBroker broker)
         string source = File.ReadAllText(
             Path.Combine(RepositoryRoot.Path, "tests/LogBroker.EndToEnd.Tests/Groups/GroupTourTests.cs"));
         string section = tour[tour.IndexOf("## Consumer groups", StringComparison.Ordinal)..];
-        string shown = CodeBlock().Match(section).Groups[1].Value;
+        string shown = CodeBlock().Match(section).Groups[1].Value
+            .Replace("Console.CancelKeyPress += (_, e) => { e.Cancel = true; stop.Cancel(); };", "", StringComparison.Ordinal);
         string compiled = Region().Match(source).Groups[1].Value
             .Replace("output.Add(", "Console.WriteLine(", StringComparison.Ordinal)
-            .Replace("await enough.CancelAsync();", "", StringComparison.Ordinal);
+            .Replace("await stop.CancelAsync();", "", StringComparison.Ordinal);
         Assert.Equal(Squeezed(shown), Squeezed(compiled));
     }
 
@@ -51,11 +51,11 @@ public sealed partial class GroupTourTests(Cli.CliBroker broker)
         ];
         Assert.Equal(
             [
-                "seq 1000 | logbroker produce orders",
                 "logbroker consume orders -g billing",
                 "logbroker consume orders -g billing",
+                "seq 1000 | logbroker produce orders --key-regex '.+'",
                 "logbroker group describe billing",
-                "logbroker group reset billing --to start",
+                "logbroker group reset billing orders --to start",
             ],
             commands);
         (await broker.Run("topic", "create", "orders", "-p", "4")).MustSucceed();
@@ -66,15 +66,22 @@ public sealed partial class GroupTourTests(Cli.CliBroker broker)
         Assert.Contains("nothing was changed", (await broker.Run("group", "reset", "billing", "--to", "start")).MustSucceed().Error);
     }
 
-    private static async Task ExampleAsync(
-        LogBrokerClient client, List<string> output, CancellationToken cancellationToken, CancellationTokenSource enough)
+    private static async Task ExampleAsync(LogBrokerClient client, List<string> output)
     {
         #region Example
+        using var stop = new CancellationTokenSource();
         await using var consumer = client.CreateConsumer<string, string>("billing", "greetings");
-        await foreach (var record in consumer.ConsumeAsync(cancellationToken))
+        try
         {
-            output.Add($"{record.Partition}/{record.Offset} {record.Key}: {record.Value}");
-            await enough.CancelAsync();
+            await foreach (var record in consumer.ConsumeAsync(stop.Token))
+            {
+                output.Add($"{record.Partition}/{record.Offset} {record.Key}: {record.Value}");
+                await stop.CancelAsync();
+            }
+        }
+        catch (OperationCanceledException)
+        {
+            // Disposing of the consumer commits, and leaves the group.
         }
         #endregion
     }
