@@ -8,7 +8,7 @@
 name: logbroker-cluster
 
 x-container: &container
-  image: ${LOGBROKER_IMAGE:-logbroker:0.1.0}
+  image: ${LOGBROKER_IMAGE:-logbroker}
   pull_policy: never
   read_only: true
   cap_drop: [ALL]

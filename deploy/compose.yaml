@@ -8,7 +8,7 @@ name: logbroker
 
 services:
   logbroker:
-    image: ${LOGBROKER_IMAGE:-logbroker:0.1.0}
+    image: ${LOGBROKER_IMAGE:-logbroker}
     pull_policy: never
     build:
       context: ..

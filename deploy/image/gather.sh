@@ -1,7 +1,9 @@
 #!/usr/bin/env bash
 # gather.sh ARCHIVES VERSION ROOT: fills ROOT with the files of the image, from an archive and the libraries of this Debian system.
+# An empty VERSION means the one in ARCHIVES/Directory.Build.props.
 set -euo pipefail
 archives=$1 version=$2 root=$3
+[ -n "$version" ] || version=$(sed -n 's|.*<Version>\(.*\)</Version>.*|\1|p' "$archives/Directory.Build.props")
 user=7070
 
 case $(uname -m) in

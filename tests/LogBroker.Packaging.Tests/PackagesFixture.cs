@@ -18,7 +18,7 @@ public sealed class PackagesFixture : IAsyncLifetime
     internal string Root { get; } = Directory.CreateTempSubdirectory("logbroker-packages-").FullName;
 
     /// <summary>A version nobody has seen, so that no cache holds it.</summary>
-    internal string Version { get; private set; } = $"0.1.0-test.{DateTimeOffset.UtcNow.ToUnixTimeMilliseconds()}";
+    internal string Version { get; private set; } = $"999.0.0-test.{DateTimeOffset.UtcNow.ToUnixTimeMilliseconds()}";
 
     /// <summary>The directory of all that was made.</summary>
     internal string Feed { get; private set; } = "";

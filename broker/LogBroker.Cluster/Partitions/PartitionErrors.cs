@@ -56,7 +56,7 @@ internal static class PartitionErrors
 
     public static BrokerError InternalYet(string topic) => new(
         ErrorCode.InternalTopic,
-        $"topic {ShownValue.Of(topic)}: names that begin with \"__\" are the broker's until all nodes of the cluster are newer than 0.1.0")
+        $"topic {ShownValue.Of(topic)}: names that begin with \"__\" are the broker's while a node of the cluster runs 0.1.0 (format 1)")
     {
         Metadata = new Dictionary<string, string> { ["topic"] = ShownValue.Of(topic)[1..^1] },
     };

@@ -22,15 +22,13 @@ public sealed class ImageTests(PackagesFixture packages)
         Assert.Contains("--insecure", refused.Error, StringComparison.Ordinal);
     }
 
-    [Theory]
-    [InlineData("deploy/Containerfile", "VERSION=(.+)")]
-    [InlineData("deploy/compose.yaml", "-logbroker:(.+)}")]
-    [InlineData("deploy/compose.cluster.yaml", "-logbroker:(.+)}")]
-    [InlineData("deploy/helm/logbroker/Chart.yaml", "appVersion: (.+)")]
-    public void The_version_is_that_of_the_product(string file, string pattern)
+    /// <summary>Helm demands the version in the chart itself. Everything else reads it from Directory.Build.props.</summary>
+    [Fact]
+    public void The_chart_has_the_version_of_the_product()
     {
         string version = XDocument.Load(Command.InRepository("Directory.Build.props")).Descendants("Version").Single().Value;
-        var named = Regex.Matches(File.ReadAllText(Command.InRepository(file)), pattern).Select(match => match.Groups[1].Value);
+        string chart = File.ReadAllText(Command.InRepository("deploy/helm/logbroker/Chart.yaml"));
+        var named = Regex.Matches(chart, "(?m)^(?:version|appVersion): (.+)").Select(match => match.Groups[1].Value);
         Assert.Equal([version], named.Distinct());
     }
 }
