@@ -23,8 +23,9 @@ public sealed class GroupCommandTests
     {
         await using FakeBroker broker = await BrokerAsync();
         using var interrupted = new CancellationTokenSource();
-        Task<CliCall> running = CliCall.RunAsync(broker, ["consume", "t", "-g", "g"], interrupted.Token);
-        await Wait.UntilAsync(() => broker.Groups.Look("g", static g => g.Members.Count) == 1 && broker.FetchesSeen >= 2);
+        var stdout = new MemoryStream();
+        Task<CliCall> running = CliCall.RunAsync(broker, ["consume", "t", "-g", "g"], interrupted.Token, stdout: stdout);
+        await Wait.UntilAsync(() => stdout.GetBuffer().Count(static b => b == '\n') == 10);
         await interrupted.CancelAsync();
         CliCall run = await running;
         Assert.Equal(130, run.ExitCode);
