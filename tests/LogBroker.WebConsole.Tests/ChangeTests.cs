@@ -74,7 +74,7 @@ public sealed class ChangeTests(Chromium browser, Shop shop)
         await tab.EnterAsync("New value", "3600000");
         await tab.SeesAsync("Changed retention.ms");
         await tab.Button("Change retention.ms").ClickAsync();
-        await tab.EnterAsync("New value", "7");
+        await tab.EnterAsync("New value", "7ms");
         await tab.Button("Change and delete").ClickAsync();
         await Expect(tab.TableRow("7topic")).ToContainTextAsync("retention.ms");
     }

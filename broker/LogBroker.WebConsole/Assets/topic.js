@@ -53,7 +53,7 @@ function edit(topic, { key, value, documentation }, changed) {
         await changed();
         return `Changed ${key}`;
     }
-    const unit = key.endsWith('.ms') ? 'In milliseconds: a day is 86400000. ' : '';
+    const unit = key.endsWith('.ms') ? 'Milliseconds, or with a unit: 12h, 7d. ' : '';
     confirm({
         title: `Change ${key} of ${topic}?`,
         content: [

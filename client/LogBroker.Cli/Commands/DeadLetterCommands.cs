@@ -40,6 +40,7 @@ internal static class DeadLetterCommands
                 }
 
                 context.Output.EndList();
+                context.Host.Stdout.Flush();
                 context.Note($"{source.Counted(count)} to replay");
                 return ExitCode.Ok;
             },
