@@ -7,7 +7,11 @@ namespace LogBroker.Cluster;
 public abstract record AccessChange
 {
     /// <summary>A rule holds from here on, or no longer.</summary>
-    public sealed record OfRule(AccessRule Rule, bool Holds) : AccessChange;
+    public sealed record OfRule(AccessRule Rule, bool Holds) : AccessChange
+    {
+        /// <summary>True for a Kafka client, which may add harmless rules that match nothing here. Not stored.</summary>
+        public bool IsFromKafka { get; init; }
+    }
 
     /// <summary>A user's credential for one mechanism is this from here on; null deletes it.</summary>
     public sealed record OfUser(string User, ScramMechanism Mechanism, ScramCredential? Credential) : AccessChange;

@@ -16,9 +16,17 @@ public static class AccessChecks
     private const int PasswordBytesMin = 8;
     private const int PasswordBytesMax = 1_024;
 
+    // Kafka's tools set these, and they are stored without effect.
+    private const string ControllerMutationRate = "controller_mutation_rate";
+    private const AccessResource DelegationToken = (AccessResource)6;
+    private const AccessResource TokenOwner = (AccessResource)7;
+    private const AccessOperation CreateTokens = (AccessOperation)13;
+    private const AccessOperation TwoPhaseCommit = (AccessOperation)15;
+
     /// <summary>Why a change cannot be made, or null.</summary>
     public static BrokerError? Check(AccessChange change) => Invalid(change switch
     {
+        AccessChange.OfRule(var rule, true) { IsFromKafka: true } => ProblemOfKafkaRule(rule),
         AccessChange.OfRule(var rule, true) => ProblemOf(rule),
         AccessChange.OfUser(var user, _, { } credential) => ProblemOf(user, credential),
         AccessChange.OfQuota quota => ProblemOf(quota.Entity) ?? ProblemOf(quota),
@@ -53,6 +61,31 @@ public static class AccessChecks
 
     private static string? ProblemOfNumber<T>(string field, T value)
         where T : struct, Enum => Enum.IsDefined(value) ? null : $"{field} {value} is none of {string.Join(", ", Enum.GetNames<T>())}";
+
+    /// <summary>
+    /// Kafka stores rules that can never match, such as one for a host name. That is harmless for a rule that allows. A rule that denies
+    /// would promise a protection that does not exist, so it is validated like any other.
+    /// </summary>
+    private static string? ProblemOfKafkaRule(AccessRule rule)
+    {
+        // The remaining fields are validated in a rule whose accepted fields are replaced by ordinary values.
+        AccessRule rest = rule with
+        {
+            Resource = rule.Resource is DelegationToken or TokenOwner ? AccessResource.Group : rule.Resource,
+            Operation = rule.Operation is >= CreateTokens and <= TwoPhaseCommit ? AccessOperation.All : rule.Operation,
+        };
+        if (rule.Permission != AccessPermission.Allow || rule.Principal.Split(':', 2) is not [var type, var name])
+        {
+            return ProblemOf(rest);
+        }
+
+        return ProblemOfName("principal type", type) ?? ProblemOfName("host", rule.Host) ?? ProblemOf(rest with
+        {
+            Principal = AccessRule.UserPrefix + name,
+            Host = AccessRule.Any,
+            Resource = rest.Resource == AccessResource.Topic ? AccessResource.Group : rest.Resource,
+        });
+    }
 
     private static string? ProblemOf(AccessRule rule) => rule switch
     {
@@ -93,7 +126,8 @@ public static class AccessChecks
 
     private static string? ProblemOf(AccessChange.OfQuota quota) => quota switch
     {
-        _ when !QuotaKeys.All.Contains(quota.Key) => $"quota {ShownValue.Of(quota.Key)} is none of {string.Join(", ", QuotaKeys.All)}",
+        { Key: not ControllerMutationRate } when !QuotaKeys.All.Contains(quota.Key) =>
+            $"quota {ShownValue.Of(quota.Key)} is none of {string.Join(", ", QuotaKeys.All)}",
         { Entity.Ip: not null, Key: not (QuotaKeys.ConnectionCreationRate or QuotaKeys.MaxConnections) } =>
             $"{quota.Key} is for users and client ids; an IP address has {QuotaKeys.ConnectionCreationRate} and {QuotaKeys.MaxConnections}",
         { Value: { } value } when !(double.IsFinite(value) && value > 0) => $"{quota.Key} {value} must be a number above 0",

@@ -29,7 +29,7 @@ internal sealed class AlterClientQuotasHandler(IBroker broker)
         return new AlterClientQuotasResponse { Entries = [.. entries] };
     }
 
-    private static async Task<BrokerError?> AlterAsync(AlterClientQuotasRequest.EntryData entry, bool validateOnly, AuditedChanges broker)
+    private async Task<BrokerError?> AlterAsync(AlterClientQuotasRequest.EntryData entry, bool validateOnly, AuditedChanges audited)
     {
         Result<QuotaEntity> entity = KafkaQuotaEntities.EntityOf(entry.Entity.Select(part => (part.EntityType, part.EntityName)));
         if (!entity.IsOk)
@@ -37,9 +37,15 @@ internal sealed class AlterClientQuotasHandler(IBroker broker)
             return entity.Error;
         }
 
-        AccessChange[] changes = [.. entry.Ops.Select(op => new AccessChange.OfQuota(entity.Value, op.Key, op.Remove ? null : op.Value))];
+        // As in Kafka, removing a key that does not exist is no error.
+        AccessChange[] changes =
+        [
+            .. entry.Ops
+                .Where(op => !op.Remove || QuotaKeys.All.Contains(op.Key) || Broker.Access.State.Quotas.ContainsKey((entity.Value, op.Key)))
+                .Select(op => new AccessChange.OfQuota(entity.Value, op.Key, op.Remove ? null : op.Value)),
+        ];
         return validateOnly
             ? changes.Select(AccessChecks.Check).FirstOrDefault(error => error is not null)
-            : (await broker.ChangeAccess(_ => changes)).Error;
+            : (await audited.ChangeAccess(_ => changes)).Error;
     }
 }

@@ -13,7 +13,7 @@ internal sealed class CreateAclsHandler(IBroker broker)
         CreateAclsRequest request, Caller caller, BrokerError? refusal, short version, CancellationToken cancellation)
     {
         AdminError denied = KafkaAcls.Refusal(caller, AccessOperation.Alter, refusal);
-        AccessChange[] changes = [.. request.Creations.Select(creation => new AccessChange.OfRule(RuleOf(creation), true))];
+        AccessChange[] changes = [.. request.Creations.Select(acl => new AccessChange.OfRule(RuleOf(acl), true) { IsFromKafka = true })];
         BrokerError? failure = denied.IsError ? null : (await new AuditedChanges(Broker, caller, cancellation).ChangeAccess(
             _ => changes.Where(change => AccessChecks.Check(change) is null))).Error;
         return new CreateAclsResponse

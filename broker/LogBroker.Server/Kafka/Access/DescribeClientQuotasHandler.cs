@@ -36,5 +36,6 @@ internal sealed class DescribeClientQuotasHandler(IBroker broker)
         };
 
     private static bool Matches(DescribeClientQuotasRequest.ComponentData asked, string type, string? name) =>
-        asked.EntityType == type && (asked.MatchType == AnyName || name == (asked.MatchType == ExactName ? asked.Match : null));
+        asked.EntityType == type && (asked.MatchType == AnyName
+            || name == (asked.MatchType == ExactName ? KafkaQuotaEntities.Normalize(type, asked.Match) : null));
 }

@@ -1,3 +1,4 @@
+using LogBroker.Cluster;
 using LogBroker.Protocol;
 
 namespace LogBroker.Server;
@@ -16,6 +17,10 @@ internal static class KafkaQuotaEntities
         return [.. all.Where(part => part.Name is not null).Select(part => part.Name == QuotaEntity.Default ? (part.Type, null) : part)];
     }
 
+    /// <summary>A name as it is stored: an address in its shortest form, because Java writes ::1 as 0:0:0:0:0:0:0:1.</summary>
+    public static string? Normalize(string type, string? name) =>
+        type == Ip && name is not null && AccessChecks.AddressOf(name) is { } address ? address.ToString() : name;
+
     /// <summary>The entity of parts.</summary>
     public static Result<QuotaEntity> EntityOf(IEnumerable<(string Type, string? Name)> parts)
     {
@@ -24,7 +29,7 @@ internal static class KafkaQuotaEntities
         {
             string? problem = type is not (User or ClientId or Ip) ? $"is none of {User}, {ClientId} and {Ip}"
                 : name is "" ? "has an empty name"
-                : names.TryAdd(type, name ?? QuotaEntity.Default) ? null
+                : names.TryAdd(type, Normalize(type, name) ?? QuotaEntity.Default) ? null
                 : "is named twice";
             if (problem is not null)
             {

@@ -11,7 +11,7 @@ internal sealed class ConfigChanges(IBroker broker)
     /// <param name="caller">Who asks.</param>
     /// <param name="resource">What it is.</param>
     /// <param name="name">Its name.</param>
-    /// <param name="ofNode">For a node: its keys, each with its new value or with null when it is taken back.</param>
+    /// <param name="ofNode">For anything but a topic: its keys, each with its new value or with null when it is taken back.</param>
     /// <param name="validateOnly">True when nothing is to change.</param>
     /// <param name="plan">What is to be changed of the topic as it is now.</param>
     /// <param name="cancellation">Nobody waits any more.</param>
@@ -39,6 +39,8 @@ internal sealed class ConfigChanges(IBroker broker)
                 return AdminErrors.Of(rate.IsOk && rate.Value is { } bytes && !validateOnly && !IsThrottle(bytes)
                     ? await new AuditedMoves(broker.Moves, caller, cancellation).Throttle(bytes)
                     : rate.Error);
+            case KafkaResource.Group or KafkaResource.ClientMetrics or KafkaResource.BrokerLogger when ofNode.All(c => c.Value is null):
+                return AdminError.None; // they have no keys, so there is nothing to delete
             default:
                 return AdminErrors.Because(
                     KafkaError.InvalidRequest, $"resources of type {resource} have no configuration that can change: 2 is a topic");

@@ -51,7 +51,7 @@ internal sealed class DescribeConfigsHandler(KafkaCluster cluster, KafkaTopicCon
             case KafkaResource.Broker when name.Length == 0:
                 return AdminError.None; // what was set for all nodes: nothing can be
             case KafkaResource.Broker:
-                if (name == cluster.Broker.NodeId.Value.ToString(CultureInfo.InvariantCulture))
+                if (int.TryParse(name, CultureInfo.InvariantCulture, out int id) && id == cluster.Broker.NodeId.Value)
                 {
                     entries = node.All();
                     return AdminError.None;

@@ -10,6 +10,9 @@ namespace LogBroker.Server;
 /// </summary>
 internal static class ThrottleKeys
 {
+    /// <summary>Throttles moves between the data directories of a node. There are no such moves, so any limit holds.</summary>
+    private const string BetweenDirectories = "replica.alter.log.dirs.io.max.bytes.per.second";
+
     /// <summary>In order of name.</summary>
     public static IReadOnlyList<string> All { get; } = ["follower.replication.throttled.rate", "leader.replication.throttled.rate"];
 
@@ -24,7 +27,7 @@ internal static class ThrottleKeys
             if (!All.Contains(key))
             {
                 // What nobody can set is gone already.
-                if (value is null)
+                if (value is null || key == BetweenDirectories)
                 {
                     continue;
                 }
