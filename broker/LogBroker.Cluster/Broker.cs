@@ -257,6 +257,9 @@ public sealed class Broker : IBroker, IAsyncDisposable
     public IReadOnlyList<BrokerNode> Nodes => _describer.HeardNodes;
 
     /// <inheritdoc/>
+    public int ReplicationFactorDefault => ReplicationFactors.Default(_cluster.NodeCount);
+
+    /// <inheritdoc/>
     public NodeId Controller => _cluster.MetadataIfFormed?.Replica.View.Leader ?? NodeId.None;
 
     /// <inheritdoc/>

@@ -168,6 +168,14 @@ internal static partial class BrokerLog
         "The table of partition {Partition} passed over {Batches} batches in front of offset {Next} that cannot be read")]
     public static partial void TableSkipped(ILogger log, string partition, int batches, long next);
 
+    [LoggerMessage(3040, LogLevel.Information,
+        "Topic {Topic} has {Replicas} replicas instead of the requested {Requested}: writes need a majority, so an even number "
+        + "survives no more failures than one replica less")]
+    public static partial void ReplicationFactorRaised(ILogger log, string topic, int replicas, int requested);
+
+    [LoggerMessage(3041, LogLevel.Warning, "The compression.type of topic {Topic} has no effect until it is set again: {Reason}")]
+    public static partial void CompressionTypeIgnored(ILogger log, string topic, string reason);
+
     [LoggerMessage(3070, LogLevel.Error, "The start waits for room on the disk, and goes on by itself: {Reason}")]
     public static partial void NoRoomToStart(ILogger log, string reason);
 }

@@ -26,12 +26,18 @@ public enum ClusterFeature
     /// log (R44).
     /// </summary>
     Membership,
+
+    /// <summary>
+    /// Topic settings that a node of 0.1.0 would ignore: recompression with its metadata record of kind 17, min.insync.replicas above a
+    /// majority, and values outside that version's ranges, for which it would use the default.
+    /// </summary>
+    TopicSettings,
 }
 
 /// <summary>The names of features in the metadata and between nodes: they never change.</summary>
 public static class ClusterFeatureName
 {
-    private static readonly string[] Names = ["codecs", "classic-groups", "access", "membership"];
+    private static readonly string[] Names = ["codecs", "classic-groups", "access", "membership", "topic-settings"];
 
     /// <summary>The features that this version reads.</summary>
     public static IReadOnlyList<ClusterFeature> All { get; } = [.. Names.Select((_, at) => (ClusterFeature)at)];

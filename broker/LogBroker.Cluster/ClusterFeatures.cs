@@ -201,6 +201,7 @@ internal sealed class ClusterFeatures(ReplicaEnvironment env, ClusterView cluste
         ClusterFeature.Codecs => "batches compressed by snappy, lz4 or zstd",
         ClusterFeature.Access => "users, access rules and quotas",
         ClusterFeature.Membership => "changes of nodes and replicas",
+        ClusterFeature.TopicSettings => "such topic settings",
         _ => "members of Kafka's classic group protocol",
     };
 

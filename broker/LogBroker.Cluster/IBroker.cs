@@ -123,6 +123,9 @@ public interface IBroker
     /// <summary>The leader of the metadata log, as far as this node knows, or none.</summary>
     NodeId Controller { get; }
 
+    /// <summary>The replicas of a new topic that asks for no number.</summary>
+    int ReplicationFactorDefault { get; }
+
     /// <summary>True when every member reads what the feature writes, also those that are down.</summary>
     bool Reads(ClusterFeature feature);
 }
@@ -400,7 +403,11 @@ public sealed record TopicDescription(
     int ReplicationFactor,
     IReadOnlyDictionary<string, string> Overrides,
     TopicConfig Config,
-    IReadOnlyList<PartitionDescription> Partitions);
+    IReadOnlyList<PartitionDescription> Partitions)
+{
+    /// <summary>See <see cref="TopicInfo.IgnoresCompressionType"/>.</summary>
+    public bool IgnoresCompressionType { get; init; }
+}
 
 /// <summary>Counts and health of a node at a moment.</summary>
 public sealed record BrokerStatus(

@@ -27,6 +27,9 @@ public enum TopicTimestampType
 [Flags]
 public enum TopicCleanup
 {
+    /// <summary>All records are kept.</summary>
+    None = 0,
+
     /// <summary>Whole segments are deleted by age and size.</summary>
     Delete = 1,
 
@@ -99,6 +102,33 @@ public sealed record TopicConfig
     /// <summary>index.interval.bytes: bytes of log between two index entries.</summary>
     public int IndexIntervalBytes { get; init; } = 4096;
 
-    /// <summary>Keys that were set for programs made for Kafka, and that nothing obeys, with their values; no key at its default.</summary>
+    /// <summary>min.insync.replicas: replicas that must have a record before a quorum acknowledgement, if more than a majority.</summary>
+    public int InSyncReplicasMin { get; init; } = 1;
+
+    /// <summary>compression.type: the codec of stored batches, or null to keep the producer's.</summary>
+    public CompressionCodec? Compression { get; init; }
+
+    /// <summary>compression.gzip.level, or null for the codec's default.</summary>
+    public int? GzipLevel { get; init; }
+
+    /// <summary>compression.lz4.level, or null for the codec's default.</summary>
+    public int? Lz4Level { get; init; }
+
+    /// <summary>compression.zstd.level, or null for the codec's default.</summary>
+    public int? ZstdLevel { get; init; }
+
+    /// <summary>The level of <see cref="Compression"/>, or null for the codec's default.</summary>
+    public int? CompressionLevel => Compression switch
+    {
+        CompressionCodec.Gzip => GzipLevel,
+        CompressionCodec.Lz4 => Lz4Level,
+        CompressionCodec.Zstd => ZstdLevel,
+        _ => null,
+    };
+
+    /// <summary>
+    /// Values as they were set, by key, where no property shows them: Kafka's keys that have no effect, values beyond one of the broker's
+    /// limits, and other spellings.
+    /// </summary>
     public ImmutableSortedDictionary<string, string> Kept { get; init; } = ImmutableSortedDictionary<string, string>.Empty;
 }

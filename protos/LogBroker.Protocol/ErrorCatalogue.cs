@@ -190,7 +190,7 @@ public static class ErrorCatalogue
             "The newest record of the key is not the one that the batch was to replace; nothing was written.",
             "Read the key again, and decide anew."),
         new(ErrorCode.Busy, "BUSY", CanonicalStatus.ResourceExhausted, true, ExitCode.Unavailable,
-            "A queue of the broker is full; nothing was written.",
+            "A queue of the broker is full, or too few replicas are available for min.insync.replicas; nothing was written.",
             "Retry after the time in RetryInfo."),
         new(ErrorCode.DiskFull, "DISK_FULL", CanonicalStatus.ResourceExhausted, true, ExitCode.Unavailable,
             "The disk has no room beyond the headroom; nothing was written. Reads and retention go on.",

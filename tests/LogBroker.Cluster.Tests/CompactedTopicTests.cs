@@ -91,7 +91,7 @@ public sealed class CompactedTopicTests
         broker.Pump();
         Assert.Equal(ErrorCode.InvalidArgument, (await refused).Error!.Code);
         await broker.Create("both", 1, ("cleanup.policy", "delete, compact"));
-        Assert.Equal("compact,delete", Show(broker.Broker.DescribeTopic("both").Value.Config));
+        Assert.Equal("delete,compact", Show(broker.Broker.DescribeTopic("both").Value.Config));
         await broker.ProduceOk("both", 0, TestBatches.Keyed([("a", "1"), ("a", "2")]));
         Task<Result<Offset>> deleted = broker.DeleteRecords("both", 1);
         broker.Pump();
@@ -131,7 +131,7 @@ public sealed class CompactedTopicTests
 
     [Theory]
     [InlineData("cleanup.policy", "compact;delete")]
-    [InlineData("cleanup.policy", "")]
+    [InlineData("cleanup.policy", "delete,")]
     [InlineData("min.cleanable.dirty.ratio", "1.5")]
     [InlineData("min.cleanable.dirty.ratio", "half")]
     [InlineData("delete.retention.ms", "-1")]

@@ -30,6 +30,20 @@ public sealed class ForeignBatchTests
         Assert.Equal(right.AsSpan(BatchHeader.MagicAt), bytes.AsSpan(BatchHeader.MagicAt));
     }
 
+    [Fact]
+    public async Task TheCodecOfTheTopicIsAppliedAndARetryIsRecognised()
+    {
+        await using TestBroker broker = await TestBroker.Open();
+        await broker.Create("a", 1, ("compression.type", "lz4"));
+        byte[] batch = TestBatches.Keyed([("a", new string('v', 900))], codec: CompressionCodec.Gzip, producer: 7, sequence: 0);
+        Assert.Null((await Produce(broker, batch, isFromKafka: true)).Error);
+        Assert.True((await Produce(broker, batch, isFromKafka: true)).IsDuplicate);
+        using FetchAnswer answer = await broker.FetchOk("a", 0, Offset.Zero);
+        var header = new byte[BatchHeader.Bytes];
+        answer.Items[0].Slice.CopyTo(0, header);
+        Assert.Equal(CompressionCodec.Lz4, new RecordBatch(header).Codec);
+    }
+
     /// <summary>kafkajs makes a batch anew for each attempt: the times differ, and so do checksum and, compressed, size.</summary>
     [Theory]
     [InlineData("nothing")]

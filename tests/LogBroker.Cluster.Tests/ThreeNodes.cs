@@ -199,6 +199,16 @@ internal sealed class ThreeNodes : IAsyncDisposable
         return error;
     }
 
+    public PartitionReplica ReplicaOf(int at, TopicPartition partition)
+    {
+        Assert.Null(Brokers[at]!.Hosted.Find(partition, out HostedPartition hosted));
+        return hosted.Replica!;
+    }
+
+    /// <summary>Sets one key of a topic.</summary>
+    public Task<BrokerError?> Alter(string topic, string key, string value) => AtController(async b =>
+        (await b.AlterTopic(new(topic, new Dictionary<string, string> { [key] = value }, [], false), CancellationToken.None)).Error);
+
     public Task<TopicDescription> Create(string topic, int partitions, params (string Key, string Value)[] config) =>
         Create(topic, partitions, 0, config);
 
@@ -241,7 +251,8 @@ internal sealed class ThreeNodes : IAsyncDisposable
         }
     }
 
-    public async Task<ProduceOutcome> TryProduce(int at, TopicPartition partition, byte[] batch, int timeoutMs = 5_000)
+    public async Task<ProduceOutcome> TryProduce(
+        int at, TopicPartition partition, byte[] batch, int timeoutMs = 5_000, RequiredAcks acks = RequiredAcks.Quorum)
     {
         if (Brokers[at] is not { } broker)
         {
@@ -250,7 +261,7 @@ internal sealed class ThreeNodes : IAsyncDisposable
 
         var outcomes = new Outcomes();
         Outcome outcome = outcomes.Next();
-        var command = new ProduceCommand(partition, outcome.Id, RequiredAcks.Quorum, timeoutMs, Epoch.None);
+        var command = new ProduceCommand(partition, outcome.Id, acks, timeoutMs, Epoch.None);
         await broker.Produce(command, BatchBuffer.CopyOf(new ReadOnlySequence<byte>(batch)), outcomes);
         await Until(() => outcome.IsDone);
         return outcome.Answer;

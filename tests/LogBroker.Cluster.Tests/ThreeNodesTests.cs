@@ -258,8 +258,8 @@ public sealed class ThreeNodesTests
     }
 
     [Theory]
-    [InlineData(2)]
     [InlineData(4)]
+    [InlineData(5)]
     public async Task A_replication_factor_that_the_cluster_cannot_hold_is_refused_with_its_size(int replicas)
     {
         await using ThreeNodes cluster = await ThreeNodes.Start();

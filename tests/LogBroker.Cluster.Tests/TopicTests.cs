@@ -108,14 +108,14 @@ public sealed class TopicTests
             "a",
             1,
             ("retention.m", "7d"),
-            ("retention.bytes", "-5"),
+            ("retention.ms", "-5"),
             ("segment.bytes", "1"),
             ("segment.ms", "3 lightyears"),
             ("durability", "maybe")))
             .Error!;
         Assert.Equal(ErrorCode.InvalidConfig, error.Code);
         Assert.Contains("\"retention.m\"; did you mean retention.ms?", error.Message, StringComparison.Ordinal);
-        Assert.Contains("retention.bytes: \"-5\" is out of range: -1 or at least 0 bytes", error.Message, StringComparison.Ordinal);
+        Assert.Contains("retention.ms: \"-5\" is out of range: -1 or at least 0 ms", error.Message, StringComparison.Ordinal);
         Assert.Contains("segment.bytes: \"1\" is out of range: 65536 to", error.Message, StringComparison.Ordinal);
         Assert.Contains("segment.ms: \"3 lightyears\" is not a duration", error.Message, StringComparison.Ordinal);
         Assert.Contains("durability: \"maybe\" is not fsync or memory", error.Message, StringComparison.Ordinal);

@@ -20,7 +20,8 @@ internal static class KnownDifferences
         // Versions.
         new(@"^versions .*ApiKeys\[\d+\].* \| -$",
             "APIs are listed when they work: not transactions, delegation tokens and share groups"),
-        new(@"^versions .*(Supported|Finalized)Features.* \| -$", "features switch on what is not there, such as new transactions"),
+        new(@"^versions .*Features\[(?!group|metadata).* \| -$", "these features switch on what is not there, such as new transactions"),
+        new(@"^versions .*SupportedFeatures\[(group|metadata)", "a feature has one level, which cannot be changed"),
 
         // Messages for people.
         new(@"ErrorMessage: - \| some text$", "an error is explained where Kafka gives a bare code"),
@@ -29,12 +30,10 @@ internal static class KnownDifferences
 
         // Topics.
         new(@"only to see whether it would work: .*TopicId: id of trial \| -$", "a topic that is not made has no id"),
-        new(@"given replicas, a broker twice: .*InvalidReplicaAssignment \| InvalidReplicationFactor$",
-            "an even number of replicas is refused before they are looked at"),
         new(@"^delete-topics \[lowest\] (it is gone|the same again): ",
             "whoever asks for a topic by name in this version has it made again, a moment sooner or later"),
         new(@"Configs\[(durability|table\.ttl\.ms)\]", "keys of LogBroker that Kafka does not have"),
-        new(@"Configs\[min\.insync\.replicas\]", "Kafka's value comes from the cluster; here a majority acknowledges always"),
+        new(@"Configs\[min\.insync\.replicas\]", "Kafka's default is a setting of the cluster"),
         new(@"Configs\[(log\.)?retention\.ms\]", "the broker's key is log.retention.ms, which Kafka derives from log.retention.hours"),
         new(@"an operation that does not exist: .*ErrorCode: Unknown \| InvalidRequest$", "the fault is the client's"),
         new(@"Topics\[orders\]\.Partitions\[1\]\.PartitionSize: - \| some$", "a log begins with a mark for its leader's epoch"),

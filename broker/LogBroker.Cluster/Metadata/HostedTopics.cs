@@ -65,7 +65,10 @@ internal sealed record HostedPartition(int Index, PartitionReplica? Replica, Log
 internal sealed record HostedTopic(TopicInfo Info, HostedPartition[] Partitions)
 {
     public TopicDescription Describe() => new(
-        Info.Name, Info.Id, Info.ReplicationFactor, Info.Overrides, Info.Config, [.. Partitions.Select(p => p.Describe())]);
+        Info.Name, Info.Id, Info.ReplicationFactor, Info.Overrides, Info.Config, [.. Partitions.Select(p => p.Describe())])
+    {
+        IgnoresCompressionType = Info.IgnoresCompressionType,
+    };
 }
 
 /// <summary>All topics of this node as of one metadata record; what callers look partitions up in. Immutable.</summary>

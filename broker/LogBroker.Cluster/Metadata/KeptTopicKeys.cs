@@ -12,7 +12,6 @@ namespace LogBroker.Cluster;
 /// </summary>
 internal static class KeptTopicKeys
 {
-    private const string InSyncKey = "min.insync.replicas";
     private const string FlushCountKey = "flush.messages";
     private const string FlushTimeKey = "flush.ms";
     private const string NoTiers = "there is no remote storage: all segments are on the disks of the replicas";
@@ -20,11 +19,6 @@ internal static class KeptTopicKeys
     /// <summary>The keys, in order of name.</summary>
     public static IReadOnlyList<TopicConfigKey> All { get; } =
     [
-        Number("compression.gzip.level", "Batches stay as their producer compressed them.", -1, -1, 9, TopicConfigType.Int32),
-        Number("compression.lz4.level", "Batches stay as their producer compressed them.", 9, 1, 17, TopicConfigType.Int32),
-        Words("compression.type", "Batches stay as their producer compressed them.", "producer",
-            ["producer", "uncompressed", "gzip", "snappy", "lz4", "zstd"]),
-        Number("compression.zstd.level", "Batches stay as their producer compressed them.", 3, -131_072, 22, TopicConfigType.Int32),
         Number("file.delete.delay.ms", "Files are deleted as soon as nobody reads them.", 60_000, 0, long.MaxValue, TopicConfigType.Int64),
         Number(FlushCountKey, "With durability=fsync, records are on disk before they are acknowledged, whatever is set here.",
             long.MaxValue, 1, long.MaxValue, TopicConfigType.Int64),
@@ -34,27 +28,14 @@ internal static class KeptTopicKeys
         Throttled("leader.replication.throttled.replicas"),
         Number("local.retention.bytes", "All segments are local: retention.bytes counts.", -2, -2, long.MaxValue, TopicConfigType.Int64),
         Number("local.retention.ms", "All segments are local: retention.ms counts.", -2, -2, long.MaxValue, TopicConfigType.Int64),
-        Number(InSyncKey,
-            "With acks=all, a majority of the replicas has a record before it is acknowledged, whatever is set here.",
-            1, 1, int.MaxValue, TopicConfigType.Int32),
         Flag("preallocate", "Segment files grow as they are written."),
         Flag("remote.log.copy.disable", "There is no remote storage."),
         Flag("remote.log.delete.on.disable", "There is no remote storage."),
         Never("remote.storage.enable", "There is no remote storage.", NoTiers),
         Number("segment.index.bytes", "Indexes grow with their segment.", 10 * 1024 * 1024, 4, int.MaxValue, TopicConfigType.Int32),
         Number("segment.jitter.ms", "Segments are rolled by segment.ms alone.", 0, 0, long.MaxValue, TopicConfigType.Int64),
-        Never("unclean.leader.election.enable", "Only a replica that has every acknowledged record can lead.",
-            "a replica without all acknowledged records never leads"),
+        Flag("unclean.leader.election.enable", "Only a replica that has every acknowledged record is elected, whatever is set here."),
     ];
-
-    /// <summary>What a topic with so many replicas cannot promise, by key, or null.</summary>
-    public static (string Key, string Fault)? Broken(TopicConfig config, int replicas)
-    {
-        int majority = (replicas / 2) + 1;
-        return config.Kept.TryGetValue(InSyncKey, out string? text) && int.Parse(text, CultureInfo.InvariantCulture) > majority
-            ? (InSyncKey, $"{InSyncKey}: {text} is more than {majority}, the majority of {replicas} replicas that acknowledges a record")
-            : null;
-    }
 
     /// <summary>What a configuration cannot promise, by key, or null.</summary>
     public static (string Key, string Fault)? Broken(TopicConfig config)
@@ -82,15 +63,6 @@ internal static class KeptTopicKeys
                     : Refused(key, text, $"is not {range}");
         });
 
-    private static TopicConfigKey Words(string key, string documentation, string initial, string[] words) => Kept(
-        key,
-        documentation,
-        initial,
-        TopicConfigType.Text,
-        text => words.FirstOrDefault(w => w.Equals(text, StringComparison.OrdinalIgnoreCase)) is { } word
-            ? word
-            : Refused(key, text, "is not " + string.Join(" or ", words)));
-
     private static TopicConfigKey Flag(string key, string documentation) => Kept(
         key,
         documentation,
@@ -113,7 +85,7 @@ internal static class KeptTopicKeys
         "Replicas are not throttled.",
         "",
         TopicConfigType.List,
-        text => text is "" or "*" || text.Split(',').All(IsReplica)
+        text => text is "*" || text.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries).All(IsReplica)
             ? text
             : Refused(key, text, "is neither * nor a list such as 0:1,0:2, of partition and node"));
 
@@ -121,7 +93,7 @@ internal static class KeptTopicKeys
     {
         string[] parts = text.Split(':');
         return parts.Length == 2
-            && parts.All(p => int.TryParse(p.Trim(), NumberStyles.None, CultureInfo.InvariantCulture, out _));
+            && parts.All(p => long.TryParse(p.Trim(), NumberStyles.None, CultureInfo.InvariantCulture, out _));
     }
 
     private static string Text(bool value) => value ? "true" : "false";
@@ -149,6 +121,6 @@ internal static class KeptTopicKeys
         config => config.Kept.GetValueOrDefault(key, initial))
         {
             Type = type,
-            IsKept = true,
+            IsListedOnlyWhenSet = true,
         };
 }

@@ -26,6 +26,7 @@ namespace LogBroker.Cluster;
 ///  14 nodes wanted         16 bytes topic id | i32 partition | i16 count, then i32 nodes, the preferred leader first
 ///  15 move ended           as 14 | i64 change number: the offset of the record of kind 14 that is fulfilled
 ///  16 moves throttled      i64 bytes per second, 0 for no limit
+///  17 recompression on     16 bytes topic id; behind the feature "topic-settings"
 /// </code>
 /// A reader that meets another version or kind stops: the log was written by a newer version. Immutable.
 /// </summary>
@@ -51,6 +52,7 @@ public abstract record MetadataRecord
         NodesWanted = 14,
         MoveEnded = 15,
         MovesThrottled = 16,
+        RecompressionEnabled = 17,
     }
 
     /// <summary>A topic exists from here on.</summary>
@@ -107,6 +109,9 @@ public abstract record MetadataRecord
     /// <summary>Each node copies at most this many bytes a second for moves; 0 for no limit.</summary>
     public sealed record MovesThrottled(long BytesPerSecond) : MetadataRecord;
 
+    /// <summary>A topic obeys its compression.type from here on.</summary>
+    public sealed record RecompressionEnabled(TopicId Id) : MetadataRecord;
+
     /// <summary>The value of the record.</summary>
     public byte[] Write()
     {
@@ -162,6 +167,10 @@ public abstract record MetadataRecord
             case AccessChanged access:
                 bytes.WriteByte((byte)Kind.AccessChanged);
                 bytes.Write(AccessChangeCodec.Write(access.Changes));
+                break;
+            case RecompressionEnabled enabled:
+                bytes.WriteByte((byte)Kind.RecompressionEnabled);
+                WriteId(bytes, enabled.Id);
                 break;
             default:
                 WriteOfMembership(bytes);
@@ -246,6 +255,7 @@ public abstract record MetadataRecord
             Kind.NodesWanted => new NodesWanted(new PartitionId(reader.Id(), reader.Int32()), reader.Nodes()),
             Kind.MoveEnded => new MoveEnded(new PartitionId(reader.Id(), reader.Int32()), reader.Nodes(), reader.Int64()),
             Kind.MovesThrottled => new MovesThrottled(reader.Int64()),
+            Kind.RecompressionEnabled => new RecompressionEnabled(reader.Id()),
             _ => null,
         };
         if (record is null)

@@ -136,6 +136,9 @@ public sealed class MetadataState(TopicConfig topicDefaults, TopicInfo metadataT
             case MetadataRecord.ConfigChanged changed when _topics.TryGetValue(changed.Id, out TopicInfo? topic):
                 Put(topic with { Overrides = changed.Overrides, Config = Effective(changed.Overrides) });
                 break;
+            case MetadataRecord.RecompressionEnabled enabled when _topics.TryGetValue(enabled.Id, out TopicInfo? topic):
+                Put(topic with { IsRecompressionEnabled = true });
+                break;
             case MetadataRecord.PartitionsAdded added when _topics.TryGetValue(added.Id, out TopicInfo? topic):
                 Put(OnFounders(topic with { PartitionCount = Math.Max(topic.PartitionCount, added.Partitions) }));
                 break;

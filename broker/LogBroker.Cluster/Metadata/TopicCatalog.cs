@@ -22,6 +22,15 @@ public sealed record TopicInfo(
     TopicConfig Config,
     string RequestId)
 {
+    /// <summary>
+    /// True once a codec was set as compression.type with <see cref="ClusterFeature.TopicSettings"/>; an older value has no effect. It
+    /// stays true when the key is removed, because the log may still hold recompressed batches.
+    /// </summary>
+    public bool IsRecompressionEnabled { get; init; }
+
+    /// <summary>True when compression.type names a codec and has no effect.</summary>
+    public bool IgnoresCompressionType => Config.Compression is not null && !IsRecompressionEnabled;
+
     /// <summary>Who held each partition when it was made. Never changed by a move (R27).</summary>
     public IReadOnlyList<PartitionPlacement> Placements { get; init; } = [];
 

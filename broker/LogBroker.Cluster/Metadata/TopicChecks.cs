@@ -10,8 +10,6 @@ internal static class TopicChecks
 {
     private const int RequestIdBytesMax = 64;
 
-    private const int ReplicasDefault = 3;
-
     /// <summary>The topic that a command asks for, without an id yet; counts of 0 become the defaults.</summary>
     /// <param name="command">The wish.</param>
     /// <param name="settings">Defaults and limits.</param>
@@ -34,22 +32,22 @@ internal static class TopicChecks
             return OutOfRange(ErrorCode.InvalidPartitions, "partitions", partitions, 1, Limits.PartitionsPerTopicMax, "");
         }
 
-        int odd = nodes % 2 == 0 ? Math.Max(1, nodes - 1) : nodes;
-        int replicas = command.ReplicationFactor == 0 ? Math.Min(ReplicasDefault, odd) : command.ReplicationFactor;
-        if (replicas < 1 || replicas > nodes || replicas % 2 == 0)
+        // An explicit assignment is taken as given, and is validated by Replicas.
+        int replicas = command.ReplicationFactor == 0 ? ReplicationFactors.Default(nodes) : command.ReplicationFactor;
+        if (command.Replicas is null && (replicas < 1 || replicas > nodes))
         {
-            string parity = replicas > 0 && replicas % 2 == 0 ? "; an even number survives no more failures than one less" : "";
-            string why = $"; the cluster has {nodes} {(nodes == 1 ? "node" : "nodes")}{parity}";
-            return OutOfRange(ErrorCode.InvalidReplicationFactor, "replication_factor", replicas, 1, odd, why);
+            string why = $"; the cluster has {nodes} {(nodes == 1 ? "node" : "nodes")}";
+            return OutOfRange(ErrorCode.InvalidReplicationFactor, "replication_factor", replicas, 1, nodes, why);
         }
 
+        replicas = command.Replicas is null ? ReplicationFactors.RaiseToOdd(replicas, nodes) : replicas;
         if (Encoding.UTF8.GetByteCount(command.RequestId) > RequestIdBytesMax)
         {
             return new BrokerError(
                 ErrorCode.InvalidArgument, $"request_id {ShownValue.Of(command.RequestId)} is longer than {RequestIdBytesMax} bytes");
         }
 
-        Result<TopicConfig> config = Resolve(settings.TopicDefaults, command.Config, replicas);
+        Result<TopicConfig> config = TopicConfigKeys.Resolve(settings.TopicDefaults, command.Config);
         return config.IsOk
             ? new TopicInfo(
                 command.Name, default, partitions, replicas, Normal(command.Config, config.Value), config.Value, command.RequestId)
@@ -83,7 +81,7 @@ internal static class TopicChecks
             overrides[key] = value;
         }
 
-        Result<TopicConfig> config = Resolve(defaults, overrides, topic.ReplicationFactor);
+        Result<TopicConfig> config = TopicConfigKeys.Resolve(defaults, overrides);
         if (!config.IsOk)
         {
             foreach ((string key, string fault) in config.Error.Metadata)
@@ -191,15 +189,6 @@ internal static class TopicChecks
         return null;
 
         static BrokerError Invalid(string message) => new(ErrorCode.InvalidArgument, message);
-    }
-
-    /// <summary>The effective configuration of a topic with so many replicas.</summary>
-    private static Result<TopicConfig> Resolve(TopicConfig defaults, IReadOnlyDictionary<string, string> overrides, int replicas)
-    {
-        Result<TopicConfig> config = TopicConfigKeys.Resolve(defaults, overrides);
-        return config.IsOk && KeptTopicKeys.Broken(config.Value, replicas) is { } broken
-            ? TopicConfigKeys.InvalidConfig(new Dictionary<string, string> { [broken.Key] = broken.Fault })
-            : config;
     }
 
     /// <summary>Overrides in one way of writing, so that equal requests compare equal.</summary>

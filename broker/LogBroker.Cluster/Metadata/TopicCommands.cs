@@ -18,6 +18,8 @@ internal sealed class TopicCommands(
     ClusterFeatures features,
     TickWatches watches)
 {
+    private readonly TopicSettingsGate _settings = new(env, features);
+
     /// <summary>See <see cref="IBroker.CreateTopic"/>.</summary>
     public async ValueTask<Result<TopicDescription>> Create(CreateTopicCommand command, CancellationToken cancellation)
     {
@@ -50,17 +52,29 @@ internal sealed class TopicCommands(
             BrokerError? refusal = TopicChecks.Room(cluster.Hosted.PartitionCount, topic.PartitionCount)
                 ?? TopicChecks.Replicas(command.Replicas, topic.PartitionCount, topic.ReplicationFactor, IsNode)
                 ?? Unregistered(command.Replicas);
-            if (refusal is not null)
+            Result<TopicInfo> admitted = refusal ?? await _settings.Admit(topic, command.Config, command.ValidateOnly);
+            if (!admitted.IsOk)
             {
-                return refusal;
+                return admitted.Error;
             }
 
+            topic = admitted.Value;
             if (command.ValidateOnly)
             {
                 return new HostedTopic(topic, []).Describe() with { Partitions = Planned(topic, command.Replicas) };
             }
 
-            return await Add(topic, command.Replicas) is { } error ? error : cluster.Hosted.Find(topic.Name)!.Describe();
+            if (await Add(topic, command.Replicas) is { } error)
+            {
+                return error;
+            }
+
+            if (command.ReplicationFactor > 0 && command.ReplicationFactor < topic.ReplicationFactor)
+            {
+                BrokerLog.ReplicationFactorRaised(env.Log, topic.Name, topic.ReplicationFactor, command.ReplicationFactor);
+            }
+
+            return cluster.Hosted.Find(topic.Name)!.Describe();
         });
         return created.IsOk && !command.ValidateOnly ? await WithLeaders(created.Value) : created;
     }
@@ -99,7 +113,8 @@ internal sealed class TopicCommands(
         topic = topic with { Id = NewTopicId(topic.Name) };
         var record = new MetadataRecord.TopicCreated(
             topic.Id, topic.Name, topic.PartitionCount, topic.ReplicationFactor, topic.Overrides, topic.RequestId);
-        if (await controller.CommitAndHost([record, .. Placed(topic, 0, topic.PartitionCount, replicas)]) is { } error)
+        MetadataRecord[] records = [record, .. Placed(topic, 0, topic.PartitionCount, replicas), .. Recompression(topic)];
+        if (await controller.CommitAndHost(records) is { } error)
         {
             return error;
         }
@@ -121,6 +136,9 @@ internal sealed class TopicCommands(
             Leaderships.LeaderWaitMs);
         return cluster.Hosted.Find(topic.Name) is { } hosted ? hosted.Describe() : topic;
     }
+
+    private static IEnumerable<MetadataRecord> Recompression(TopicInfo topic) =>
+        topic.IsRecompressionEnabled ? [new MetadataRecord.RecompressionEnabled(topic.Id)] : [];
 
     /// <summary>The record that places new partitions; none on a node alone.</summary>
     private IEnumerable<MetadataRecord> Placed(
@@ -145,6 +163,7 @@ internal sealed class TopicCommands(
 
             HostedTopic topic = found.Value;
             Result<TopicInfo> planned = TopicChecks.PlanConfig(topic.Info, command, env.Settings.TopicDefaults);
+            planned = planned.IsOk ? await _settings.Admit(planned.Value, command.Set, command.ValidateOnly) : planned;
             if (!planned.IsOk)
             {
                 return planned.Error;
@@ -155,7 +174,8 @@ internal sealed class TopicCommands(
                 return (topic with { Info = planned.Value }).Describe();
             }
 
-            if (await controller.CommitAndHost(new MetadataRecord.ConfigChanged(topic.Info.Id, planned.Value.Overrides)) is { } error)
+            var changed = new MetadataRecord.ConfigChanged(topic.Info.Id, planned.Value.Overrides);
+            if (await controller.CommitAndHost([changed, .. Recompression(planned.Value)]) is { } error)
             {
                 return error;
             }
@@ -248,7 +268,7 @@ internal sealed class TopicCommands(
         }
 
         PartitionReplica replica = hosted.Replica!;
-        if (replica.View.Serves && !replica.Topic.Config.IsDeleted)
+        if (replica.View.Serves && replica.Topic.Config.Cleanup == TopicCleanup.Compact)
         {
             return PartitionErrors.CompactedOnly(partition);
         }

@@ -1,6 +1,8 @@
-using System.Globalization;
+using System.Text;
 using LogBroker.Protocol;
+using LogBroker.Raft;
 using LogBroker.Storage;
+using static LogBroker.Cluster.TopicKeyTypes;
 
 namespace LogBroker.Cluster;
 
@@ -18,8 +20,14 @@ public sealed record TopicConfigKey(
     /// <summary>What its values are.</summary>
     public TopicConfigType Type { get; init; } = TopicConfigType.Text;
 
-    /// <summary>True for a key that is only kept, for programs that were made for Kafka: nothing obeys it.</summary>
-    public bool IsKept { get; init; }
+    /// <summary>True for a key that gRPC lists only for topics that set it. Kafka's protocol lists all keys.</summary>
+    public bool IsListedOnlyWhenSet { get; init; }
+
+    /// <summary>
+    /// Whether nodes without <see cref="ClusterFeature.TopicSettings"/> would ignore the key's value in a configuration, for a topic with
+    /// so many replicas.
+    /// </summary>
+    internal Func<TopicConfig, int, bool> NeedsFeature { get; init; } = (_, _) => false;
 }
 
 /// <summary>What the values of a key are; numbers as in Kafka's protocol.</summary>
@@ -50,6 +58,13 @@ public enum TopicConfigType
 /// </summary>
 public static class TopicConfigKeys
 {
+    /// <summary>The key that chooses the codec of stored batches.</summary>
+    public const string CompressionType = "compression.type";
+
+    /// <summary>The longest string in a metadata record. Kafka has the same limit.</summary>
+    private const int ValueBytesMax = short.MaxValue;
+
+    private const int SegmentAgeMsMin = 1_000;
     private const int IndexIntervalBytesMin = 64;
     private const int IndexIntervalBytesMax = 1024 * 1024;
 
@@ -57,7 +72,7 @@ public static class TopicConfigKeys
     [
         Policy("cleanup.policy",
             "delete: whole segments are deleted by age and size. compact: the newest record of each key is kept, and records must have "
-            + "keys. compact,delete: both."),
+            + "keys. compact,delete: both. Empty: all records are kept."),
         Duration("delete.retention.ms",
             "How long a tombstone stays after the first compaction that meets it; a reader that takes longer from the start may miss a "
             + "deletion.",
@@ -69,17 +84,19 @@ public static class TopicConfigKeys
             [("fsync", TopicDurability.Fsync), ("memory", TopicDurability.Memory)],
             c => c.Durability, (c, v) => c with { Durability = v }),
         Size("index.interval.bytes",
-            "Bytes of log between two entries of the sparse indexes.",
-            IndexIntervalBytesMin, IndexIntervalBytesMax, isUnboundedAllowed: false,
-            c => c.IndexIntervalBytes, (c, v) => c with { IndexIntervalBytes = (int)v }),
+            $"Bytes of log between two entries of the sparse indexes; {IndexIntervalBytesMin} to {IndexIntervalBytesMax} take effect.",
+            0, int.MaxValue, isUnboundedAllowed: false,
+            c => c.IndexIntervalBytes, (c, v) => c with { IndexIntervalBytes = (int)v })
+            .Clamped(IndexIntervalBytesMin, IndexIntervalBytesMax),
         Duration("max.compaction.lag.ms",
             "Records older than this are compacted whatever the dirty ratio is; the open segment is rolled for it.",
             1, long.MaxValue, isUnboundedAllowed: false,
             c => c.CompactionLagMsMax, (c, v) => c with { CompactionLagMsMax = v }),
         Size("max.message.bytes",
-            "The largest record batch, header included; a batch must also fit into a segment.",
-            BatchHeader.Bytes, Limits.BatchBytesMax, isUnboundedAllowed: false,
-            c => c.BatchBytesMax, (c, v) => c with { BatchBytesMax = (int)v }),
+            "The largest record batch, header included; a batch must also fit into a segment, and into "
+            + $"{HumanUnits.OfBytes(Limits.BatchBytesMax)}.",
+            0, int.MaxValue, isUnboundedAllowed: false,
+            c => c.BatchBytesMax, (c, v) => c with { BatchBytesMax = (int)v }).Clamped(BatchHeader.Bytes, Limits.BatchBytesMax),
         Duration("message.timestamp.after.max.ms",
             "Records whose timestamp is further ahead of the broker's clock are refused; with LogAppendTime none is.",
             0, long.MaxValue, isUnboundedAllowed: false,
@@ -100,9 +117,9 @@ public static class TopicConfigKeys
             0, long.MaxValue, isUnboundedAllowed: false,
             c => c.CompactionLagMsMin, (c, v) => c with { CompactionLagMsMin = v }),
         Size("retention.bytes",
-            "The oldest segments of a partition beyond this size may be deleted; -1 is no bound.",
-            0, long.MaxValue, isUnboundedAllowed: true,
-            c => c.RetentionBytes, (c, v) => c with { RetentionBytes = v }),
+            "The oldest segments of a partition beyond this size may be deleted; -1 or less is no bound.",
+            long.MinValue, long.MaxValue, isUnboundedAllowed: false,
+            c => c.RetentionBytes, (c, v) => c with { RetentionBytes = v }).Clamped(-1, long.MaxValue),
         Duration("retention.ms",
             "Segments whose last record was appended longer ago may be deleted; -1 keeps them for ever.",
             0, long.MaxValue, isUnboundedAllowed: true,
@@ -112,18 +129,41 @@ public static class TopicConfigKeys
             Limits.SegmentBytesMin, int.MaxValue, isUnboundedAllowed: false,
             c => c.SegmentBytesMax, (c, v) => c with { SegmentBytesMax = (int)v }),
         Duration("segment.ms",
-            "A segment is rolled when its first record was appended longer ago.",
-            1_000, long.MaxValue, isUnboundedAllowed: false,
-            c => c.SegmentAgeMsMax, (c, v) => c with { SegmentAgeMsMax = v }),
+            $"A segment is rolled when its first record was appended longer ago, but not before {SegmentAgeMsMin} ms.",
+            1, long.MaxValue, isUnboundedAllowed: false,
+            c => c.SegmentAgeMsMax, (c, v) => c with { SegmentAgeMsMax = v }).Clamped(SegmentAgeMsMin, long.MaxValue),
         Duration("table.ttl.ms",
             "Records older than this, by their timestamps, are not found when the topic is read by key; -1 is no bound.",
             0, long.MaxValue / 2, isUnboundedAllowed: true,
             c => c.TableTtlMs, (c, v) => c with { TableTtlMs = v }),
     ];
 
+    private static readonly TopicConfigKey[] OptIn =
+    [
+        Choice<CompressionCodec?>(CompressionType,
+            "producer: batches are stored as they were sent. Any other value: the broker converts new batches to that codec.",
+            [
+                ("producer", null), ("uncompressed", CompressionCodec.None), ("gzip", CompressionCodec.Gzip),
+                ("snappy", CompressionCodec.Snappy), ("lz4", CompressionCodec.Lz4), ("zstd", CompressionCodec.Zstd),
+            ],
+            c => c.Compression, (c, v) => c with { Compression = v }),
+        Level("gzip", -1, -1, 9, c => c.GzipLevel, (c, v) => c with { GzipLevel = v }),
+        Level("lz4", 9, 1, 17, c => c.Lz4Level, (c, v) => c with { Lz4Level = v }),
+        Level("zstd", 3, -131_072, 22, c => c.ZstdLevel, (c, v) => c with { ZstdLevel = v }),
+        Integer("min.insync.replicas",
+            "With acks=all, so many replicas have a record before it is acknowledged: at least a majority, and at most all of them.",
+            1, int.MaxValue, c => c.InSyncReplicasMin, (c, v) => c with { InSyncReplicasMin = v }) with
+        {
+            NeedsFeature = (config, replicas) => config.InSyncReplicasMin > Quorum.Majority(replicas),
+        },
+    ];
+
     /// <summary>All keys in order of name.</summary>
     public static IReadOnlyList<TopicConfigKey> All { get; } =
-        [.. Obeyed.Concat(KeptTopicKeys.All).OrderBy(k => k.Key, StringComparer.Ordinal)];
+    [
+        .. Obeyed.Concat(OptIn.Select(k => k with { IsListedOnlyWhenSet = true })).Concat(KeptTopicKeys.All)
+            .OrderBy(k => k.Key, StringComparer.Ordinal),
+    ];
 
     /// <summary>
     /// The effective configuration of <paramref name="overrides"/> on top of <paramref name="defaults"/>. All faults are found at
@@ -141,7 +181,9 @@ public static class TopicConfigKeys
                 continue;
             }
 
-            Result<TopicConfig> applied = known.Apply(config, value);
+            Result<TopicConfig> applied = Encoding.UTF8.GetByteCount(value) > ValueBytesMax
+                ? new BrokerError(ErrorCode.InvalidConfig, $"{key}: {ShownValue.Of(value)} is longer than {ValueBytesMax} bytes")
+                : known.Apply(config, value);
             if (applied.IsOk)
             {
                 config = applied.Value;
@@ -150,13 +192,6 @@ public static class TopicConfigKeys
             {
                 faults[key] = applied.Error.Message;
             }
-        }
-
-        if (faults.Count == 0 && overrides.ContainsKey("max.message.bytes") && config.BatchBytesMax > BatchBytesMaxOf(config))
-        {
-            faults["max.message.bytes"] =
-                $"max.message.bytes {config.BatchBytesMax} does not fit into segment.bytes {config.SegmentBytesMax} "
-                + $"with its row of {EpochRow.Bytes}";
         }
 
         if (faults.Count == 0 && config.CompactionLagMsMin > config.CompactionLagMsMax)
@@ -199,118 +234,5 @@ public static class TopicConfigKeys
         }
 
         return new BrokerError(ErrorCode.InvalidConfig, "config: " + string.Join("; ", faults.Values)) { Metadata = metadata };
-    }
-
-    private static TopicConfigKey Size(
-        string key, string documentation, long min, long max, bool isUnboundedAllowed,
-        Func<TopicConfig, long> get, Func<TopicConfig, long, TopicConfig> set) =>
-        Number(key, documentation, HumanUnits.TryParseBytes, "a size such as 1048576, 64KiB or 1GiB", "bytes",
-            min, max, isUnboundedAllowed, get, set);
-
-    private static TopicConfigKey Duration(
-        string key, string documentation, long min, long max, bool isUnboundedAllowed,
-        Func<TopicConfig, long> get, Func<TopicConfig, long, TopicConfig> set) =>
-        Number(key, documentation, HumanUnits.TryParseMilliseconds, "a duration such as 60000, 15s, 12h or 7d", "ms",
-            min, max, isUnboundedAllowed, get, set);
-
-    private delegate bool Parser(ReadOnlySpan<char> text, out long value);
-
-    private static TopicConfigKey Number(
-        string key, string documentation, Parser parse, string example, string unit, long min, long max, bool isUnboundedAllowed,
-        Func<TopicConfig, long> get, Func<TopicConfig, long, TopicConfig> set)
-    {
-        string range = (isUnboundedAllowed ? "-1 or " : "")
-            + (max == long.MaxValue ? $"at least {min} {unit}" : $"{min} to {max} {unit}");
-        return new TopicConfigKey(
-            key,
-            $"{documentation} Range: {range}.",
-            (config, text) =>
-            {
-                if (!parse(text, out long value))
-                {
-                    return new BrokerError(ErrorCode.InvalidConfig, $"{key}: {ShownValue.Of(text)} is not {example}");
-                }
-
-                bool isInRange = (value >= min && value <= max) || (isUnboundedAllowed && value == -1);
-                return isInRange
-                    ? set(config, value)
-                    : new BrokerError(ErrorCode.InvalidConfig, $"{key}: {ShownValue.Of(text)} is out of range: {range}");
-            },
-            config => get(config).ToString(CultureInfo.InvariantCulture))
-        {
-            Type = max <= int.MaxValue ? TopicConfigType.Int32 : TopicConfigType.Int64,
-        };
-    }
-
-    private static TopicConfigKey Policy(string key, string documentation) => new(
-        key,
-        documentation,
-        (config, text) =>
-        {
-            TopicCleanup cleanup = 0;
-            foreach (string word in text.Split(',', StringSplitOptions.TrimEntries))
-            {
-                TopicCleanup one = word.ToLowerInvariant() switch
-                {
-                    "delete" => TopicCleanup.Delete,
-                    "compact" => TopicCleanup.Compact,
-                    _ => 0,
-                };
-                if (one == 0)
-                {
-                    return new BrokerError(
-                        ErrorCode.InvalidConfig, $"{key}: {ShownValue.Of(text)} is not delete, compact or compact,delete");
-                }
-
-                cleanup |= one;
-            }
-
-            return config with { Cleanup = cleanup };
-        },
-        config => config.Cleanup switch
-        {
-            TopicCleanup.Compact => "compact",
-            TopicCleanup.CompactAndDelete => "compact,delete",
-            _ => "delete",
-        })
-    {
-        Type = TopicConfigType.List,
-    };
-
-    private static TopicConfigKey Ratio(
-        string key, string documentation, Func<TopicConfig, double> get, Func<TopicConfig, double, TopicConfig> set) => new(
-        key,
-        documentation + " Range: 0 to 1.",
-        (config, text) => double.TryParse(text.Trim(), NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out double value)
-            && value is >= 0 and <= 1
-                ? set(config, value)
-                : new BrokerError(ErrorCode.InvalidConfig, $"{key}: {ShownValue.Of(text)} is out of range: a number from 0 to 1"),
-        config => get(config).ToString(CultureInfo.InvariantCulture))
-        {
-            Type = TopicConfigType.Ratio,
-        };
-
-    private static TopicConfigKey Choice<T>(
-        string key, string documentation, (string Name, T Value)[] choices,
-        Func<TopicConfig, T> get, Func<TopicConfig, T, TopicConfig> set)
-        where T : struct, Enum
-    {
-        return new TopicConfigKey(
-            key,
-            documentation,
-            (config, text) =>
-            {
-                foreach ((string name, T value) in choices)
-                {
-                    if (string.Equals(name, text.Trim(), StringComparison.OrdinalIgnoreCase))
-                    {
-                        return set(config, value);
-                    }
-                }
-
-                string known = string.Join(" or ", choices.Select(c => c.Name));
-                return new BrokerError(ErrorCode.InvalidConfig, $"{key}: {ShownValue.Of(text)} is not {known}");
-            },
-            config => choices.First(c => EqualityComparer<T>.Default.Equals(c.Value, get(config))).Name);
     }
 }

@@ -113,15 +113,7 @@ internal static class PartitionChanges
             return MoveErrors.Invalid($"the nodes {string.Join(", ", nodes)} of partition {partition.Name} name a node twice");
         }
 
-        if (!nodes.All(staying.Contains))
-        {
-            return MoveErrors.NotStaying(map, nodes.First(n => !staying.Contains(n)));
-        }
-
-        return nodes.Count < partition.Wanted.Count && KeptTopicKeys.Broken(partition.Topic.Config, nodes.Count) is { } broken
-            ? new BrokerError(
-                ErrorCode.InvalidReplicationFactor, $"partition {partition.Name}: {broken.Fault}; lower that setting of the topic first")
-            : null;
+        return nodes.All(staying.Contains) ? null : MoveErrors.NotStaying(map, nodes.First(n => !staying.Contains(n)));
     }
 
     /// <summary>

@@ -70,6 +70,13 @@ internal static class PartitionErrors
     public static BrokerError Busy(TopicPartition partition, int bytes) => Named(
         partition, ErrorCode.Busy, $"the queue of partition {partition} has no room for {bytes} bytes; nothing was written");
 
+    /// <summary>Busy, because every released SDK retries that code, and Kafka's clients get it as NOT_ENOUGH_REPLICAS.</summary>
+    public static BrokerError NotEnoughReplicas(TopicPartition partition, int inSyncMin) => Named(
+        partition,
+        ErrorCode.Busy,
+        $"too few replicas of partition {partition} are available for min.insync.replicas={inSyncMin}; nothing was written: "
+            + "start the missing nodes, or lower that setting of the topic");
+
     public static BrokerError BusyTrims(TopicPartition partition, int waitingMax) => Named(
         partition, ErrorCode.Busy, $"{waitingMax} deletions of records wait at partition {partition} already; nothing was deleted");
 

@@ -33,12 +33,15 @@ internal sealed class ReplicaAnswers(ReplicaContext replica)
             {
                 nowMs = nowMs < 0 ? replica.Env.RunningMs : nowMs;
                 bool isStopped = replica.Life == ReplicaLife.Stopped;
-                if (nowMs < ack.DeadlineMs && !isStopped)
+                bool lacksReplicas = ack is { Error: null, Acks: RequiredAcks.Quorum } && !MinInSyncReplicas.AreAvailable(replica);
+                if (nowMs < ack.DeadlineMs && !isStopped && !lacksReplicas)
                 {
                     break;
                 }
 
-                string why = isStopped ? "the node stopped" : "not acknowledged in time";
+                string why = isStopped ? "the node stopped"
+                    : lacksReplicas ? "too few replicas are available for min.insync.replicas"
+                    : "not acknowledged in time";
                 ack.Error = ack.Error is null ? PartitionErrors.OutcomeUnknown(replica.Name, why) : NotALeadersWord();
             }
 
@@ -101,7 +104,7 @@ internal sealed class ReplicaAnswers(ReplicaContext replica)
             case RequiredAcks.Leader:
                 return null;
             default:
-                if (replica.Core.HighWatermark < ack.NextOffset)
+                if (replica.Core.HighWatermark < ack.NextOffset || !MinInSyncReplicas.Have(replica, ack.NextOffset))
                 {
                     return null;
                 }

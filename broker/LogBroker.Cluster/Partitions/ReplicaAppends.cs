@@ -49,6 +49,7 @@ internal sealed class ReplicaAppends(
             entry.Error = Admit(batch, rules, isInternal, out facts);
         }
 
+        entry.Error ??= Recompress(topic, ref batch);
         if (entry.Error is null)
         {
             entry.Buffer = batch;
@@ -111,6 +112,19 @@ internal sealed class ReplicaAppends(
         }
 
         return error;
+    }
+
+    /// <summary>Converts an admitted batch to the topic's codec, on the caller's thread, and reserves its new size in the queue.</summary>
+    private BrokerError? Recompress(TopicInfo topic, ref BatchBuffer batch)
+    {
+        int reserved = batch.Length;
+        if (!Recompression.TryApply(topic, ref batch))
+        {
+            return null;
+        }
+
+        _queue.GiveBack(reserved);
+        return _queue.TryReserve(batch.Length) ? null : PartitionErrors.Busy(replica.Name, batch.Length);
     }
 
     private BatchRules RulesOf(TopicInfo topic, in ProduceCommand command) => new(
@@ -257,6 +271,11 @@ internal sealed class ReplicaAppends(
             return replica.NotLeader(replica.View);
         }
 
+        if (entry.Acks == RequiredAcks.Quorum && !MinInSyncReplicas.AreAvailable(replica))
+        {
+            return PartitionErrors.NotEnoughReplicas(replica.Name, replica.Topic.Config.InSyncReplicasMin);
+        }
+
         return PartitionErrors.CheckEpoch(replica.Name, entry.LeaderEpoch, replica.View)
             ?? (nowMs >= entry.DeadlineMs ? PartitionErrors.TimedOut(replica.Name) : null);
     }
@@ -264,6 +283,13 @@ internal sealed class ReplicaAppends(
     private void JudgeSequence(in ProduceEntry entry, ref PendingAck ack)
     {
         SequenceVerdict verdict = producers.Table.Check(entry.Producer);
+        if (verdict.Error is not null
+            && producers.Table.Check(entry.Producer.ByNumbers()) is { IsDuplicate: true } stored
+            && Recompression.ExplainsMismatch(replica, entry.Buffer, stored))
+        {
+            verdict = stored;
+        }
+
         if (verdict.IsDuplicate)
         {
             ack.IsDuplicate = true;

@@ -37,7 +37,7 @@ internal static class ConfigDocument
         ## Topic configuration
 
         Set per topic with `logbroker topic create` or `logbroker topic alter`; what a topic does not set comes from the broker's key
-        on the right.
+        on the right. [kafka.md](kafka.md#topic-configuration) has `min.insync.replicas`, `compression.type` and the rest.
 
         | Topic key | Values | What it does | Broker key |
         |---|---|---|---|

@@ -177,7 +177,7 @@ internal sealed class TopicsService(IBroker broker)
             return message;
         }
 
-        foreach (var key in TopicConfigKeys.All.Where(key => !key.IsKept || topic.Overrides.ContainsKey(key.Key)))
+        foreach (var key in TopicConfigKeys.All.Where(key => !key.IsListedOnlyWhenSet || topic.Overrides.ContainsKey(key.Key)))
         {
             string value = key.Show(topic.Config);
             message.Config.Add(new ConfigEntry
@@ -186,7 +186,9 @@ internal sealed class TopicsService(IBroker broker)
                 Value = value,
                 Origin = topic.Overrides.ContainsKey(key.Key) ? ConfigEntry.Types.Origin.Topic
                     : value == key.Show(BuiltIn) ? ConfigEntry.Types.Origin.Default : ConfigEntry.Types.Origin.Broker,
-                Documentation = key.Documentation,
+                Documentation = key.Key == TopicConfigKeys.CompressionType && topic.IgnoresCompressionType
+                    ? "No effect, because it was set while a node ran version 0.1.0. Set it again after the upgrade."
+                    : key.Documentation,
             });
         }
 

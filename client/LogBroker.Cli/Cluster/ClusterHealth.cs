@@ -50,7 +50,7 @@ internal sealed record ClusterHealth(IReadOnlyList<ClusterFinding> Findings, str
         ClusterFinding[] findings =
         [
             .. Strangers(view).Concat(view.IsFormed ? OfFormed(view) : NotFormed(view)).Concat(Disks(view)).Concat(Drains(view))
-                .Concat(Removals(view)).OrderByDescending(f => f.Severity),
+                .Concat(Removals(view)).Concat(EvenReplicas(view)).OrderByDescending(f => f.Severity),
         ];
         return new ClusterHealth(findings, SummaryOf(view, findings));
     }
@@ -200,6 +200,19 @@ internal sealed record ClusterHealth(IReadOnlyList<ClusterFinding> Findings, str
             p.IsCritical ? Severity.Critical : Severity.Warning,
             view.Nodes.Count == 1 ? p.Sentence : $"node {n.NodeId}: {p.Sentence}",
             p.Command)));
+
+    /// <summary>One finding for each even number of replicas that partitions of users have.</summary>
+    private static IEnumerable<ClusterFinding> EvenReplicas(ClusterView view) => view.Partitions
+        .Where(p => !p.IsInternal && p.ReplicaNodeIds.Count > 0 && p.ReplicaNodeIds.Count % 2 == 0)
+        .GroupBy(p => p.ReplicaNodeIds.Count)
+        .OrderBy(g => g.Key)
+        .Select(g => new ClusterFinding(
+            Severity.Note, $"{Tolerance(g.Key)}: {Names([.. g.Select(p => p.Name)])}", "logbroker cluster partitions"));
+
+    /// <summary>Describes what an even number of replicas survives, which is less than users of Kafka expect.</summary>
+    internal static string Tolerance(int replicas) => replicas == 2
+        ? "a partition with 2 replicas is unavailable when either node fails"
+        : $"a partition with {replicas} replicas survives the failure of only {HumanSize.Counted((replicas - 1) / 2, "node")}";
 
     private static IEnumerable<ClusterFinding> Removals(ClusterView view) => view.Nodes
         .Where(n => n.Described.IsBeingRemoved)

@@ -19,6 +19,12 @@ internal static class MessageSizeNote
             return;
         }
 
+        if (bytes > Limits.BatchBytesMax)
+        {
+            bytes = Limits.BatchBytesMax;
+            context.Note($"warning: {TopicKey} is {text}, but no batch can be larger than {HumanUnits.OfBytes(bytes)}");
+        }
+
         try
         {
             string? limit = (await client.Cluster.ListConfigAsync(ct)).FirstOrDefault(e => e.Key == BrokerKey)?.Value;

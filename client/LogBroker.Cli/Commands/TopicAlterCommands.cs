@@ -37,7 +37,7 @@ internal static class TopicAlterCommands
                 await using LogBrokerClient client = context.CreateClient();
                 TopicDescription before = await client.Topics.GetAsync(topic, ct);
                 TopicDescription planned = await client.Topics.UpdateAsync(topic, values, keys, validateOnly: true, ct);
-                bool differs = TopicChange.ConfigDiff(context, before, planned);
+                bool differs = TopicChange.ConfigDiff(context, before, planned) || EnablesRecompression(context, before, planned);
                 await MessageSizeNote.WriteAsync(context, client, values, ct);
                 if (!differs || context.Arguments.GetValue(change.DryRun))
                 {
@@ -51,6 +51,21 @@ internal static class TopicAlterCommands
                 return ExitCode.Ok;
             },
         };
+    }
+
+    /// <summary>A compression.type from version 0.1.0 takes effect when it is set again. Only its description changes then.</summary>
+    private static bool EnablesRecompression(CommandContext context, TopicDescription before, TopicDescription planned)
+    {
+        bool enables = DescriptionIn(before) != DescriptionIn(planned);
+        if (enables)
+        {
+            context.Note("compression.type has had no effect so far; with this change new batches are recompressed");
+        }
+
+        return enables;
+
+        static string? DescriptionIn(TopicDescription topic) =>
+            topic.Config.FirstOrDefault(entry => entry.Key == "compression.type")?.Documentation;
     }
 
     /// <summary>Raises the number of partitions.</summary>

@@ -76,10 +76,24 @@ internal static class TopicCommands
                 context.Outcome(
                     TopicRecords.Whole(created),
                     isDry ? $"topic {topic} can be created; nothing was (dry run)" : $"created topic {topic} with {Shape(created)}");
+                ExplainReplicas(context, (int)(context.Arguments.GetValue(replicas) ?? 0), created.ReplicationFactor);
                 await MessageSizeNote.WriteAsync(context, client, pairs, ct);
                 return ExitCode.Ok;
             },
         };
+    }
+
+    /// <summary>Explains the replicas of a new topic, if an even number was requested.</summary>
+    private static void ExplainReplicas(CommandContext context, int requested, int actual)
+    {
+        if (actual > 0 && actual % 2 == 0)
+        {
+            context.Note($"warning: {ClusterHealth.Tolerance(actual)}; add a node, and raise the replicas to {actual + 1}");
+        }
+        else if (requested > 0 && requested < actual)
+        {
+            context.Note($"the replication factor is raised from {requested} to {actual}: {ClusterHealth.Tolerance(requested)}");
+        }
     }
 
     /// <summary>The topic that could not be created. When there is none, the refusal says more.</summary>

@@ -25,12 +25,12 @@ public sealed class PartitionChangeTests
     }
 
     [Fact]
-    public void FewerReplicasThanATopicAsksForAreRefused()
+    public void MinInSyncReplicasDoesNotLimitAReassignment()
     {
         _script.Create("safe", [1, 2, 3]);
         var config = new Dictionary<string, string> { ["min.insync.replicas"] = "2" };
         _script.Apply(new MetadataRecord.ConfigChanged(_script.Partition("safe").Topic.Id, config));
-        Refused(ErrorCode.InvalidReplicationFactor, "min.insync.replicas", _script.Reassign("safe", 0, 1));
+        Assert.Equal(1, _script.Commit(_script.Reassign("safe", 0, 1)));
     }
 
     [Fact]

@@ -18,6 +18,19 @@ public sealed class ClusterHealthTests
         Assert.Equal(ExitCode.Ok, health.Exit);
     }
 
+    [Theory]
+    [InlineData(2, "2 replicas is unavailable when either node fails: orders/0")]
+    [InlineData(4, "4 replicas survives the failure of only 1 node: orders/0")]
+    public void What_an_even_number_of_replicas_survives_is_noted(int replicas, string expected)
+    {
+        NodeAnswer[] answers = Sayings.Healthy;
+        ClusterPartition even = Sayings.Led("orders", 0, 1) with { ReplicaNodeIds = [.. Enumerable.Range(1, replicas)] };
+        answers[0] = Sayings.Answer(1, Sayings.Three, [Sayings.Metadata(1), even]);
+        ClusterHealth health = Sayings.HealthOf(answers);
+        Assert.EndsWith(expected, health.Summary, StringComparison.Ordinal);
+        Assert.Equal(ExitCode.Ok, health.Exit);
+    }
+
     [Fact]
     public void An_open_port_is_named_and_is_no_problem()
     {

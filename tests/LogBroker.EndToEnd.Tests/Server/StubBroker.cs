@@ -54,6 +54,8 @@ internal sealed class StubBroker(int nodeId) : IBroker
 
     public IReadOnlyList<BrokerNode> Nodes => [.. Cluster.Nodes.Where(n => n.IsHeard).Select(n => new BrokerNode(n.Node, "", ""))];
 
+    public int ReplicationFactorDefault => 1;
+
     public NodeId Controller => Cluster.Controller;
 
     public bool Reads(ClusterFeature feature) => true;

@@ -5,6 +5,7 @@ internal static class AdminScenes
 {
     private const sbyte OfTopic = 2;
     private const sbyte OfBroker = 4;
+    private const sbyte OfGroup = 32;
 
     private static readonly string[] KeysOfTopics =
         ["cleanup.policy", "retention.ms", "segment.bytes", "max.message.bytes", "min.insync.replicas", "compression.type", "no.such.key"];
@@ -43,6 +44,38 @@ internal static class AdminScenes
             ],
         });
         await DescribeAsync(scene, "what came of that", OfTopic, topic, KeysOfTopics, "retention.ms", "7200000");
+    }
+
+    public static async Task EdgeValuesAsync(Scene scene)
+    {
+        string topic = await scene.Stage.TopicAsync("orders");
+        (string Key, string Value)[] values =
+        [
+            ("cleanup.policy", "delete,compact"), ("cleanup.policy", ""), ("index.interval.bytes", "0"), ("max.message.bytes", "0"),
+            ("max.message.bytes", "2147483647"), ("min.cleanable.dirty.ratio", "1.0E-4"), ("min.insync.replicas", "2"),
+            ("retention.bytes", "-2"), ("retention.ms", "+5"), ("segment.ms", "1"), ("unclean.leader.election.enable", "true"),
+            ("leader.replication.throttled.replicas", "0:1,,1:1"),
+            ("cleanup.policy", "delete,"), ("compression.type", "none"), ("max.message.bytes", "2147483648"), ("segment.ms", "0"),
+            ("remote.storage.enable", "true"),
+        ];
+        foreach ((string key, string value) in values)
+        {
+            await ChangeAsync(scene, $"{key} is set to '{value}'", topic, 0, key, value);
+        }
+
+        await ChangeAsync(scene, "a key of a group is deleted", scene.Name("group"), 1, "consumer.session.timeout.ms", null, OfGroup);
+        await ChangeAsync(
+            scene, "moves between directories are throttled", "1", 0, "replica.alter.log.dirs.io.max.bytes.per.second", "9000", OfBroker);
+        string written = await scene.Stage.TopicAsync("bills");
+        await scene.Stage.WriteAsync(written, Batches.Of(scene, 3));
+        await scene.AskAsync<DeleteRecordsResponse>("records are deleted with a timeout of 0", new DeleteRecordsRequest
+        {
+            Topics = [new() { Name = written, Partitions = [new() { Offset = 2 }] }],
+        });
+        await QuotaAsync(scene, "a quota of controller mutations", "user", "nobody", new() { Key = "controller_mutation_rate", Value = 5 });
+        await QuotaAsync(scene, "an unknown quota is set", "user", "nobody", new() { Key = "no_such_rate", Value = 5 });
+        await QuotaAsync(scene, "an unknown quota is removed", "user", "nobody", new() { Key = "no_such_rate", Remove = true });
+        await QuotaAsync(scene, "a long address", "ip", "2001:db8:0:0:0:0:0:1", new() { Key = "connection_creation_rate", Value = 5 });
     }
 
     public static async Task PartitionsAsync(Scene scene)
@@ -111,15 +144,22 @@ internal static class AdminScenes
                 what, request, answer => answer.Results.All(r => r.Configs.Any(c => c.Name == awaitedKey && c.Value == awaitedValue)));
     }
 
-    private static Task ChangeAsync(Scene scene, string what, string topic, sbyte operation, string key, string? value) =>
+    private static Task QuotaAsync(Scene scene, string what, string type, string name, AlterClientQuotasRequest.OpData change) =>
+        scene.AskAsync<AlterClientQuotasResponse>(what, new AlterClientQuotasRequest
+        {
+            Entries = [new() { Entity = [new() { EntityType = type, EntityName = name }], Ops = [change] }],
+        });
+
+    private static Task ChangeAsync(
+        Scene scene, string what, string name, sbyte operation, string key, string? value, sbyte kind = OfTopic) =>
         scene.AskAsync<IncrementalAlterConfigsResponse>(what, new IncrementalAlterConfigsRequest
         {
             Resources =
             [
                 new()
                 {
-                    ResourceType = OfTopic,
-                    ResourceName = topic,
+                    ResourceType = kind,
+                    ResourceName = name,
                     Configs = [new() { Name = key, Value = value, ConfigOperation = operation }],
                 },
             ],

@@ -40,6 +40,7 @@ internal static class AllScenes
         new("both-protocols", ConsumerGroupScenes.BothProtocolsAsync),
         new("configs", AdminScenes.DescribeConfigsAsync),
         new("changed-configs", AdminScenes.AlterConfigsAsync),
+        new("edge-values", AdminScenes.EdgeValuesAsync) { Levels = Once },
         new("partitions", AdminScenes.PartitionsAsync),
         new("cluster", AdminScenes.ClusterAsync),
     ];

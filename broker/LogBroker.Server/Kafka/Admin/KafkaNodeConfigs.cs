@@ -1,5 +1,6 @@
 using System.Globalization;
 using LogBroker.Cluster;
+using LogBroker.Protocol;
 
 namespace LogBroker.Server;
 
@@ -12,8 +13,12 @@ internal sealed class KafkaNodeConfigs(IBroker broker, EffectiveConfig config, K
     /// <summary>The release of Kafka whose protocol is spoken here; consoles show it as the version of the cluster.</summary>
     private const string ProtocolVersion = "4.3";
 
+    private const string OffsetsTopic = "__consumer_offsets";
+    private const long MinuteMs = TimeSpan.MillisecondsPerMinute;
+    private const long HourMs = TimeSpan.MillisecondsPerHour;
+
     /// <summary>All keys, in order of name.</summary>
-    public IEnumerable<KafkaConfigEntry> All() => Named().Concat(topics.OfNode())
+    public IEnumerable<KafkaConfigEntry> All() => Named().Concat(OfTopics()).Concat(OfGroups()).Concat(topics.OfNode())
         .Concat(ThrottleKeys.EntriesOf(broker.Moves.BytesPerSecond))
         .OrderBy(e => e.Name, StringComparer.Ordinal)
         .Concat(config.Values.Select(Own));
@@ -31,13 +36,57 @@ internal sealed class KafkaNodeConfigs(IBroker broker, EffectiveConfig config, K
             "inter.broker.protocol.version", TopicConfigType.Text, "The release of Kafka whose protocol is spoken here.", ProtocolVersion);
         yield return Entry("log.dirs", TopicConfigType.List, ConfigTable.DataDirectory);
         yield return Entry("node.id", TopicConfigType.Int32, ConfigTable.NodeId);
-        yield return Entry("num.partitions", TopicConfigType.Int32, ConfigTable.TopicPartitions);
+        yield return Entry("listeners", TopicConfigType.List, "Where it listens.", $"{protocol}://{config.Text(ConfigTable.ListenKafka)}");
+        yield return Entry("max.connections", TopicConfigType.Int32, ConfigTable.MaxConnections);
+        yield return Entry("process.roles", TopicConfigType.List, "Every node can be the controller.", "broker,controller");
+        yield return Entry("producer.id.expiration.ms", TopicConfigType.Int32, ConfigTable.ProducerExpiry);
     }
 
-    private KafkaConfigEntry Entry(string name, TopicConfigType type, ConfigKey key)
+    private IEnumerable<KafkaConfigEntry> OfTopics()
+    {
+        TopicInfo? offsets = broker.Topics.Find(OffsetsTopic);
+        int replicas = broker.ReplicationFactorDefault;
+        long retentionMs = topics.Defaults.RetentionMs;
+        yield return Number("default.replication.factor", "Replicas of a topic that asks for no number.", replicas);
+        yield return Entry("log.cleaner.enable", TopicConfigType.Flag, "Compaction is always on.", "true");
+        yield return Entry("log.retention.check.interval.ms", TopicConfigType.Int64, ConfigTable.RetentionCheckInterval);
+        yield return Number("log.retention.hours", "log.retention.ms in whole hours.", retentionMs < 0 ? -1 : retentionMs / HourMs);
+        yield return Number("log.roll.hours", "log.roll.ms in whole hours.", topics.Defaults.SegmentAgeMsMax / HourMs);
+        yield return Entry("num.partitions", TopicConfigType.Int32, ConfigTable.TopicPartitions);
+        yield return Number(
+            "offsets.topic.num.partitions",
+            $"Partitions of {OffsetsTopic}.",
+            offsets?.PartitionCount ?? config.Number(ConfigTable.GroupsOffsetsPartitions));
+        yield return Number("offsets.topic.replication.factor", $"Replicas of {OffsetsTopic}.", offsets?.ReplicationFactor ?? replicas);
+        yield return Number("replica.fetch.max.bytes", "Replicas copy batches of every allowed size.", Limits.BatchBytesMax);
+    }
+
+    private IEnumerable<KafkaConfigEntry> OfGroups()
+    {
+        yield return Entry("group.consumer.max.size", TopicConfigType.Int32, ConfigTable.GroupsMaxMembers);
+        yield return Entry("group.consumer.session.timeout.ms", TopicConfigType.Int32, ConfigTable.GroupsSessionTimeout);
+        yield return Entry("group.coordinator.rebalance.protocols", TopicConfigType.List, "The group protocols.", "classic,consumer");
+        yield return Entry("group.initial.rebalance.delay.ms", TopicConfigType.Int32, ConfigTable.GroupsInitialRebalanceDelay);
+        yield return Entry("group.max.session.timeout.ms", TopicConfigType.Int32, ConfigTable.GroupsMaxTimeout);
+        yield return Entry("group.max.size", TopicConfigType.Int32, ConfigTable.GroupsMaxMembers);
+        yield return Entry("group.min.session.timeout.ms", TopicConfigType.Int32, ConfigTable.GroupsMinTimeout);
+        yield return Entry("offsets.retention.minutes", TopicConfigType.Int32, ConfigTable.GroupsOffsetsRetention, MinuteMs);
+    }
+
+    private static KafkaConfigEntry Number(string name, string documentation, long value) =>
+        Entry(name, TopicConfigType.Int32, documentation, Int32Text(value));
+
+    private static string Int32Text(long value) => Math.Min(value, int.MaxValue).ToString(CultureInfo.InvariantCulture);
+
+    private KafkaConfigEntry Entry(string name, TopicConfigType type, ConfigKey key, long unit = 1)
     {
         ConfigValue value = config[key];
-        string text = type == TopicConfigType.Int32 ? value.Number.ToString(CultureInfo.InvariantCulture) : value.Text;
+        string text = type switch
+        {
+            TopicConfigType.Int32 => Int32Text(value.Number / unit),
+            TopicConfigType.Int64 => value.Number.ToString(CultureInfo.InvariantCulture),
+            _ => value.Text,
+        };
         return new KafkaConfigEntry(
             name, type, key.Documentation, IsReadOnly: true, [new KafkaConfigSynonym(name, text, SourceOf(value))]);
     }

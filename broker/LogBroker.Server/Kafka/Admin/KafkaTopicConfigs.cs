@@ -30,7 +30,8 @@ internal sealed class KafkaTopicConfigs(EffectiveConfig config)
         ["unclean.leader.election.enable"] = "unclean.leader.election.enable",
     };
 
-    private readonly TopicConfig _node = TopicConfigKeys.Resolve(
+    /// <summary>The configuration of a topic that sets nothing.</summary>
+    public TopicConfig Defaults { get; } = TopicConfigKeys.Resolve(
         BuiltIn, ConfigTable.All.Where(k => k.TopicKey is not null).ToDictionary(k => k.TopicKey!, config.Text)).Value;
 
     /// <summary>All keys of a topic, in order of name.</summary>
@@ -56,7 +57,7 @@ internal sealed class KafkaTopicConfigs(EffectiveConfig config)
     {
         string name = NodeKeyOf(key);
         var initial = new KafkaConfigSynonym(name, key.Show(BuiltIn), KafkaConfigSource.Default);
-        string now = key.Show(_node);
+        string now = key.Show(Defaults);
         return now == initial.Value ? [initial] : [new KafkaConfigSynonym(name, now, KafkaConfigSource.Node), initial];
     }
 }

@@ -12,6 +12,9 @@ internal sealed class ApiVersionsHandler(IReadOnlyList<IKafkaHandler> others) : 
 {
     private const short VersionWithNames = 3;
 
+    /// <summary>The consumer group protocol, and the level of Kafka 4.3, from which tools derive the version. Neither can change.</summary>
+    private static readonly (string Name, short Level)[] Features = [("group.version", 1), ("metadata.version", 30)];
+
     private readonly ApiVersionsResponse.ApiVersion[] _shown =
     [
         .. others.Select(ShownOf)
@@ -60,7 +63,15 @@ internal sealed class ApiVersionsHandler(IReadOnlyList<IKafkaHandler> others) : 
             call.Client.SoftwareVersion = request.ClientSoftwareVersion;
         }
 
-        return new ApiVersionsResponse { ApiKeys = _shown };
+        return new ApiVersionsResponse
+        {
+            ApiKeys = _shown,
+            SupportedFeatures = Array.ConvertAll(Features, f =>
+                new ApiVersionsResponse.SupportedFeatureKey { Name = f.Name, MinVersion = f.Level, MaxVersion = f.Level }),
+            FinalizedFeaturesEpoch = 1,
+            FinalizedFeatures = Array.ConvertAll(Features, f =>
+                new ApiVersionsResponse.FinalizedFeatureKey { Name = f.Name, MinVersionLevel = f.Level, MaxVersionLevel = f.Level }),
+        };
     }
 
     /// <summary>True for letters, digits, dots and hyphens, with a letter or digit at both ends.</summary>

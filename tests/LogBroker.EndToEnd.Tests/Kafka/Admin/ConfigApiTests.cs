@@ -70,7 +70,7 @@ public sealed class ConfigApiTests
         }
 
         Assert.Equal(
-            [("cleanup.policy", "compact,delete"), ("retention.ms", "7000")],
+            [("cleanup.policy", "delete,compact"), ("retention.ms", "7000")],
             door.Broker.Topics.Find("t")!.Overrides.OrderBy(o => o.Key).Select(o => (o.Key, o.Value)));
         Assert.Equal(0, (await AlterAsync(door, Topic, "t", ("cleanup.policy", 3, "delete"))).ErrorCode);
         Assert.Equal("compact", door.Broker.Topics.Find("t")!.Overrides["cleanup.policy"]);
@@ -113,7 +113,7 @@ public sealed class ConfigApiTests
             ("follower.replication.throttled.replicas", "0:1"), ("leader.replication.throttled.replicas", "*"),
             ("local.retention.bytes", "1000"), ("local.retention.ms", "1000"), ("min.insync.replicas", "1"), ("preallocate", "true"),
             ("remote.log.copy.disable", "true"), ("remote.log.delete.on.disable", "true"), ("remote.storage.enable", "false"),
-            ("segment.index.bytes", "1000"), ("segment.jitter.ms", "1000"), ("unclean.leader.election.enable", "false"),
+            ("segment.index.bytes", "1000"), ("segment.jitter.ms", "1000"), ("unclean.leader.election.enable", "true"),
         ];
         await door.CreateAsync("t", config: kept);
         DescribeConfigsResponse.DescribeConfigsResult topic = await DescribeAsync(door, Topic, "t");
@@ -121,8 +121,7 @@ public sealed class ConfigApiTests
         foreach ((string key, string value) in ((string, string)[])
             [
                 ("remote.storage.enable", "true"),
-                ("unclean.leader.election.enable", "true"),
-                ("min.insync.replicas", "2"),
+                ("min.insync.replicas", "0"),
                 ("compression.type", "rar"),
             ])
         {
@@ -132,6 +131,20 @@ public sealed class ConfigApiTests
         }
 
         Assert.Equal(40, (await AlterAsync(door, Topic, "t", ("durability", 0, "memory"))).ErrorCode); // flush.messages is set
+    }
+
+    [Fact]
+    public async Task A_node_reports_its_settings_under_Kafkas_names_and_in_Kafkas_units()
+    {
+        await using AdminDoor door = await AdminDoor.OpenAsync(
+            ("Groups:OffsetsRetention", "2d"), ("Groups:MinTimeout", "2s"), ("Groups:OffsetsPartitions", "7"));
+        (string Key, string Value)[] expected =
+        [
+            ("default.replication.factor", "1"), ("group.min.session.timeout.ms", "2000"), ("log.retention.hours", "168"),
+            ("offsets.retention.minutes", "2880"), ("offsets.topic.num.partitions", "7"), ("offsets.topic.replication.factor", "1"),
+        ];
+        DescribeConfigsResponse.DescribeConfigsResult node = await DescribeAsync(door, Node, "1", [.. expected.Select(e => e.Key)]);
+        Assert.Equal(expected, node.Configs.Select(c => (c.Name, c.Value!)));
     }
 
     [Fact]

@@ -20,7 +20,9 @@ public sealed class ApiVersionsTests
         ApiVersionsResponse answer = await client.AskAsync<ApiVersionsResponse>(request, version);
         Assert.Equal(0, answer.ErrorCode);
         Assert.Equal([(12, 0, 4), (18, 0, 4)], answer.ApiKeys.Select(api => ((int)api.ApiKey, (int)api.MinVersion, (int)api.MaxVersion)));
-        Assert.Equal(-1, answer.FinalizedFeaturesEpoch);
+        Assert.Equal(version < 3 ? -1 : 1, answer.FinalizedFeaturesEpoch);
+        string[] features = version < 3 ? [] : ["group.version=1", "metadata.version=30"];
+        Assert.Equal(features, answer.FinalizedFeatures.Select(f => $"{f.Name}={f.MaxVersionLevel}"));
     }
 
     [Theory]

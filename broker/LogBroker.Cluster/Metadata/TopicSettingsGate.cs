@@ -1,0 +1,51 @@
+using LogBroker.Protocol;
+
+namespace LogBroker.Cluster;
+
+/// <summary>Lets a topic have a setting of <see cref="ClusterFeature.TopicSettings"/> only when every node obeys it.</summary>
+internal sealed class TopicSettingsGate(ReplicaEnvironment env, ClusterFeatures features)
+{
+    /// <summary>
+    /// Takes the feature into use if the keys need it, and returns the topic as it is to be committed. Within
+    /// <see cref="Controller.Run{T}"/>.
+    /// </summary>
+    /// <param name="topic">The topic with its new, valid configuration.</param>
+    /// <param name="set">The keys that the request sets.</param>
+    /// <param name="validateOnly">True when nothing is to be committed.</param>
+    public async Task<Result<TopicInfo>> Admit(TopicInfo topic, IReadOnlyDictionary<string, string> set, bool validateOnly)
+    {
+        string? needing = set.Keys.FirstOrDefault(key => TopicConfigKeys.Find(key)!.NeedsFeature(topic.Config, topic.ReplicationFactor));
+        bool enablesRecompression = topic.IgnoresCompressionType && set.ContainsKey(TopicConfigKeys.CompressionType);
+        if (needing is null && !enablesRecompression)
+        {
+            return topic;
+        }
+
+        BrokerError? refusal = validateOnly
+            ? features.Refusal(ClusterFeature.TopicSettings)
+            : await features.CommitInTurn(ClusterFeature.TopicSettings);
+        if (refusal is null)
+        {
+            return enablesRecompression ? topic with { IsRecompressionEnabled = true } : topic;
+        }
+
+        if (refusal.Code != ErrorCode.UnsupportedVersion)
+        {
+            return refusal;
+        }
+
+        if (needing is not null)
+        {
+            return TopicConfigKeys.InvalidConfig(
+                new Dictionary<string, string> { [needing] = $"{needing}: {ShownValue.Of(set[needing])}: {refusal.Message}" });
+        }
+
+        // Older versions accept compression.type, so programs that set it must keep working during an upgrade.
+        if (!validateOnly)
+        {
+            BrokerLog.CompressionTypeIgnored(env.Log, topic.Name, refusal.Message);
+        }
+
+        return topic;
+    }
+}
