@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text;
 using LogBroker.Protocol;
 
@@ -24,7 +25,8 @@ internal sealed class ConditionMatcher : IRecordMatcher
         _isNegated = condition.IsNegated;
         _headerName = Encoding.UTF8.GetBytes(condition.HeaderName);
         _path = [.. condition.Path.Select(static step => new JsonStep(
-            step.Name is null ? null : new SoughtText(Encoding.UTF8.GetBytes(step.Name), ignoresCase: false), step.Index ?? -1))];
+            step.Name is null ? null : new SoughtText(Encoding.UTF8.GetBytes(step.Name), ignoresCase: false),
+            step.Index ?? (int.TryParse(step.Name, NumberStyles.None, CultureInfo.InvariantCulture, out int index) ? index : -1)))];
         _operand = condition.Operand.ToArray();
         _text = new SoughtText(_operand, ignoresCase, condition.IsBinary);
         if (_operator == SearchOperator.Equal && _path.Length > 0 && NumberText.TryParse(_operand, out NumberText number))

@@ -4,7 +4,7 @@ using System.Runtime.Intrinsics;
 
 namespace LogBroker.Server;
 
-/// <summary>One step of a path: a member's name, or else an index; -1 is any element.</summary>
+/// <summary>One step of a path: a member's name, or else an index; -1 is any element. A name such as 0 is both.</summary>
 internal readonly record struct JsonStep(SoughtText? Name, int Index);
 
 /// <summary>
@@ -13,6 +13,9 @@ internal readonly record struct JsonStep(SoughtText? Name, int Index);
 /// </summary>
 internal ref struct JsonWalk
 {
+    /// <summary>In place of a step: finding the member is enough.</summary>
+    private const int NameOnly = -1;
+
     private readonly ReadOnlySpan<byte> _json;
     private readonly JsonStep[] _path;
     private readonly ConditionMatcher _condition;
@@ -63,12 +66,46 @@ internal ref struct JsonWalk
                 return VisitMembers(step + 1, name);
             case '[' when name is null:
                 return VisitElements(step + 1, index, opensArray: true);
+            case '[' when index >= 0:
+                return VisitNumbered(step, index, opensArray);
             case '[' when opensArray:
                 return VisitElements(step, index: -1, opensArray: false);
             default:
                 SkipValue();
                 return false;
         }
+    }
+
+    /// <summary>
+    /// Visits an array for a name that is a number. It names the member of each element that has one, and else the element at that index.
+    /// No element is followed both ways, because nested arrays would then cost exponential time.
+    /// </summary>
+    private bool VisitNumbered(int step, int index, bool opensArray)
+    {
+        int current = 0;
+        do
+        {
+            _at++;
+            bool isAtIndex = current++ == index;
+            bool hasMember = opensArray && Peek() == '{' && HasMember(step);
+            if (!hasMember && !isAtIndex)
+            {
+                SkipValue();
+            }
+            else if (Visit(hasMember ? step : step + 1, opensArray: true))
+            {
+                return true;
+            }
+        }
+        while (Peek() == ',');
+
+        return Leave(']');
+    }
+
+    private readonly bool HasMember(int step)
+    {
+        JsonWalk probe = this;
+        return probe.VisitMembers(NameOnly, _path[step].Name!);
     }
 
     private bool VisitMembers(int step, SoughtText name)
@@ -94,7 +131,7 @@ internal ref struct JsonWalk
             {
                 SkipValue();
             }
-            else if (Visit(step, opensArray: true))
+            else if (step == NameOnly || Visit(step, opensArray: true))
             {
                 return true;
             }

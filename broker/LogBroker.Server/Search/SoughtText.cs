@@ -9,6 +9,7 @@ internal sealed class SoughtText
     private readonly byte[] _bytes;
     private readonly bool _ignoresCase;
     private readonly bool _isAscii;
+    private readonly bool _matchesTurkishI;
 
     /// <summary>Its characters; none for bytes that are no text.</summary>
     private readonly HashSet<int> _runes = [];
@@ -19,9 +20,10 @@ internal sealed class SoughtText
     public SoughtText(ReadOnlySpan<byte> bytes, bool ignoresCase, bool isBinary = false)
     {
         _ignoresCase = ignoresCase && !isBinary;
-        _isAscii = Ascii.IsValid(bytes);
         _bytes = (_ignoresCase ? UpperCase.Of(bytes, new byte[UpperCase.BytesMax(bytes.Length)]) : bytes).ToArray();
-        _escapeStart = (bytes.ContainsAny(JsonEscapes.Short) ? "\\"u8 : _isAscii ? "\\u00"u8 : "\\u"u8).ToArray();
+        _isAscii = Ascii.IsValid(_bytes);
+        _matchesTurkishI = _ignoresCase && _bytes.Contains((byte)'I');
+        _escapeStart = (bytes.ContainsAny(JsonEscapes.Short) ? "\\"u8 : _isAscii && !_matchesTurkishI ? "\\u00"u8 : "\\u"u8).ToArray();
         if (!isBinary)
         {
             _runes.UnionWith(Encoding.UTF8.GetString(_bytes).EnumerateRunes().Select(static rune => rune.Value));
@@ -75,8 +77,9 @@ internal sealed class SoughtText
             return CompareExactly(bytes, isWhole);
         }
 
-        byte[] room = ArrayPool<byte>.Shared.Rent(_isAscii ? bytes.Length : UpperCase.BytesMax(bytes.Length));
-        bool isFound = CompareExactly(_isAscii ? UpperCase.OfAscii(bytes, room) : UpperCase.Of(bytes, room), isWhole);
+        bool isAscii = _isAscii && !(_matchesTurkishI && UpperCase.HasTurkishI(bytes));
+        byte[] room = ArrayPool<byte>.Shared.Rent(isAscii ? bytes.Length : UpperCase.BytesMax(bytes.Length));
+        bool isFound = CompareExactly(isAscii ? UpperCase.OfAscii(bytes, room) : UpperCase.Of(bytes, room), isWhole);
         ArrayPool<byte>.Shared.Return(room);
         return isFound;
     }

@@ -13,8 +13,15 @@ internal static class UpperCase
     /// <summary>Room for the upper case of so many bytes: some letters of two bytes get three.</summary>
     public static int BytesMax(int bytes) => bytes + (bytes / 2);
 
-    /// <summary>No other letter becomes one of ASCII, so text in ASCII is found by <see cref="OfAscii"/> alone.</summary>
-    public static Rune Of(Rune rune) => Rune.ToUpperInvariant(rune) is var upper && upper.IsAscii == rune.IsAscii ? upper : rune;
+    /// <summary>The Turkish İ and ı become I, as i does. No other letter becomes one of ASCII.</summary>
+    public static Rune Of(Rune rune) =>
+        rune.Value is 'İ' or 'ı' ? new Rune('I')
+        : Rune.ToUpperInvariant(rune) is var upper && upper.IsAscii == rune.IsAscii ? upper
+        : rune;
+
+    /// <summary>False when <see cref="OfAscii"/> is enough to find any ASCII text in the bytes.</summary>
+    public static bool HasTurkishI(ReadOnlySpan<byte> bytes) =>
+        bytes.IndexOf("İ"u8[0]) is >= 0 and var at && (bytes[at..].IndexOf("İ"u8) >= 0 || bytes[at..].IndexOf("ı"u8) >= 0);
 
     /// <summary>Changes all letters. Returns what was written.</summary>
     public static ReadOnlySpan<byte> Of(ReadOnlySpan<byte> bytes, Span<byte> destination)
@@ -33,7 +40,7 @@ internal static class UpperCase
                 destination[written++] = (byte)Short[bytes[0]];
             }
             else if (bytes is [>= 0xC2 and <= 0xDF, >= 0x80 and <= 0xBF, ..]
-                && Short[((bytes[0] & 0x1F) << 6) | (bytes[1] & 0x3F)] is < '\u0800' and var upper)
+                && Short[((bytes[0] & 0x1F) << 6) | (bytes[1] & 0x3F)] is >= '\u0080' and < '\u0800' and var upper)
             {
                 destination[written++] = (byte)(0xC0 | (upper >> 6));
                 destination[written++] = (byte)(0x80 | (upper & 0x3F));

@@ -45,6 +45,13 @@ internal sealed class ConditionParser(string text)
         return conditions;
     }
 
+    /// <summary>Reads a text that is only a path, without a dot before its first name.</summary>
+    public List<SearchStep> ReadWholePath()
+    {
+        List<SearchStep> path = Next == '[' ? ReadPath() : [new SearchStep(ReadName(EndsOfName), null), .. ReadPath()];
+        return _at == text.Length ? path : throw Fault(_at, "expected a dot, [ or the end; put a name with spaces or signs in quotes");
+    }
+
     private void ReadAnd()
     {
         int start = _at;

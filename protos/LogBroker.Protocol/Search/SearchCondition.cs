@@ -84,6 +84,14 @@ public sealed record SearchCondition
         return new ConditionParser(text).ReadAll();
     }
 
+    /// <summary>Parses the path to a JSON field as it stands after <c>value.</c> in a condition, such as <c>items[0].sku</c>.</summary>
+    /// <exception cref="SearchSyntaxException">It says what is wrong, and where.</exception>
+    public static IReadOnlyList<SearchStep> ParsePath(string text)
+    {
+        ArgumentNullException.ThrowIfNull(text);
+        return new ConditionParser(text).ReadWholePath();
+    }
+
     /// <summary>Any text in quotes, for use as an operand or a name in a condition.</summary>
     public static string Quote(string text)
     {
