@@ -20,6 +20,7 @@ internal sealed class OutageNotice(CommandContext context) : ILogger
     private long _began;
     private long? _last;
     private bool _isSaid;
+    private bool _hasReportedQuota;
 
     /// <inheritdoc/>
     public IDisposable? BeginScope<TState>(TState state)
@@ -36,6 +37,11 @@ internal sealed class OutageNotice(CommandContext context) : ILogger
         {
             context.Note(formatter(state, exception));
             return;
+        }
+
+        if (eventId.Name == "ProducerThrottled" && !Interlocked.Exchange(ref _hasReportedQuota, true))
+        {
+            context.Note($"{formatter(state, exception)}; see: logbroker quota list");
         }
 
         if (state is not IReadOnlyList<KeyValuePair<string, object?>> values || !values.Any(static v => v.Key == "WaitMs")

@@ -56,6 +56,9 @@ internal static partial class LogEvents
         "{Topic}/{Partition} leaves {Old}, which does not answer, for {New}: {Batches} batches will be sent again")]
     public static partial void LeaderLeft(ILogger log, string topic, int partition, string old, string @new, int batches);
 
+    [LoggerMessage(209, LogLevel.Information, "a quota on {Server} slows this producer down")]
+    public static partial void ProducerThrottled(ILogger log, string server);
+
     [LoggerMessage(300, LogLevel.Warning, "reading {Topic} from {Server} was interrupted, trying again in {WaitMs} ms: {Message}")]
     public static partial void ReadInterrupted(ILogger log, string topic, string server, double waitMs, string message);
 

@@ -39,6 +39,7 @@ public sealed record ProducerOptions
     /// <summary>
     /// The time in which each record is acknowledged or fails, with all waiting, sending and retrying. After it, a record that was sent and
     /// not answered fails with <see cref="OutcomeUnknownException"/>; any other was not written. Default 2 minutes, at most 1 day.
+    /// It starts again whenever the broker reports that a quota holds the record back.
     /// </summary>
     public TimeSpan DeliveryTimeout { get; init; } = TimeSpan.FromMinutes(2);
 
@@ -59,6 +60,12 @@ public sealed record ProducerOptions
     /// levels. Default null: the codec's usual one.
     /// </summary>
     public int? CompressionLevel { get; init; }
+
+    /// <summary>
+    /// The topic's max.message.bytes counts compressed bytes. True tries gzip, Zstandard and LZ4 on a record that does not fit with
+    /// <see cref="Compression"/>, before it fails. Default false.
+    /// </summary>
+    public bool CompressOversizedRecords { get; init; }
 
     /// <summary>
     /// Chooses the partition of records that have a key and name no partition. Default: murmur2 of the key, as Java's client does. Records

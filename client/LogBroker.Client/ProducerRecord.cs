@@ -45,6 +45,11 @@ public readonly record struct ProducerRecord
     /// <summary>The record's time; null is the time at which the producer takes it.</summary>
     public DateTimeOffset? Timestamp { get; init; }
 
+    /// <summary>
+    /// The time as <see cref="ConsumedRecord.TimestampMs"/> has it, which may lie outside the calendar. Overrides <see cref="Timestamp"/>.
+    /// </summary>
+    public long? TimestampMs { get; init; }
+
     /// <summary>Headers, in order; keys may repeat. At most 1,000; null is none.</summary>
     public IReadOnlyList<RecordHeader>? Headers { get; init; }
 

@@ -16,6 +16,9 @@ internal sealed class ProduceStream : IProduceSink, IDisposable
 {
     private const int NoSlot = -1;
 
+    /// <summary>A client with so many responses queued does not read them, and gets no more reports of throttling.</summary>
+    private const int UnreadResponsesMax = 4096;
+
     private static readonly ProduceResponse Heartbeat = new() { Heartbeat = new Protocol.V1.Heartbeat() };
 
     private readonly IBroker _broker;
@@ -24,6 +27,7 @@ internal sealed class ProduceStream : IProduceSink, IDisposable
     private readonly ConcurrentQueue<QueuedAnswer> _answers = new();
     private readonly AsyncSignal _queued = new();
     private readonly ITimer _heartbeats;
+    private readonly Action<TimeSpan> _reportThrottle;
     private volatile bool _isQuiet;
     private volatile bool _isComplete;
 
@@ -34,6 +38,7 @@ internal sealed class ProduceStream : IProduceSink, IDisposable
     {
         _broker = broker;
         _pass = pass;
+        _reportThrottle = ReportThrottle;
         _inFlight = new InFlightBatches(limits.BatchesInFlightMax, limits.BytesInFlightMax);
         _heartbeats = limits.Time.CreateTimer(
             static state => ((ProduceStream)state!).Beat(), this, limits.HeartbeatInterval, limits.HeartbeatInterval);
@@ -49,8 +54,8 @@ internal sealed class ProduceStream : IProduceSink, IDisposable
         int slot;
         try
         {
-            await _pass.Throttle.WaitAsync(QuotaKeys.ProducerByteRate, cancellationToken);
-            await _pass.Throttle.WaitAsync(QuotaKeys.RequestPercentage, cancellationToken);
+            await _pass.Throttle.WaitAsync(QuotaKeys.ProducerByteRate, _reportThrottle, cancellationToken);
+            await _pass.Throttle.WaitAsync(QuotaKeys.RequestPercentage, _reportThrottle, cancellationToken);
             slot = await _inFlight.AddAsync(new InFlightBatch(head.CorrelationId, message.Records.Length), cancellationToken);
         }
         catch (OperationCanceledException)
@@ -159,6 +164,14 @@ internal sealed class ProduceStream : IProduceSink, IDisposable
         if (_handingThread != Environment.CurrentManagedThreadId)
         {
             _queued.Set();
+        }
+    }
+
+    private void ReportThrottle(TimeSpan wait)
+    {
+        if (_answers.Count < UnreadResponsesMax)
+        {
+            Say(new ProduceResponse { Heartbeat = new() { ThrottleMs = (int)Math.Ceiling(wait.TotalMilliseconds) } });
         }
     }
 

@@ -15,7 +15,7 @@ internal sealed class BatchFailures(ProducerCore core, string topic, int partiti
     public LogBrokerException NotWrittenInTime(ProducerBatch batch, LogBrokerException? met, string obstacle)
     {
         bool wasSent = batch.SentAt != 0;
-        bool isLate = core.Now() - batch.HandedAt >= core.DeliveryTicks;
+        bool isLate = core.Now() - batch.Owner.TimeoutStart(batch) >= core.DeliveryTicks;
         string message = $"not {(wasSent ? "written" : "sent")} to {topic}/{partition}"
             + (isLate ? $" within {core.Options.DeliveryTimeout.TotalSeconds} s: " : ": ");
         ErrorCode reason = met?.Reason ?? ErrorCode.None;

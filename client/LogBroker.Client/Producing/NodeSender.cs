@@ -45,6 +45,9 @@ internal sealed class NodeSender
 
     public string Server { get; }
 
+    /// <summary>See <see cref="ProduceStream.ThrottledUntil"/>.</summary>
+    public long ThrottledUntil => _stream?.ThrottledUntil ?? 0;
+
     /// <summary>Hands over a partition that has something to send.</summary>
     /// <param name="partition">The partition.</param>
     /// <param name="maySendInline">True when the caller holds no lock, and has one small record: an idle stream takes it at once.</param>

@@ -83,6 +83,9 @@ internal sealed class PartitionQueue
         }
     }
 
+    /// <summary>See <see cref="SendingTrouble.TimeoutStart"/>. Needs no lock.</summary>
+    public long TimeoutStart(ProducerBatch batch) => _trouble.TimeoutStart(batch);
+
     /// <summary>Appends a record to the open batch.</summary>
     /// <param name="record">The record.</param>
     /// <param name="timestampMs">Its time.</param>
@@ -394,6 +397,7 @@ internal sealed class PartitionQueue
         lock (_gate)
         {
             long now = _core.Now();
+            _trouble.ObserveThrottle(_sent.IsAnyInFlight ? _sent.Via : _isScheduled ? _owner : null);
             ExpireBatches(now);
             long silentTicks = _sent.SilentTicks(now);
             NodeSender? stuck = silentTicks > _core.SilenceTicks ? _sent.Via : null;
@@ -416,7 +420,7 @@ internal sealed class PartitionQueue
             && _core.Metadata.LeaderOf(Topic, Partition) is null;
         foreach (ProducerBatch batch in _order)
         {
-            if (!isHopeless && refusal is null && now - batch.HandedAt < _core.DeliveryTicks)
+            if (!isHopeless && refusal is null && now - TimeoutStart(batch) < _core.DeliveryTicks)
             {
                 break;
             }
@@ -449,7 +453,7 @@ internal sealed class PartitionQueue
         }
 
         _scheduledSince = _scheduledSince == 0 ? now : _scheduledSince;
-        return now - _scheduledSince > _core.PatienceTicks ? _owner : null;
+        return now - Math.Max(_scheduledSince, _owner?.ThrottledUntil ?? 0) > _core.PatienceTicks ? _owner : null;
     }
 
     private bool AfterAnswer()

@@ -24,6 +24,7 @@ internal sealed class ProduceStream
     private HashSet<int>? _nextLeaders; // those that receipts have named; the reading loop's
     private ulong _lastId;
     private long _outstandingBytes;
+    private long _throttledUntil;
     private int _batchesMax = 1;
     private long _bytesMax = 1;
     private TaskCompletionSource? _room;
@@ -47,6 +48,9 @@ internal sealed class ProduceStream
 
     /// <summary>True when no batch waits for its acknowledgement, as of a moment ago.</summary>
     public bool IsIdle => Volatile.Read(ref _outstandingBytes) == 0;
+
+    /// <summary>The end of the last wait for a quota that the server reported, a timestamp of the clock; 0 for none.</summary>
+    public long ThrottledUntil => Volatile.Read(ref _throttledUntil);
 
     /// <summary>How long to wait before coming back, as the server asked when it ended the stream.</summary>
     public TimeSpan ReturnAfter { get; private set; }
@@ -253,6 +257,15 @@ internal sealed class ProduceStream
                 _isLeaving = true;
                 _core.Routes.LeadersAreInDoubt(_server, isUnreachable: false);
                 _onLeaving();
+            }
+            else if (control.Heartbeat is { ThrottleMs: > 0 and var throttleMs })
+            {
+                long until = _core.Now() + _core.Ticks(TimeSpan.FromMilliseconds(throttleMs));
+                _core.OnThrottled(until);
+                if (Interlocked.Exchange(ref _throttledUntil, until) == 0)
+                {
+                    LogEvents.ProducerThrottled(_core.Log, _server);
+                }
             }
 
             return;

@@ -98,14 +98,18 @@ internal sealed class ProducerCore : IAsyncDisposable
 
     public TimeSpan Elapsed(long since) => Clock.GetElapsedTime(since);
 
-    public long TimestampMs(in ProducerRecord record) => (record.Timestamp ?? Clock.GetUtcNow()).ToUnixTimeMilliseconds();
+    public long TimestampMs(in ProducerRecord record) =>
+        record.TimestampMs ?? (record.Timestamp ?? Clock.GetUtcNow()).ToUnixTimeMilliseconds();
 
     /// <summary>How long the server may wait for the acks of a batch: no longer than its time that is left.</summary>
     public int AckTimeoutMs(ProducerBatch batch)
     {
-        double leftMs = Milliseconds(DeliveryTicks - (Now() - batch.HandedAt));
+        double leftMs = Milliseconds(DeliveryTicks - (Now() - batch.Owner.TimeoutStart(batch)));
         return (int)Math.Clamp(leftMs, 1, Options.AckTimeout.TotalMilliseconds);
     }
+
+    /// <summary>A server has reported that a quota holds this producer back until a timestamp of the clock.</summary>
+    public void OnThrottled(long until) => _waiting.OnThrottled(until);
 
     /// <summary>A topic to which something was written, or null.</summary>
     public TopicQueue? FindTopic(string name) => _topics.GetValueOrDefault(name);

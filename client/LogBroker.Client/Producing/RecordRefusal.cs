@@ -101,7 +101,8 @@ internal sealed class RecordRefusal
         ErrorCode.InvalidTimestamp
             when Error.Details.TryGetValue("timestampMsMin", out string? min)
                 && Error.Details.TryGetValue("timestampMsMax", out string? max) =>
-            string.Create(CultureInfo.InvariantCulture, $"the record's timestamp {timestampMs} ms is outside [{min}, {max}]"),
+            string.Create(CultureInfo.InvariantCulture, $"the record's timestamp {timestampMs} ms is outside [{min}, {max}], ")
+            + "which the topic's message.timestamp.before.max.ms and message.timestamp.after.max.ms allow",
         _ => Error.Message,
     };
 

@@ -5,6 +5,7 @@ namespace LogBroker.Client;
 /// </summary>
 internal sealed class SendingTrouble(ProducerCore core)
 {
+    private long _throttledUntil;
     private int _failures;
     private long _notBefore;
 
@@ -38,5 +39,21 @@ internal sealed class SendingTrouble(ProducerCore core)
         _failures = 0;
         _notBefore = 0;
         DoubtsLeader = false;
+    }
+
+    /// <summary>When the delivery timeout of a batch starts: at its oldest record, or after the last wait for a quota.</summary>
+    public long TimeoutStart(ProducerBatch batch) => Math.Max(batch.HandedAt, Volatile.Read(ref _throttledUntil));
+
+    /// <summary>
+    /// Restarts the delivery timeout while a quota holds back the sender that the partition waits for. A server that refuses the
+    /// partition's batches does not count: they would never expire while other partitions use up the quota.
+    /// </summary>
+    public void ObserveThrottle(NodeSender? sender)
+    {
+        if (sender is { ThrottledUntil: var until } && until > _throttledUntil
+            && (LastError is null or ServerUnreachableException || LastError.Endpoint != sender.Server))
+        {
+            Volatile.Write(ref _throttledUntil, until);
+        }
     }
 }

@@ -47,8 +47,8 @@ internal sealed class SentBatches(
     /// </summary>
     public bool HasRoomForNew => _inFlight.Count == 0 || _places + 1 - _inFlight[0].Place < core.BatchesInFlightMax;
 
-    /// <summary>For how long the oldest batch in flight has had no answer, in ticks; 0 when there is none.</summary>
-    public long SilentTicks(long now) => _inFlight.Count > 0 ? now - _inFlight[0].SentAt : 0;
+    /// <summary>For how long the oldest batch in flight has had no response and no quota to wait for, in ticks; 0 for none.</summary>
+    public long SilentTicks(long now) => _inFlight.Count > 0 ? now - Math.Max(_inFlight[0].SentAt, Via!.ThrottledUntil) : 0;
 
     /// <summary>Waits for the answers that come over another stream: the next batch could overtake those in flight.</summary>
     public void KeepOrder(NodeSender sender) => _isDraining |= _inFlight.Count > 0 && Via != sender;

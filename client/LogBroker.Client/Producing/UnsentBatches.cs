@@ -177,7 +177,8 @@ internal sealed class UnsentBatches(ProducerCore core, TopicQueue topic, Partiti
     {
         TakeBackOpened(ref grantedBytes);
         neededBytes = BatchBuilder.BytesOfSingle(record.Key, record.Value, headers);
-        if (neededBytes > topic.MessageBytesMax)
+        int limit = topic.MessageBytesMax;
+        if ((neededBytes <= limit ? core.Options : OversizedRecords.Fit(core.Options, record, headers, limit)) is not { } options)
         {
             return AppendOutcome.TooLarge;
         }
@@ -193,7 +194,7 @@ internal sealed class UnsentBatches(ProducerCore core, TopicQueue topic, Partiti
             grantedBytes += neededBytes;
         }
 
-        Open(new ProducerBatch(bytesMax, core.Options), bytesMax);
+        Open(new ProducerBatch(bytesMax, options), bytesMax);
         grantedBytes -= bytesMax;
         return AppendOutcome.Done;
     }

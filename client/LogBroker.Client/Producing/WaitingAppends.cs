@@ -11,6 +11,18 @@ internal sealed class WaitingAppends(ProducerCore core)
     /// <summary>For how long the known limit of a topic counts. A record that exceeds an older one may be small enough by now.</summary>
     private static readonly TimeSpan LimitAgeMax = TimeSpan.FromSeconds(1);
 
+    private readonly Lock _lock = new();
+    private long _throttledUntil;
+
+    /// <summary>Restarts the delivery timeout of waiting records, because a quota keeps the buffer full.</summary>
+    public void OnThrottled(long until)
+    {
+        lock (_lock)
+        {
+            Volatile.Write(ref _throttledUntil, Math.Max(_throttledUntil, until));
+        }
+    }
+
     /// <summary>True when the size that a topic takes was said just now.</summary>
     public bool IsLimitFresh(TopicQueue topic) => core.Elapsed(topic.SeenAt) <= LimitAgeMax;
 
@@ -36,7 +48,7 @@ internal sealed class WaitingAppends(ProducerCore core)
                 }
 
                 AppendOutcome outcome = partition.Append(
-                    record, core.TimestampMs(record), delivery, handedAt, grantedBytes, out long bytes);
+                    record, core.TimestampMs(record), delivery, TimeoutStart(handedAt), grantedBytes, out long bytes);
                 grantedBytes = 0;
                 switch (outcome)
                 {
@@ -165,11 +177,17 @@ internal sealed class WaitingAppends(ProducerCore core)
             partition.Hurry();
         }
 
-        using var timeout = new CancellationTokenSource(TimeLeft(handedAt), core.Clock);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellation);
+        using var giveUp = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        Task taken = core.Memory.TakeAsync(bytes, giveUp.Token);
+        while (!taken.IsCompleted && TimeLeft(handedAt) is { TotalMilliseconds: >= 1 } left)
+        {
+            await taken.WaitAsync(left, core.Clock, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
         try
         {
-            await core.Memory.TakeAsync(bytes, either.Token).ConfigureAwait(false);
+            await giveUp.CancelAsync().ConfigureAwait(false);
+            await taken.ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
@@ -184,10 +202,12 @@ internal sealed class WaitingAppends(ProducerCore core)
         }
     }
 
+    private long TimeoutStart(long handedAt) => Math.Max(handedAt, Volatile.Read(ref _throttledUntil));
+
     /// <summary>What is left of the time of a record that is not in a batch yet.</summary>
     private TimeSpan TimeLeft(long handedAt)
     {
-        TimeSpan left = core.Options.DeliveryTimeout - core.Elapsed(handedAt);
+        TimeSpan left = core.Options.DeliveryTimeout - core.Elapsed(TimeoutStart(handedAt));
         return left > TimeSpan.Zero ? left : TimeSpan.Zero;
     }
 }

@@ -22,15 +22,19 @@ internal readonly struct Throttle(Gatekeeper gate, string user, string clientId)
         gate.Quotas.Find(QuotaKeys.ConsumerByteRate, user, clientId) is { } quota ? (int)Math.Clamp(quota.Limit, 1, asked) : asked;
 
     /// <summary>Waits for what is owed now. What others add to the account meanwhile does not count, so nobody waits for ever.</summary>
-    public ValueTask WaitAsync(string key, CancellationToken cancellation) =>
-        Charge(key, 0) is { Ticks: > 0 } owed ? new ValueTask(WaitAsync(key, owed, cancellation)) : default;
+    public ValueTask WaitAsync(string key, CancellationToken cancellation) => WaitAsync(key, null, cancellation);
 
-    private async Task WaitAsync(string key, TimeSpan owed, CancellationToken cancellation)
+    /// <summary>As the other overload, and announces each part of the wait, which is at most a second long.</summary>
+    public ValueTask WaitAsync(string key, Action<TimeSpan>? onWait, CancellationToken cancellation) =>
+        Charge(key, 0) is { Ticks: > 0 } owed ? new ValueTask(WaitAsync(key, owed, onWait, cancellation)) : default;
+
+    private async Task WaitAsync(string key, TimeSpan owed, Action<TimeSpan>? onWait, CancellationToken cancellation)
     {
         for (; owed > TimeSpan.Zero && Owes(key); owed -= Step)
         {
             TimeSpan wait = owed < Step ? owed : Step;
             gate.Metrics.Throttled(key, wait);
+            onWait?.Invoke(wait);
             await Task.Delay(wait, gate.Time, cancellation);
         }
     }

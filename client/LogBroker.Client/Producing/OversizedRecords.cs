@@ -1,0 +1,43 @@
+using LogBroker.Protocol;
+
+namespace LogBroker.Client;
+
+/// <summary>Finds a codec with which a record fits its topic, although it is larger than max.message.bytes.</summary>
+internal static class OversizedRecords
+{
+    /// <summary>Every release reads gzip. Zstandard shrinks most. LZ4 never shrinks so much that readers refuse the batch.</summary>
+    private static readonly Compression[] Fallbacks = [Compression.Gzip, Compression.Zstd, Compression.Lz4];
+
+    /// <summary>The options for the record's batch; null when it fits with none.</summary>
+    public static ProducerOptions? Fit(ProducerOptions options, in ProducerRecord record, ReadOnlySpan<RecordHeader> headers, int bytesMax)
+    {
+        if (options.Compression != Compression.None && Fits(options, record, headers, bytesMax))
+        {
+            return options;
+        }
+
+        foreach (Compression codec in options.CompressOversizedRecords ? Fallbacks : [])
+        {
+            ProducerOptions other = options with { Compression = codec, CompressionLevel = null };
+            if (other != options && Fits(other, record, headers, bytesMax))
+            {
+                return other;
+            }
+        }
+
+        return null;
+    }
+
+    private static bool Fits(ProducerOptions options, in ProducerRecord record, ReadOnlySpan<RecordHeader> headers, int bytesMax)
+    {
+        using var trial = new BatchBuilder(Limits.BatchBytesMax, (CompressionCodec)options.Compression, options.CompressionLevel);
+        if (!trial.TryAppend(0, record.Key, record.Value, headers))
+        {
+            return false;
+        }
+
+        long bytes = trial.Finish().Length;
+        long readableBytes = Math.Max(InflationBounds.BytesAlways, (bytes - BatchHeader.Bytes) * InflationBounds.RatioMax);
+        return bytes <= bytesMax && trial.Bytes <= readableBytes;
+    }
+}
