@@ -34,6 +34,11 @@ internal sealed class CommandContext
         Timeout = arguments.GetValue(globals.Timeout) is { } text ? DurationText.Parse(text, "--timeout")
             : FromEnvironment(globals.Timeout) is { } usual ? DurationText.Parse(usual, TimeoutVariable)
             : null;
+        if (Format != OutputFormat.Csv)
+        {
+            Options.Refuse(arguments, [globals.Spreadsheet], "needs -o csv");
+        }
+
         if (arguments.GetValue(globals.NoColor))
         {
             host.UsesColor = false;
@@ -55,6 +60,9 @@ internal sealed class CommandContext
     /// <summary>True when the user asked for a shape.</summary>
     public bool HasOutputFormat { get; }
 
+    /// <summary>True when CSV must be safe to open in a spreadsheet.</summary>
+    public bool IsForSpreadsheet => Arguments.GetValue(Globals.Spreadsheet);
+
     /// <summary>Nothing but data and errors.</summary>
     public bool IsQuiet { get; }
 
@@ -74,7 +82,7 @@ internal sealed class CommandContext
     public bool IsAboutCluster => Arguments.CommandResult.Parent is CommandResult { Command.Name: "cluster" };
 
     /// <summary>Writes data.</summary>
-    public OutputWriter Output => _output ??= OutputWriter.Create(Format, Host);
+    public OutputWriter Output => _output ??= OutputWriter.Create(Format, Host, IsForSpreadsheet);
 
     /// <summary>The brokers to ask first.</summary>
     public string Servers => Connection.Servers;

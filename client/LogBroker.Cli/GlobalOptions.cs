@@ -39,6 +39,10 @@ internal sealed class GlobalOptions
         "jsonl",
         "csv");
 
+    /// <summary>CSV that is safe to open in a spreadsheet.</summary>
+    public Option<bool> Spreadsheet { get; } = Options.Switch(
+        "--spreadsheet", null, "With -o csv: a byte-order mark, \\r\\n, and ' before what would be taken for a formula.");
+
     /// <summary>How long to wait for a broker.</summary>
     public Option<string?> Timeout { get; } = Options.Text(
         "--timeout", null, "TIME",
@@ -55,5 +59,6 @@ internal sealed class GlobalOptions
     public Option<bool> NoColor { get; } = Options.Switch("--no-color", null, "No colours; NO_COLOR in the environment says the same.");
 
     /// <summary>All of them, in the order of the help.</summary>
-    public IReadOnlyList<Option> All => [Servers, Profile, Tls, TlsDirectory, TlsAuthority, User, Output, Timeout, Quiet, Verbose, NoColor];
+    public IReadOnlyList<Option> All =>
+        [Servers, Profile, Tls, TlsDirectory, TlsAuthority, User, Output, Spreadsheet, Timeout, Quiet, Verbose, NoColor];
 }

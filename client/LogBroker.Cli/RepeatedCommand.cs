@@ -14,7 +14,7 @@ internal static class RepeatedCommand
     /// <summary>Writes the command.</summary>
     /// <param name="context">The run.</param>
     /// <param name="arguments">What stands after the command's name.</param>
-    /// <param name="changes">Options by name with their new value; null leaves one out.</param>
+    /// <param name="changes">Options by name with their new value; null leaves one out, and any other value sets a switch.</param>
     public static string Of(CommandContext context, IReadOnlyList<string> arguments, IReadOnlyDictionary<string, string?> changes)
     {
         ParseResult parsed = context.Arguments;
@@ -24,7 +24,11 @@ internal static class RepeatedCommand
         foreach (Option option in command.Options.Concat(context.Globals.All))
         {
             OptionResult? given = parsed.GetResult(option) is { Implicit: false } some ? some : null;
-            if (changes.TryGetValue(option.Name, out string? value))
+            if (option is Option<bool> && changes.GetValueOrDefault(option.Name) is not null)
+            {
+                words.Add(option.Name);
+            }
+            else if (changes.TryGetValue(option.Name, out string? value))
             {
                 changed.AddRange(value is null ? [] : [option.Name, Quoted(value)]);
             }

@@ -25,7 +25,7 @@ public sealed class BadRecordTests
         await using LogBrokerTestServer broker = await ServerTests.StartAsync(new LogBrokerTestServerOptions { Nodes = nodes });
         await using LogBrokerClient client = broker.CreateClient();
         (string, string)[] config = what == "time" ? [] : [("cleanup.policy", "compact")];
-        await ServerTests.CreateAsync(client, "t", config);
+        await ServerTests.CreateAsync(client, "t", [.. config, ("message.timestamp.before.max.ms", "365d")]);
         var options = new ProducerOptions { BatchBytes = 4096, Compression = compression, EnableIdempotence = isIdempotent };
         await using Producer producer = client.CreateProducer(options);
 

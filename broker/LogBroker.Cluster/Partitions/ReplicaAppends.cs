@@ -130,7 +130,7 @@ internal sealed class ReplicaAppends(
     private BatchRules RulesOf(TopicInfo topic, in ProduceCommand command) => new(
         TopicConfigKeys.BatchBytesMaxOf(topic.Config),
         topic.Config.TimestampType == TopicTimestampType.LogAppendTime ? TimestampType.LogAppendTime : TimestampType.CreateTime,
-        TimestampMsMin(topic.Config, command.IsFromKafka ? long.MinValue : 0),
+        TimestampMsMin(topic.Config),
         TimestampMsMax(topic.Config),
         RequiresKeys: topic.Config.IsCompacted)
     {
@@ -138,9 +138,9 @@ internal sealed class ReplicaAppends(
         IsForFirstRelease = command.IsForFirstRelease,
     };
 
-    private long TimestampMsMin(TopicConfig config, long always) => config.TimestampBehindMsMax == long.MaxValue
-        ? always
-        : Math.Max(always, replica.Env.WallClockMs - config.TimestampBehindMsMax);
+    private long TimestampMsMin(TopicConfig config) => config.TimestampBehindMsMax == long.MaxValue
+        ? long.MinValue
+        : replica.Env.WallClockMs - config.TimestampBehindMsMax;
 
     private long TimestampMsMax(TopicConfig config)
     {

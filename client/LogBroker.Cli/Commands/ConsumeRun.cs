@@ -27,7 +27,9 @@ internal sealed class ConsumeRun(
         await using var watch = new StdoutWatch(context.Host, stop);
         try
         {
-            await Task.WhenAll(Readers(client, stop.Token).Select(r => ReadAsync(r, stop)));
+            string[] watched = plan is { Until: null, Partitions: null, ReadsOthers: true } ? topics : [];
+            await Task.WhenAll(Readers(client, stop.Token).Select(r => ReadAsync(r, stop))
+                .Concat(watched.Select(topic => ReadAddedAsync(client, topic, _partitionCounts[topic], stop))));
             ct.ThrowIfCancellationRequested(); // readers that have records at hand end without a word
             sink.Complete();
         }
@@ -82,8 +84,11 @@ internal sealed class ConsumeRun(
 
     /// <summary>The words for <see cref="ReadEventKind.Truncated"/>.</summary>
     internal static string DeletedWarning(in ReadEvent happened) =>
-        $"warning: {happened.Topic} partition {happened.Partition}: offsets {happened.PreviousOffset} to {happened.Offset - 1} "
-        + "were deleted before they were read";
+        DeletedWarning(happened.Topic, happened.Partition, happened.PreviousOffset, happened.Offset);
+
+    /// <summary>The words for records between a reader's next offset and the log start offset.</summary>
+    internal static string DeletedWarning(string topic, int partition, long next, long start) =>
+        $"warning: {topic} partition {partition}: offsets {next} to {start - 1} were deleted before they were read";
 
     private async Task CheckTopicsAsync(LogBrokerClient client, CancellationToken ct)
     {
@@ -117,7 +122,8 @@ internal sealed class ConsumeRun(
             }
         }
 
-        if (plan.Offsets.Count == 0)
+        // A follower names its partitions, so that one that is added just now is not read twice.
+        if (plan.Offsets.Count == 0 && plan.Until is not null)
         {
             yield return client.ReadEventsAsync(topics, plan.From, plan.Until, plan.Partitions, options, ct);
         }
@@ -135,6 +141,20 @@ internal sealed class ConsumeRun(
                 }
             }
         }
+    }
+
+    private async Task ReadAddedAsync(LogBrokerClient client, string topic, int known, CancellationTokenSource stop)
+    {
+        int[] added = await PartitionWatch.AddedAsync(context, client, topic, known, stop.Token);
+        lock (_lock)
+        {
+            _partitionCounts[topic] = known + added.Length;
+            Array.ForEach(added, partition => _next[(topic, partition)] = 0);
+        }
+
+        await Task.WhenAll(
+            ReadAsync(client.ReadEventsAsync([topic], Position.Start, null, added, options, stop.Token), stop),
+            ReadAddedAsync(client, topic, known + added.Length, stop));
     }
 
     private async Task ReadAsync(IAsyncEnumerable<ReadEvent> events, CancellationTokenSource stop)

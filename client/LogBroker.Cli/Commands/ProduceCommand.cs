@@ -14,7 +14,7 @@ internal sealed class ProduceCommand
         delimiter of the input may be missing. A delimiter may have the escapes \n \r \t \0 \\ \xHH.
         With -i jsonl each line is an object as consume -o jsonl writes it: key, value (or keyBase64, valueBase64), headers,
         timestampMs; topic and offset are ignored, and so is partition without --keep-partitions.
-        With -i csv each row below the header becomes a JSON object of strings. The separator and UTF-16 are recognised.
+        With -i csv each row below the header becomes a JSON object of strings. The separator, a title and UTF-16 are recognised.
         Lost connections and broker restarts are survived for 2 minutes, or as long as --timeout says, without losing, doubling or
         reordering records. How many were acknowledged is said on stderr; -o jsonl writes a receipt per record.
         """;
@@ -23,7 +23,7 @@ internal sealed class ProduceCommand
     private readonly Argument<string?> _file = new("file")
     {
         HelpName = "FILE|-",
-        Description = "The input; - or nothing is stdin.",
+        Description = "The input; - or nothing is stdin. A .gz file is decompressed.",
         Arity = ArgumentArity.ZeroOrOne,
     };
 
@@ -113,6 +113,7 @@ internal sealed class ProduceCommand
             Compression = CompressionOf(arguments.GetValue(_compression)),
             Partitioner = StockPartitioners.Find(arguments.GetValue(_partitioner)) ?? KeyPartitioner.Instance,
             CompressionLevel = LevelOf(arguments),
+            CompressOversizedRecords = arguments.GetValue(_input) == "jsonl",
             DeliveryTimeout = context.Timeout ?? TimeSpan.FromMinutes(2),
         };
         RecordRate? rate = arguments.GetValue(_rate) is { } rateText ? RecordRate.Parse(rateText) : null;
@@ -225,7 +226,11 @@ internal sealed class ProduceCommand
         try
         {
             var file = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite, 1, FileOptions.SequentialScan);
-            return new ProduceInput(file, file.CanSeek ? file.Length : null)
+
+            // Lines may be records that an application has compressed itself, so there the name must say gzip too.
+            string form = context.Arguments.GetValue(_input) ?? "lines";
+            bool isGzip = (form is "csv" or "jsonl" || (form == "lines" && GzipInput.IsNamed(path))) && GzipInput.IsIn(file);
+            return new ProduceInput(isGzip ? new GzipInput(file) : file, file.CanSeek && !isGzip ? file.Length : null)
             {
                 // What <(command) names is gone when the command ends.
                 Path = path.StartsWith("/dev/fd/", StringComparison.Ordinal) ? null : path,
@@ -248,7 +253,7 @@ internal sealed class ProduceCommand
         Func<Stream, IRecordSource> read = context.Arguments.GetValue(_input) == "csv"
             ? _csv.Reader(context, whole)
             : input => Lines(context, whole, input);
-        return keyField is null ? read : input => new KeyFieldSource(read(input), new JsonField(keyField), template.IsTombstone);
+        return keyField is null ? read : input => new KeyFieldSource(read(input), keyField, template.IsTombstone);
     }
 
     private IRecordSource Lines(CommandContext context, RecordTemplate template, Stream input)
@@ -260,7 +265,10 @@ internal sealed class ProduceCommand
         if (form == "jsonl")
         {
             return new JsonlRecordSource(
-                new ChunkReader(text, delimiter, JsonlRecordSource.LineBytesMax), template, arguments.GetValue(_keepPartitions));
+                new ChunkReader(text, delimiter, JsonlRecordSource.LineBytesMax), template, arguments.GetValue(_keepPartitions))
+            {
+                Note = context.Note,
+            };
         }
 
         bool isBytes = form == "bytes";
@@ -271,6 +279,6 @@ internal sealed class ProduceCommand
             template,
             keyDelimiter is null ? null : Escapes.Delimiter(keyDelimiter, "-K"),
             keyRegex is null ? null : DelimitedRecordSource.CompileKeyRegex(keyRegex),
-            isBytes ? null : new InputNotes(context, text, delimiter));
+            isBytes ? null : new InputNotes(context, text, delimiter) { WritesEmptyLines = arguments.GetValue(_keyField) is null });
     }
 }

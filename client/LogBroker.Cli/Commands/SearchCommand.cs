@@ -23,7 +23,7 @@ internal static class SearchCommand
     public static CliCommand Create()
     {
         var words = new Words();
-        return new CliCommand("search", "Find records by text or by conditions; the brokers do the looking.")
+        var command = new CliCommand("search", "Find records by text or by conditions; the brokers do the looking.")
         {
             Arguments = { words.Topic, words.Text },
             Options =
@@ -42,6 +42,8 @@ internal static class SearchCommand
             Details = Help + ConsumeCommand.Help,
             Run = (context, ct) => RunAsync(context, words, ct),
         };
+        Array.ForEach(words.Csv.All, command.Options.Add);
+        return command;
     }
 
     private static Task<ExitCode> RunAsync(CommandContext context, Words words, CancellationToken ct)
@@ -70,7 +72,7 @@ internal static class SearchCommand
             arguments.GetValue(words.Delimiter),
             arguments.GetValue(words.KeyDelimiter),
             showsTopic: false);
-        return new SearchRun(context, topic, query, sink).RunAsync(ct);
+        return new SearchRun(context, topic, query, words.Csv.Sink(context) ?? sink).RunAsync(ct);
     }
 
     private static void CheckQuestion(string topic, string text, string[] where)
@@ -137,5 +139,7 @@ internal static class SearchCommand
 
         public Option<string?> KeyDelimiter { get; } =
             Options.Text("--key-delimiter", "-K", "DELIM", "Write the key and this in front of the value.");
+
+        public CsvOutputOptions Csv { get; } = new();
     }
 }

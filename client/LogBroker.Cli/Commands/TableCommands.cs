@@ -154,16 +154,18 @@ internal static class TableCommands
         return record;
     }
 
-    /// <summary>Bytes that are no text are base64 under another name in JSON, and hexadecimal digits elsewhere.</summary>
+    /// <summary>Bytes that are no text are hexadecimal. JSON has UTF-8 as a string, and the rest as base64 under another name.</summary>
     private static void Add(OutputRecord record, string name, ReadOnlyMemory<byte> bytes)
     {
-        if (RecordJson.IsText(bytes.Span))
+        if (OutputText.IsText(bytes.Span))
         {
             record.Add(name, Encoding.UTF8.GetString(bytes.Span));
             return;
         }
 
         record.Add(name, bytes, inJson: false);
-        record.Add(name + "Base64", Convert.ToBase64String(bytes.Span), inTable: false);
+        bool isUtf8 = RecordJson.IsText(bytes.Span);
+        string inJson = isUtf8 ? Encoding.UTF8.GetString(bytes.Span) : Convert.ToBase64String(bytes.Span);
+        record.Add(isUtf8 ? name : name + "Base64", inJson, inTable: false);
     }
 }

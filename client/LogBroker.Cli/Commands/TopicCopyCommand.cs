@@ -11,7 +11,7 @@ internal sealed class TopicCopyCommand
         """
         Keys, values, headers, timestamps, tombstones, partitions and the order in each partition stay. Offsets are the target's own.
         A target that is not there is created with the partitions and the configuration of the source. Positions are those of consume.
-        Ctrl-C prints the command that goes on.
+        Ctrl-C prints the command that resumes the copy. With --state the same command resumes it, also after a crash.
         """;
 
     private readonly Argument<string> _source = new("source") { HelpName = "SOURCE", Description = "The topic to read." };
@@ -25,6 +25,10 @@ internal sealed class TopicCopyCommand
     private readonly Option<bool> _repartition =
         Options.Switch("--repartition", null, "Choose partitions anew, by key: for a target with another number of them.");
 
+    private readonly Option<bool> _alterTarget = Options.Switch(
+        "--alter-target", null, "Add missing partitions, and lift limits that refuse a record until the end. Implied for a new target.");
+
+    private readonly Option<string?> _state = Options.Text("--state", null, "FILE", "Keep the progress there, and resume from there.");
     private readonly Option<string?> _rate = ProduceCommand.RateOption();
     private readonly Option<string?> _compression = ProduceCommand.CompressionOption();
     private readonly Option<bool> _yes = Options.Switch("--yes", "-y", "Do not ask when the target has records already.");
@@ -39,7 +43,7 @@ internal sealed class TopicCopyCommand
             Options =
             {
                 it._range.From, it._range.Until, it._range.Partitions, it._follow, it._toProfile, it._toServers, it._repartition, it._rate,
-                it._compression, it._yes,
+                it._compression, it._alterTarget, it._state, it._yes,
             },
             Examples =
             [
@@ -56,10 +60,18 @@ internal sealed class TopicCopyCommand
     {
         ParseResult given = context.Arguments;
         ConsumePlan plan = _range.Read(context, given.GetValue(_follow));
+        string? statePath = given.GetValue(_state);
+        if (statePath is "" || (statePath is not null && plan.Until is { Kind: PositionKind.Timestamp }))
+        {
+            throw CliException.Usage(
+                statePath is "" ? "--state needs the name of a file" : "--state keeps offsets, so it excludes a time in --until");
+        }
+
         RecordPacer? pacer = given.GetValue(_rate) is { } rate ? new RecordPacer(RecordRate.Parse(rate), context.Host.Time) : null;
         var options = new ProducerOptions
         {
             Compression = ProduceCommand.CompressionOf(given.GetValue(_compression)),
+            CompressOversizedRecords = true,
             DeliveryTimeout = context.Timeout ?? TimeSpan.FromMinutes(2),
         };
         CommandContext there = (given.GetValue(_toServers) ?? given.GetValue(_toProfile)) is null
@@ -72,11 +84,28 @@ internal sealed class TopicCopyCommand
         var target = new CopyTarget(there, targetClient, given.GetRequiredValue(_target))
         {
             KeepsPartitions = !given.GetValue(_repartition),
+            MayAlter = given.GetValue(_alterTarget),
         };
-        var run = new CopyRun(context, client, source.Name, plan, target) { Pacer = pacer };
-        await run.PlanAsync(source, ct);
+        if (statePath is not null && CopyState.Load(statePath, source.TopicId) is { TargetId: not null } state)
+        {
+            plan = Resumed(plan, state, context);
+            target.Id = state.TargetId;
+            target.MayAlter |= state.AltersTarget;
+            target.Limits.Originals = state.Restore;
+        }
+
+        var run = new CopyRun(context, client, source, plan, target) { Pacer = pacer, StatePath = statePath };
+        await run.PlanAsync(ct);
         bool goesOn = plan.Offsets.Count > 0;
         await target.PrepareAsync(source, (await client.Cluster.GetMetadataAsync(null, ct)).ClusterId, goesOn || given.GetValue(_yes), ct);
         return await run.RunAsync(options, ct);
+    }
+
+    private static ConsumePlan Resumed(ConsumePlan plan, CopyState state, CommandContext context)
+    {
+        var saved = ConsumePlan.Parse(state.From, null, [], follows: false, context.Host.Time);
+        return plan.Partitions is null || plan.Partitions.SequenceEqual(saved.Offsets.Keys.Order())
+            ? plan with { From = saved.From, Offsets = saved.Offsets, ReadsOthers = saved.ReadsOthers }
+            : throw CliException.Usage("--state: the file is for other partitions than --partition names", StateFile.OtherFileHint);
     }
 }

@@ -5,23 +5,23 @@ namespace LogBroker.Cli;
 
 /// <summary>
 /// One run of <c>topic copy</c>, in memory that is bounded by the producer's buffer. The first record that fails ends it: a copy with holes
-/// would look whole. It knows for each partition the offset in front of which everything is acknowledged, for the resume hint.
+/// would look whole.
 /// </summary>
-internal sealed class CopyRun(CommandContext context, LogBrokerClient client, string topic, ConsumePlan plan, CopyTarget target)
+internal sealed class CopyRun(CommandContext context, LogBrokerClient client, TopicDescription source, ConsumePlan plan, CopyTarget target)
 {
     private const int PrefetchBytes = 16 * 1024 * 1024;
 
-    private readonly SemaphoreSlim _turn = new(1);
-    private readonly long _startedAt = context.Host.Time.GetTimestamp();
+    private static readonly TimeSpan SaveInterval = TimeSpan.FromSeconds(1);
 
-    /// <summary>By partition: the next offset for the producer, and the first that may not be copied. -1 where nothing is read.</summary>
-    private long[] _next = [];
-    private long[] _safe = [];
+    private readonly long _startedAt = context.Host.Time.GetTimestamp();
+    private readonly CopyProgress _progress = new();
+    private readonly Lock _saving = new();
+    private CopyState? _saved;
     private long _offsetsToCopy;
-    private long _handedOver;
-    private long _acknowledged;
-    private long _bytes;
-    private CliException? _deliveryFailure;
+    private CliException? _failure;
+
+    /// <summary>The file of <see cref="CopyState"/>, or null.</summary>
+    public string? StatePath { get; init; }
 
     /// <summary>At most so many records; null for no limit.</summary>
     public RecordPacer? Pacer { get; init; }
@@ -32,157 +32,195 @@ internal sealed class CopyRun(CommandContext context, LogBrokerClient client, st
     /// <summary>Then earlier records are left out too, also in partitions that go on from an offset.</summary>
     private bool IsBetweenTimes => EndsAtTime && plan.From.Kind == PositionKind.Timestamp;
 
-    /// <summary>Finds where to begin, so that a range that is none is refused before a topic is created.</summary>
-    public async Task PlanAsync(TopicDescription source, CancellationToken ct)
+    /// <summary>True when no partition is left out. Then partitions that are added later are copied too.</summary>
+    private bool CopiesAll => plan.Partitions is null && (plan.ReadsOthers || plan.Offsets.Count == source.Partitions.Count);
+
+    private string Topic => source.Name;
+
+    /// <summary>Finds where to begin, so that a wrong range or state file is refused before a topic is created.</summary>
+    public async Task PlanAsync(CancellationToken ct)
     {
         int count = source.Partitions.Count;
         if (plan.Offsets.Keys.Concat(plan.Partitions ?? []).DefaultIfEmpty().Max() is var beyond && beyond >= count)
         {
-            throw new CliException(ExitCode.NotFound, ErrorText.NoPartition(topic, beyond, count));
+            throw new CliException(ExitCode.NotFound, ErrorText.NoPartition(Topic, beyond, count));
         }
 
-        _next = [.. Enumerable.Repeat(-1L, count)];
-        foreach (ListedOffset first in await client.ListOffsetsAsync(topic, plan.From, plan.Partitions, ct))
+        if (plan.Partitions is null && !CopiesAll)
         {
-            _next[first.Partition] = plan.Offsets.GetValueOrDefault(first.Partition, plan.ReadsOthers ? first.Offset : -1);
+            context.Note($"warning: only {plan.Offsets.Count} of the {count} partitions are named and copied; add ',start' for the others");
         }
 
-        _safe = [.. _next];
-        foreach (ListedOffset end in await client.ListOffsetsAsync(topic, Position.End, plan.Partitions, ct))
+        int[] read = [.. (plan.Partitions ?? Enumerable.Range(0, count)).Where(p => plan.ReadsOthers || plan.Offsets.ContainsKey(p))];
+        async Task<Dictionary<int, long>> OffsetsAt(Position position) =>
+            (await client.ListOffsetsAsync(Topic, position, plan.Partitions, ct)).ToDictionary(o => o.Partition, o => o.Offset);
+        Dictionary<int, long> starts = await OffsetsAt(Position.Start);
+        Dictionary<int, long> firsts = plan.From == Position.Start ? starts : await OffsetsAt(plan.From);
+        Dictionary<int, long> ends = await OffsetsAt(Position.End);
+        foreach (int partition in read)
         {
-            long first = _next[end.Partition];
-            _offsetsToCopy += first < 0 ? 0 : first <= end.Offset ? end.Offset - first : throw CliException.Usage(
-                $"--from: {topic}/{end.Partition} ends at offset {end.Offset}, not at {first}", $"see: logbroker topic describe {topic}");
+            (long first, long end) = (plan.Offsets.GetValueOrDefault(partition, firsts[partition]), ends[partition]);
+            if (first < starts[partition])
+            {
+                context.Note(ConsumeRun.DeletedWarning(Topic, partition, first, starts[partition]));
+                first = starts[partition];
+            }
+
+            _offsetsToCopy += first <= end ? end - first : throw CliException.Usage(
+                $"--from: {Topic}/{partition} ends at offset {end}, not at {first}", $"see: logbroker topic describe {Topic}");
+            _progress.AddPartition(partition, first);
+        }
+
+        if (target.Id is null)
+        {
+            SaveState();
         }
     }
 
     /// <summary>Copies, and reports.</summary>
     public async Task<ExitCode> RunAsync(ProducerOptions options, CancellationToken ct)
     {
+        SaveState();
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        using var ended = new CancellationTokenSource();
         Producer producer = target.Client.CreateProducer(options);
-        DeliveryCallback delivered = (object? _, in ProduceReceipt _, LogBrokerException? error) => OnDelivered(error, stop);
-        CliException? failure;
+        var writer = new CopyWriter(Topic, target, producer, _progress)
+        {
+            Pacer = Pacer,
+            OnFailed = failure => Fail(failure, stop),
+            SaveState = SaveState,
+        };
+        Task saving = ObserveAsync(KeepStateAsync(ended.Token), stop);
         using (target.Context.Progress = ProgressLine.Start(context, ProgressState))
         {
-            Task checkpoints = Checkpoints.KeepAsync<long[]>(producer, () => [.. _next], Answered, context.Host.Time, stop);
-            CliException?[] failures = await Task.WhenAll(Readers(stop.Token).Select(r => CopyAsync(r, producer, delivered, stop)));
-            await stop.CancelAsync();
-            await checkpoints;
-            if (await ProduceRun.FlushAsync(producer, ct))
+            List<Task> copying = [.. Readers(stop.Token).Select(reader => CopyAsync(reader, writer, stop.Token))];
+            if (plan.Until is null && CopiesAll)
             {
-                Answered(_next);
-                await producer.DisposeAsync();
+                copying.Add(CopyAddedAsync(source.Partitions.Count, writer, stop));
             }
 
-            failure = _deliveryFailure ?? Array.Find(failures, f => f is not null);
+            await Task.WhenAll(copying.Select(task => ObserveAsync(task, stop)));
+            await stop.CancelAsync();
+            if (await ProduceRun.FlushAsync(producer, ct))
+            {
+                await producer.DisposeAsync();
+            }
         }
 
-        return Report(failure, ct.IsCancellationRequested);
+        CliException? notRestored = await target.Limits.RestoreAsync();
+        await ended.CancelAsync();
+        await saving;
+        return Report([.. new[] { _failure, notRestored }.OfType<CliException>()], ct.IsCancellationRequested);
     }
 
     /// <summary>One for each position. The end moves, so it is read from where the plan found it; a time also chooses records.</summary>
     private IEnumerable<IAsyncEnumerable<ReadEvent>> Readers(CancellationToken ct)
     {
         bool isShared = plan.From == Position.Start || plan.From.Kind == PositionKind.Timestamp;
-        ILookup<Position, int> partitions = Enumerable.Range(0, _next.Length).Where(p => _next[p] >= 0)
-            .ToLookup(p => isShared && !plan.Offsets.ContainsKey(p) ? plan.From : Position.At(_next[p]));
+        ILookup<Position, int> partitions = _progress.Resumption().Offsets
+            .ToLookup(p => isShared && !plan.Offsets.ContainsKey(p.Partition) ? plan.From : Position.At(p.Offset), p => p.Partition);
         var options = new ReadOptions { PrefetchBytes = Math.Max(64 * 1024, PrefetchBytes / Math.Max(1, partitions.Count)) };
-        return partitions.Select(same => client.ReadEventsAsync([topic], same.Key, plan.Until, [.. same], options, ct));
+        return partitions.Select(same => client.ReadEventsAsync([Topic], same.Key, plan.Until, [.. same], options, ct));
     }
 
-    /// <summary>Returns what ended it early, unless it was stopped.</summary>
-    private async Task<CliException?> CopyAsync(
-        IAsyncEnumerable<ReadEvent> events, Producer producer, DeliveryCallback delivered, CancellationTokenSource stop)
+    private async Task CopyAsync(IAsyncEnumerable<ReadEvent> events, CopyWriter writer, CancellationToken ct)
     {
         await Task.Yield();
-        try
+        await foreach (ReadEvent happened in events)
         {
-            await foreach (ReadEvent happened in events)
+            ct.ThrowIfCancellationRequested();
+            if (happened.Kind == ReadEventKind.Record && !(IsBetweenTimes && happened.Record.TimestampMs < plan.From.Value))
             {
-                stop.Token.ThrowIfCancellationRequested();
-                if (happened.Kind == ReadEventKind.Record && !(IsBetweenTimes && happened.Record.TimestampMs < plan.From.Value))
-                {
-                    await HandOverAsync(happened.Record, producer, delivered, stop.Token);
-                }
-                else if (happened.Kind == ReadEventKind.Truncated)
-                {
-                    context.Note(ConsumeRun.DeletedWarning(happened));
-                }
-
-                Volatile.Write(ref _next[happened.Partition], happened.Offset + (happened.Kind == ReadEventKind.Record ? 1 : 0));
+                await writer.WriteAsync(happened.Record, ct);
+            }
+            else if (happened.Kind == ReadEventKind.Truncated)
+            {
+                context.Note(ConsumeRun.DeletedWarning(happened));
             }
 
-            return null;
+            _progress.Advance(happened.Partition, happened.Offset + (happened.Kind == ReadEventKind.Record ? 1 : 0));
+        }
+    }
+
+    private async Task CopyAddedAsync(int known, CopyWriter writer, CancellationTokenSource stop)
+    {
+        int[] added = await PartitionWatch.AddedAsync(context, client, Topic, known, stop.Token);
+        await target.GrowAsync(Topic, known + added.Length, stop.Token);
+        Array.ForEach(added, partition => _progress.AddPartition(partition, 0));
+        var options = new ReadOptions { PrefetchBytes = PrefetchBytes };
+        IAsyncEnumerable<ReadEvent> reader = client.ReadEventsAsync([Topic], Position.Start, null, added, options, stop.Token);
+        await Task.WhenAll(
+            ObserveAsync(CopyAsync(reader, writer, stop.Token), stop),
+            ObserveAsync(CopyAddedAsync(known + added.Length, writer, stop), stop));
+    }
+
+    /// <summary>Waits for a part of the run. Its failure stops the other parts.</summary>
+    private async Task ObserveAsync(Task part, CancellationTokenSource stop)
+    {
+        try
+        {
+            await part;
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {
-            return null;
+            // The report says why.
         }
-        catch (Exception e) when (e is CliException or LogBrokerException)
+        catch (CliException e)
         {
-            await stop.CancelAsync();
-            return e is LogBrokerException ofSource
-                ? new CliException(ErrorText.ExitOf(ofSource), ErrorText.Of(ofSource, context), ErrorText.HintOf(ofSource, context))
-                : (CliException)e;
-        }
-    }
-
-    private async ValueTask HandOverAsync(ConsumedRecord record, Producer producer, DeliveryCallback delivered, CancellationToken ct)
-    {
-        var copy = new ProducerRecord(record.Key, record.Value)
-        {
-            Partition = target.KeepsPartitions ? record.Partition : null,
-            Timestamp = record.TimestampMs < 0 ? null : record.Timestamp,
-            Headers = record.Headers,
-        };
-        await _turn.WaitAsync(ct);
-        try
-        {
-            if (Pacer is not null)
-            {
-                await Pacer.WaitAsync(ct);
-            }
-
-            await producer.EnqueueAsync(target.Name, copy, delivered, null, ct);
-            _handedOver++;
-            _bytes += (record.Key?.Length ?? 0) + (record.Value?.Length ?? 0);
+            Fail(e, stop);
         }
         catch (LogBrokerException e)
         {
-            throw target.Failure(e, $"the record at {topic}/{record.Partition}, offset {record.Offset}: ");
-        }
-        finally
-        {
-            _turn.Release();
+            Fail(new CliException(ErrorText.ExitOf(e), ErrorText.Of(e, context), ErrorText.HintOf(e, context)), stop);
         }
     }
 
-    private void OnDelivered(LogBrokerException? error, CancellationTokenSource stop)
+    private void Fail(CliException failure, CancellationTokenSource stop)
     {
-        if (error is null)
-        {
-            Interlocked.Increment(ref _acknowledged);
-        }
-        else if (_deliveryFailure is null && Interlocked.CompareExchange(ref _deliveryFailure, target.Failure(error, ""), null) is null
-            && !stop.IsCancellationRequested)
+        if (Interlocked.CompareExchange(ref _failure, failure, null) is null && !stop.IsCancellationRequested)
         {
             stop.Cancel();
         }
     }
 
-    private void Answered(long[] place) => _safe = Volatile.Read(ref _deliveryFailure) is null ? place : _safe;
+    /// <summary>Saves the state in intervals, and once more when the run has ended.</summary>
+    private async Task KeepStateAsync(CancellationToken ended)
+    {
+        for (bool isLast = StatePath is null; !isLast;)
+        {
+            await Task.Delay(SaveInterval, context.Host.Time, ended).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            isLast = ended.IsCancellationRequested;
+            SaveState();
+        }
+    }
 
-    private ExitCode Report(CliException? failure, bool isInterrupted)
+    private void SaveState()
+    {
+        lock (_saving)
+        {
+            string from = FromOf(_progress.Resumption().Offsets) + (CopiesAll ? ",start" : "");
+            var state = new CopyState(source.TopicId, target.Id, from, target.MayAlter, target.Limits.Originals);
+            if (StatePath is not null && state != _saved)
+            {
+                state.Save(StatePath);
+                _saved = state;
+            }
+        }
+    }
+
+    private static string FromOf((int Partition, long Offset)[] offsets) =>
+        string.Join(',', offsets.Select(p => $"{p.Partition}={p.Offset}"));
+
+    private ExitCode Report(CliException[] failures, bool isInterrupted)
     {
         TimeSpan elapsed = context.Host.Time.GetElapsedTime(_startedAt);
-        bool isExact = _acknowledged == _handedOver;
-        string from = string.Join(',', _safe.Index().Where(p => p.Item >= 0).Select(p => $"{p.Index}={p.Item}"));
+        ((int, long)[] offsets, bool isExact) = _progress.Resumption();
+        (string from, long copied) = (FromOf(offsets), _progress.Records);
         var outcome = new OutputRecord
         {
-            { "source", topic },
+            { "source", Topic },
             { "target", target.Name },
-            { "recordsCopied", _acknowledged },
+            { "recordsCopied", copied },
             { "elapsedMs", (long)elapsed.TotalMilliseconds },
         };
         if (!EndsAtTime)
@@ -191,33 +229,29 @@ internal sealed class CopyRun(CommandContext context, LogBrokerClient client, st
         }
 
         context.Outcome(
-            outcome,
-            $"copied {HumanSize.Counted(_acknowledged, "record")}{(isExact ? $" ({HumanSize.Bytes(_bytes)})" : "")} "
-                + $"in {HumanSize.Duration(elapsed)}");
-        if (failure is not null)
+            outcome, $"copied {HumanSize.Counted(copied, "record")} ({HumanSize.Bytes(_progress.Bytes)}) in {HumanSize.Duration(elapsed)}");
+        Array.ForEach(failures, failure => context.Error(failure.Message, failure.Hint));
+        if (failures.Length > 0 || isInterrupted)
         {
-            context.Error(failure.Message, failure.Hint);
-        }
-
-        if (failure is not null || isInterrupted)
-        {
-            from += IsBetweenTimes ? $",{plan.From}" : "";
-            var changes = new Dictionary<string, string?> { ["--from"] = from, ["--until"] = plan.SaidUntil?.ToString() };
+            from += IsBetweenTimes ? $",{plan.From}" : plan.Until is null && CopiesAll ? ",start" : "";
+            Dictionary<string, string?> changes = StatePath is not null
+                ? []
+                : new() { ["--from"] = from, ["--until"] = plan.SaidUntil?.ToString(), ["--alter-target"] = target.MayAlter ? "" : null };
             context.Note(
                 (isExact ? "" : "some records may be copied twice when you ")
-                + $"go on with: {RepeatedCommand.Of(context, [topic, target.Name], changes)}");
+                + $"go on with: {RepeatedCommand.Of(context, [Topic, target.Name], changes)}");
         }
         else if (EndsAtTime)
         {
             context.Note($"the later records begin at --from {RepeatedCommand.Quoted($"{plan.Until}")}");
         }
 
-        return isInterrupted ? ExitCode.Interrupted : failure is null ? ExitCode.Ok : _acknowledged > 0 ? ExitCode.Partial : failure.Exit;
+        return isInterrupted ? ExitCode.Interrupted : failures.Length == 0 ? ExitCode.Ok : copied > 0 ? ExitCode.Partial : failures[0].Exit;
     }
 
     private (double? Share, string Text) ProgressState()
     {
-        long copied = Interlocked.Read(ref _acknowledged);
+        long copied = _progress.Records;
         double seconds = Math.Max(0.001, context.Host.Time.GetElapsedTime(_startedAt).TotalSeconds);
         return (
             plan.Until == Position.End && _offsetsToCopy > 0 ? (double)copied / _offsetsToCopy : null,

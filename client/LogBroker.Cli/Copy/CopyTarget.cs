@@ -6,8 +6,6 @@ namespace LogBroker.Cli;
 /// <summary>The topic that <c>topic copy</c> writes to: found and checked, or created like the source.</summary>
 internal sealed class CopyTarget(CommandContext context, LogBrokerClient client, string name)
 {
-    private const string TimestampKeys = "message.timestamp.";
-
     /// <summary>Has the connection to its cluster.</summary>
     public CommandContext Context => context;
 
@@ -20,6 +18,15 @@ internal sealed class CopyTarget(CommandContext context, LogBrokerClient client,
     /// <summary>True when each record goes to the partition of the same number.</summary>
     public required bool KeepsPartitions { get; init; }
 
+    /// <summary>True when the copy may add partitions and lift limits: it created the topic, or <c>--alter-target</c> says so.</summary>
+    public bool MayAlter { get; set; }
+
+    /// <summary>The id of the topic; before <see cref="PrepareAsync"/> the one that it must have, or null for any.</summary>
+    public string? Id { get; set; }
+
+    /// <summary>The settings by which it refuses records.</summary>
+    public TargetLimits Limits { get; } = new(context, client, name);
+
     /// <summary>Makes sure that it is there and fits.</summary>
     /// <param name="source">What is copied.</param>
     /// <param name="sourceCluster">The id of its cluster.</param>
@@ -31,13 +38,47 @@ internal sealed class CopyTarget(CommandContext context, LogBrokerClient client,
         try
         {
             bool isSameCluster = (await client.Cluster.GetMetadataAsync(null, ct)).ClusterId == sourceCluster;
-            TopicDescription target = await FindAsync(ct) ?? await CreateAsync(source, isSameCluster, ct);
+            TopicDescription? found = await FindAsync(ct);
+            if (Id is not null && found?.TopicId != Id)
+            {
+                throw CliException.Usage("--state: the file is for another target, or for one that was deleted", StateFile.OtherFileHint);
+            }
+
+            TopicDescription target = found ?? await CreateAsync(source, isSameCluster, ct);
+            MayAlter |= found is null;
+            Limits.Learn(target);
             Check(source, target, isSameCluster);
             long records = target.Partitions.Sum(p => p.HighWatermark - p.LogStartOffset);
             if (records > 0 && !mayHaveRecords)
             {
                 context.Note($"topic {name} has {HumanSize.Counted(records, "record")} already");
                 await context.ConfirmAsync(isYes: false, "add the copies behind them?", ct);
+            }
+
+            Id = target.TopicId;
+            if (target.Partitions.Count < source.Partitions.Count)
+            {
+                await GrowAsync(source.Name, source.Partitions.Count, ct);
+            }
+        }
+        catch (LogBrokerException e)
+        {
+            throw Failure(e, "");
+        }
+    }
+
+    /// <summary>Makes sure that it has a partition for each of the source.</summary>
+    /// <exception cref="CliException">It has too few and may not be altered, or its cluster refuses.</exception>
+    public async Task GrowAsync(string source, int partitions, CancellationToken ct)
+    {
+        try
+        {
+            if (KeepsPartitions && (await client.Topics.GetAsync(name, ct)).Partitions.Count is var own && own < partitions)
+            {
+                _ = MayAlter
+                    ? await client.Topics.AddPartitionsAsync(name, partitions, validateOnly: false, ct)
+                    : throw PartitionMismatch(source, partitions, own);
+                context.Note($"added {HumanSize.Counted(partitions - own, "partition")} to topic {name}");
             }
         }
         catch (LogBrokerException e)
@@ -69,10 +110,10 @@ internal sealed class CopyTarget(CommandContext context, LogBrokerClient client,
 
     private async Task<TopicDescription> CreateAsync(TopicDescription source, bool isSameCluster, CancellationToken ct)
     {
-        // Another cluster has other defaults. Rules for timestamps would replace or refuse those of the records.
+        // Another cluster has other defaults. Two rules for timestamps would replace or refuse those of all older records.
         ILookup<bool, TopicConfigEntry> isCopied = source.Config
             .Where(c => c.Origin == ConfigOrigin.Topic || (c.Origin == ConfigOrigin.Broker && !isSameCluster))
-            .ToLookup(c => !c.Key.StartsWith(TimestampKeys, StringComparison.Ordinal));
+            .ToLookup(c => c.Key is not (TargetLimits.TypeKey or TargetLimits.BeforeKey));
         TopicDescription created = await client.Topics.CreateAsync(
             name,
             spec =>
@@ -101,18 +142,20 @@ internal sealed class CopyTarget(CommandContext context, LogBrokerClient client,
                 $"topic {name} cannot be copied into itself", "name another topic, or another cluster with --to-profile or --to-servers");
         }
 
-        if (KeepsPartitions && target.Partitions.Count != source.Partitions.Count)
+        int missing = source.Partitions.Count - target.Partitions.Count;
+        if (KeepsPartitions && (missing < 0 || (missing > 0 && !MayAlter)))
         {
-            throw new CliException(
-                ExitCode.Conflict,
-                $"topic {source.Name} has {HumanSize.Counted(source.Partitions.Count, "partition")}, "
-                    + $"the target {name} has {target.Partitions.Count}",
-                "--repartition chooses each record's partition anew, by its key");
+            throw PartitionMismatch(source.Name, source.Partitions.Count, target.Partitions.Count);
         }
 
-        if (target.Config.Any(c => c is { Key: TimestampKeys + "type", Value: "LogAppendTime" }))
+        if (Limits.UsesAppendTime)
         {
-            context.Note($"warning: topic {name} has {TimestampKeys}type=LogAppendTime, so the copies get the time of now");
+            context.Note($"warning: topic {name} has {TargetLimits.TypeKey}=LogAppendTime, so the copies get the time of now");
         }
     }
+
+    private CliException PartitionMismatch(string source, int partitions, int own) => new(
+        ExitCode.Conflict,
+        $"topic {source} has {HumanSize.Counted(partitions, "partition")}, the target {name} has {own}",
+        "--repartition chooses each record's partition anew, by its key" + (own < partitions ? "; --alter-target adds partitions" : ""));
 }

@@ -1,6 +1,5 @@
 using System.CommandLine;
 using System.Text;
-using LogBroker.Protocol;
 
 namespace LogBroker.Cli;
 
@@ -12,51 +11,45 @@ internal sealed class CsvInputOptions
         Options.Number("--header-line", null, "N", "With -i csv: the line of the header; what stands above it is left out.", 1);
 
     private readonly Option<string?> _encoding =
-        Options.Text("--encoding", null, "NAME", "With -i csv: such as windows-1252. Default: UTF-8 or UTF-16.");
+        Options.Text("--encoding", null, "NAME", "With -i csv: such as ansi or shift_jis. Default: UTF-8 or UTF-16.");
+
+    private readonly Option<string?> _quoting = Options.Choice(
+        "--quoting", null, "MODE", "With -i csv: off if a quote is a character like others; on; auto (default).", "auto", "on", "off");
 
     /// <summary>All of them.</summary>
-    public Option[] All => [_separator, _headerLine, _encoding];
+    public Option[] All => [_separator, _headerLine, _encoding, _quoting];
 
     /// <summary>Checks them, and returns what reads an input by them.</summary>
     /// <exception cref="CliException">One is wrong.</exception>
     public Func<Stream, IRecordSource> Reader(CommandContext context, RecordTemplate template)
     {
-        char? separator = CsvSeparator.Parse(context.Arguments.GetValue(_separator));
-        Encoding? encoding = context.Arguments.GetValue(_encoding) is { } name ? EncodingOf(name) : null;
+        ParseResult given = context.Arguments;
+        var dialect = new CsvDialect(
+            CsvSeparator.Parse(given.GetValue(_separator)),
+            given.GetValue(_headerLine),
+            given.GetValue(_quoting) switch { "on" => true, "off" => false, _ => null });
+        Encoding? encoding = given.GetValue(_encoding) is { } name ? CsvDecoder.EncodingOf(name) : null;
         return input => new CsvRecordSource(
-            new CsvText(encoding is null ? new SavedInput(input, isJson: true, keepsReturns: true) : input, encoding ?? Encoding.UTF8),
+            new CsvText(
+                encoding is null ? new SavedInput(input, isJson: true, keepsReturns: true) : input,
+                new CsvDecoder(encoding ?? Encoding.UTF8, context.Note)),
             template,
-            separator,
-            context.Arguments.GetValue(_headerLine) ?? 1,
+            dialect,
+            context.Note,
             input as FollowedFile);
-    }
-
-    private static Encoding EncodingOf(string name)
-    {
-        Encoding.RegisterProvider(CodePagesEncodingProvider.Instance);
-        try
-        {
-            return Encoding.GetEncoding(name);
-        }
-        catch (Exception e) when (e is ArgumentException or NotSupportedException)
-        {
-            throw CliException.Usage($"--encoding: {ShownValue.Of(name)} is not known", "for example windows-1252, shift_jis or utf-16");
-        }
     }
 }
 
-/// <summary>The options of <c>consume -o csv</c>.</summary>
+/// <summary>The options of <c>consume</c> and <c>search</c> with <c>-o csv</c>.</summary>
 internal sealed class CsvOutputOptions
 {
     private readonly Option<string?> _columns = Options.Text(
         "--columns", null, "FIELD,…", "With -o csv: fields of JSON values; '*' for the first record's; also %t %p %o %d %T %k %v %h.");
 
     private readonly Option<string?> _separator = CsvSeparator.Option("With -o csv: what stands between cells. Default: a comma.");
-    private readonly Option<bool> _spreadsheet = Options.Switch(
-        "--spreadsheet", null, "With -o csv: a byte-order mark, \\r\\n, and ' in front of what would be taken for a formula.");
 
     /// <summary>All of them.</summary>
-    public Option[] All => [_columns, _separator, _spreadsheet];
+    public Option[] All => [_columns, _separator];
 
     /// <summary>What writes records by them; null when the output is no CSV.</summary>
     /// <exception cref="CliException">One is wrong, or is given without <c>-o csv</c>.</exception>
@@ -69,7 +62,6 @@ internal sealed class CsvOutputOptions
             return null;
         }
 
-        return new CsvRecordSink(
-            context, given.GetValue(_columns), CsvSeparator.Parse(given.GetValue(_separator)) ?? ',', given.GetValue(_spreadsheet));
+        return new CsvRecordSink(context, given.GetValue(_columns), CsvSeparator.Parse(given.GetValue(_separator)) ?? ',');
     }
 }

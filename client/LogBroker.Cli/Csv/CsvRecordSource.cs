@@ -14,9 +14,10 @@ namespace LogBroker.Cli;
 /// the file before it.
 /// </summary>
 internal sealed class CsvRecordSource(
-    CsvText text, RecordTemplate template, char? separator, long headerLine, FollowedFile? followed = null) : IRecordSource
+    CsvText text, RecordTemplate template, CsvDialect dialect, Action<string> note, FollowedFile? followed = null) : IRecordSource
 {
     private const string TitleHint = "if a title stands above the header, --header-line N says where the header is";
+    private const string QuotingHint = "if the file does not quote its cells, add --quoting off";
 
     private readonly ArrayBufferWriter<byte> _value = new();
     private readonly Utf8JsonWriter _json = new(Stream.Null, RecordJson.Options);
@@ -29,6 +30,7 @@ internal sealed class CsvRecordSource(
     private bool _isSeparatorUnknown;
     private bool _hasBadQuote;
     private bool _hasRows;
+    private bool _hasWarnedOfTotals;
 
     /// <inheritdoc/>
     public long BytesRead => text.BytesRead;
@@ -56,9 +58,10 @@ internal sealed class CsvRecordSource(
     {
         while (await NextRowAsync(parser).ConfigureAwait(false) is { } cells)
         {
-            if (!Array.TrueForAll(cells, string.IsNullOrWhiteSpace) && !IsHeaderAgain(cells))
+            if (!Array.TrueForAll(cells, string.IsNullOrWhiteSpace) && cells is not [[CsvDecoder.CtrlZ]] && !IsHeaderAgain(cells))
             {
                 CheckWidth(cells, parser);
+                WarnOfReportRow(cells);
                 _hasRows = true;
 
                 // A bare `null` would become an empty key or value.
@@ -83,15 +86,16 @@ internal sealed class CsvRecordSource(
         }
 
         CsvHeader? inherited = followed?.Header;
-        char? chosen = separator;
+        char? chosen = dialect.Separator;
+        long headerLine = dialect.HeaderLine ?? 1;
         string? row;
-        for (; (row = await text.TakeRowAsync().ConfigureAwait(false)) is not null; _linesAbove += 1 + row.Count(c => c == '\n'))
+        for (; (row = await text.TakeRowAsync(dialect.HasQuotes).ConfigureAwait(false)) is not null; _linesAbove += LinesOf(row))
         {
             if (row.StartsWith("sep=", StringComparison.OrdinalIgnoreCase) && row.Length == 5)
             {
                 chosen ??= row[4]; // how Excel is told
             }
-            else if ((_linesAbove + 1 >= headerLine || inherited?.Fits(row) == true) && !IsEmptyOrRemark(row))
+            else if ((_linesAbove + 1 >= headerLine || inherited?.Fits(row) == true) && !CsvTitle.IsEmptyOrRemark(row))
             {
                 break;
             }
@@ -109,27 +113,62 @@ internal sealed class CsvRecordSource(
             throw CliException.Usage("the input is a workbook or a zip file, not CSV", "save it as CSV UTF-8");
         }
 
+        if (row.StartsWith($"\u001f{CsvDecoder.Undecodable}", StringComparison.Ordinal))
+        {
+            throw CliException.Usage("the input is compressed with gzip", GzipInput.PipeHint);
+        }
+
+        (row, string[] below) = await SkipTitleAsync(row, new CsvTitle(dialect with { Separator = chosen })).ConfigureAwait(false);
         if (inherited?.IsLike(row) == false)
         {
             return await ParseBelowAsync(inherited, row).ConfigureAwait(false);
         }
 
-        chosen ??= CsvSeparator.Of(row);
+        chosen ??= CsvSeparator.Of(row, below, dialect.HasQuotes);
         _isSeparatorUnknown = chosen is null;
-        _linesAbove += 1 + row.Count(c => c == '\n');
+        _linesAbove += LinesOf(row);
         return await ParseBelowAsync(new CsvHeader(row, chosen ?? ',', IsInherited: false), null).ConfigureAwait(false);
     }
+
+    /// <summary>Takes the rows up to the header when the first one is a title. Returns the header, and some rows below it.</summary>
+    private async ValueTask<(string Header, string[] Below)> SkipTitleAsync(string first, CsvTitle title)
+    {
+        int? Find(List<string> next) =>
+            dialect.HeaderLine is null ? title.FindHeader([first, .. next]) : next.TrueForAll(CsvTitle.IsEmptyOrRemark) ? null : 0;
+
+        // In a rotated file the first row may be a record, which must not wait for the next.
+        CsvHeader? inherited = followed?.Header;
+        List<string> rows = await text.PeekRowsAsync(dialect.HasQuotes, next => inherited is not null || Find(next) is not null)
+            .ConfigureAwait(false);
+        int skipped = Find(rows) is > 0 and int found && inherited?.IsLike(rows[found - 1]) != false ? found : 0;
+        string header = first;
+        for (int i = 0; i < skipped; i++)
+        {
+            _linesAbove += LinesOf(header);
+            header = (await text.TakeRowAsync(dialect.HasQuotes).ConfigureAwait(false))!;
+        }
+
+        if (skipped > 0)
+        {
+            note($"the header is in line {_linesAbove + 1}, below the title {ShownValue.Of(first)}; --header-line names another line");
+        }
+
+        return (header, [.. rows.Skip(skipped).Where(row => !CsvTitle.IsEmptyOrRemark(row)).Take(CsvTitle.RowsMax)]);
+    }
+
+    private static int LinesOf(string row) => 1 + row.Count(c => c == '\n');
 
     /// <summary>Begins a parser with a header, and with the row below it when that is taken already.</summary>
     private async ValueTask<CsvParser> ParseBelowAsync(CsvHeader header, string? row)
     {
-        _linesAbove -= 1 + header.Row.Count(c => c == '\n'); // the parser counts these lines again
+        _linesAbove -= LinesOf(header.Row); // the parser counts these lines again
         text.Return(row is null ? header.Row : $"{header.Row}\n{row}");
         _parser = new CsvParser(text, new CsvConfiguration(CultureInfo.InvariantCulture)
         {
             Delimiter = header.Separator.ToString(),
+            Mode = dialect.HasQuotes ? CsvMode.RFC4180 : CsvMode.NoEscape,
             IgnoreBlankLines = false,
-            TrimOptions = IsSpaced(header.Row, header.Separator) ? TrimOptions.Trim : TrimOptions.None,
+            TrimOptions = CsvSeparator.IsSpaced(header.Row, header.Separator) ? TrimOptions.Trim : TrimOptions.None,
             WhiteSpaceChars = header.Separator == ' ' ? [] : [' '],
             BufferSize = 32 * 1024,
 
@@ -141,13 +180,6 @@ internal sealed class CsvRecordSource(
         followed?.Header = header;
         return _parser;
     }
-
-    private static bool IsEmptyOrRemark(string row) => !row.AsSpan().ContainsAnyExcept(CsvSeparator.Usual + " ")
-        || (row.StartsWith("# ", StringComparison.Ordinal) && !row.AsSpan().ContainsAny(CsvSeparator.Usual));
-
-    /// <summary>A header such as <c>id, name</c> shows that spaces around cells are for the eye.</summary>
-    private static bool IsSpaced(string header, char separator) =>
-        header.Split(separator) is [_, _, ..] names && names.Skip(1).All(name => name.StartsWith(' '));
 
     private void TakeHeader(string[] cells)
     {
@@ -164,6 +196,16 @@ internal sealed class CsvRecordSource(
                 $"the header in line {_line} has the column {ShownValue.Of(twice)} twice", "the first row must name each column once");
         }
 
+        if (Array.Exists(names, name => name.Contains('\0')))
+        {
+            throw CliException.Usage($"the header in line {_line} has zero bytes", "name its encoding, such as --encoding utf-32");
+        }
+
+        if (dialect.HeaderLine is null && _inUse is null && Array.Find(names, CsvTitle.IsNumeric) is { } number)
+        {
+            note($"warning: line {_line} is the header, although it has {ShownValue.Of(number)}; --header-line {_line} confirms it");
+        }
+
         _names = [.. names.Select(name => JsonEncodedText.Encode(name, RecordJson.Options.Encoder))];
     }
 
@@ -178,16 +220,42 @@ internal sealed class CsvRecordSource(
         }
 
         string[] cells = parser.Record ?? [];
-        if (Array.Exists(cells, static c => c.Contains(CsvText.Undecodable)))
+        if (Array.Exists(cells, static c => c.Contains(CsvDecoder.Undecodable)))
         {
             throw Fault(
                 $"line {_line} has bytes that are no text in this encoding",
                 "Excel's plain CSV is not UTF-8: add --encoding windows-1252, or save it as CSV UTF-8");
         }
 
-        return _hasBadQuote
-            ? throw Fault($"line {_line} has a cell whose quotes do not match", "a quote inside quotes is written twice: \"\"")
+        if (_hasBadQuote)
+        {
+            throw Fault(
+                $"line {_line} has a cell whose quotes do not match", "a quote inside quotes is written twice: \"\"; " + QuotingHint);
+        }
+
+        long lastLine = _linesAbove + parser.RawRow;
+        return lastLine > _line && dialect.Quoting is null && IsRowInEachLine(parser)
+            ? throw Fault(
+                $"a quote in line {_line} makes one row of the lines up to {lastLine}, but each of them is a whole row by itself",
+                QuotingHint + "; if it is one row, add --quoting on")
             : cells;
+    }
+
+    /// <summary>Databases write tabs and bars without quoting, so a quote at the beginning of a cell may be part of its text.</summary>
+    private bool IsRowInEachLine(CsvParser parser) => parser.Delimiter is [not (',' or ';') and var separator] && _header.Length > 1
+        && parser.RawRecord.Split(['\r', '\n'], StringSplitOptions.RemoveEmptyEntries) is [_, _, ..] lines
+        && Array.TrueForAll(lines, line => line.AsSpan().Count(separator) == _header.Length - 1);
+
+    /// <summary>Warns of rows that reports add to their data. They could be data, so they are written.</summary>
+    private void WarnOfReportRow(string[] cells)
+    {
+        bool isTotal = cells[0].AsSpan().TrimEnd("s: ").EndsWith("total", StringComparison.OrdinalIgnoreCase) && cells.Contains("");
+        bool isUnits = !_hasRows && cells[0].Length == 0 && Array.TrueForAll(cells, static c => c.Length <= 6 && !c.Any(char.IsDigit));
+        if (isUnits || (isTotal && !_hasWarnedOfTotals))
+        {
+            _hasWarnedOfTotals |= isTotal;
+            note($"warning: line {_line} looks like a row of {(isTotal ? "totals" : "units")}, and becomes a record like the others");
+        }
     }
 
     private bool IsHeaderAgain(string[] cells)
@@ -220,7 +288,9 @@ internal sealed class CsvRecordSource(
         {
             throw Fault(
                 $"line {_line} has {HumanSize.Counted(cells.Length, "cell")}, the header has {_header.Length}",
-                $"a cell with {CsvSeparator.Shown(parser.Delimiter[0])} in it needs quotes" + (_hasRows ? "" : "; " + TitleHint));
+                cells is ["```"] ? "it is the code fence of Markdown: delete it"
+                : lacksCells && dialect.HasQuotes && parser.RawRecord.Contains('"') ? "is the row cut off? " + QuotingHint
+                : $"a cell with {CsvSeparator.Shown(parser.Delimiter[0])} in it needs quotes" + (_hasRows ? "" : "; " + TitleHint));
         }
     }
 

@@ -27,8 +27,9 @@ internal sealed class CsvRows
             NewLine = isForSpreadsheet ? "\r\n" : "\n",
             WhiteSpaceChars = [],
 
-            // Its own rule knows only the line end that it writes.
-            ShouldQuote = cell => cell.Field.AsSpan().ContainsAny('"', '\r', '\n') || cell.Field.AsSpan().Contains(separator),
+            // Its own rule knows only the line end that it writes. A spreadsheet may split at other separators too.
+            ShouldQuote = cell => cell.Field.AsSpan().ContainsAny('"', '\r', '\n') || cell.Field.AsSpan().Contains(separator)
+                || (isForSpreadsheet && cell.Field.AsSpan().ContainsAny(',', ';', '\t')),
         });
     }
 
@@ -45,6 +46,6 @@ internal sealed class CsvRows
         _row.Clear();
     }
 
-    private static bool IsLikeFormula(string cell) => cell is ['=' or '+' or '-' or '@' or '\t' or '\r', ..]
+    private static bool IsLikeFormula(string cell) => cell.AsSpan().TrimStart(" \n") is ['=' or '+' or '-' or '@' or '\t' or '\r', ..]
         && !double.TryParse(cell, NumberStyles.Float | NumberStyles.AllowThousands, CultureInfo.InvariantCulture, out _);
 }

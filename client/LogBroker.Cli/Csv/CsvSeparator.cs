@@ -22,16 +22,53 @@ internal static class CsvSeparator
         _ => throw CliException.Usage($"--separator: {ShownValue.Of(text)} is not one character", "for example ';' or '\\t'"),
     };
 
-    /// <summary>The one that a header has most of outside quotes; null when it has none.</summary>
-    /// <exception cref="CliException">It has as many of another.</exception>
-    public static char? Of(string header)
+    /// <summary>The separator of a header, judged by the rows below it where it has several; null when it has none.</summary>
+    /// <exception cref="CliException">Two fit equally well.</exception>
+    public static char? Of(string header, IEnumerable<string> rows, bool hasQuotes)
     {
-        string bare = Unquoted(header);
-        (char Char, int Count)[] found = [.. Usual.Select(c => (c, Count: bare.AsSpan().Count(c))).OrderByDescending(f => f.Count)];
-        return found[0].Count == 0 ? null
-            : found[0].Count > found[1].Count ? found[0].Char
+        int Width(string row, char separator) => Cells(row, separator, hasQuotes).Count;
+        (int Rows, int Preference) Rank(char separator)
+        {
+            int width = Width(header, separator);
+            int fitting = rows.Count(row => Width(row, separator) == width);
+
+            // Hardly any name has a tab in it, and many have a comma and a space.
+            return (fitting, fitting == 0 ? width : separator == '\t' ? 2 : IsSpaced(header, separator) ? 0 : 1);
+        }
+
+        char[] found = [.. Usual.Where(c => Width(header, c) > 1).OrderByDescending(Rank)];
+        return found.Length == 0 ? null
+            : found.Length == 1 || Rank(found[0]) != Rank(found[1]) ? found[0]
             : throw CliException.Usage(
-                $"the header has as many {Shown(found[0].Char)} as {Shown(found[1].Char)}", "say which stands between cells: --separator");
+                $"the first rows fit both {Shown(found[0])} and {Shown(found[1])}", "say which stands between cells: --separator");
+    }
+
+    /// <summary>True when a space follows each separator, as in a sentence or in the header <c>id, name</c>.</summary>
+    public static bool IsSpaced(string row, char separator) =>
+        row.Split(separator) is [_, _, ..] cells && cells.Skip(1).All(cell => cell.StartsWith(' '));
+
+    /// <summary>True for a quote that begins or ends quoted text. The one in <c>5" disk</c> does neither.</summary>
+    public static bool TogglesQuote(char c, char before, bool isQuoted) => c == '"' && (isQuoted || !char.IsLetterOrDigit(before));
+
+    /// <summary>The cells of a row without the quotes and spaces around them: exact enough to judge its shape.</summary>
+    public static List<string> Cells(string row, char separator, bool hasQuotes)
+    {
+        var cells = new List<string>();
+        bool isQuoted = false;
+        for (int at = 0, start = 0; at <= row.Length; at++)
+        {
+            if (at == row.Length || (row[at] == separator && !isQuoted))
+            {
+                cells.Add(row[start..at].Trim(' ', '"'));
+                start = at + 1;
+            }
+            else
+            {
+                isQuoted ^= hasQuotes && TogglesQuote(row[at], at == 0 ? ' ' : row[at - 1], isQuoted);
+            }
+        }
+
+        return cells;
     }
 
     /// <summary>What a row has outside quotes.</summary>

@@ -7,14 +7,9 @@ namespace LogBroker.Cli;
 /// The characters of CSV input, for the parser. It hands on what has arrived without waiting for more, so rows of a pipe or of a followed
 /// file are not held back. Its first lines can be looked at before the parser reads them. Not thread-safe.
 /// </summary>
-internal sealed class CsvText(Stream input, Encoding encoding, int rowCharsMax = Limits.BatchBytesMax) : TextReader
+internal sealed class CsvText(Stream input, CsvDecoder decoder, int rowCharsMax = Limits.BatchBytesMax) : TextReader
 {
-    /// <summary>Stands for bytes that the encoding does not have. It is no character, so no text has it.</summary>
-    public const char Undecodable = '\uffff';
-
-    private readonly Decoder _decoder =
-        Encoding.GetEncoding(encoding.CodePage, EncoderFallback.ExceptionFallback, new DecoderReplacementFallback($"{Undecodable}"))
-            .GetDecoder();
+    private const int PeekedCharsMax = 1024 * 1024;
 
     private readonly byte[] _bytes = new byte[32 * 1024];
     private readonly char[] _chars = new char[(32 * 1024) + 8];
@@ -37,7 +32,7 @@ internal sealed class CsvText(Stream input, Encoding encoding, int rowCharsMax =
 
     /// <summary>The next row as it stands there, without its line end; null at the end.</summary>
     /// <exception cref="InvalidDataException">It is too long. The next read begins in the next line.</exception>
-    public async ValueTask<string?> TakeRowAsync()
+    public async ValueTask<string?> TakeRowAsync(bool hasQuotes)
     {
         var row = new StringBuilder();
         bool isQuoted = false;
@@ -47,7 +42,7 @@ internal sealed class CsvText(Stream input, Encoding encoding, int rowCharsMax =
             char c = _pending.Span[0];
             _pending = _pending[1..];
             _isAfterReturn = c == '\r' && !isQuoted;
-            isQuoted ^= c == '"' && (isQuoted || row.Length == 0 || !char.IsLetterOrDigit(row[^1]));
+            isQuoted ^= hasQuotes && CsvSeparator.TogglesQuote(c, row.Length == 0 ? ' ' : row[^1], isQuoted);
             if (!isQuoted && c is '\r' or '\n')
             {
                 return row.ToString();
@@ -57,6 +52,24 @@ internal sealed class CsvText(Stream input, Encoding encoding, int rowCharsMax =
         }
 
         return row.Length > 0 ? row.ToString() : null;
+    }
+
+    /// <summary>
+    /// The whole rows that have arrived, without taking them. It waits for more input until they satisfy <paramref name="areEnough"/>.
+    /// </summary>
+    public async ValueTask<List<string>> PeekRowsAsync(bool hasQuotes, Func<List<string>, bool> areEnough)
+    {
+        while (true)
+        {
+            string text = _pending.ToString();
+            List<string> rows = RowsOf(_isAfterReturn && text.StartsWith('\n') ? text[1..] : text, hasQuotes);
+            if (_isAtEnd || text.Length > PeekedCharsMax || areEnough(rows))
+            {
+                return rows;
+            }
+
+            _pending = (text + (await ReadPieceAsync().ConfigureAwait(false)).ToString()).AsMemory();
+        }
     }
 
     /// <summary>Lets a new parser begin with these rows.</summary>
@@ -74,6 +87,25 @@ internal sealed class CsvText(Stream input, Encoding encoding, int rowCharsMax =
             : 0;
         _handedOn += moved;
         return moved;
+    }
+
+    private List<string> RowsOf(string text, bool hasQuotes)
+    {
+        var rows = new List<string>();
+        bool isQuoted = false;
+        int start = 0;
+        for (int at = 0; at < text.Length; at++)
+        {
+            isQuoted ^= hasQuotes && CsvSeparator.TogglesQuote(text[at], at == 0 ? ' ' : text[at - 1], isQuoted);
+            if (!isQuoted && text[at] is '\r' or '\n')
+            {
+                rows.Add(text[start..at]);
+                at += text.AsSpan(at).StartsWith("\r\n") ? 1 : 0;
+                start = at + 1;
+            }
+        }
+
+        return _isAtEnd && start < text.Length ? [.. rows, text[start..]] : rows;
     }
 
     private void CheckRoom(int room)
@@ -115,11 +147,16 @@ internal sealed class CsvText(Stream input, Encoding encoding, int rowCharsMax =
                 return !_pending.IsEmpty;
             }
 
-            // A terminal or pipe cannot be interrupted while it is read: abandon the read instead.
-            int read = await input.ReadAsync(_bytes, Cancellation).AsTask().WaitAsync(Cancellation).ConfigureAwait(false);
-            BytesRead += read;
-            _isAtEnd = read == 0;
-            _pending = _chars.AsMemory(0, _decoder.GetChars(_bytes.AsSpan(0, read), _chars, flush: _isAtEnd));
+            _pending = await ReadPieceAsync().ConfigureAwait(false);
         }
+    }
+
+    private async ValueTask<ReadOnlyMemory<char>> ReadPieceAsync()
+    {
+        // A terminal or pipe cannot be interrupted while it is read: abandon the read instead.
+        int read = await input.ReadAsync(_bytes, Cancellation).AsTask().WaitAsync(Cancellation).ConfigureAwait(false);
+        BytesRead += read;
+        _isAtEnd = read == 0;
+        return _chars.AsMemory(0, decoder.Decode(_bytes.AsSpan(0, read), _chars));
     }
 }

@@ -50,6 +50,11 @@ internal sealed class FollowOptions
             throw CliException.Usage("--follow needs a FILE", "a pipe is read until it ends, without --follow");
         }
 
+        if (GzipInput.IsNamed(path))
+        {
+            throw CliException.Usage($"--follow: {path} is compressed, and cannot be followed", "leave out --follow to read it once");
+        }
+
         if (skipped is not null)
         {
             Options.Refuse(given, All[1..], "and --skip exclude each other");

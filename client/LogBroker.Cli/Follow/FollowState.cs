@@ -1,6 +1,4 @@
-using System.Text.Json;
 using System.Text.Json.Serialization;
-using LogBroker.Client;
 using LogBroker.Protocol;
 
 namespace LogBroker.Cli;
@@ -11,8 +9,6 @@ namespace LogBroker.Cli;
 /// <param name="Records">How many of its records are done.</param>
 internal sealed partial record FollowState(string Topic, FileMark Mark, long Records)
 {
-    private const int BytesMax = 16 * 1024 * 1024;
-
     /// <summary>With <c>--from end</c>: the records that end within so many bytes of the file are not sent.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public long OldBytes { get; init; }
@@ -25,45 +21,16 @@ internal sealed partial record FollowState(string Topic, FileMark Mark, long Rec
     /// <exception cref="CliException">The file is something else, or is for another topic.</exception>
     public static FollowState? Load(string path, string topic)
     {
-        const string Way = "name another file, or delete this one to begin anew";
-        if (new FileInfo(path) is not { Exists: true, Length: > 0 and var length })
-        {
-            return null;
-        }
-
-        FollowState? state;
-        try
-        {
-            state = length > BytesMax
-                ? null
-                : JsonSerializer.Deserialize(SavedText.ToUtf8(File.ReadAllBytes(path)), Json.Default.FollowState);
-        }
-        catch (JsonException)
-        {
-            state = null;
-        }
-
-        return state is not { Records: >= 0, Mark.Bytes: >= 0, OldBytes: >= 0, Header: not { Separator: '"' or '\r' or '\n' } }
-            ? throw CliException.Usage($"--state: {path} is no state of produce", Way)
-            : state.Topic != topic ? throw CliException.Usage($"--state: {path} is for topic {ShownValue.Of(state.Topic)}", Way)
-            : state;
+        FollowState? state = StateFile.Load(path, Json.Default.FollowState, "produce", static loaded =>
+            loaded is { Records: >= 0, Mark.Bytes: >= 0, OldBytes: >= 0, Header: not { Separator: '"' or '\r' or '\n' } });
+        return state is null || state.Topic == topic
+            ? state
+            : throw CliException.Usage($"--state: {path} is for topic {ShownValue.Of(state.Topic)}", StateFile.OtherFileHint);
     }
 
     /// <summary>Replaces the file in one step.</summary>
     /// <exception cref="CliException">It cannot be written.</exception>
-    public void Save(string path)
-    {
-        try
-        {
-            using var replacement = new FileReplacement();
-            replacement.Add(path, JsonSerializer.Serialize(this, Json.Default.FollowState) + "\n", isSecret: false);
-            replacement.Commit();
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            throw new CliException(ExitCode.Unexpected, $"--state: cannot write {path}: {e.Message}");
-        }
-    }
+    public void Save(string path) => StateFile.Save(path, this, Json.Default.FollowState);
 
     [JsonSourceGenerationOptions(
         PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase,

@@ -13,6 +13,8 @@ internal sealed class FollowedFile : InputStream
     /// <summary>A writer may still finish its lines in a file that was renamed: so many looks must find nothing new.</summary>
     private const int QuietLooks = 10;
 
+    private const int RewrittenBytesMin = 1024;
+
     private readonly CommandContext _context;
     private readonly string _path;
     private SafeFileHandle _file;
@@ -118,7 +120,10 @@ internal sealed class FollowedFile : InputStream
             // In this order: when the old mark still holds, the bytes and the new mark are of the same file.
             if (FileMark.Of(_file, Mark.Bytes + read) is not { } next || !Mark.IsOf(_file))
             {
-                GoOnInCopy();
+                if (!await IsRewrittenAsync(cancellationToken).ConfigureAwait(false))
+                {
+                    GoOnInCopy();
+                }
             }
             else if (read > 0)
             {
@@ -134,7 +139,7 @@ internal sealed class FollowedFile : InputStream
             {
                 IsBeyondOld = true;
                 looks = HasSuccessor() ? looks + 1 : 0;
-                _isOver = _isCopy || looks > QuietLooks;
+                _isOver = _isCopy || (looks > QuietLooks && !TryContinueInReplacement());
                 await PauseAsync(_context, cancellationToken).ConfigureAwait(false);
             }
         }
@@ -168,6 +173,49 @@ internal sealed class FollowedFile : InputStream
         int zeros = !_isInHole ? 0 : bytes.IndexOfAnyExcept((byte)0) is >= 0 and var first ? first : bytes.Length;
         _isInHole &= zeros == bytes.Length;
         return zeros;
+    }
+
+    /// <summary>
+    /// Changes over to the file that has taken the name, when it begins with what was read: rsync and editors replace a file that way.
+    /// After a rotation the same lines are new ones.
+    /// </summary>
+    private bool TryContinueInReplacement()
+    {
+        SafeFileHandle? named = Open(_path);
+        if (named is null || Mark.Bytes == 0 || !Mark.IsOf(named) || WasRotated())
+        {
+            named?.Dispose();
+            return false;
+        }
+
+        _file.Dispose();
+        _file = named;
+        return true;
+    }
+
+    /// <summary>Waits a moment for a truncated file to get back what was read of it, as it does when cp overwrites it.</summary>
+    private async Task<bool> IsRewrittenAsync(CancellationToken ct)
+    {
+        // A short file may well get the same lines again as new ones.
+        if (Mark.Bytes < RewrittenBytesMin || WasRotated())
+        {
+            return false;
+        }
+
+        for (int looks = 0; looks < QuietLooks && RandomAccess.GetLength(_file) < Mark.Bytes; looks++)
+        {
+            await PauseAsync(_context, ct).ConfigureAwait(false);
+        }
+
+        return Mark.IsOf(_file);
+    }
+
+    /// <summary>True when a file with a number or date in its name has what was read. A backup such as app.log~ does not count.</summary>
+    private bool WasRotated()
+    {
+        (SafeFileHandle File, string Name)? rotated = OpenRotated(_path, Mark);
+        rotated?.File.Dispose();
+        return rotated?.Name.Count(char.IsDigit) > Path.GetFileName(_path).Count(char.IsDigit);
     }
 
     /// <summary>The file was truncated. Where it was copied first, the copy has what was not read yet.</summary>

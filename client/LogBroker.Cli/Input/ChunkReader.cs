@@ -21,6 +21,9 @@ internal sealed class ChunkReader(Stream input, byte[] delimiter, int pieceBytes
     /// <summary>Pieces returned or refused so far.</summary>
     public long Count { get; private set; }
 
+    /// <summary>True when the input ended with the last piece, without a delimiter.</summary>
+    public bool IsUnterminated { get; private set; }
+
     /// <summary>The next piece without its delimiter, valid until the next call; null at the end.</summary>
     /// <exception cref="CliException">A piece is longer than allowed. The next call goes on behind it.</exception>
     public async ValueTask<ReadOnlyMemory<byte>?> ReadAsync(CancellationToken ct)
@@ -64,6 +67,7 @@ internal sealed class ChunkReader(Stream input, byte[] delimiter, int pieceBytes
         BytesRead += piece.Length + delimiterLength;
         _start = end + delimiterLength;
         _searched = _start;
+        IsUnterminated = delimiterLength == 0;
         Count++;
         return piece;
     }

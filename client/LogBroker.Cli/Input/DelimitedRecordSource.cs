@@ -36,6 +36,15 @@ internal sealed class DelimitedRecordSource(
             return null;
         }
 
+        if (chunks.IsUnterminated && notes?.DropsCtrlZ(piece.Span) == true)
+        {
+            piece = piece[..^1];
+            if (piece.IsEmpty)
+            {
+                return null;
+            }
+        }
+
         notes?.Look(chunks.Count, piece.Span);
         return Record(piece);
     }

@@ -8,7 +8,28 @@ namespace LogBroker.Cli;
 /// </summary>
 internal sealed class InputNotes(CommandContext context, SavedInput input, byte[] delimiter)
 {
+    private readonly bool _isLines = delimiter is [.., (byte)'\n'];
+    private readonly bool _keepsReturns = !delimiter.Contains((byte)'\r');
     private bool _hasSaidJoined;
+    private bool _hasSaidReturn;
+    private bool _hasSaidEmpty;
+    private bool _hasSaidBinary;
+
+    /// <summary>False when empty lines are left out.</summary>
+    public bool WritesEmptyLines { get; init; }
+
+    /// <summary>True, with a note, when the rest of the input is text that ends in the end-of-file mark of DOS.</summary>
+    public bool DropsCtrlZ(ReadOnlySpan<byte> rest)
+    {
+        bool drops = _isLines && !_hasSaidBinary && rest is [.., (byte)CsvDecoder.CtrlZ]
+            && OutputText.IsText(rest) && !rest.ContainsAnyInRange((byte)1, (byte)8);
+        if (drops)
+        {
+            context.Note("the Ctrl-Z at the end of the input is left out; -i bytes keeps it");
+        }
+
+        return drops;
+    }
 
     /// <summary>Looks at a record as it was cut out of the input; <paramref name="number"/> counts from 1.</summary>
     public void Look(long number, ReadOnlySpan<byte> record)
@@ -17,18 +38,44 @@ internal sealed class InputNotes(CommandContext context, SavedInput input, byte[
         {
             context.Note($"the input is {form}: it is read as text, without marks and with plain line ends; -i bytes takes it as it is");
         }
-        else if (number == 1 && delimiter is [.., (byte)'\n'] && !delimiter.Contains((byte)'\r') && RecordJson.IsText(record)
-            && (record.EndsWith("\r"u8) || record.IndexOf("\r\n"u8) >= 0))
+
+        if (_isLines && !_hasSaidBinary)
         {
-            string ends = string.Concat(Enumerable.Repeat("\\r\\n", delimiter.Count(b => b == '\n')));
-            context.Note(
-                $"the lines of the input end in \\r\\n, as in Windows, and the \\r stays in the records; -D '{ends}' leaves it out");
+            CheckLine(number, record);
         }
 
         if (!_hasSaidJoined && record.StartsWith(SavedText.Utf8Mark) && RecordJson.IsText(record))
         {
             _hasSaidJoined = true;
             context.Note($"record {number} begins with a byte-order mark, which stays in it: was another file joined there?");
+        }
+    }
+
+    private void CheckLine(long number, ReadOnlySpan<byte> record)
+    {
+        bool isPlain = !record.ContainsAnyExceptInRange((byte)' ', (byte)'~');
+        if (!isPlain && !OutputText.IsText(record))
+        {
+            _hasSaidBinary = true;
+            context.Note(record.StartsWith(GzipInput.Magic)
+                ? $"warning: record {number} is compressed with gzip, and is written as it is; for its lines, {GzipInput.PipeHint}"
+                : $"record {number} is not UTF-8 text, and is written as it is: is the input compressed, or in another encoding?");
+        }
+        else if (!isPlain && _keepsReturns && !_hasSaidReturn && record.Contains((byte)'\r'))
+        {
+            _hasSaidReturn = true;
+            string ends = string.Concat(Enumerable.Repeat("\\r\\n", delimiter.Count(b => b == '\n')));
+            context.Note(
+                record[..^1].Contains((byte)'\r') && record.IndexOf("\r\n"u8) < 0
+                    ? $"record {number} has a \\r in it; if the lines of the input end in \\r alone, add -D '\\r'"
+                : number == 1
+                    ? $"the lines of the input end in \\r\\n, as in Windows, and the \\r stays in the records; -D '{ends}' leaves it out"
+                    : $"the input has mixed line ends: record {number} is the first with \\r\\n, and the \\r stays in it");
+        }
+        else if (WritesEmptyLines && !_hasSaidEmpty && !record.ContainsAnyExcept(" \t\r"u8))
+        {
+            _hasSaidEmpty = true;
+            context.Note($"record {number} is a blank line; blank lines are records too");
         }
     }
 }

@@ -8,6 +8,7 @@ namespace LogBroker.Cli;
 /// One record per line, in the form of <see cref="RecordJson"/>. Only <c>value</c> (or <c>valueBase64</c>) is usual to give; a value that
 /// is a JSON object, array, number or boolean is taken as its text. <c>topic</c> and <c>offset</c> are ignored, <c>partition</c>
 /// too unless partitions are kept; <c>timestampMs</c> becomes the record's time. Unknown names are refused.
+/// The document of <c>consume -o json</c> has such a line for each record, and is read too.
 /// </summary>
 internal sealed class JsonlRecordSource(ChunkReader chunks, RecordTemplate template, bool keepsPartitions) : IRecordSource
 {
@@ -16,6 +17,12 @@ internal sealed class JsonlRecordSource(ChunkReader chunks, RecordTemplate templ
 
     private static readonly string[] Names =
         ["topic", "partition", "offset", "timestampMs", "key", "keyBase64", "value", "valueBase64", "headers"];
+
+    private bool _isInDocument;
+    private bool _hasWarnedOfSeconds;
+
+    /// <summary>Takes warnings.</summary>
+    public Action<string>? Note { get; init; }
 
     /// <inheritdoc/>
     public long BytesRead => chunks.BytesRead;
@@ -27,13 +34,18 @@ internal sealed class JsonlRecordSource(ChunkReader chunks, RecordTemplate templ
         {
             // Before the first line, and where files were joined.
             ReadOnlyMemory<byte> line = read.Span.StartsWith(SavedText.Utf8Mark) ? read[SavedText.Utf8Mark.Length..] : read;
-            if (line.Span.IndexOfAnyExcept(" \t\r"u8) >= 0)
+            line = line.TrimEnd(" \t\r\u001a"u8);
+            if (line.Span.SequenceEqual(_isInDocument ? "]}"u8 : "{\"records\":["u8))
             {
-                return Parse(line);
+                _isInDocument = !_isInDocument;
+            }
+            else if (!line.IsEmpty)
+            {
+                return Parse(_isInDocument ? line.TrimEnd((byte)',') : line);
             }
         }
 
-        return null;
+        return _isInDocument ? throw CliException.Usage($"the document of consume -o json is cut off after line {chunks.Count}") : null;
     }
 
     private ProducerRecord Parse(ReadOnlyMemory<byte> line)
@@ -44,7 +56,9 @@ internal sealed class JsonlRecordSource(ChunkReader chunks, RecordTemplate templ
         }
         catch (Exception e) when (e is JsonException or FormatException or InvalidOperationException)
         {
-            string hint = line.Span.StartsWith("{\"records\":["u8) ? "this is the document of consume -o json; expected that of -o jsonl"
+            string hint = line.Span.StartsWith("{\"records\":["u8) ? "for the document of consume -o json: jq -c '.records[]'"
+                : line.Span[0] == '[' ? "for a JSON array: jq -c '.[]'"
+                : line.Span.StartsWith(GzipInput.Magic) ? GzipInput.PipeHint
                 : "expected one object per line, in the form of consume -o jsonl";
             throw CliException.BadRecord($"line {chunks.Count} is no record: {Cause(line.Span, e)}", hint);
         }
@@ -56,6 +70,16 @@ internal sealed class JsonlRecordSource(ChunkReader chunks, RecordTemplate templ
         if (SavedText.Utf16ByMark(line) is not null)
         {
             return "it begins in UTF-16: files in two encodings were joined";
+        }
+
+        if (!RecordJson.IsText(line))
+        {
+            return "it is not UTF-8: the input is compressed, or in another encoding";
+        }
+
+        if (line.StartsWith("```"u8) || line.StartsWith("//"u8) || line[0] == '#')
+        {
+            return line[0] == '`' ? "it is the code fence of Markdown" : "it is a comment, which JSON does not have";
         }
 
         if (line[..^1].Contains((byte)'\r'))
@@ -70,14 +94,14 @@ internal sealed class JsonlRecordSource(ChunkReader chunks, RecordTemplate templ
 
     private ProducerRecord Record(ReadOnlySpan<byte> line)
     {
-        var json = new Utf8JsonReader(line);
+        var json = new Utf8JsonReader(line, JsonFields.ReaderOptions);
         json.Read();
         Expect(json.TokenType == JsonTokenType.StartObject, "expected {");
         // A bare `null` would become an empty key: arrays convert to memory, and so does a null one.
         ReadOnlyMemory<byte>? key = template.Key is { } fixedKey ? fixedKey : default(ReadOnlyMemory<byte>?);
         ReadOnlyMemory<byte>? value = null;
         int? partition = template.Partition;
-        DateTimeOffset? timestamp = null;
+        long? timestampMs = null;
         List<RecordHeader>? headers = template.Headers is { } fixedHeaders ? [.. fixedHeaders] : null;
         while (json.Read() && json.TokenType == JsonTokenType.PropertyName)
         {
@@ -92,8 +116,7 @@ internal sealed class JsonlRecordSource(ChunkReader chunks, RecordTemplate templ
                     partition ??= keepsPartitions ? json.GetInt32() : null;
                     break;
                 case "timestampMs":
-                    long timestampMs = json.GetInt64();
-                    timestamp = timestampMs == -1 ? null : Time(timestampMs);
+                    timestampMs = TimestampMs(ref json);
                     break;
                 case "key" or "keyBase64":
                     key = Bytes(ref json, line, name == "keyBase64");
@@ -111,10 +134,15 @@ internal sealed class JsonlRecordSource(ChunkReader chunks, RecordTemplate templ
         }
 
         Expect(!json.Read(), "expected one object per line");
+        if (headers is { Count: > Limits.HeadersPerRecordMax })
+        {
+            throw new FormatException($"it has {headers.Count} headers, and at most {Limits.HeadersPerRecordMax} can be written");
+        }
+
         return new ProducerRecord(key, template.IsTombstone ? null : value)
         {
             Partition = partition,
-            Timestamp = timestamp,
+            TimestampMs = timestampMs,
             Headers = headers,
         };
     }
@@ -173,16 +201,20 @@ internal sealed class JsonlRecordSource(ChunkReader chunks, RecordTemplate templ
         }
     }
 
-    private static DateTimeOffset Time(long timestampMs)
+    private long TimestampMs(ref Utf8JsonReader json)
     {
-        try
+        if (json.TokenType != JsonTokenType.Number || !json.TryGetInt64(out long timestampMs))
         {
-            return DateTimeOffset.FromUnixTimeMilliseconds(timestampMs);
+            throw new FormatException("timestampMs must be a whole number of 64 bits: milliseconds since 1970");
         }
-        catch (ArgumentOutOfRangeException)
+
+        if (timestampMs is >= 1_000_000_000 and < 4_000_000_000 && !_hasWarnedOfSeconds)
         {
-            throw new FormatException($"timestampMs {timestampMs} is out of range");
+            _hasWarnedOfSeconds = true;
+            Note?.Invoke($"warning: timestampMs {timestampMs} in line {chunks.Count} is {TimestampText.Of(timestampMs)}: is it seconds?");
         }
+
+        return timestampMs;
     }
 
     private static void Expect(bool condition, string message)

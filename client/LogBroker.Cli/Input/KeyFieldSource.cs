@@ -5,10 +5,12 @@ using LogBroker.Protocol;
 namespace LogBroker.Cli;
 
 /// <summary><c>--key-field</c>: gives records the key that stands in their JSON value. Empty lines are left out.</summary>
-internal sealed class KeyFieldSource(IRecordSource source, JsonField key, bool isTombstone) : IRecordSource
+internal sealed class KeyFieldSource(IRecordSource source, string path, bool isTombstone) : IRecordSource
 {
     private const int NamesShownMax = 20;
+    private const int KeyField = 0;
 
+    private readonly JsonFields _fields = FieldsOf(path);
     private long _number;
 
     /// <inheritdoc/>
@@ -35,30 +37,39 @@ internal sealed class KeyFieldSource(IRecordSource source, JsonField key, bool i
         return null;
     }
 
+    private static JsonFields FieldsOf(string path)
+    {
+        var fields = new JsonFields();
+        fields.AddPath(path, "--key-field");
+        return fields;
+    }
+
     private ReadOnlyMemory<byte> KeyOf(ReadOnlySpan<byte> value)
     {
         try
         {
-            return key.Find(value) switch
+            _fields.Read(value);
+            ReadOnlyMemory<byte> key = _fields.TextOf(KeyField);
+            return _fields.KindOf(KeyField) switch
             {
                 JsonTokenType.None => throw CliException.BadRecord(
-                    $"record {_number} has no field {ShownValue.Of(key.Path)}", Fields(JsonField.NamesOf(value))),
+                    $"record {_number} has no field {ShownValue.Of(path)}", Fields(JsonFields.NamesOf(value))),
                 JsonTokenType.Null or JsonTokenType.StartObject or JsonTokenType.StartArray => throw CliException.BadRecord(
-                    $"record {_number}: the field {ShownValue.Of(key.Path)} is no string, number or boolean",
+                    $"record {_number}: the field {ShownValue.Of(path)} is no string, number or boolean",
                     "a field inside another is named with a dot: customer.id"),
-                _ when key.Text.IsEmpty => throw CliException.BadRecord($"record {_number}: the field {ShownValue.Of(key.Path)} is empty"),
-                _ => key.Text,
+                _ when key.IsEmpty => throw CliException.BadRecord($"record {_number}: the field {ShownValue.Of(path)} is empty"),
+                _ => key,
             };
         }
         catch (JsonException)
         {
             throw CliException.BadRecord(
-                $"record {_number} is no JSON object: {DelimitedRecordSource.Start(value)}",
-                "--key-field needs a whole object in each line (jq -c writes that), or -i csv");
+                $"record {_number} is no JSON object, or more than one: {DelimitedRecordSource.Start(value)}",
+                "--key-field needs one whole object in each line (jq -c writes that), or -i csv");
         }
     }
 
-    private string Fields(List<string> names) => Suggestions.Nearest(key.Path, names) is { } near
+    private string Fields(List<string> names) => Suggestions.Nearest(path, names) is { } near
         ? $"did you mean {ShownValue.Of(near)}?"
         : "it has: " + OutputText.Visible(string.Join(", ", names.Take(NamesShownMax))) + (names.Count > NamesShownMax ? ", …" : "");
 }

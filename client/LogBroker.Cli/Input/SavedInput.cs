@@ -123,7 +123,7 @@ internal sealed class SavedInput(Stream input, bool isJson, bool keepsReturns) :
             foreach (char c in text)
             {
                 bool isTyped = char.GetUnicodeCategory(c) is not (UnicodeCategory.OtherNotAssigned or UnicodeCategory.PrivateUse)
-                    && (!char.IsControl(c) || c is '\t' or '\n' or '\r' or '\f' or '\e');
+                    && (!char.IsControl(c) || c is '\t' or '\n' or '\r' or '\f' or '\e' or CsvDecoder.CtrlZ);
                 if (!isTyped)
                 {
                     return false;

@@ -3,9 +3,9 @@ using System.Buffers;
 namespace LogBroker.Cli;
 
 /// <summary>A header with the names of JSON, and a row of plain values for each item. Lists inside an item are left out.</summary>
-internal sealed class CsvOutputWriter(CliHost host) : OutputWriter
+internal sealed class CsvOutputWriter(CliHost host, bool isForSpreadsheet) : OutputWriter
 {
-    private readonly CsvRows _rows = new();
+    private readonly CsvRows _rows = new(',', isForSpreadsheet);
     private readonly ArrayBufferWriter<byte> _bytes = new();
     private string[] _header = [];
 

@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json;
+using System.Text.RegularExpressions;
 using LogBroker.Protocol;
 
 namespace LogBroker.Cli;
@@ -8,7 +9,7 @@ namespace LogBroker.Cli;
 /// A header, and a row for each record: its parts, or fields of its JSON value. Null is an empty cell, and bytes that are no text are
 /// hexadecimal.
 /// </summary>
-internal sealed class CsvRecordSink : RecordSink
+internal sealed partial class CsvRecordSink : RecordSink
 {
     private const string AllFields = "*";
 
@@ -29,26 +30,29 @@ internal sealed class CsvRecordSink : RecordSink
     private readonly string[] _asked;
     private readonly HashSet<string> _notes = [];
     private readonly HashSet<string> _unseen;
+    private readonly JsonFields _fields = new();
+    private readonly Dictionary<string, int> _paths;
     private (string Name, Func<ShownRecord, string> Cell)[] _columns = [];
     private HashSet<string>? _firstFields;
 
     /// <param name="context">Has stdout, and takes notes about what is left out.</param>
     /// <param name="columns">What <c>--columns</c> says; null for the parts of a record.</param>
     /// <param name="separator">What stands between cells.</param>
-    /// <param name="isForSpreadsheet">See <see cref="CsvRows"/>.</param>
     /// <exception cref="CliException">A column is none.</exception>
-    public CsvRecordSink(CommandContext context, string? columns = null, char separator = ',', bool isForSpreadsheet = false)
+    public CsvRecordSink(CommandContext context, string? columns = null, char separator = ',')
         : base(context.Host.Stdout)
     {
         _context = context;
-        _rows = new CsvRows(separator, isForSpreadsheet);
-        _asked = (columns ?? "%t,%p,%o,%d,%k,%v,%h").Split(',', StringSplitOptions.TrimEntries);
+        _rows = new CsvRows(separator, context.IsForSpreadsheet);
+        _asked = [.. Column().Matches(columns ?? "%t,%p,%o,%d,%k,%v,%h").Select(m => m.Value.Trim())];
         _unseen = [.. _asked.Where(c => c != AllFields && !Parts.ContainsKey(c))];
         if (_unseen.FirstOrDefault(c => c is "" or ['%', _]) is { } wrong)
         {
             throw CliException.Usage(
                 $"--columns: {ShownValue.Of(wrong)} is no column", $"expected names of fields, '*', or {string.Join(' ', Parts.Keys)}");
         }
+
+        _paths = _unseen.ToDictionary(path => path, path => _fields.AddPath(path, "--columns"));
     }
 
     /// <inheritdoc/>
@@ -65,6 +69,7 @@ internal sealed class CsvRecordSink : RecordSink
             NoteOnce("other", shown, $"has the field {ShownValue.Of(other)}, which the first record lacks; --columns '*,NAME' adds one");
         }
 
+        ReadFields(shown);
         _rows.Write(_columns.Select(c => c.Cell(shown)), Pending);
     }
 
@@ -81,15 +86,19 @@ internal sealed class CsvRecordSink : RecordSink
         }
     }
 
+    /// <summary>Everything up to the next comma that is not in a quoted name.</summary>
+    [GeneratedRegex("""(?<=^|,)(?:(?<=^|[,.\[ ])(?:"(?:\\.|[^"\\])*"|'[^']*')(?=$|[,.\[\] ])|[^,])*""")]
+    private static partial Regex Column();
+
     private static string Text(ReadOnlyMemory<byte>? bytes) =>
-        bytes is not { } some ? "" : RecordJson.IsText(some.Span) ? Encoding.UTF8.GetString(some.Span) : OutputText.Hex(some.Span);
+        bytes is not { } some ? "" : OutputText.IsText(some.Span) ? Encoding.UTF8.GetString(some.Span) : OutputText.Hex(some.Span);
 
     private void WriteHeader(IEnumerable<string> fields)
     {
         _columns =
         [
-            .. _asked.SelectMany(c => c == AllFields ? fields.Except(_asked).Select(Field)
-                : [Parts.TryGetValue(c, out (string, Func<ShownRecord, string>) part) ? part : Field(c)]),
+            .. _asked.SelectMany(c => c == AllFields ? fields.Except(_asked).Select(name => Field(name, _fields.AddName(name)))
+                : [Parts.TryGetValue(c, out (string, Func<ShownRecord, string>) part) ? part : Field(c, _paths[c])]),
         ];
         _firstFields?.UnionWith(_asked);
         if (_columns.Length > 0)
@@ -98,36 +107,27 @@ internal sealed class CsvRecordSink : RecordSink
         }
     }
 
-    private (string Name, Func<ShownRecord, string> Cell) Field(string path)
-    {
-        var field = new JsonField(path);
-        return (path, record => CellOf(field, record));
-    }
+    private (string Name, Func<ShownRecord, string> Cell) Field(string name, int field) => (name, _ => Text(_fields.TextOf(field)));
 
-    private string CellOf(JsonField field, ShownRecord record)
+    private void ReadFields(ShownRecord record)
     {
         try
         {
-            if (record.Value is not { } value || field.Find(value.Span) == JsonTokenType.None)
-            {
-                return "";
-            }
-
-            _unseen.Remove(field.Path);
-            return Text(field.Text);
+            _fields.Read(record.Value is { } value ? value.Span : "{}"u8);
         }
         catch (JsonException)
         {
             NoteNoObject(record);
-            return "";
         }
+
+        _unseen.RemoveWhere(path => _fields.KindOf(_paths[path]) != JsonTokenType.None);
     }
 
     private List<string> FieldsOf(ShownRecord record)
     {
         try
         {
-            return record.Value is { } value ? JsonField.NamesOf(value.Span) : [];
+            return record.Value is { } value ? JsonFields.NamesOf(value.Span) : [];
         }
         catch (JsonException)
         {
@@ -137,7 +137,7 @@ internal sealed class CsvRecordSink : RecordSink
     }
 
     private void NoteNoObject(ShownRecord record) =>
-        NoteOnce("json", record, "is no JSON object, so its fields are empty; %v is the value");
+        NoteOnce("json", record, "is no JSON object, so fields of it are empty; %v is the value");
 
     private void NoteOnce(string kind, ShownRecord record, string what)
     {

@@ -39,12 +39,15 @@ internal static class OutputText
     }
 
     /// <summary>
-    /// Bytes of a record in TSV: as text when they are UTF-8, else as <see cref="Hex"/>; null is <c>\N</c>, as databases write it.
+    /// Bytes of a record in TSV: as text by <see cref="IsText"/>, else as <see cref="Hex"/>; null is <c>\N</c>, as databases write it.
     /// </summary>
     public static string Tsv(ReadOnlyMemory<byte>? bytes) =>
         bytes is not { } some ? "\\N"
-        : RecordJson.IsText(some.Span) ? Tsv((object)Encoding.UTF8.GetString(some.Span))
+        : IsText(some.Span) ? Tsv((object)Encoding.UTF8.GetString(some.Span))
         : Hex(some.Span);
+
+    /// <summary>True for UTF-8 without zero bytes. Small binary numbers are valid UTF-8, and shells drop their zeros.</summary>
+    public static bool IsText(ReadOnlySpan<byte> bytes) => RecordJson.IsText(bytes) && !bytes.Contains((byte)0);
 
     /// <summary>How bytes that are no text are shown: <c>0xff006b</c>.</summary>
     public static string Hex(ReadOnlySpan<byte> bytes) => "0x" + Convert.ToHexStringLower(bytes);
@@ -52,7 +55,7 @@ internal static class OutputText
     /// <summary>True for a text that <see cref="Hex"/> could have written, for bytes that are no text.</summary>
     private static bool IsLikeHex(string text) =>
         text.StartsWith("0x", StringComparison.Ordinal) && text.Length % 2 == 0 && text.AsSpan(2).IndexOfAnyExcept("0123456789abcdef") < 0
-        && !RecordJson.IsText(Convert.FromHexString(text.AsSpan(2)));
+        && !IsText(Convert.FromHexString(text.AsSpan(2)));
 
     /// <summary>Safe on a terminal: control characters as <c>\n</c>, <c>\t</c> or <c>\xHH</c>, so that data cannot steer it.</summary>
     public static string Visible(string text)

@@ -31,12 +31,12 @@ internal abstract class OutputWriter
     }
 
     /// <summary>The writer for a format.</summary>
-    public static OutputWriter Create(OutputFormat format, CliHost host) => format switch
+    public static OutputWriter Create(OutputFormat format, CliHost host, bool isForSpreadsheet = false) => format switch
     {
         OutputFormat.Json => new JsonOutputWriter(host.Stdout),
         OutputFormat.Jsonl => new JsonlOutputWriter(host.Stdout),
         OutputFormat.Tsv => new TsvOutputWriter(host.Stdout),
-        OutputFormat.Csv => new CsvOutputWriter(host),
+        OutputFormat.Csv => new CsvOutputWriter(host, isForSpreadsheet),
         _ => new TableOutputWriter(host),
     };
 }

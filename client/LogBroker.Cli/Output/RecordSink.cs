@@ -178,7 +178,7 @@ internal sealed class TableRecordSink(CliHost host, bool showsTopic) : RecordSin
     {
         null => "(null)",
         { Length: 0 } => "",
-        { } some when RecordJson.IsText(some.Span) => OutputText.Visible(Encoding.UTF8.GetString(some.Span)),
+        { } some when OutputText.IsText(some.Span) => OutputText.Visible(Encoding.UTF8.GetString(some.Span)),
         { } some => "0x" + Convert.ToHexStringLower(some.Span[..Math.Min(64, some.Length)]),
     };
 

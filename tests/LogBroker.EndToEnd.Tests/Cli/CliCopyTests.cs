@@ -59,7 +59,7 @@ public sealed class CliCopyTests(CliBroker broker)
         string topic = await broker.NewTopic();
         string target = await broker.NewTopic();
         (int Time, int Bytes)[] records = [(2000, 1), (9000, 1), (2500, 5000), (1000, 1), (3000, 1)];
-        IEnumerable<string> lines = records.Select(r => $$"""{"timestampMs":{{r.Time}},"value":"{{new string('x', r.Bytes)}}"}""");
+        IEnumerable<string> lines = records.Select(r => $$"""{"timestampMs":{{r.Time}},"value":"{{Incompressible(r.Bytes)}}"}""");
         (await broker.RunWith(string.Join('\n', lines), "produce", topic, "-i", "jsonl")).MustSucceed();
         (await broker.Run("topic", "create", target + "-small", "-p", "1", "-c", "max.message.bytes=1000")).MustSucceed();
         CliRun first = await broker.Run("topic", "copy", topic, target + "-small", "--from", "@2", "--until", "@4");
@@ -93,13 +93,100 @@ public sealed class CliCopyTests(CliBroker broker)
     public async Task A_refused_record_ends_the_copy_in_front_of_itself()
     {
         string topic = await broker.NewTopic();
-        (await broker.RunWith($"a\n{new string('b', 5000)}\nc\n", "produce", topic)).MustSucceed();
+        (await broker.RunWith($"a\n{Incompressible(5000)}\nc\n", "produce", topic)).MustSucceed();
         (await broker.Run("topic", "create", topic + "-small", "-p", "1", "-c", "max.message.bytes=1000")).MustSucceed();
         CliRun run = await broker.Run("topic", "copy", topic, topic + "-small");
         Assert.Equal(8, run.ExitCode);
         Assert.Contains($"the record at {topic}/0, offset 1", run.Error);
         Assert.EndsWith("--from 0=1\n", run.Error);
         Assert.Equal("a\n", (await broker.Run("consume", topic + "-small")).Output);
+    }
+
+    [Fact]
+    public async Task Records_that_the_source_refuses_today_are_copied_and_the_limits_are_restored()
+    {
+        string topic = await broker.NewTopic();
+        (await broker.Run("topic", "alter", topic, "-y", "-c", $"message.timestamp.after.max.ms={long.MaxValue}")).MustSucceed();
+        string records = $$"""
+            {"key":"old","timestampMs":-315619200000,"value":"1"}
+            {"key":"nanoseconds","timestampMs":1771027200000000000,"value":"2"}
+            {"key":"large","value":"{{Incompressible(5000)}}"}
+            {"value":"no key"}
+            """;
+        (await broker.RunWith(records, "produce", topic, "-i", "jsonl")).MustSucceed();
+        string[] strict = ["-c", "message.timestamp.after.max.ms=60000", "-c", "max.message.bytes=1000", "-c", "cleanup.policy=compact"];
+        (await broker.Run(["topic", "alter", topic, "-y", .. strict])).MustSucceed();
+
+        (await broker.Run("topic", "copy", topic, topic + "-copy")).MustSucceed();
+        Assert.Equal(await Records(topic), await Records(topic + "-copy"));
+        async Task<string[]> Settings(string name) =>
+            [.. Lines(await broker.Run("topic", "describe", name)).Where(line => line.EndsWith("\ttopic", StringComparison.Ordinal))];
+        Assert.Equal(3, (await Settings(topic)).Length);
+        Assert.Equal(await Settings(topic), await Settings(topic + "-copy"));
+
+        string existing = await broker.NewTopic();
+        CliRun refused = await broker.Run("topic", "copy", topic, existing);
+        Assert.Contains($"the record at {topic}/0, offset 1", refused.Error);
+        Assert.DoesNotContain("twice", refused.Error);
+        (await broker.Run("topic", "copy", topic, existing, "--from", "0=1", "--alter-target")).MustSucceed();
+        Assert.Equal(await Records(topic), await Records(existing));
+    }
+
+    [Fact]
+    public async Task Followers_notice_new_partitions_and_a_state_resumes_a_killed_copy()
+    {
+        using var directory = new TestDirectory();
+        (string topic, string narrow, string state) = (await broker.NewTopic(), await broker.NewTopic(), directory.File("state"));
+        string[] copy = ["topic", "copy", topic, topic + "-copy", "--state", state];
+        Task Saved(string from) => Wait.UntilAsync(() => File.Exists(state) && File.ReadAllText(state).Contains(from));
+        async Task Grow(int partition)
+        {
+            (await broker.Run("topic", "add-partitions", topic, "+1", "-y")).MustSucceed();
+            (await broker.RunWith($"{partition}", "produce", topic, "-p", $"{partition}")).MustSucceed();
+        }
+
+        (await broker.RunWith("0", "produce", topic)).MustSucceed();
+        Task<CliRun> consumer = broker.Run("consume", topic, "-F", "-n", "2");
+        Task<CliRun> unaltered = broker.Run("topic", "copy", topic, narrow, "-F");
+        await using (ProgramRun.Start(CliBroker.ProgramPath, [.. copy, "-F"], broker.Environment))
+        {
+            await Saved("0=1,start");
+            await Grow(1);
+            await Saved("0=1,1=1,start");
+        }
+
+        Assert.Equal(["0", "1"], Lines(await consumer));
+        Assert.Contains("--alter-target adds partitions", (await unaltered).Error);
+        await Grow(2);
+        (await broker.Run(copy)).MustSucceed();
+        Assert.Equal(await Records(topic), await Records(topic + "-copy"));
+        Assert.Contains("another target", (await broker.Run("topic", "copy", topic, narrow, "--state", state)).Error);
+        Assert.Contains("another source", (await broker.Run("topic", "copy", narrow, topic, "--state", state)).Error);
+    }
+
+    [Fact]
+    public async Task A_copy_resumes_after_its_next_records_were_deleted()
+    {
+        string topic = await broker.NewTopic();
+        (await broker.RunWith("a\nb\nc\n", "produce", topic)).MustSucceed();
+        (await broker.Run("topic", "trim", topic, "--before", "2", "-y")).MustSucceed();
+        CliRun run = (await broker.Run("topic", "copy", topic, topic + "-copy", "--from", "0=1")).MustSucceed();
+        Assert.Contains("offsets 1 to 1 were deleted", run.Error);
+        Assert.Equal("c\n", (await broker.Run("consume", topic + "-copy")).Output);
+    }
+
+    [Fact]
+    public void A_copy_resumes_at_the_first_record_without_an_acknowledgement()
+    {
+        var progress = new CopyProgress();
+        progress.AddPartition(0, 5);
+        PendingCopy[] sent = [progress.Begin(0, 5, 1), progress.Begin(0, 7, 1), progress.Begin(0, 8, 1)];
+        progress.Advance(0, 9);
+        progress.End(sent[2], isWritten: true);
+        progress.End(sent[0], isWritten: true);
+        Assert.True(progress.Resumption() is ([(0, 7)], false));
+        progress.End(sent[1], isWritten: true);
+        Assert.True(progress.Resumption() is ([(0, 9)], true));
     }
 
     [HeavyFact]
@@ -159,6 +246,8 @@ public sealed class CliCopyTests(CliBroker broker)
         };
         return new CommandContext(host, tree.Root.Parse(options), tree.Globals);
     }
+
+    private static string Incompressible(int length) => new Random(1).GetHexString(length);
 
     private static string[] Lines(CliRun run, string topic = "?") =>
         [.. run.MustSucceed().Output.Replace($"\"{topic}\"", "").Split('\n', StringSplitOptions.RemoveEmptyEntries).Order()];

@@ -23,6 +23,12 @@ public sealed class CliCsvTests(CliBroker broker)
             (Encoding.UTF8.GetBytes($"sep=;\r\n# exported\r\nid;name;;\r\n{Rows};;\r\n\ufeffid;name;;\r\n"), []),
             (Encoding.UTF8.GetBytes("id, name\r007, \"Zoë \"\"Z\"\", 5;\"\r2, \"a\nb\"\r"), []),
             (Encoding.Latin1.GetBytes($"Orders, all\r\n\r\nid;name\r\n{Rows}"), ["--encoding", "windows-1252", "--header-line", "3"]),
+            (Encoding.Latin1.GetBytes($"Orders, all\r\nid;name\r\n{Rows}\u001a"), ["--encoding", "ANSI"]),
+            (Encoding.UTF8.GetBytes($"Orders, March 2026\n{Plain}\u001a"), ["--encoding", "utf8"]),
+            (Encoding.UTF8.GetBytes($"\"Orders, all\",\n,\nby the shop,\n{Plain}"), []),
+            (Encoding.UTF8.GetBytes($"#TYPE Pair`2[[System.String, mscorlib]]\r\n{Plain}"), []),
+            (Encoding.UTF8.GetBytes($"\ufeff{Plain}"), ["--encoding", "cp1252"]),
+            (Encoding.Unicode.GetBytes($"\ufeff{Plain}"), ["--encoding", "utf-8"]),
         ];
         string topic = await broker.NewTopic();
         foreach ((byte[] file, string[] options) in saved)
@@ -47,6 +53,11 @@ public sealed class CliCsvTests(CliBroker broker)
             ("Orders,,\nid,name,city\n", "--header-line"),
             ("Orders\nid;name\n", "--header-line"),
             ("id,name;city\n", "--separator"),
+            ("a,b,c;d\n1,2,3;4\n", "fit both ',' and ';'"),
+            ("name,city\nSmith, Ann,Cork\nLee, Bo,Rome\n", "line 2 has 3 cells"),
+            ("full name\nSmith, Ann\nLee, Bo\n", "line 2 has 2 cells"),
+            ("id\ttitle\n1\t\"Night\n2\tRemix 12\"\n", "a quote in line 2 makes one row of the lines up to 3"),
+            ("\u001f\u008b\u0008\0", "gzip -dc"),
             ("PK\u0003\u0004\u0014", "save it as CSV"),
         ];
         string topic = await broker.NewTopic();
@@ -114,7 +125,8 @@ public sealed class CliCsvTests(CliBroker broker)
     {
         byte[] file = Encoding.UTF8.GetBytes($"id,n\r\n1,{new string('x', 300_000)}\r\n2,b\r\nbroken\r\n");
         CancellationToken ct = TestContext.Current.CancellationToken;
-        var rows = new CsvRecordSource(new CsvText(new MemoryStream(file), Encoding.UTF8, rowCharsMax: 1000), new(), null, 1);
+        var text = new CsvText(new MemoryStream(file), new CsvDecoder(Encoding.UTF8, Assert.Fail), rowCharsMax: 1000);
+        var rows = new CsvRecordSource(text, new(), new(), Assert.Fail);
         var lines = new ChunkReader(new MemoryStream(file), "\r\n"u8.ToArray(), pieceBytesMax: 1000);
         static async Task LeftOut(string message, Task reading)
         {
@@ -131,6 +143,79 @@ public sealed class CliCsvTests(CliBroker broker)
         await LeftOut("record 2, at byte 6", lines.ReadAsync(ct).AsTask());
         Assert.Equal("2,b"u8.ToArray(), (await lines.ReadAsync(ct))?.ToArray());
         Assert.Equal(3, lines.Count);
+    }
+
+    [Theory]
+    [InlineData("a, b, c\td\nx, y, z\t5\n", "", """{"a, b, c":"x, y, z","d":"5"}""", "acknowledged")]
+    [InlineData("a,b,c;d\nx;5\n", "", """{"a,b,c":"x","d":"5"}""", "acknowledged")]
+    [InlineData("a, b\nx,y\nz,1\n", "", """{"a":"x","b":"y"} {"a":"z","b":"1"}""", "acknowledged")]
+    [InlineData("a;b\nx,y;z\n1,5;2\n", "", """{"a":"x,y","b":"z"} {"a":"1,5","b":"2"}""", "acknowledged")]
+    [InlineData(",a\nx,y\nz,1\n", "", """{"column1":"x","a":"y"} {"column1":"z","a":"1"}""", "acknowledged")]
+    [InlineData("a\tb\r\n1\t\"x\r\n2\ty\"\r\n", "--quoting=off", """{"a":"1","b":"\"x"} {"a":"2","b":"y\""}""", "acknowledged")]
+    [InlineData("a\tb\n1\t\"x\n2\ty\"\n", "--quoting=on", """{"a":"1","b":"x\n2\ty"}""", "acknowledged")]
+    [InlineData("From,2026-01-01\nBy,shop\n\na,b,c\nx,y,z\n", "", """{"a":"x","b":"y","c":"z"}""", "the header is in line 4")]
+    [InlineData("a\né\n", "--encoding=ansi", """{"a":"Ã©"}""", "warning: the input looks like UTF-8")]
+    [InlineData("1,x\n2,y\n", "", """{"1":"2","x":"y"}""", "warning: line 1 is the header")]
+    [InlineData("a,b,c\nTotal,,5\n", "", """{"a":"Total","b":"","c":"5"}""", "warning: line 2 looks like a row of totals")]
+    public async Task Doubtful_files_are_read_right_or_with_a_note(string file, string option, string records, string note)
+    {
+        string topic = await broker.NewTopic();
+        Assert.StartsWith(note, (await Produce(topic, Encoding.UTF8.GetBytes(file), option == "" ? [] : [option])).MustSucceed().Error);
+        Assert.Equal(records + " ", (await broker.Run("consume", topic, "-D", " ")).Output);
+    }
+
+    [Fact]
+    public async Task A_path_means_the_same_in_keys_columns_and_conditions()
+    {
+        const string Value = """{"items":[{"sku":"a"},{"sku":"b"}],"x, y":{"z.z":"b"},"Price [EUR]":7}""";
+        string topic = await broker.NewTopic();
+        string[] paths = ["items[1].sku", "items.1.sku", "\"x, y\".\"z.z\"", "'x, y'[\"z.z\"]"];
+        foreach (string path in paths)
+        {
+            (await broker.RunWith(Value, "produce", topic, "--key-field", path)).MustSucceed();
+            string columns = $"%k,{path},value.{path},Price [EUR]";
+            CliRun found = await broker.Run("search", topic, "-w", $"value.{path} = b", "--from", "-1", "-o", "csv", "--columns", columns);
+            Assert.EndsWith("\nb,b,b,7\n", found.MustSucceed().Output);
+        }
+
+        Assert.Contains("name one", (await broker.RunWith(Value, "produce", topic, "--key-field", "items[*].sku")).Error);
+        (await broker.RunWith("""{"value":{"a":1},"a":2,"b":3}""", "produce", topic)).MustSucceed();
+        Assert.EndsWith("\n1,\n", (await broker.Run("consume", topic, "-o", "csv", "--columns", "value.a,value.b")).Output);
+    }
+
+    [Theory]
+    [InlineData("""{"id":2}{"id":3}""")]
+    [InlineData("""{"id":4,"tot""")]
+    public async Task A_key_is_taken_from_whole_objects_only(string line)
+    {
+        CliRun run = await broker.RunWith(line, "produce", await broker.NewTopic(), "--key-field", "id");
+        Assert.Contains("record 1 is no JSON object", run.Error);
+        Assert.Equal(2, run.ExitCode);
+    }
+
+    [Fact]
+    public async Task A_very_wide_row_comes_back_as_it_was()
+    {
+        string topic = await broker.NewTopic();
+        IEnumerable<int> columns = Enumerable.Range(0, 50_000);
+        string file = $"{string.Join(',', columns.Select(i => $"c{i}"))}\n{string.Join(',', columns)}\n";
+        (await Produce(topic, Encoding.UTF8.GetBytes(file), [])).MustSucceed();
+        Assert.Equal(file, (await broker.Run("consume", topic, "-o", "csv", "--columns", "*")).Output);
+    }
+
+    [Fact]
+    public async Task Every_command_can_write_for_a_spreadsheet_and_binary_numbers_are_hexadecimal()
+    {
+        string topic = await broker.NewTopic();
+        (await broker.Run("topic", "alter", topic, "-y", "-c", "cleanup.policy=compact")).MustSucceed();
+        (await broker.RunWith("=2+3:\0\0\0\u0005", "produce", topic, "-K", ":")).MustSucceed();
+        foreach (string[] command in (string[][])[["consume", topic], ["search", topic, "2+3"], ["table", "scan", topic, "-l"]])
+        {
+            Assert.Contains("'=2+3,0x00000005,", (await broker.Run([.. command, "-o", "csv", "--spreadsheet"])).Output);
+            Assert.Contains("=2+3\t0x00000005", (await broker.Run([.. command, "-o", "tsv"])).Output);
+            Assert.Contains("\\u0000\\u0005\"", (await broker.Run([.. command, "-o", "jsonl"])).Output);
+            Assert.Contains("--spreadsheet needs -o csv", (await broker.Run([.. command, "--spreadsheet"])).Error);
+        }
     }
 
     private Task<CliRun> Produce(string topic, byte[] file, string[] options) =>

@@ -12,7 +12,7 @@ public sealed class CliDataTests(CliBroker broker)
         string topic = await broker.NewTopic();
         CliRun produced = (await broker.RunWith("one\n\nthree", "produce", topic)).MustSucceed();
         Assert.Empty(produced.Output);
-        Assert.StartsWith("acknowledged 3 records (8 B)", produced.Error);
+        Assert.StartsWith("record 2 is a blank line; blank lines are records too\nacknowledged 3 records (8 B)", produced.Error);
         CliRun consumed = (await broker.Run("consume", topic)).MustSucceed();
         Assert.Equal("one\n\nthree\n", consumed.Output);
         Assert.Empty(consumed.Error);
@@ -249,7 +249,7 @@ public sealed class CliDataTests(CliBroker broker)
     }
 
     [Theory]
-    [InlineData("-5")]
+    [InlineData("9999999999999999")]
     [InlineData("253402300799000")]
     [InlineData("4102444800000")]
     public async Task Input26_a_time_that_cannot_be(string timestampMs)
@@ -259,7 +259,7 @@ public sealed class CliDataTests(CliBroker broker)
             $"{{\"value\":\"x\",\"timestampMs\":{timestampMs}}}\n", "produce", topic, "-i", "jsonl");
         Assert.Equal(2, run.ExitCode);
         Assert.Empty(run.Output);
-        Assert.Contains($"the record's timestamp {timestampMs} ms is outside [0, ", run.Error);
+        Assert.Contains($"the record's timestamp {timestampMs} ms is outside [", run.Error);
         Assert.Empty((await broker.Run("consume", topic)).MustSucceed().Output);
     }
 

@@ -193,6 +193,21 @@ public sealed class CliFollowTests(CliBroker broker) : IAsyncLifetime
         Assert.Contains("--follow needs a FILE", (await broker.Run("produce", _topic, "-F")).Error);
     }
 
+    [Fact]
+    public async Task A_longer_copy_that_replaces_the_file_is_continued_but_a_rotated_file_is_new()
+    {
+        File.WriteAllText(Log, "1\n");
+        Follow();
+        await Arrived("1");
+        File.WriteAllText(_directory.File("part"), "1\n2\n");
+        File.Move(_directory.File("part"), Log, overwrite: true);
+        await Arrived("1 2");
+
+        File.Move(Log, Log + ".1");
+        File.WriteAllText(Log, "1\n2\n3\n");
+        await Arrived("1 2 1");
+    }
+
     private void Follow(params string[] options) => _running =
         CliRun.With(["produce", _topic, "--follow", Log, .. options], environment: broker.Environment, interrupted: _interrupted.Token);
 

@@ -78,7 +78,7 @@ public sealed class CliRecordTests
         var records = new List<ShownRecord>();
         for (int i = 0; i < 500; i++)
         {
-            records.Add(new ShownRecord("t", random.Next(6), i, random.Next(3) == 0 ? -1 : random.NextInt64(1L << 42))
+            records.Add(new ShownRecord("t", random.Next(6), i, random.Next(3) == 0 ? -1 : random.NextInt64(long.MinValue, long.MaxValue))
             {
                 Key = Bytes(random),
                 Value = Bytes(random),
@@ -96,7 +96,7 @@ public sealed class CliRecordTests
         {
             ProducerRecord actual = (await source.ReadAsync(None))!.Value;
             Assert.Equal(expected.Partition, actual.Partition);
-            Assert.Equal(expected.TimestampMs, actual.Timestamp?.ToUnixTimeMilliseconds() ?? -1);
+            Assert.Equal(expected.TimestampMs, actual.TimestampMs);
             Assert.Equal(Hex(expected.Key), Hex(actual.Key));
             Assert.Equal(Hex(expected.Value), Hex(actual.Value));
             Assert.Equal(
@@ -127,7 +127,7 @@ public sealed class CliRecordTests
     [InlineData("""["value"]""")]
     [InlineData("""{"value":"x""")]
     [InlineData("""{"valueBase64":"?"}""")]
-    [InlineData("""{"value":"x","timestampMs":9999999999999999}""")]
+    [InlineData("""{"value":"x","timestampMs":99999999999999999999}""")]
     [InlineData("""{"headers":[{"value":"x"}]}""")]
     public async Task Bad_jsonl_is_refused_by_line(string line)
     {

@@ -1,0 +1,34 @@
+using System.Text.Json.Serialization;
+
+namespace LogBroker.Cli;
+
+/// <summary>The progress of <c>topic copy</c>, as <c>--state</c> keeps it.</summary>
+/// <param name="SourceId">The id of the source: offsets mean nothing in another topic of the same name.</param>
+/// <param name="TargetId">The id of the target; null until it exists.</param>
+/// <param name="From">The <c>--from</c> that resumes the copy.</param>
+/// <param name="AltersTarget">See <see cref="CopyTarget.MayAlter"/>.</param>
+/// <param name="Restore">See <see cref="TargetLimits.Originals"/>.</param>
+internal sealed partial record CopyState(
+    string SourceId, string? TargetId, string From, bool AltersTarget, IReadOnlyDictionary<string, string?> Restore)
+{
+    /// <summary>Reads it; null when the file is missing or empty.</summary>
+    /// <exception cref="CliException">The file is something else, or is for another source.</exception>
+    public static CopyState? Load(string path, string sourceId)
+    {
+        CopyState? state = StateFile.Load(path, CopyJson.Default.CopyState, "topic copy", static loaded => loaded.From.Contains('='));
+        return state is null || state.SourceId == sourceId
+            ? state
+            : throw CliException.Usage($"--state: {path} is for another source, or for one that was deleted", StateFile.OtherFileHint);
+    }
+
+    /// <summary>Replaces the file in one step.</summary>
+    /// <exception cref="CliException">It cannot be written.</exception>
+    public void Save(string path) => StateFile.Save(path, this, CopyJson.Default.CopyState);
+
+    [JsonSourceGenerationOptions(
+        PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase,
+        RespectNullableAnnotations = true,
+        RespectRequiredConstructorParameters = true)]
+    [JsonSerializable(typeof(CopyState))]
+    private sealed partial class CopyJson : JsonSerializerContext;
+}

@@ -1,0 +1,145 @@
+using LogBroker.Client;
+using LogBroker.Protocol;
+
+namespace LogBroker.Cli;
+
+/// <summary>
+/// Writes the records of a copy to the target. It sends a record that will probably be refused alone, so that no later record is written
+/// before it. Thread-safe.
+/// </summary>
+internal sealed class CopyWriter(string source, CopyTarget target, Producer producer, CopyProgress progress)
+{
+    /// <summary>The leader and the producer learn of a changed setting a moment after the controller.</summary>
+    private const int AttemptsMax = 25;
+
+    private static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(200);
+
+    private readonly SemaphoreSlim _turn = new(1);
+    private DeliveryCallback? _onDelivered;
+
+    /// <summary>Limits the rate; null for no limit.</summary>
+    public RecordPacer? Pacer { get; init; }
+
+    /// <summary>Is called for a record that fails after <see cref="WriteAsync"/> has returned.</summary>
+    public required Action<CliException> OnFailed { get; init; }
+
+    /// <summary>See <see cref="TargetLimits.LiftAsync"/>.</summary>
+    public required Action SaveState { get; init; }
+
+    /// <summary>Hands a record to the producer.</summary>
+    /// <exception cref="CliException">It cannot be written.</exception>
+    public async ValueTask WriteAsync(ConsumedRecord record, CancellationToken ct)
+    {
+        var copy = new ProducerRecord(record.Key, record.Value)
+        {
+            Partition = target.KeepsPartitions ? record.Partition : null,
+            TimestampMs = record.TimestampMs,
+            Headers = record.Headers,
+        };
+        await _turn.WaitAsync(ct);
+        PendingCopy pending = progress.Begin(record.Partition, record.Offset, (record.Key?.Length ?? 0) + (record.Value?.Length ?? 0));
+        try
+        {
+            if (!await TryEnqueueAsync(copy, pending, target.Limits.MayRefuse(record), ct))
+            {
+                await WriteAloneAsync(copy, pending, ct);
+            }
+        }
+        catch (LogBrokerException e)
+        {
+            throw Fail(pending, e);
+        }
+        catch (ArgumentException e)
+        {
+            throw Fail(pending, new LogBrokerException(ErrorCode.InvalidArgument, e.Message, e));
+        }
+        finally
+        {
+            _turn.Release();
+        }
+    }
+
+    private async ValueTask<bool> TryEnqueueAsync(ProducerRecord copy, PendingCopy pending, bool mayBeRefused, CancellationToken ct)
+    {
+        try
+        {
+            if (Pacer is not null)
+            {
+                await Pacer.WaitAsync(ct);
+            }
+
+            if (!mayBeRefused)
+            {
+                await producer.EnqueueAsync(target.Name, copy, _onDelivered ??= OnDelivered, pending, ct);
+            }
+
+            return !mayBeRefused;
+        }
+        catch (LogBrokerException e) when (e.Reason == ErrorCode.RecordTooLarge && target.MayAlter)
+        {
+            return false;
+        }
+        catch (OperationCanceledException)
+        {
+            progress.End(pending, isWritten: false);
+            throw;
+        }
+    }
+
+    private async Task WriteAloneAsync(ProducerRecord copy, PendingCopy pending, CancellationToken ct)
+    {
+        var lifted = new HashSet<ErrorCode>();
+        await producer.FlushAsync(ct);
+        for (int attempt = 1; ; attempt++)
+        {
+            try
+            {
+                await producer.ProduceAsync(target.Name, copy, ct);
+                progress.End(pending, isWritten: true);
+                return;
+            }
+            catch (LogBrokerException e)
+                when (target.MayAlter && attempt < AttemptsMax && TargetLimits.SettingsFor(e.Reason) is { Count: > 0 } settings)
+            {
+                if (lifted.Add(e.Reason))
+                {
+                    string shown = string.Join(", ", settings.Select(s => $"{s.Key}={s.Value}"));
+                    target.Context.Note($"topic {target.Name} refuses {NameOf(pending)}; setting {shown} until the copy ends");
+                    await target.Limits.LiftAsync(settings, SaveState);
+                }
+
+                await Task.Delay(RetryAfter, target.Context.Host.Time, ct);
+            }
+        }
+    }
+
+    private void OnDelivered(object? state, in ProduceReceipt receipt, LogBrokerException? error)
+    {
+        if (error is null)
+        {
+            progress.End((PendingCopy)state!, isWritten: true);
+        }
+        else
+        {
+            OnFailed(Fail((PendingCopy)state!, error));
+        }
+    }
+
+    private CliException Fail(PendingCopy pending, LogBrokerException error)
+    {
+        if (error is not OutcomeUnknownException)
+        {
+            progress.End(pending, isWritten: false);
+        }
+
+        CliException failure = target.Failure(error, NameOf(pending) + ": ");
+        string skip = $"to leave the record out, resume with {pending.Partition}={pending.Offset + 1} in place of its offset";
+        bool canBeLifted = TargetLimits.SettingsFor(error.Reason).Count > 0;
+        string? hint = canBeLifted && !target.MayAlter ? "--alter-target lifts this limit while the copy runs; " + skip
+            : canBeLifted || error.Reason == ErrorCode.InvalidArgument ? skip
+            : failure.Hint;
+        return new CliException(failure.Exit, failure.Message, hint);
+    }
+
+    private string NameOf(PendingCopy record) => $"the record at {source}/{record.Partition}, offset {record.Offset}";
+}

@@ -1,0 +1,96 @@
+using System.Buffers;
+using System.Text;
+using System.Text.Unicode;
+using LogBroker.Protocol;
+
+namespace LogBroker.Cli;
+
+/// <summary>
+/// Decodes CSV input piece by piece. A byte-order mark overrides the named encoding, and a final Ctrl-Z is dropped. Not thread-safe.
+/// </summary>
+internal sealed class CsvDecoder(Encoding named, Action<string> note)
+{
+    /// <summary>Stands for bytes that the encoding does not have. It is no character, so no text has it.</summary>
+    public const char Undecodable = '\uffff';
+
+    /// <summary>DOS programs and <c>copy</c> on Windows end a text file with it.</summary>
+    public const char CtrlZ = '\u001a';
+
+    /// <summary>The mark of UTF-32 begins with that of UTF-16, so it is tried first.</summary>
+    private static readonly Encoding[] Marked = [Encoding.UTF8, Encoding.UTF32, Encoding.Unicode, Encoding.BigEndianUnicode];
+
+    private byte[] _start = [];
+    private Decoder? _decoder;
+    private bool _holdsCtrlZ;
+    private bool _checksForUtf8;
+
+    /// <summary>Reads <c>--encoding</c>, also as PowerShell, Python and Notepad spell it.</summary>
+    /// <exception cref="CliException">It is unknown.</exception>
+    public static Encoding EncodingOf(string name)
+    {
+        Encoding.RegisterProvider(CodePagesEncodingProvider.Instance);
+        try
+        {
+            return string.Concat(name.Where(char.IsAsciiLetterOrDigit)).ToLowerInvariant() switch
+            {
+                "utf8" or "utf8bom" or "utf8nobom" or "utf8sig" or "utf8mb4" => Encoding.UTF8,
+                "utf16" or "utf16le" => Encoding.Unicode,
+                "utf16be" or "bigendianunicode" => Encoding.BigEndianUnicode,
+                "utf32" => Encoding.UTF32,
+                "latin1" => Encoding.Latin1,
+                "ansi" => Encoding.GetEncoding(OperatingSystem.IsWindows() ? 0 : 1252),
+                ['c', 'p', .. var digits] when ushort.TryParse(digits, out ushort page) && page is 932 or 936 or (>= 949 and <= 1258) =>
+                    Encoding.GetEncoding(page),
+                _ => Encoding.GetEncoding(name),
+            };
+        }
+        catch (Exception e) when (e is ArgumentException or NotSupportedException)
+        {
+            throw CliException.Usage($"--encoding: {ShownValue.Of(name)} is not known", "for example ansi, windows-1250 or shift_jis");
+        }
+    }
+
+    /// <summary>Decodes the next bytes, which are none at the end. Returns the number of characters: at most 8 more than bytes.</summary>
+    public int Decode(ReadOnlySpan<byte> bytes, Span<char> chars)
+    {
+        bool isAtEnd = bytes.IsEmpty;
+        if (_decoder is null)
+        {
+            bytes = _start = [.. _start, .. bytes];
+            if (!isAtEnd && Array.Exists(Marked, e => e.Preamble.StartsWith(_start)))
+            {
+                return 0;
+            }
+
+            _decoder = Begin();
+        }
+
+        if (_checksForUtf8 && !Ascii.IsValid(bytes))
+        {
+            _checksForUtf8 = false;
+            if (Utf8.ToUtf16(bytes, chars, out int read, out int written, false, false) != OperationStatus.InvalidData && written < read)
+            {
+                note($"warning: the input looks like UTF-8, but is read as {named.WebName}; if letters are garbled, leave out --encoding");
+            }
+        }
+
+        int count = _holdsCtrlZ ? 1 : 0;
+        chars[0] = CtrlZ;
+        count += _decoder.GetChars(bytes, chars[count..], flush: isAtEnd);
+        _holdsCtrlZ = count > 0 && chars[count - 1] == CtrlZ;
+        return _holdsCtrlZ ? count - 1 : count;
+    }
+
+    private Decoder Begin()
+    {
+        Encoding used = Array.Find(Marked, e => _start.AsSpan().StartsWith(e.Preamble)) ?? named;
+        if (used.CodePage != named.CodePage)
+        {
+            note($"the input is read as {used.WebName}, as its byte-order mark says, and not as {named.WebName}");
+        }
+
+        _checksForUtf8 = used.Preamble.IsEmpty;
+        return Encoding.GetEncoding(used.CodePage, EncoderFallback.ExceptionFallback, new DecoderReplacementFallback($"{Undecodable}"))
+            .GetDecoder();
+    }
+}

@@ -1,0 +1,79 @@
+namespace LogBroker.Cli;
+
+/// <summary>
+/// Recognizes what stands above the header of CSV. Rows are a title only when a row of names follows them and the row after that fits it.
+/// In doubt the first row is the header, and the checks of the other rows apply. Immutable.
+/// </summary>
+internal sealed class CsvTitle(CsvDialect dialect)
+{
+    /// <summary>The rows that are examined to find the header and the separator.</summary>
+    public const int RowsMax = 20;
+
+    /// <summary>True for a row without content, a remark, and the line that PowerShell's Export-Csv writes first.</summary>
+    public static bool IsEmptyOrRemark(string row) => !row.AsSpan().ContainsAnyExcept(CsvSeparator.Usual + " ")
+        || row.StartsWith("#TYPE ", StringComparison.Ordinal)
+        || (row.StartsWith("# ", StringComparison.Ordinal) && !row.AsSpan().ContainsAny(CsvSeparator.Usual));
+
+    /// <summary>True for a number or a date, which is seldom the name of a column.</summary>
+    public static bool IsNumeric(string cell) => cell.Any(char.IsDigit) && !cell.Any(char.IsLetter);
+
+    /// <summary>The index of the header among the first rows; null when the row that decides has not arrived.</summary>
+    public int? FindHeader(List<string> rows)
+    {
+        int[] filled = [.. Enumerable.Range(0, rows.Count).Where(i => !IsEmptyOrRemark(rows[i])).Take(RowsMax)];
+        for (int i = 1; i < filled.Length; i++)
+        {
+            bool isSetApart = filled[i] > filled[i - 1] + 1;
+            string? below = i + 1 < filled.Length ? rows[filled[i + 1]] : null;
+            if (IsHeader([.. filled[..i].Select(at => rows[at])], rows[filled[i]], below, isSetApart))
+            {
+                return below is not null ? filled[i] : i == 1 ? null : 0;
+            }
+        }
+
+        return filled.Length < 2 ? null : 0;
+    }
+
+    /// <summary>Without a row below it: whether it may still turn out to be the header.</summary>
+    private bool IsHeader(string[] above, string row, string? below, bool isSetApart)
+    {
+        char separator = dialect.Separator ?? CsvSeparator.Usual.MaxBy(c => Cells(row, c).Count);
+        List<string> cells = Cells(row, separator);
+        List<string>? values = below is null ? null : Cells(below, separator);
+        string[] names = [.. cells.Where(c => c.Length > 0)];
+        if (names.Length < 2 || names.Any(IsNumeric) || names.Distinct().Count() < names.Length
+            || (values is not null && values.Count != cells.Count))
+        {
+            return false;
+        }
+
+        bool hasNumbersBelow = values?.Exists(IsNumeric) ?? true;
+        bool isSpaced = CsvSeparator.IsSpaced(row, separator);
+        return !CouldBeHeaderOf(above[0], row) && above.All(title =>
+        {
+            List<string> parts = Cells(title, separator);
+            int count = parts.Count(c => c.Length > 0);
+            if (count >= names.Length)
+            {
+                // As wide as the table, so it could be a header with spaces between its names.
+                return !isSpaced && CsvSeparator.IsSpaced(title, separator)
+                    && (parts.Count != cells.Count ? hasNumbersBelow || isSetApart : hasNumbersBelow && !parts.TrueForAll(IsOneWord));
+            }
+
+            bool isPadded = parts.Count - count > 1 || (count == 1 && parts is [_, ""]);
+            return isSetApart
+                || (count == 1 && (hasNumbersBelow || isPadded || (!isSpaced && !IsOneWord(title))))
+                || (!isSpaced && CsvSeparator.IsSpaced(title, separator))
+                || (hasNumbersBelow && isPadded);
+        });
+    }
+
+    /// <summary>True when a row names every cell of another. The first may lack a name, as the index column of pandas does.</summary>
+    private bool CouldBeHeaderOf(string first, string row) => (dialect.Separator?.ToString() ?? CsvSeparator.Usual).Any(separator =>
+        Cells(first, separator) is [_, _, ..] names && names.Count == Cells(row, separator).Count && !names.Skip(1).Contains("")
+        && !CsvSeparator.IsSpaced(first, separator));
+
+    private static bool IsOneWord(string text) => !text.Contains(' ') && !IsNumeric(text);
+
+    private List<string> Cells(string row, char separator) => CsvSeparator.Cells(row, separator, dialect.HasQuotes);
+}

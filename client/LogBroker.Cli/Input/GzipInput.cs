@@ -1,0 +1,78 @@
+using System.IO.Compression;
+
+namespace LogBroker.Cli;
+
+/// <summary>
+/// The content of a gzip file, which may have several members. The project file turns on strict validation, without which a file that is
+/// cut off would end as if it were whole. Not thread-safe.
+/// </summary>
+internal sealed class GzipInput : InputStream
+{
+    /// <summary>The hint for gzip that arrives in another way.</summary>
+    public const string PipeHint = "name the .gz file as the argument FILE, without --follow, or pipe it through gzip -dc";
+
+    private readonly FileStream _file;
+    private readonly EndWatch _compressed;
+    private readonly GZipStream _content;
+
+    /// <param name="file">Is closed with this stream.</param>
+    public GzipInput(FileStream file)
+    {
+        _file = file;
+        _compressed = new EndWatch(file);
+        _content = new GZipStream(_compressed, CompressionMode.Decompress);
+    }
+
+    /// <summary>The first bytes of gzip.</summary>
+    public static ReadOnlySpan<byte> Magic => [0x1f, 0x8b, 0x08];
+
+    /// <summary>True for a name that says gzip.</summary>
+    public static bool IsNamed(string path) => path.EndsWith(".gz", StringComparison.OrdinalIgnoreCase);
+
+    /// <summary>True for a regular file that begins as gzip does.</summary>
+    public static bool IsIn(FileStream file)
+    {
+        Span<byte> start = stackalloc byte[Magic.Length];
+        return file.CanSeek && RandomAccess.Read(file.SafeFileHandle, start, 0) == start.Length && start.SequenceEqual(Magic);
+    }
+
+    /// <inheritdoc/>
+    /// <exception cref="CliException">The file is damaged.</exception>
+    public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
+    {
+        const string Hint = "check it with gzip -t";
+        try
+        {
+            int read = await _content.ReadAsync(buffer, cancellationToken).ConfigureAwait(false);
+            return read > 0 || _compressed.IsAtEnd
+                ? read
+                : throw CliException.Usage($"{_file.Name} has other data after its gzip data", Hint);
+        }
+        catch (InvalidDataException)
+        {
+            throw CliException.Usage($"the gzip data of {_file.Name} is cut off or damaged", Hint);
+        }
+    }
+
+    /// <inheritdoc/>
+    protected override void Dispose(bool disposing)
+    {
+        _content.Dispose();
+        _compressed.Dispose();
+        _file.Dispose();
+        base.Dispose(disposing);
+    }
+
+    /// <summary>Shows whether the decompressor has read to the end: it stops without an error at bytes that begin no member.</summary>
+    private sealed class EndWatch(Stream file) : InputStream
+    {
+        public bool IsAtEnd { get; private set; }
+
+        public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
+        {
+            int read = await file.ReadAsync(buffer, cancellationToken).ConfigureAwait(false);
+            IsAtEnd = read == 0;
+            return read;
+        }
+    }
+}
