@@ -37,6 +37,8 @@ internal static class SettingsBinding
         [nameof(ProducerOptions.Partitioner)] = static (ref o, e) => o = o with { Partitioner = SettingValue.Partitioner(e) },
         [nameof(ProducerOptions.CompressionLevel)] = static (ref o, e) =>
             o = o with { CompressionLevel = SettingValue.IsNone(e) ? null : SettingValue.Number<int>(e) },
+        [nameof(ProducerOptions.CompressOversizedRecords)] =
+            static (ref o, e) => o = o with { CompressOversizedRecords = SettingValue.Truth(e) },
         [nameof(ProducerOptions.PropagateTraceContext)] = static (ref o, e) => o = o with { PropagateTraceContext = SettingValue.Truth(e) },
     };
 

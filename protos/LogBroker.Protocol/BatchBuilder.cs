@@ -57,6 +57,9 @@ public sealed partial class BatchBuilder : IDisposable
         _buffer = ArrayPool<byte>.Shared.Rent(Math.Min(batchBytesMax, InitialBytes));
     }
 
+    /// <summary>The codec that <see cref="Finish()"/> tries.</summary>
+    public CompressionCodec Codec => _codec;
+
     /// <summary>Records in the batch.</summary>
     public int RecordsCount { get; private set; }
 

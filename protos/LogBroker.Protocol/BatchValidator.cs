@@ -3,7 +3,7 @@ namespace LogBroker.Protocol;
 /// <summary>What a topic demands of a batch from a client.</summary>
 /// <param name="BatchBytesMax">max.message.bytes: largest batch in bytes, header included.</param>
 /// <param name="TimestampType">With <see cref="TimestampType.LogAppendTime"/> the client's timestamps are not checked.</param>
-/// <param name="TimestampMsMin">Smallest accepted timestamp, milliseconds since 1970-01-01, at least 0.</param>
+/// <param name="TimestampMsMin">Smallest accepted timestamp, milliseconds since 1970-01-01.</param>
 /// <param name="TimestampMsMax">Largest accepted timestamp: the present plus <see cref="Limits.TimestampAheadMsMax"/>.</param>
 /// <param name="RequiresKeys">True when every record must have a key.</param>
 public readonly record struct BatchRules(

@@ -72,6 +72,11 @@ internal sealed class InputNotes(CommandContext context, SavedInput input, byte[
                     ? $"the lines of the input end in \\r\\n, as in Windows, and the \\r stays in the records; -D '{ends}' leaves it out"
                     : $"the input has mixed line ends: record {number} is the first with \\r\\n, and the \\r stays in it");
         }
+        else if (!isPlain && !_hasSaidReturn && delimiter is [(byte)'\r', (byte)'\n'] && record.Contains((byte)'\n'))
+        {
+            _hasSaidReturn = true;
+            context.Note($"the input has mixed line ends: record {number} has several lines, because \\n alone does not end it");
+        }
         else if (WritesEmptyLines && !_hasSaidEmpty && !record.ContainsAnyExcept(" \t\r"u8))
         {
             _hasSaidEmpty = true;

@@ -28,7 +28,8 @@ internal sealed class BatchPool(ProducerOptions options) : IDisposable
     /// <summary>Gives back a batch that was never used.</summary>
     public void Return(ProducerBatch batch)
     {
-        if (batch.BytesMax <= options.BatchBytes && batch.Compression == options.Compression && _free.Count < _freeMax && !_isDisposed)
+        if (batch.BytesMax <= options.BatchBytes && (Compression)batch.Builder.Codec == options.Compression
+            && _free.Count < _freeMax && !_isDisposed)
         {
             batch.Builder.Reset();
             _free.Enqueue(batch);

@@ -20,13 +20,10 @@ internal sealed partial class ProducerBatch
     public ProducerBatch(int bytesMax, ProducerOptions options)
     {
         BytesMax = bytesMax;
-        Compression = options.Compression;
         Builder = new BatchBuilder(bytesMax, (CompressionCodec)options.Compression, options.CompressionLevel);
     }
 
     public int BytesMax { get; }
-
-    public Compression Compression { get; }
 
     public BatchBuilder Builder { get; }
 

@@ -56,12 +56,13 @@ public sealed class CliImportTests(CliBroker broker)
     [InlineData("a\n\u001a", "a\n", "Ctrl-Z")]
     [InlineData("a\rb\r", "a\rb\r\n", "add -D '\\r'")]
     [InlineData("a\nb\r\n", "a\nb\r\n", "mixed line ends: record 2")]
+    [InlineData("a\r\nb\nc\r\n", "a\nb\nc\n", "record 2 has several lines", "\\r\\n")]
     [InlineData("a\n\n", "a\n\n", "record 2 is a blank line")]
     [InlineData("a\0\u001a", "a\0\u001a\n", "record 1 is not UTF-8 text")]
-    public async Task Doubtful_text_gets_a_note(string input, string records, string note)
+    public async Task Doubtful_text_gets_a_note(string input, string records, string note, string delimiter = "\\n")
     {
         string topic = await broker.NewTopic();
-        Assert.Contains(note, (await broker.RunWith(input, "produce", topic)).MustSucceed().Error);
+        Assert.Contains(note, (await broker.RunWith(input, "produce", topic, "-D", delimiter)).MustSucceed().Error);
         Assert.Equal(records, (await broker.Run("consume", topic)).Output);
     }
 
