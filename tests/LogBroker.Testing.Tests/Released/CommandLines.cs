@@ -15,8 +15,13 @@ internal static class CommandLines
     [
         path,
         .. command.Options.SelectMany(o => new[] { o.Name }.Concat(o.Aliases).SelectMany(name => OfOption($"{path} {name}", o))),
+        .. Inherited(command).SelectMany(o => OfArity($"{path} {o.Name}", o.Arity)),
         .. command.Arguments.SelectMany((a, index) => OfArity($"{path} argument {index + 1}", a.Arity)),
     ];
+
+    /// <summary>An option that moves from one command to all of them can still be typed there.</summary>
+    private static IEnumerable<Option> Inherited(Command command) =>
+        command.Parents.OfType<Command>().SelectMany(parent => parent.Options.Where(o => o.Recursive).Concat(Inherited(parent)));
 
     private static IEnumerable<string> OfOption(string entry, Option option) =>
     [
