@@ -29,6 +29,8 @@ internal static class KnownDifferences
         new(@"BatchIndexErrorMessage: some text \| -$", "the message of the batch says it once for all of its records"),
 
         // Topics.
+        new(@"\| Topics\[[^]]*\]\.ErrorCode: UnknownTopicOrPartition \| LeaderNotAvailable$",
+            "a topic that is being created has no leader yet, as in Kafka with ZooKeeper: kafkajs asks again only then"),
         new(@"only to see whether it would work: .*TopicId: id of trial \| -$", "a topic that is not made has no id"),
         new(@"^delete-topics \[lowest\] (it is gone|the same again): ",
             "whoever asks for a topic by name in this version has it made again, a moment sooner or later"),

@@ -59,7 +59,7 @@ public sealed class CliUsageTests
     [InlineData("group", "reset", "g")]
     [InlineData("group", "reset", "g", "--to", "nowhere")]
     [InlineData("group", "reset", "g", "--to", "end", "--to-group", "h")]
-    [InlineData("group", "describe", "a\nb")]
+    [InlineData("group", "describe", "")]
     [InlineData("group", "describe", "g", "--watch", "-o", "json")]
     [InlineData("consume", "a", "-g", "g", "--until", "end")]
     [InlineData("consume", "a", "-g", "g", "-p", "0")]

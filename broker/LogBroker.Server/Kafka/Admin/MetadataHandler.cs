@@ -101,7 +101,9 @@ internal sealed class MetadataHandler(KafkaCluster cluster, TopicAutoCreation? c
                 return Denied(name, Guid.Empty);
             }
 
-            creation.Begin(name, caller); // the client asks again
+            // Every client asks again after this error. At Kafka 4's "unknown topic" kafkajs gives up.
+            creation.Begin(name, caller);
+            error = KafkaError.LeaderNotAvailable;
         }
 
         return new MetadataResponse.MetadataResponseTopic

@@ -83,14 +83,14 @@ public sealed class MetadataTests
     {
         await using AdminDoor door = await AdminDoor.OpenAsync();
         MetadataResponse first = await AskAsync(door, 12, "new");
-        Assert.Equal(3, Assert.Single(first.Topics).ErrorCode);
+        Assert.Equal((short)KafkaError.LeaderNotAvailable, Assert.Single(first.Topics).ErrorCode);
         Assert.Empty(first.Topics[0].Partitions);
         MetadataResponse later;
         do
         {
             later = await AskAsync(door, 12, "new");
         }
-        while (later.Topics[0].ErrorCode == 3);
+        while (later.Topics[0].ErrorCode == (short)KafkaError.LeaderNotAvailable);
         Assert.Equal((0, 3), (later.Topics[0].ErrorCode, later.Topics[0].Partitions.Length));
     }
 
