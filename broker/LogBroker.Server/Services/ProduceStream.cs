@@ -142,10 +142,10 @@ internal sealed class ProduceStream : IProduceSink, IDisposable
 
     private ValueTask Produce(in ProduceCommand command, BatchBuffer batch)
     {
-        using var timed = _pass.Throttle.TimeRequest();
         _handingThread = Environment.CurrentManagedThreadId;
         try
         {
+            using var timed = _pass.Throttle.TimeRequest();
             return _broker.Produce(command, batch, this);
         }
         finally
