@@ -51,6 +51,7 @@ public sealed class Broker : IBroker, IAsyncDisposable
         var hosting = new TopicHosting(env, threads, directory, _cluster, opener, coordinators);
         _metadata = new MetadataFollower(env, threads, directory, _changes, _cluster, opener, hosting);
         var renewal = new DiskRenewal(env, threads, directory, _changes, _cluster, opener, _metadata);
+        var recovery = new SurvivorRecovery(env, threads, directory, _changes, opener, _metadata);
 
         // What the controller changes.
         var watches = new TickWatches(env, _changes);
@@ -79,15 +80,15 @@ public sealed class Broker : IBroker, IAsyncDisposable
         var groupLags = new GroupLags(env, threads, _cluster, coordinators);
         var calls = new NodeCalls(env, _changes);
         NodeCalls = calls;
-        _messages = new NodeMessages(threads, _changes, membership, _features, offsetsTopic, groupLags, calls, loads, endings);
+        _messages = new NodeMessages(threads, _changes, membership, _features, offsetsTopic, groupLags, calls, loads, endings, recovery);
         _gauges = new NodeGauges(env, _cluster, _describer, _reader, groupLags);
         _cleaning = new Cleaning(env.Logs, threads, env.Settings);
         var replicas = new ReplicaTicks(env, threads, _changes, _cluster, hosting, renewal);
         var moves = new MoveTicks(env, threads, _changes, _cluster, hosting, endings);
         var balance = new AutoBalance(env, threads, _cluster, new ClusterSurvey(env, _cluster, loads), Moves);
         _ticks = new NodeTicks(
-            env, _changes, _cluster, membership, _features, renewal, watches, _leaderships, moves, balance, replicas, coordinators,
-            _cleaning);
+            env, _changes, _cluster, membership, recovery, _features, renewal, watches, _leaderships, moves, balance, replicas,
+            coordinators, _cleaning);
     }
 
     /// <summary>Who runs the partitions; simulations take every step themselves.</summary>
@@ -172,6 +173,7 @@ public sealed class Broker : IBroker, IAsyncDisposable
     internal async Task<BrokerError?> Start(IProgress<RecoveryProgress>? progress, CancellationToken cancellation)
     {
         _env.ClientAddressOf = _cluster.ClientAddressOf;
+        _env.TopicOf = id => _cluster.Hosted.Catalog.Find(id);
         _env.MoveBytesPerSecond = () => _cluster.MoveBytesPerSecond;
         _env.Tables.IsKnown = topic => _cluster.Hosted.Catalog.Find(topic) is not null;
         bool isMember = _directory.Meta.IsFormed; // one that joins as soon as it is heard hosts the metadata there
@@ -181,7 +183,8 @@ public sealed class Broker : IBroker, IAsyncDisposable
                 new PeerIdentity(_env.Node, _env.Directory, _env.Peers.Boot), isMember ? ClusterId : null, _messages);
         }
 
-        if (isMember && await _metadata.Begin(progress, cancellation) is { } error)
+        bool isRecovering = _env.Peers.Nodes?.Recovery.Request is not null; // it opens its replicas when that is done
+        if (isMember && !isRecovering && await _metadata.Begin(progress, cancellation) is { } error)
         {
             return error;
         }

@@ -114,7 +114,7 @@ internal sealed class BrokerStart
         }
 
         IStateStore state = around.State ?? ownedState!;
-        if (Attach(around, directory, state, log, out bool isNewDisk, out Roster? roster) is { } refusal)
+        if (Attach(around, directory, state, log, out bool isNewDisk, out KnownNodes? nodes) is { } refusal)
         {
             return refusal;
         }
@@ -148,7 +148,7 @@ internal sealed class BrokerStart
             Flushes = threads.Flushes,
             HardStates = threads.HardStates,
             Cold = threads.Cold,
-            Peers = PeersOf(around, directory, state, threads.HardStates, isNewDisk, roster),
+            Peers = PeersOf(around, directory, state, threads.HardStates, isNewDisk, nodes),
             Tables = tables,
             Budget = new ProduceBudget(settings.ProduceBytesMax),
             Metrics = metrics,
@@ -176,14 +176,14 @@ internal sealed class BrokerStart
 
     /// <summary>
     /// Binds directory and state store to each other. Says whether they are a new disk to other nodes, and who those are; an error for a
-    /// node that was removed.
+    /// node that was removed or fenced.
     /// </summary>
     private static BrokerError? Attach(
-        BrokerSurroundings around, DataDirectory directory, IStateStore state, ILogger log, out bool isNewDisk, out Roster? roster)
+        BrokerSurroundings around, DataDirectory directory, IStateStore state, ILogger log, out bool isNewDisk, out KnownNodes? nodes)
     {
         StateCondition condition = directory.Attach(state);
         isNewDisk = condition != StateCondition.Intact;
-        roster = null;
+        nodes = null;
         if (condition == StateCondition.Lost)
         {
             BrokerLog.StateLost(log);
@@ -194,21 +194,32 @@ internal sealed class BrokerStart
             return null;
         }
 
-        BrokerError? refusal = RosterKeeper.Load(around.Disk, directory, log, out roster);
-        if (refusal is null && RestoredCluster.TakeSignal(around.Disk, directory, state, ref roster))
+        if (RosterKeeper.Load(around.Disk, directory, log, out Roster? roster) is { } refusal)
+        {
+            return refusal;
+        }
+
+        if (RestoredCluster.TakeSignal(around.Disk, directory, state, ref roster))
         {
             BrokerLog.Restored(log);
         }
 
-        return refusal;
+        Result<RecoveryState> recovery =
+            roster is null ? RecoveryState.None : RecoveryState.Load(around.Disk, directory, state, ref roster);
+        if (recovery.IsOk)
+        {
+            MetaFile meta = directory.Meta;
+            nodes = new KnownNodes(around.Settings.Cluster, meta.NodeId, meta.DirectoryId, roster) { Recovery = recovery.Value };
+        }
+
+        return recovery.Error;
     }
 
     private static PeerRouter PeersOf(
-        BrokerSurroundings around, DataDirectory directory, IStateStore state, HardStateQueue store, bool isNewDisk, Roster? roster)
+        BrokerSurroundings around, DataDirectory directory, IStateStore state, HardStateQueue store, bool isNewDisk, KnownNodes? nodes)
     {
         var boot = new BootId(around.Settings.NewId());
         MetaFile meta = directory.Meta;
-        KnownNodes? nodes = around.Settings.Cluster is { } cluster ? new KnownNodes(cluster, meta.NodeId, meta.DirectoryId, roster) : null;
         NodeDisks? disks = nodes is null ? null : NodeDisks.Begin(state, store, boot, nodes.Peers, directory, isNewDisk);
         return new PeerRouter(around.Settings.Cluster, meta.NodeId, boot, around.Peers ?? new NoPeers(), nodes, disks);
     }

@@ -32,12 +32,15 @@ public enum ClusterFeature
     /// majority, and values outside that version's ranges, for which it would use the default.
     /// </summary>
     TopicSettings,
+
+    /// <summary>A recovery from a lost majority: metadata records of kind 18, and the fencing of lost directories (R49).</summary>
+    Recovery,
 }
 
 /// <summary>The names of features in the metadata and between nodes: they never change.</summary>
 public static class ClusterFeatureName
 {
-    private static readonly string[] Names = ["codecs", "classic-groups", "access", "membership", "topic-settings"];
+    private static readonly string[] Names = ["codecs", "classic-groups", "access", "membership", "topic-settings", "recovery"];
 
     /// <summary>The features that this version reads.</summary>
     public static IReadOnlyList<ClusterFeature> All { get; } = [.. Names.Select((_, at) => (ClusterFeature)at)];

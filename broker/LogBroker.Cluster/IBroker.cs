@@ -234,7 +234,11 @@ public interface IProduceSink
 public readonly record struct ProducerIdentity(ProducerId Id, short Epoch);
 
 /// <summary>One partition of a fetch.</summary>
-public readonly record struct FetchItem(TopicPartition Partition, Offset Offset, int BytesMax, Epoch LeaderEpoch);
+public readonly record struct FetchItem(TopicPartition Partition, Offset Offset, int BytesMax, Epoch LeaderEpoch)
+{
+    /// <summary>The leader epoch of the last response that brought the reader to this offset, or none (R50).</summary>
+    public Epoch LastFetchedEpoch { get; init; }
+}
 
 /// <summary>A long poll.</summary>
 /// <param name="Items">At most <see cref="Limits.PartitionsPerNodeMax"/>.</param>

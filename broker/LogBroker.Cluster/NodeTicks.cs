@@ -9,6 +9,7 @@ internal sealed class NodeTicks(
     ChangeLock changes,
     ClusterView cluster,
     Membership membership,
+    SurvivorRecovery recovery,
     ClusterFeatures features,
     DiskRenewal renewal,
     TickWatches watches,
@@ -39,6 +40,7 @@ internal sealed class NodeTicks(
             if (!env.IsAlone)
             {
                 membership.Tick();
+                recovery.Tick();
                 features.Tick();
                 renewal.Tick();
                 env.Peers.Tick(env.RunningMs);

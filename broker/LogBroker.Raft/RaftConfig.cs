@@ -31,4 +31,7 @@ public sealed record RaftConfig(NodeId Self, DirectoryId SelfDirectory, IReadOnl
 
     /// <summary>The change number of the wish that this replica was made for (R37).</summary>
     public long MadeFor { get; init; } = VoterLists.NoChange;
+
+    /// <summary>The epoch of the recovery that made this replica a voter. It campaigns only once its log has that row (R47).</summary>
+    public Epoch RecoveryEpoch { get; init; }
 }

@@ -18,7 +18,8 @@ public sealed partial class RaftCore
     /// <summary>R34: true when the last row has two lists, and the old one alone may elect a leader for the next epoch.</summary>
     public bool MayTakeBack => Lists.IsJoint && (CommittedEpoch == Table.LastEpoch || Table.MayTakeBack(HighWatermark));
 
-    private bool MayCampaign => IsVoter && IsReadmitted && !IsLogChanging; // R4, R23, R35: with its vote, and a log that stands still
+    // R4, R23, R35, R47: with its vote, and a log that stands still and is not from before a recovery
+    private bool MayCampaign => IsVoter && IsReadmitted && !IsLogChanging && Table.LastEpoch >= _config.RecoveryEpoch;
 
     /// <summary>
     /// R33: a leader whose row is committed asks for the next epoch, to begin it with other lists. It must be in them. It loses its office

@@ -43,7 +43,11 @@ public sealed record MovedStateStore(string Path, string Reason);
 /// <param name="TopicDirectory">Name of the topic's directory: up to 200 characters of the topic, <c>~</c>, 8 digits of its id.</param>
 /// <param name="Index">The partition.</param>
 /// <param name="Path">The directory.</param>
-public sealed record PartitionDirectory(string TopicDirectory, int Index, string Path);
+public sealed record PartitionDirectory(string TopicDirectory, int Index, string Path)
+{
+    /// <summary>The digits of the topic's id that its directory has.</summary>
+    public string ShortTopicId => TopicDirectory[(TopicDirectory.LastIndexOf('~') + 1)..];
+}
 
 /// <summary>
 /// The data directory of a node: lock, identity, and the directories of partitions.
@@ -113,6 +117,9 @@ public sealed partial class DataDirectory : IDisposable
     /// <summary>Where topics live.</summary>
     public string TopicsPath => Path + "/" + TopicsName;
 
+    /// <summary>Takes the lock of a data directory; null while another process has it.</summary>
+    public static IDisposable? TryLock(IDisk disk, string path) => disk.TryLock(path + "/" + LockName);
+
     /// <summary>Locks and checks a directory, or begins a new one where there is none.</summary>
     /// <returns>The directory, or an error that says file, reason and remedy.</returns>
     public static Result<DataDirectory> Open(IDisk disk, string path, DataDirectoryOptions options)
@@ -127,7 +134,7 @@ public sealed partial class DataDirectory : IDisposable
                 return refusal;
             }
 
-            IDisposable? fileLock = disk.TryLock(path + "/" + LockName);
+            IDisposable? fileLock = TryLock(disk, path);
             if (fileLock is null)
             {
                 return MetaFile.Refusal($"{path}/{LockName}: another process uses this data directory");
@@ -301,6 +308,20 @@ public sealed partial class DataDirectory : IDisposable
     {
         DeleteState(state, StateKey.OfPartition(new PartitionId(id, index)), kept: StateKind.ReplicaIdentity);
         _topics.Delete(topic, id, index);
+    }
+
+    /// <summary>Forgets the state of a closed partition, and gives its directory a name that nothing opens; that path.</summary>
+    public string SetAside(PartitionDirectory partition, PartitionId? id, IStateStore state, Epoch recovery)
+    {
+        if (id is { } known)
+        {
+            DeleteState(state, StateKey.OfPartition(known), kept: null);
+        }
+
+        string kept = $"{partition.Path}~orphaned-{recovery}";
+        _disk.Rename(partition.Path, kept);
+        _disk.SyncDirectory(TopicsPath + "/" + partition.TopicDirectory);
+        return kept;
     }
 
     /// <summary>All directories of partitions, in order of name and number.</summary>

@@ -37,6 +37,10 @@ public static class StateKey
     public static StateKind? KindOf(ReadOnlySpan<byte> key) =>
         key.Length > PartitionPrefixBytes && key[0] == (byte)'p' ? (StateKind)key[PartitionPrefixBytes] : null;
 
+    /// <summary>The partition of a key for which <see cref="KindOf"/> is not null.</summary>
+    public static PartitionId PartitionOf(ReadOnlySpan<byte> key) =>
+        new(new TopicId(new Guid(key.Slice(1, 16), bigEndian: true)), BinaryPrimitives.ReadInt32BigEndian(key[17..]));
+
     /// <summary>A key of the whole node: <c>'n'</c> and a name.</summary>
     public static byte[] OfNode(ReadOnlySpan<byte> name) => [(byte)'n', .. name];
 
@@ -109,4 +113,7 @@ public enum StateKind : byte
 
     /// <summary>The offset that the live records of groups cover, and when that was written.</summary>
     GroupsUpTo = (byte)'G',
+
+    /// <summary>The recovery from a lost majority that made the replica a voter (R47).</summary>
+    Recovery = (byte)'f',
 }

@@ -66,6 +66,10 @@ internal static partial class LogEvents
         "records {From} to {Until} of {Topic}/{Partition} were deleted before they were read; going on at {Until}")]
     public static partial void ReadTruncated(ILogger log, string topic, int partition, long from, long until);
 
+    [LoggerMessage(302, LogLevel.Warning,
+        "{Topic}/{Partition} has lost the records from {From} on, which the group had read up to {Until}; reading the new ones")]
+    public static partial void TailLost(ILogger log, string topic, int partition, long from, long until);
+
     [LoggerMessage(400, LogLevel.Information, "group {Group}: assigned {Added}; let go of {Revoked}")]
     public static partial void PartitionsAssigned(ILogger log, string group, string added, string revoked);
 

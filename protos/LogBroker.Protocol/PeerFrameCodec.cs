@@ -79,6 +79,12 @@ public enum PeerFrameKind
 
     /// <summary>The answer to it.</summary>
     LoadsTold = 24,
+
+    /// <summary>What a survivor of a lost majority has.</summary>
+    RecoveryReport = 25,
+
+    /// <summary>How the survivors continue.</summary>
+    RecoveryDecision = 26,
 }
 
 /// <summary>
@@ -120,7 +126,7 @@ public static class PeerFrameCodec
         }
 
         uint field = tag >> 3;
-        if (field is 0 or > (uint)PeerFrameKind.LoadsTold)
+        if (field is 0 or > (uint)PeerFrameKind.RecoveryDecision)
         {
             return false;
         }

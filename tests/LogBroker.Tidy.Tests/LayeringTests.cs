@@ -30,7 +30,8 @@ public sealed class LayeringTests
         ],
         ["LogBroker.Client.Extensions"] = ["LogBroker.Client"],
         ["LogBroker.Aspire.Hosting"] = [],
-        ["LogBroker.Cli"] = ["LogBroker.Client", "LogBroker.Storage", "LogBroker.Protocol"],
+        // Cluster for `storage recover`, which reads the metadata log offline.
+        ["LogBroker.Cli"] = ["LogBroker.Client", "LogBroker.Cluster", "LogBroker.Storage", "LogBroker.Protocol"],
     };
 
     /// <summary>Packages of the layers that carry promises: pure, portable, or without ASP.NET.</summary>

@@ -303,7 +303,8 @@ internal sealed class GroupOffsets(ReplicaEnvironment env, PartitionReplica repl
             && (groups.IsDeleted(entry.Topic) || (groups.Topics.Find(partition.Topic) is { } topic && topic.Id != entry.Topic));
         return entry is null || isOther
             ? StoredOffset.None(partition)
-            : new StoredOffset(partition, entry.Offset, entry.LeaderEpoch, entry.Metadata, entry.CommittedAtMs);
+            : RecoveredEnd.Correct(
+                new(partition, entry.Offset, entry.LeaderEpoch, entry.Metadata, entry.CommittedAtMs), env.TopicOf(entry.Topic));
     }
 
     /// <summary>

@@ -88,6 +88,9 @@ public readonly record struct StoredOffset(TopicPartition Partition, long Offset
     /// <summary>Nothing is committed.</summary>
     public static StoredOffset None(TopicPartition partition) => new(partition, -1, -1, "", 0);
 
+    /// <summary>What was committed, if a recovery lost those records and <see cref="Offset"/> was moved back (R50); else 0.</summary>
+    public long LostOffset { get; init; }
+
     /// <summary>False for <see cref="None"/>. Kafka's clients can commit negative offsets (<see cref="LogicalOffset"/>).</summary>
     public bool IsCommitted => Offset != -1 || CommittedAtMs > 0;
 }

@@ -44,7 +44,9 @@ internal sealed class DiskRenewal(
         var witnesses = new DiskWitnesses(env.Node, env.Peers.Nodes!.Peers.Others, [], NodeId.None);
         if (!disk.MaySpeak && cluster.MetadataIfFormed?.Replica is { } log)
         {
-            witnesses = witnesses with { Voters = log.Lists.Voters, Controller = env.Peers.Liveness!.LeaderOf(log.Id).Node };
+            // A log from before a recovery names voters that may never answer, and the next controller may need this node's vote.
+            IReadOnlyList<NodeId> voters = log.Log.Epochs.Last < env.Peers.Nodes!.Roster!.Recovery.Epoch ? [env.Node] : log.Lists.Voters;
+            witnesses = witnesses with { Voters = voters, Controller = env.Peers.Liveness!.LeaderOf(log.Id).Node };
         }
 
         switch (disk.Tick(env.Flushes.Turns + threads.HardStates.Written, mayStore: !env.Logs.Space.IsFull, witnesses))

@@ -49,22 +49,31 @@ internal static class RestoredCluster
         return isRestored;
     }
 
+    /// <summary>Adds to a batch that forgets what some partitions have derived from committed records, which may be others now.</summary>
+    public static void ForgetCommitted(IStateStore state, byte[] prefix, StateBatch batch)
+    {
+        foreach ((byte[] key, _) in state.Scan(prefix))
+        {
+            StateKind? kind = StateKey.KindOf(key);
+            if (kind is StateKind.HighWatermark or StateKind.ProducerSnapshot or StateKind.GroupRecord or StateKind.GroupsUpTo)
+            {
+                batch.Delete(key);
+            }
+        }
+    }
+
     private static void BeginAnew(IStateStore state, int restores)
     {
         var number = new byte[sizeof(int)];
         BinaryPrimitives.WriteInt32BigEndian(number, restores);
         StateBatch batch = new StateBatch().Put(UnderWayKey, number);
         KnownDisks.Forget(state, batch);
+        ForgetCommitted(state, StateKey.OfPartitions(), batch);
         foreach ((byte[] key, byte[] value) in state.Scan(StateKey.OfPartitions()))
         {
-            StateKind? kind = StateKey.KindOf(key);
-            if (kind == StateKind.HardState && HardStateStore.Read(value) is { } hard)
+            if (StateKey.KindOf(key) == StateKind.HardState && HardStateStore.Read(value) is { } hard)
             {
                 batch.Put(key, HardStateStore.ValueOf(new HardState(new Epoch(hard.Epoch.Value + EpochGap), NodeId.None, default)));
-            }
-            else if (kind is StateKind.HighWatermark or StateKind.ProducerSnapshot or StateKind.GroupRecord or StateKind.GroupsUpTo)
-            {
-                batch.Delete(key); // of committed records, which may be others now
             }
         }
 

@@ -19,10 +19,11 @@ internal sealed class MetadataLog(PartitionReplica replica, IBrokerThreads threa
     /// <summary>Name of the topic.</summary>
     public const string TopicName = "__cluster_metadata";
 
-    private const int ReadBytesMax = 1024 * 1024;
-
     /// <summary>Its id, the same in every cluster.</summary>
     public static TopicId TopicId { get; } = new(new Guid("00000000-0000-0000-0000-00000000006d"));
+
+    /// <summary>Its only partition.</summary>
+    public static PartitionId PartitionId => new(TopicId, 0);
 
     /// <summary>Kept for ever, in small segments, durable; formed with the founders of the cluster.</summary>
     public static TopicInfo TopicWith(int segmentBytesMax, IReadOnlyList<FormedVoter> founders) => new(
@@ -56,26 +57,8 @@ internal sealed class MetadataLog(PartitionReplica replica, IBrokerThreads threa
     {
         LogBounds bounds = replica.Log.Bounds;
         _applied = Offset.Max(_applied, bounds.LogStart);
-        while (_applied < bounds.HighWatermark)
-        {
-            Result<LogSlice> read = replica.Log.Read(_applied, bounds.HighWatermark, ReadBytesMax);
-            if (!read.IsOk)
-            {
-                return read.Error;
-            }
-
-            using LogSlice slice = read.Value;
-            var bytes = new byte[slice.Length];
-            slice.CopyTo(0, bytes);
-            if (Apply(bytes) is { } error)
-            {
-                return error;
-            }
-
-            _applied = slice.NextOffset;
-        }
-
-        return null;
+        return MetadataReplay.Apply(
+            State, replica.Log, ref _applied, bounds.HighWatermark, settings.Cluster?.Reads ?? ClusterFeatureName.All);
     }
 
     /// <summary>Appends records that belong together, waits until they are committed, and applies them.</summary>
@@ -112,38 +95,6 @@ internal sealed class MetadataLog(PartitionReplica replica, IBrokerThreads threa
             ? null
             : new BrokerError(
                 ErrorCode.LimitExceeded, $"the change of the metadata is larger than {bytesMax} bytes; nothing was changed: split it");
-    }
-
-    private BrokerError? Apply(ReadOnlyMemory<byte> batches)
-    {
-        while (!batches.IsEmpty)
-        {
-            BrokerError? error = RecordReader.TryOpen(batches, Limits.BatchBytesMax, out RecordReader reader);
-            while (error is null && reader.MoveNext())
-            {
-                if (reader.Current.Offset < _applied || reader.Current.Value is not { } value)
-                {
-                    continue;
-                }
-
-                Result<MetadataRecord> record = MetadataRecord.Read(value.Span, settings.Cluster?.Reads ?? ClusterFeatureName.All);
-                if (!record.IsOk)
-                {
-                    return record.Error with { Message = $"{TopicName} offset {reader.Current.Offset}: {record.Error.Message}" };
-                }
-
-                State.Apply(record.Value, reader.Current.Offset.Value, reader.Current.TimestampMs);
-            }
-
-            if ((error ?? reader.Error) is { } damage)
-            {
-                return damage;
-            }
-
-            batches = batches[reader.TotalBytes..];
-        }
-
-        return null;
     }
 
     private sealed class OneOutcome : IProduceSink

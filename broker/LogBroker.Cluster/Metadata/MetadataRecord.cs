@@ -27,6 +27,7 @@ namespace LogBroker.Cluster;
 ///  15 move ended           as 14 | i64 change number: the offset of the record of kind 14 that is fulfilled
 ///  16 moves throttled      i64 bytes per second, 0 for no limit
 ///  17 recompression on     16 bytes topic id; behind the feature "topic-settings"
+///  18 partition recovered  as 15 | i32 epoch | i64 offset at which the epoch begins; behind the feature "recovery"
 /// </code>
 /// A reader that meets another version or kind stops: the log was written by a newer version. Immutable.
 /// </summary>
@@ -53,6 +54,7 @@ public abstract record MetadataRecord
         MoveEnded = 15,
         MovesThrottled = 16,
         RecompressionEnabled = 17,
+        PartitionRecovered = 18,
     }
 
     /// <summary>A topic exists from here on.</summary>
@@ -111,6 +113,10 @@ public abstract record MetadataRecord
 
     /// <summary>A topic obeys its compression.type from here on.</summary>
     public sealed record RecompressionEnabled(TopicId Id) : MetadataRecord;
+
+    /// <summary>A recovery from a lost majority has continued a partition at a position, on these nodes (R48).</summary>
+    public sealed record PartitionRecovered(PartitionId Partition, IReadOnlyList<NodeId> Nodes, long Change, LogPosition At)
+        : MetadataRecord;
 
     /// <summary>The value of the record.</summary>
     public byte[] Write()
@@ -208,6 +214,13 @@ public abstract record MetadataRecord
                 WriteNodesOf(bytes, ended.Partition, ended.Nodes);
                 WriteInt64(bytes, ended.Change);
                 break;
+            case PartitionRecovered recovered:
+                bytes.WriteByte((byte)Kind.PartitionRecovered);
+                WriteNodesOf(bytes, recovered.Partition, recovered.Nodes);
+                WriteInt64(bytes, recovered.Change);
+                WriteInt32(bytes, recovered.At.Epoch.Value);
+                WriteInt64(bytes, recovered.At.Offset.Value);
+                break;
             case MovesThrottled throttled:
                 bytes.WriteByte((byte)Kind.MovesThrottled);
                 WriteInt64(bytes, throttled.BytesPerSecond);
@@ -256,6 +269,8 @@ public abstract record MetadataRecord
             Kind.MoveEnded => new MoveEnded(new PartitionId(reader.Id(), reader.Int32()), reader.Nodes(), reader.Int64()),
             Kind.MovesThrottled => new MovesThrottled(reader.Int64()),
             Kind.RecompressionEnabled => new RecompressionEnabled(reader.Id()),
+            Kind.PartitionRecovered => new PartitionRecovered(
+                new(reader.Id(), reader.Int32()), reader.Nodes(), reader.Int64(), new(new(reader.Int32()), new(reader.Int64()))),
             _ => null,
         };
         if (record is null)

@@ -100,6 +100,9 @@ public sealed class MetadataState(TopicConfig topicDefaults, TopicInfo metadataT
             case MetadataRecord.MoveEnded ended when Find(ended.Partition) is { } partition && ended.Change > partition.Change:
                 Put(partition.WithOutcome(new VoterWish(ended.Nodes, ended.Change), timeMs));
                 break;
+            case MetadataRecord.PartitionRecovered recovered when Find(recovered.Partition) is { } partition:
+                Put(partition.WithRecovery(new VoterWish(recovered.Nodes, recovered.Change), new RecoveredEnd(recovered.At, timeMs)));
+                break;
             case MetadataRecord.MovesThrottled throttled:
                 MoveBytesPerSecond = throttled.BytesPerSecond;
                 break;
@@ -114,6 +117,9 @@ public sealed class MetadataState(TopicConfig topicDefaults, TopicInfo metadataT
                 break;
         }
     }
+
+    /// <summary>All partitions, that of the metadata log first.</summary>
+    internal IEnumerable<PartitionInfo> Partitions => Catalog.Topics.Prepend(MetadataTopic).SelectMany(PartitionInfo.AllOf);
 
     /// <summary>A partition, also that of the metadata log; null when there is none.</summary>
     internal PartitionInfo? Find(PartitionId id) =>

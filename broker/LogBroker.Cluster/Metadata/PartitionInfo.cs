@@ -42,6 +42,13 @@ internal readonly record struct PartitionInfo(TopicInfo Topic, int Index)
     public TopicInfo WithWish(VoterWish wish, long timeMs) =>
         Topic with { Wishes = Topic.Wishes.SetItem(Index, Wishes with { Open = [.. Wishes.Open, wish], ChangedMs = timeMs }) };
 
+    /// <summary>The topic after a recovery of this partition. It keeps its replication factor, to which the partition returns.</summary>
+    public TopicInfo WithRecovery(VoterWish outcome, RecoveredEnd end) => WithOutcome(outcome, end.AtMs) with
+    {
+        ReplicationFactor = Topic.ReplicationFactor,
+        RecoveredEnds = Topic.RecoveredEnds.SetItem(Index, [.. Topic.RecoveredEnds.GetValueOrDefault(Index) ?? [], end]),
+    };
+
     /// <summary>The topic after an outcome of this partition; later wishes stay open.</summary>
     public TopicInfo WithOutcome(VoterWish outcome, long timeMs)
     {

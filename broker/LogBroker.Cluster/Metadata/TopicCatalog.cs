@@ -40,6 +40,10 @@ public sealed record TopicInfo(
     /// <summary>Wishes and outcomes, of those partitions that ever had a wish.</summary>
     public ImmutableDictionary<int, PartitionWishes> Wishes { get; init; } = ImmutableDictionary<int, PartitionWishes>.Empty;
 
+    /// <summary>Where recoveries from a lost majority have continued each partition, the oldest first.</summary>
+    public ImmutableDictionary<int, IReadOnlyList<RecoveredEnd>> RecoveredEnds { get; init; } =
+        ImmutableDictionary<int, IReadOnlyList<RecoveredEnd>>.Empty;
+
     /// <summary>Who has a replica of a partition: the last outcome, or else the voters of its forming.</summary>
     public VoterWish OutcomeOf(int partition) =>
         Wishes.GetValueOrDefault(partition)?.Outcome ?? new VoterWish(NodesOf(partition), VoterLists.NoChange);

@@ -181,6 +181,15 @@ internal static class PartitionErrors
             ("highWatermark", highWatermark.ToString()));
     }
 
+    public static BrokerError LostTail(TopicPartition partition, Offset offset, Offset end) => With(
+        Named(
+            partition,
+            ErrorCode.OffsetOutOfRange,
+            $"partition {partition} has lost the records from offset {end} on, which this reader had passed up to {offset}. New records "
+            + $"get those offsets: continue at offset {end}"),
+        ("offset", offset.ToString()),
+        ("nextOffset", end.ToString()));
+
     private static BrokerError Named(TopicPartition partition, ErrorCode code, string message) => new(code, message)
     {
         Metadata = new Dictionary<string, string>

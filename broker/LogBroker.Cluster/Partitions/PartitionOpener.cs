@@ -40,7 +40,7 @@ internal sealed class PartitionOpener(
         }
 
         ReplicaIdentity identity = _identities.Of(partition);
-        LogOpening opening = OpenLog(topic, id, path, name, damage, ref identity);
+        LogOpening opening = OpenLog(topic.Config, id, path, name, damage, ref identity);
         scannedBytes = opening.Report.ScannedBytes;
         if (opening.Damage is { IsForRoom: true } full)
         {
@@ -168,8 +168,8 @@ internal sealed class PartitionOpener(
     /// Opens a log. Where other voters have what is damaged, the replica gives up its vote as a new disk, durably first, keeps the intact
     /// front, and fetches the rest (R21); a node alone leaves the damage to the operator.
     /// </summary>
-    private LogOpening OpenLog(
-        TopicInfo topic, PartitionId id, string path, TopicPartition name, LogDamage? known, ref ReplicaIdentity identity)
+    public LogOpening OpenLog(
+        TopicConfig config, PartitionId id, string path, TopicPartition name, LogDamage? known, ref ReplicaIdentity identity)
     {
         if (known is { IsGivenUpInPart: true })
         {
@@ -179,7 +179,7 @@ internal sealed class PartitionOpener(
 
         // A node alone has written every row itself: one above the stored epoch says that the store is older than the log.
         var options = new LogOpenOptions(env.WallClockMs, env.IsAlone ? null : HardStateStore.Load(env.Logs.State, id)?.Epoch);
-        LogOpening? tried = known is null ? PartitionLog.Open(env.Logs, id, path, topic.Config, options) : null;
+        LogOpening? tried = known is null ? PartitionLog.Open(env.Logs, id, path, config, options) : null;
         if (tried is { Damage: null } opening)
         {
             NoteCut(name, opening);
@@ -201,7 +201,7 @@ internal sealed class PartitionOpener(
         var batch = new StateBatch();
         ReplicaIdentityStore.Put(batch, id, identity);
         env.StoreState(batch, "new identity of a damaged partition");
-        opening = PartitionLog.OpenDamaged(env.Logs, id, path, topic.Config, options, damage.IsGivenUp);
+        opening = PartitionLog.OpenDamaged(env.Logs, id, path, config, options, damage.IsGivenUp);
         NoteCut(name, opening);
         return opening;
     }

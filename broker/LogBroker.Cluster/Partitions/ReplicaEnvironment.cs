@@ -28,6 +28,9 @@ internal sealed class ReplicaEnvironment(TimeProvider time)
     /// <summary>The other nodes.</summary>
     public required PeerRouter Peers { get; init; }
 
+    /// <summary>A topic as this node hosts it, or null.</summary>
+    public Func<TopicId, TopicInfo?> TopicOf { get; set; } = static _ => null;
+
     /// <summary>HOST:PORT that clients are told of a node, or null while it is not known.</summary>
     public Func<NodeId, string?> ClientAddressOf { get; set; } = static _ => null;
 

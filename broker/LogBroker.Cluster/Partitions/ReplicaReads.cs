@@ -38,6 +38,7 @@ internal sealed class ReplicaReads(ReplicaContext replica)
             _hasServedAsFollower = true;
         }
 
+        error ??= LostTail(item);
         if (error is null && item.Offset < bounds.LogStart)
         {
             error = PartitionErrors.OutOfRange(replica.Name, item.Offset.Value, bounds.LogStart, bounds.HighWatermark);
@@ -145,6 +146,19 @@ internal sealed class ReplicaReads(ReplicaContext replica)
                 return (view, bounds);
             }
         }
+    }
+
+    /// <summary>R50: refuses a reader whose offset lies after the start of an epoch that began since it read.</summary>
+    private BrokerError? LostTail(in FetchItem item)
+    {
+        LogEpochs epochs = replica.Log.Epochs;
+        if (item.LastFetchedEpoch <= Epoch.None || item.LastFetchedEpoch >= epochs.Last)
+        {
+            return null;
+        }
+
+        Offset end = EndOf(item.LastFetchedEpoch, epochs, item.Offset).End;
+        return end < item.Offset ? PartitionErrors.LostTail(replica.Name, item.Offset, end) : null;
     }
 
     private static EpochEnd EndOf(Epoch epoch, LogEpochs epochs, Offset logEnd)

@@ -73,6 +73,7 @@ internal static class ReplicaRecovery
         {
             ElectionTicksMin = cluster.ElectionTicksMin,
             ElectionTicksMax = cluster.ElectionTicksMax,
+            RecoveryEpoch = RecoveryMark.Load(env.Logs.State, RecoveryMark.KeyOf(id)).Epoch,
             RaiseTicks = 60_000 / cluster.TickMs,
             Seed = LedDigest.Of([new LedPartition(id, new Epoch(env.Node.Value))]) ^ cluster.Seed,
         };

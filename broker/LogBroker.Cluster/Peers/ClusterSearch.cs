@@ -87,7 +87,12 @@ internal sealed class ClusterSearch
 
         if (Nodes.IsRemoved)
         {
-            return roster.RefusalOf(_env.Node, _env.Directory);
+            return Nodes.WhyRemoved;
+        }
+
+        if (Nodes.Recovery.Request is { } request)
+        {
+            return $"{RecoveryState.WaitingMessage(_env.Node)} {string.Join(',', request.Survivors)}; its log says what it waits for";
         }
 
         // A replica that has just met its leader knows no high watermark yet, and would take an empty log for the whole.

@@ -21,6 +21,7 @@ internal sealed class KnownNodes
     private volatile Roster? _excluding;
     private volatile PeerList _peers;
     private volatile bool _isRemoved;
+    private volatile RecoveryState _recovery = RecoveryState.None;
 
     /// <summary>Begins with the roster that the data directory has; null while it belongs to no cluster.</summary>
     public KnownNodes(ClusterSettings settings, NodeId self, DirectoryId directory, Roster? roster)
@@ -41,11 +42,32 @@ internal sealed class KnownNodes
     /// <summary>With whom links are kept; another object after each change.</summary>
     public PeerList Peers => _peers;
 
-    /// <summary>True once this node knows that it was removed; it stays so.</summary>
+    /// <summary>True once this node knows that it was removed, or fenced by a recovery; it stays so.</summary>
     public bool IsRemoved => _isRemoved;
 
+    /// <summary>The same as a sentence with the way out, or null.</summary>
+    public string? WhyRemoved => !_isRemoved ? null : _roster!.RefusalOf(_self, _directory) ?? RecoveryState.FencedMessage(_self);
+
+    /// <summary>How far this node is with a recovery from a lost majority.</summary>
+    public RecoveryState Recovery
+    {
+        get => _recovery;
+        set => _recovery = value;
+    }
+
     /// <summary>What this node tells in a handshake.</summary>
-    public PeerCard Card => new(Configured(_self), _roster);
+    public PeerCard Card
+    {
+        get
+        {
+            // The request first: a card without it must have the recovered roster.
+            Guid? request = _recovery.Request?.Id.ToId();
+            return new PeerCard(Configured(_self), _roster is { } roster ? roster with { FencedAt = Epoch.None } : null)
+            {
+                RecoveryRequest = request,
+            };
+        }
+    }
 
     /// <summary>The roster of a cluster whose nodes were never changed.</summary>
     public static Roster OfForming(ClusterId cluster, IReadOnlyList<FormedVoter> formedWith) =>
@@ -70,6 +92,11 @@ internal sealed class KnownNodes
     {
         lock (_lock)
         {
+            if (RefusalOfRecovery(peer.Node, card) is { } across)
+            {
+                return across;
+            }
+
             if (card.Roster is { } shown)
             {
                 if (_roster?.ConflictWith(shown, _self, peer.Node) is { } conflict)
@@ -77,12 +104,12 @@ internal sealed class KnownNodes
                     return conflict;
                 }
 
-                Take(shown);
+                Take(shown, peer.Node);
             }
 
             if (_isRemoved)
             {
-                return _roster!.RefusalOf(_self, _directory);
+                return WhyRemoved;
             }
 
             string? refusal = _roster?.RefusalOf(peer.Node, peer.Directory);
@@ -101,7 +128,7 @@ internal sealed class KnownNodes
     {
         lock (_lock)
         {
-            Take(roster);
+            Take(roster, NodeId.None);
         }
     }
 
@@ -112,7 +139,7 @@ internal sealed class KnownNodes
         {
             if (!_isRemoved && roster.Version >= _roster!.Version && IsAboutThisNode(roster))
             {
-                Set(roster with { Restores = _roster.Restores });
+                Set(roster with { Restores = _roster.Restores, Recovery = _roster.Recovery });
             }
         }
     }
@@ -132,7 +159,35 @@ internal sealed class KnownNodes
         }
     }
 
-    private void Take(Roster shown)
+    /// <summary>This survivor has carried its recovery out, and stored this roster.</summary>
+    public void Recovered(Roster roster)
+    {
+        lock (_lock)
+        {
+            Set(roster);
+            _recovery = _recovery with { Request = null };
+        }
+    }
+
+    /// <summary>R49: no link crosses a recovery, and a directory that was left out of one is fenced.</summary>
+    private string? RefusalOfRecovery(NodeId peer, PeerCard card)
+    {
+        if (_roster is not { } own)
+        {
+            // An empty node joins when the recovery is over, and forms no cluster meanwhile.
+            _excluding ??= card.RecoveryRequest is null ? null : card.Roster;
+            return card.RecoveryRequest is null ? null : RecoveryState.WaitingMessage(peer);
+        }
+
+        if (card.Roster?.Cluster == own.Cluster && _recovery.IsFencedBy(own, card))
+        {
+            Set(own with { FencedAt = card.Roster.Recovery.Epoch });
+        }
+
+        return _recovery.RefusalOf(_self, own, peer, card);
+    }
+
+    private void Take(Roster shown, NodeId from)
     {
         if (_roster is { } own)
         {
@@ -147,13 +202,20 @@ internal sealed class KnownNodes
             return;
         }
 
-        if (_excluding is { } known && known.Cluster == shown.Cluster && !known.IsOfOtherHistory(shown) && known.Version > shown.Version)
+        if (_excluding is { } known && known.IsComparableTo(shown) && known.Version > shown.Version)
         {
             return;
         }
 
         if (shown.RefusalOf(_self, _directory) is null)
         {
+            if (shown.Recovery != default)
+            {
+                // While it was empty it may have linked to a directory from before the recovery: all others shake hands again.
+                _peers = _peers with { Others = [.. _peers.Others.Where(other => other.Node == from)] };
+                _watcher?.Invoke(_peers);
+            }
+
             // A node that is added must know its history: no copy of it may be there when the cluster is restored.
             Set(shown.IsChangeable ? shown with { Restores = shown.Restores ?? 0 } : shown);
         }
@@ -165,7 +227,7 @@ internal sealed class KnownNodes
 
     private void TakeNewer(Roster own, Roster shown)
     {
-        if (_isRemoved || shown.Cluster != own.Cluster || own.IsOfOtherHistory(shown))
+        if (_isRemoved || !own.IsComparableTo(shown))
         {
             return;
         }
@@ -174,7 +236,7 @@ internal sealed class KnownNodes
         bool isNewer = shown.Version > own.Version && IsAboutThisNode(shown);
         if (isNewer || restores != own.Restores)
         {
-            Set((isNewer ? shown : own) with { Restores = restores });
+            Set((isNewer ? shown : own) with { Restores = restores, FencedAt = own.FencedAt });
         }
     }
 
@@ -190,7 +252,7 @@ internal sealed class KnownNodes
         }
 
         _roster = roster;
-        _isRemoved = roster.IsRemoved(_self, _directory);
+        _isRemoved = roster.IsRemoved(_self, _directory) || (roster.FencedAt != Epoch.None && _recovery.Request is null);
         Publish();
     }
 

@@ -13,7 +13,8 @@ internal sealed class NodeMessages(
     GroupLags lags,
     NodeCalls calls,
     LeaderLoads loads,
-    MoveEndings endings) : INodeMessages
+    MoveEndings endings,
+    SurvivorRecovery recovery) : INodeMessages
 {
     public void LinkUp(PeerIdentity peer)
     {
@@ -34,6 +35,12 @@ internal sealed class NodeMessages(
         {
             case OffsetsTopicAsked:
                 threads.Start(() => offsetsTopic.Create(CancellationToken.None)); // whoever asked looks whether it comes
+                break;
+            case RecoveryReported reported:
+                recovery.Take(from.Node, reported.Report);
+                break;
+            case RecoveryDecided decided:
+                recovery.Take(decided.Decision);
                 break;
             case FeatureAsked asked:
                 threads.Start(() => features.Commit(asked.Feature, CancellationToken.None)); // as above

@@ -30,6 +30,12 @@ public sealed record Roster(
     /// </summary>
     public int? Restores { get; init; }
 
+    /// <summary>The last recovery from a lost majority. Only nodes that agree on it take each other's rosters (R49).</summary>
+    public RecoveryMark Recovery { get; init; }
+
+    /// <summary>The epoch of a later recovery that left this node's directory out, or none. It is stored, and shown to nobody.</summary>
+    public Epoch FencedAt { get; init; }
+
     /// <summary>True once the nodes may be others than those of the forming.</summary>
     public bool IsChangeable => Version > 0;
 
@@ -71,13 +77,16 @@ public sealed record Roster(
     public bool IsOfOtherHistory(Roster other) =>
         Cluster == other.Cluster && Restores is { } own && other.Restores is { } shown && own != shown;
 
+    /// <summary>True when the versions of two rosters count the same metadata log.</summary>
+    public bool IsComparableTo(Roster other) => Cluster == other.Cluster && Recovery == other.Recovery && !IsOfOtherHistory(other);
+
     /// <summary>What a node that is no member may know without a proof of who it is: whether it was removed.</summary>
     public Roster ForStranger(NodeId node) =>
         this with { FormedWith = [], Members = [], Removed = [.. Removed.Where(r => r.Node == node)] };
 
     /// <summary>True when both name the same nodes at the same addresses, after as many restores.</summary>
     public bool HasSameNodes(Roster other) => IsChangeable == other.IsChangeable
-        && Restores == other.Restores
+        && (Restores, Recovery, FencedAt) == (other.Restores, other.Recovery, other.FencedAt)
         && Members.SequenceEqual(other.Members)
         && Removed.SequenceEqual(other.Removed);
 }
@@ -90,6 +99,9 @@ public readonly record struct RemovedDisk(NodeId Node, DirectoryId Directory);
 /// <param name="Roster">Who belongs to its cluster; null while it has none.</param>
 public sealed record PeerCard(string Address, Roster? Roster)
 {
+    /// <summary>The id of its recovery request while that is not carried out, else null.</summary>
+    public Guid? RecoveryRequest { get; init; }
+
     /// <summary>The card of a node that does not read <see cref="ClusterFeature.Membership"/>.</summary>
     public static PeerCard Blank { get; } = new("", null);
 }

@@ -8,7 +8,7 @@ namespace LogBroker.Cluster;
 /// <summary>
 /// The last roster that a node knew: the file <c>nodes.json</c> in its data directory, written aside and renamed.
 /// <code>
-/// { "clusterId", "version", "restores" if known,
+/// { "clusterId", "version", "restores" if known, "recoveryEpoch", "recoveryId" and "fencedAt" if there are any,
 ///   "members": [{ "nodeId", "address" }, …], "removed": [{ "nodeId", "directoryId" }, …], "checksum" }
 /// </code>
 /// The checksum is the CRC-32C of the text that this program writes for the rest. It is no part of the state store, because a node that
@@ -21,9 +21,13 @@ internal static class RosterFile
     private const int BytesMax = 4 * 1024 * 1024;
 
     /// <summary>The roster of a directory that belongs to a cluster; null when it has none, or a damaged one.</summary>
-    public static Roster? Read(IDisk disk, DataDirectory directory, out bool isDamaged)
+    public static Roster? Read(IDisk disk, DataDirectory directory, out bool isDamaged) =>
+        Read(disk, directory.Path, directory.Meta, out isDamaged);
+
+    /// <summary>The same for a directory that is not open.</summary>
+    public static Roster? Read(IDisk disk, string directory, MetaFile meta, out bool isDamaged)
     {
-        string path = PathOf(directory);
+        string path = directory + "/" + FileName;
         isDamaged = false;
         if (!disk.FileExists(path))
         {
@@ -32,11 +36,11 @@ internal static class RosterFile
 
         using IDiskFile file = disk.Open(path, DiskAccess.ReadOnly);
         var text = new byte[Math.Min(file.Length, BytesMax)];
-        Roster? roster = Decode(text.AsMemory(0, file.Read(0, text)), directory.Meta.FormedWith);
+        Roster? roster = Decode(text.AsMemory(0, file.Read(0, text)), meta.FormedWith);
         isDamaged = roster is null;
 
         // Of another cluster: a crash came between this file and meta.json, and the node joined elsewhere after that.
-        return roster?.Cluster == directory.Meta.ClusterId ? roster : null;
+        return roster?.Cluster == meta.ClusterId ? roster : null;
     }
 
     /// <summary>Makes this the roster of a directory; durable when it returns.</summary>
@@ -60,6 +64,17 @@ internal static class RosterFile
             if (roster.Restores is { } restores)
             {
                 json.WriteNumber("restores", restores);
+            }
+
+            if (roster.Recovery != default)
+            {
+                json.WriteNumber("recoveryEpoch", roster.Recovery.Epoch.Value);
+                json.WriteString("recoveryId", roster.Recovery.Id.ToString("N"));
+            }
+
+            if (roster.FencedAt != Epoch.None)
+            {
+                json.WriteNumber("fencedAt", roster.FencedAt.Value);
             }
 
             WriteNodes(json, "members", "address", roster.Members.Select(m => (m.Node, m.PeerAddress)));
@@ -110,6 +125,10 @@ internal static class RosterFile
                 root.GetProperty("version").GetInt64())
             {
                 Restores = root.TryGetProperty("restores", out JsonElement restores) ? restores.GetInt32() : null,
+                Recovery = root.TryGetProperty("recoveryEpoch", out JsonElement epoch)
+                    ? new RecoveryMark(new Epoch(epoch.GetInt32()), IdOf(root, "recoveryId"))
+                    : default,
+                FencedAt = root.TryGetProperty("fencedAt", out JsonElement fencedAt) ? new Epoch(fencedAt.GetInt32()) : Epoch.None,
             };
             return TextOf(root, "checksum") == ChecksumOf(roster) ? roster : null;
         }

@@ -69,9 +69,14 @@ internal sealed class RosterKeeper(
     /// <exception cref="DiskException">The file system refused.</exception>
     public void Store(Roster roster)
     {
-        if (roster.IsChangeable || roster.Restores > 0 || env.Settings.Cluster!.Join.Count > 0)
+        if (roster.IsChangeable || roster.Restores > 0 || roster.FencedAt != Epoch.None || env.Settings.Cluster!.Join.Count > 0)
         {
             RosterFile.Write(env.Logs.Disk, directory, roster);
+        }
+
+        if (roster.Recovery != RecoveryMark.Load(env.Logs.State, RecoveryMark.NodeKey))
+        {
+            env.StoreState(new StateBatch().Put(RecoveryMark.NodeKey, roster.Recovery.ToValue()), "last recovery of the cluster");
         }
     }
 
@@ -98,7 +103,7 @@ internal sealed class RosterKeeper(
         if (Nodes.IsRemoved && ReferenceEquals(Nodes.Roster, roster) && !_hasEnded)
         {
             _hasEnded = true;
-            string why = roster.RefusalOf(env.Node, env.Directory)!;
+            string why = Nodes.WhyRemoved!;
             MembershipLog.Removed(env.Log, why);
             env.Settings.Cluster!.Removed(why);
         }

@@ -89,6 +89,8 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
             PeerFrameKind.VotersTold => Rare(kind, Parse(Wire.VotersTold.Parser, member)),
             PeerFrameKind.LoadsAsked => Rare(kind, Parse(Wire.LoadsAsked.Parser, member)),
             PeerFrameKind.LoadsTold => Rare(kind, Parse(Wire.LoadsTold.Parser, member)),
+            PeerFrameKind.RecoveryReport => Rare(kind, Parse(Wire.RecoveryReport.Parser, member)),
+            PeerFrameKind.RecoveryDecision => Rare(kind, Parse(Wire.RecoveryDecision.Parser, member)),
             _ => Rare(kind, Parse(Wire.Registration.Parser, member)),
         };
     }

@@ -45,6 +45,8 @@ internal static class PeerTranslation
         VotersTold told => new PeerFrame(PeerFrameKind.VotersTold, message, MoveTranslation.ToWire(told)),
         LoadsAsked asked => new PeerFrame(
             PeerFrameKind.LoadsAsked, message, new Wire.LoadsAsked { Round = asked.Round, OnlyMoving = asked.OnlyMoving }),
+        RecoveryReported reported => new PeerFrame(PeerFrameKind.RecoveryReport, message, reported.Report),
+        RecoveryDecided decided => new PeerFrame(PeerFrameKind.RecoveryDecision, message, decided.Decision),
         LoadsTold told => new PeerFrame(PeerFrameKind.LoadsTold, message, MoveTranslation.ToWire(told)),
         _ => throw new ArgumentException($"{message.GetType()} has no form on the wire", nameof(message)),
     };
@@ -78,6 +80,8 @@ internal static class PeerTranslation
         Wire.Roster roster => new RosterTold(RosterTranslation.ToRoster(roster)),
         Wire.VotersTold told => MoveTranslation.ToMessage(told),
         Wire.LoadsAsked asked => new LoadsAsked(asked.Round, asked.OnlyMoving),
+        Wire.RecoveryReport report when RecoveryMessages.IsValid(report) => new RecoveryReported(report),
+        Wire.RecoveryDecision decision when RecoveryMessages.IsValid(decision) => new RecoveryDecided(decision),
         Wire.LoadsTold told => MoveTranslation.ToMessage(told),
         _ => throw PeerNonsense.Because($"a {body.Descriptor.Name}, which is no message"),
     };

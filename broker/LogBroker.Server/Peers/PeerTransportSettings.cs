@@ -41,7 +41,7 @@ internal sealed record PeerTransportSettings
     public int HandshakeFrameBytesMax { get; init; } = 4 * 1024;
 
     /// <summary>The largest frame that goes up a dialed stream, in bytes: what a node with the most partitions leads, and room.</summary>
-    public int RequestBytesMax { get; init; } = 2 * 1024 * 1024;
+    public int RequestBytesMax { get; init; } = 16 * 1024 * 1024;
 
     /// <summary>The largest answer, in bytes: a largest batch and its envelope.</summary>
     public int AnswerBytesMax { get; init; } = Limits.RequestBytesMax;

@@ -1,3 +1,4 @@
+using Google.Protobuf;
 using LogBroker.Cluster;
 using LogBroker.Protocol;
 using Wire = LogBroker.Protocol.Peer.V1;
@@ -8,8 +9,12 @@ namespace LogBroker.Server;
 /// <summary>Rosters and cards in their generated form and back; what is read is checked. Pure.</summary>
 internal static class RosterTranslation
 {
-    public static Wire.Card ToWire(PeerCard card) =>
-        new() { Address = card.Address, Roster = card.Roster is { } roster ? ToWire(roster) : null };
+    public static Wire.Card ToWire(PeerCard card) => new()
+    {
+        Address = card.Address,
+        Roster = card.Roster is { } roster ? ToWire(roster) : null,
+        RecoveryRequest = card.RecoveryRequest is { } request ? PeerTranslation.ToWire(request) : ByteString.Empty,
+    };
 
     public static Wire.Roster ToWire(Roster roster) => new()
     {
@@ -19,6 +24,8 @@ internal static class RosterTranslation
         Removed = { roster.Removed.Select(r => ToWire(r.Node, r.Directory)) },
         Version = roster.Version,
         History = roster.Restores + 1 ?? 0,
+        RecoveryEpoch = roster.Recovery.Epoch.Value,
+        RecoveryId = roster.Recovery == default ? ByteString.Empty : PeerTranslation.ToWire(roster.Recovery.Id),
     };
 
     public static WireVoter ToWire(NodeId node, DirectoryId directory) =>
@@ -28,8 +35,9 @@ internal static class RosterTranslation
     public static PeerCard ToCard(Wire.Card card, ClusterId? cluster)
     {
         Roster? roster = card.Roster is null ? null : ToRoster(card.Roster);
+        Guid? request = card.RecoveryRequest.IsEmpty ? null : PeerTranslation.Id(card.RecoveryRequest, "recovery_request");
         return roster is null || cluster is null || roster.Cluster == cluster
-            ? new PeerCard(PeerChecks.Text(card.Address, "address"), roster)
+            ? new PeerCard(PeerChecks.Text(card.Address, "address"), roster) { RecoveryRequest = request }
             : throw PeerNonsense.Because($"the roster of cluster {roster.Cluster} as a node of cluster {cluster}");
     }
 
@@ -49,6 +57,9 @@ internal static class RosterTranslation
             PeerChecks.Count(wire.Version, "version"))
         {
             Restores = PeerChecks.Count(wire.History, "history") == 0 ? null : wire.History - 1,
+            Recovery = PeerChecks.Count(wire.RecoveryEpoch, "recovery_epoch") == 0
+                ? default
+                : new RecoveryMark(new Epoch(wire.RecoveryEpoch), PeerTranslation.Id(wire.RecoveryId, "recovery_id")),
         };
 
         // A node may join by it, and stores it then.

@@ -73,6 +73,7 @@ internal static class GroupMessages
         LeaderEpoch = stored.LeaderEpoch,
         Metadata = stored.Metadata,
         CommittedAtMs = stored.CommittedAtMs,
+        LostOffset = stored.LostOffset,
     };
 
     /// <summary>A group in a list.</summary>

@@ -12,9 +12,10 @@ internal static class ClusterMoveCommands
     public static CliCommand Moves()
     {
         Option<bool> watch = Options.Switch("--watch", "-w", "Go on looking, and show whatever changes, until Ctrl-C.");
+        Option<bool> wait = MoveWait.Option("all moves have ended");
         return new CliCommand("moves", "List the partitions that move: how far they are, and what they wait for.")
         {
-            Options = { watch },
+            Options = { watch, wait },
             Examples =
             [
                 ("cluster moves", "those under way, and those that ended lately"),
@@ -28,7 +29,13 @@ internal static class ClusterMoveCommands
                 await using LogBrokerClient client = context.CreateClient();
                 if (context.Arguments.GetValue(watch))
                 {
+                    Options.Refuse(context.Arguments, [wait], "does not go with --watch, which never ends");
                     return await WatchAsync(context, client, ct);
+                }
+
+                if (context.Arguments.GetValue(wait))
+                {
+                    await new MoveWait(context, client).ForMovesAsync([], static _ => true, ct);
                 }
 
                 Show(context, await client.Cluster.ListMovesAsync(ct), at: null);

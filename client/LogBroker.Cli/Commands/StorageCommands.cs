@@ -4,15 +4,16 @@ using LogBroker.Storage;
 
 namespace LogBroker.Cli;
 
-/// <summary><c>storage segments</c> and <c>verify</c>; the group that holds <c>dump</c> too.</summary>
+/// <summary><c>storage segments</c> and <c>verify</c>; the group that holds <c>dump</c> and <c>recover</c> too.</summary>
 internal static class StorageCommands
 {
     /// <summary>The group.</summary>
-    public static CliCommand Create() => new("storage", "Look into a data directory, without a broker and without changing it.")
+    public static CliCommand Create() => new("storage", "Look into a data directory without a broker, or recover from it.")
     {
         Segments(),
         StorageDumpCommand.Create(),
         Verify(),
+        StorageRecoverCommand.Create(),
     };
 
     private static CliCommand Segments()

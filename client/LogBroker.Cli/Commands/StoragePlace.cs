@@ -20,7 +20,8 @@ internal sealed record StoragePlace(string Topic, int Partition, string Director
         string full = Path.GetFullPath(directory);
         string topic = Path.GetFileName(Path.GetDirectoryName(full) ?? "");
         int tilde = topic.LastIndexOf('~');
-        bool isNumber = int.TryParse(Path.GetFileName(full), NumberStyles.None, CultureInfo.InvariantCulture, out int partition);
+        string number = Path.GetFileName(full).Split('~')[0];
+        bool isNumber = int.TryParse(number, NumberStyles.None, CultureInfo.InvariantCulture, out int partition);
         return new StoragePlace(tilde > 0 ? topic[..tilde] : topic, isNumber ? partition : -1, directory);
     }
 }

@@ -44,6 +44,9 @@ internal sealed class HeldPartition(PartitionKey key)
     /// <summary>What the group has stored; -1 for nothing.</summary>
     public long Committed { get; set; } = -1;
 
+    /// <summary>That of the last cursor, for the next one; 0 after a seek.</summary>
+    public int LastFetchedEpoch { get; set; }
+
     /// <summary>The end as the last answer said; -1 until there was one.</summary>
     public long HighWatermark { get; set; } = -1;
 

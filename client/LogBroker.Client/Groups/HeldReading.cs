@@ -8,7 +8,11 @@ internal sealed class HeldReading(Fetcher fetcher)
     {
         if (held.IsReadable && held is { Cursor: null, IsBegun: true, IsStalled: false, Position: >= 0 })
         {
-            held.Cursor = new PartitionCursor(held.Id, held.Position, long.MaxValue) { Held = held };
+            held.Cursor = new PartitionCursor(held.Id, held.Position, long.MaxValue)
+            {
+                Held = held,
+                LastFetchedEpoch = held.LastFetchedEpoch,
+            };
             fetcher.Begin([held.Cursor]);
         }
     }
@@ -18,6 +22,7 @@ internal sealed class HeldReading(Fetcher fetcher)
         if (held.Cursor is { } cursor)
         {
             fetcher.Remove(cursor);
+            held.LastFetchedEpoch = cursor.LastFetchedEpoch;
             held.Cursor = null;
         }
     }

@@ -227,6 +227,8 @@ internal sealed class Holdings
             held.Position = position;
             held.Proven = position;
             held.ProvenEpoch = -1;
+            _reading.Stop(held);
+            held.LastFetchedEpoch = 0;
             _reading.Restart(held);
         }
     }

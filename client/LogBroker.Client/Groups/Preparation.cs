@@ -161,6 +161,10 @@ internal sealed class Preparation(ConsumerCore core)
             foreach (CommittedOffset offset in response.Offsets.Where(CommittedPositions.IsUsable))
             {
                 committed[new TopicPartition(offset.Topic, offset.Partition)] = offset.Offset;
+                if (offset.LostOffset > 0)
+                {
+                    LogEvents.TailLost(core.Calls.Log, offset.Topic, offset.Partition, offset.Offset, offset.LostOffset);
+                }
             }
         }
 

@@ -193,6 +193,11 @@ internal sealed class RecordPump(ConsumerCore core)
                 if (isFatal)
                 {
                     CountAsAsk(gathers);
+                    if (FetchedPartTaker.ContinuationOf(item.Failure) is { } firstNew)
+                    {
+                        core.Holdings.Seek(held, firstNew);
+                    }
+
                     throw item.Failure;
                 }
 

@@ -116,7 +116,7 @@ internal sealed class EventReader : IAsyncDisposable
             ? await lookup.ListAsync([.. partitions.Select(p => (p, UntilOnWire(end)))], _token).ConfigureAwait(false)
             : null;
         var cursors = partitions
-            .Select((p, i) => new PartitionCursor(p, from[i].Offset, UntilOf(i, until)))
+            .Select((p, i) => new PartitionCursor(p, from[i].Offset, UntilOf(i, until)) { LastFetchedEpoch = from[i].LeaderEpoch })
             .ToList();
         _open = cursors.Count;
         _fetcher.Begin(cursors);

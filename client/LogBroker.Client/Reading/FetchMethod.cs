@@ -34,6 +34,7 @@ internal sealed class FetchedPart : IDisposable
         Error = view.Error;
         LogStartOffset = view.LogStartOffset;
         HighWatermark = view.HighWatermark;
+        LeaderEpoch = view.LeaderEpoch;
         if (!view.Batches.IsEmpty)
         {
             Invariant.Require(view.Batches.IsSingleSegment);
@@ -46,6 +47,8 @@ internal sealed class FetchedPart : IDisposable
     public string Topic { get; }
 
     public int Partition { get; }
+
+    public int LeaderEpoch { get; }
 
     /// <summary>The id of the partition in a fetch stream.</summary>
     public long Id { get; }

@@ -24,6 +24,7 @@ internal sealed class FetchedPartTaker(
 
         cursor.Succeeded();
         long highWatermark = part.HighWatermark;
+        cursor.LastFetchedEpoch = cursor.FetchOffset <= highWatermark ? part.LeaderEpoch : cursor.LastFetchedEpoch;
         if (part.Length == 0)
         {
             part.Dispose();
@@ -48,6 +49,12 @@ internal sealed class FetchedPartTaker(
         items.AnnouncePlace(cursor, highWatermark);
         return null;
     }
+
+    /// <summary>Where to continue if an error says that records were lost after they were read; else null.</summary>
+    public static long? ContinuationOf(LogBrokerException error) =>
+        error.Reason == ErrorCode.OffsetOutOfRange && long.TryParse(error.Details.GetValueOrDefault("nextOffset"), out long offset)
+            ? offset
+            : null;
 
     private async ValueTask<LogBrokerException?> TakeErrorAsync(PartitionCursor cursor, LogBrokerException error)
     {
@@ -122,7 +129,7 @@ internal sealed class FetchedPartTaker(
             return null;
         }
 
-        if (start[0].Offset <= cursor.FetchOffset || options.FailOnTruncation)
+        if (start[0].Offset <= cursor.FetchOffset || options.FailOnTruncation || ContinuationOf(error) is not null)
         {
             items.Fail(cursor, error);
             return null;
@@ -130,6 +137,7 @@ internal sealed class FetchedPartTaker(
 
         LogEvents.ReadTruncated(calls.Log, cursor.Topic, cursor.Partition, cursor.FetchOffset, start[0].Offset);
         cursor.FetchOffset = start[0].Offset;
+        cursor.LastFetchedEpoch = 0;
         cursor.IsCaughtUp = false;
         cursor.IsRangeDoubted = false;
         items.AddTruncated(cursor);

@@ -117,6 +117,7 @@ internal sealed class Fetcher : IAsyncDisposable
         Topic = cursor.Topic,
         Partition = cursor.Partition,
         Offset = cursor.FetchOffset,
+        LastFetchedEpoch = cursor.LastFetchedEpoch,
         MaxBytes = Options.PartitionMaxBytes,
     };
 

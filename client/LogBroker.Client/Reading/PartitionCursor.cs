@@ -26,6 +26,9 @@ internal sealed class PartitionCursor(TopicPartition partition, long from, long 
     /// <summary>The next offset to fetch.</summary>
     public long FetchOffset { get; set; } = from;
 
+    /// <summary>The newest leader epoch in which all records before <see cref="FetchOffset"/> were known to be committed, or 0.</summary>
+    public int LastFetchedEpoch { get; set; }
+
     /// <summary>True once everything was fetched, until there is more.</summary>
     public bool IsCaughtUp { get; set; }
 

@@ -51,7 +51,10 @@ internal static class FetchRequests
         new TopicPartition(one.Topic, one.Partition),
         new Offset(one.Offset),
         one.MaxBytes == 0 ? Limits.FetchPartitionBytesDefault : Math.Min(one.MaxBytes, Limits.FetchBytesMax),
-        new Epoch(one.LeaderEpoch));
+        new Epoch(one.LeaderEpoch))
+    {
+        LastFetchedEpoch = new Epoch(one.LastFetchedEpoch),
+    };
 
     public static int BytesMinOf(int minBytes) => Math.Clamp(minBytes, 1, Limits.FetchBytesMax);
 

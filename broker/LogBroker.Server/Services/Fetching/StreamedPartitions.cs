@@ -139,7 +139,7 @@ internal sealed class StreamedPartitions(StreamFetchOptions options)
         {
             if (item.Slice.Length > 0)
             {
-                Next = Next with { Offset = item.Slice.NextOffset };
+                Next = Next with { Offset = item.Slice.NextOffset, LastFetchedEpoch = Epoch.None };
             }
 
             IsReported = true;

@@ -1,0 +1,130 @@
+using LogBroker.Protocol;
+using LogBroker.Storage;
+using RecoveryRequest = LogBroker.Protocol.Peer.V1.RecoveryRequest;
+
+namespace LogBroker.Cluster;
+
+/// <summary>
+/// The operator's side of a recovery, on the directory of a stopped survivor. It needs no state store: it reads the metadata log and the
+/// end of every other log, and writes one file that the next start carries out (R45).
+/// </summary>
+/// <param name="disk">Where the files are.</param>
+/// <param name="path">The data directory.</param>
+public sealed class OfflineRecovery(IDisk disk, string path)
+{
+    /// <summary>What a recovery would do. Changes nothing.</summary>
+    /// <param name="lost">The nodes whose data is gone.</param>
+    /// <param name="survivors">The nodes that take part; null for all other members that the directory knows.</param>
+    /// <param name="cancellation">Ends the reading.</param>
+    public Result<RecoveryPreview> Preview(IReadOnlyList<NodeId> lost, IReadOnlyList<NodeId>? survivors, CancellationToken cancellation)
+    {
+        Result<MetaFile> read = MetaFile.TryRead(disk, path) ?? Refusal($"{path} is no data directory: it has no {MetaFile.FileName}");
+        if (!read.IsOk)
+        {
+            return read.Error;
+        }
+
+        MetaFile meta = read.Value;
+        if (meta.IsLoneVoter || !meta.IsFormed)
+        {
+            return Refusal($"{path} belongs to no cluster, so it has no majority to lose: start the node as it is");
+        }
+
+        var metadata = new MetadataState(new TopicConfig(), MetadataLog.TopicWith(Limits.SegmentBytesDefault, meta.FormedWith));
+        var files = DataDirectory.ListPartitions(disk, path).ToDictionary(p => new TopicPartition(p.TopicDirectory, p.Index), p => p.Path);
+        if (Replay(metadata, files.GetValueOrDefault(DirectoryOf(metadata.Partitions.First()))) is { } unreadable)
+        {
+            return unreadable;
+        }
+
+        NodeId[] members = [.. (RosterFile.Read(disk, path, meta, out _)?.Members ?? metadata.Members.Members).Select(m => m.Node)];
+        NodeId[] staying = [.. (survivors ?? members.Except(lost)).Distinct().OrderBy(node => node.Value)];
+        if (Check(meta.NodeId, lost, staying, survivors is null ? members : null) is { } refusal)
+        {
+            return refusal;
+        }
+
+        var partitions = new List<PartitionPreview>();
+        foreach (PartitionInfo partition in metadata.Partitions)
+        {
+            cancellation.ThrowIfCancellationRequested();
+            LogTail? tail = files.Remove(DirectoryOf(partition), out string? found) ? LogTail.Read(disk, found) : null;
+            partitions.Add(PreviewOf(partition, tail, staying));
+        }
+
+        foreach ((TopicPartition name, string found) in files)
+        {
+            LogTail tail = LogTail.Read(disk, found);
+            partitions.Add(new PartitionPreview(name, [], tail.End, tail.LastTimestampMs, RecoveryOutlook.Unknown));
+        }
+
+        return new RecoveryPreview(meta.NodeId, staying, partitions);
+    }
+
+    /// <summary>Asks the next start to recover. The same survivors again leave the request as it is; other ones replace it.</summary>
+    /// <param name="preview">The plan.</param>
+    /// <param name="id">A random id for the request.</param>
+    public BrokerError? Request(RecoveryPreview preview, Guid id)
+    {
+        using IDisposable? fileLock = DataDirectory.TryLock(disk, path);
+        if (fileLock is null)
+        {
+            return Refusal($"a broker uses {path}: stop node {preview.Node} first");
+        }
+
+        var files = new RecoveryFiles(disk, path);
+        RecoveryRequest? before = files.ReadRequest();
+        var request = new RecoveryRequest { Id = id.ToBytes(), Replaced = before?.Replaced + 1 ?? 0 };
+        request.Survivors.Add(preview.Survivors.Select(node => node.Value));
+
+        // Written in any case: the run before may have ended before its sync.
+        files.Write(before is not null && before.Survivors.Equals(request.Survivors) ? before : request);
+        return null;
+    }
+
+    private static BrokerError? Check(NodeId self, IReadOnlyList<NodeId> lost, NodeId[] survivors, NodeId[]? members) =>
+        lost.Contains(self) || !survivors.Contains(self)
+            ? Refusal($"the directory belongs to node {self}, which is not among the survivors: use the directory of a survivor")
+        : lost.Intersect(survivors).ToArray() is [var both, ..]
+            ? Refusal($"node {both} is in --lost and in --survivors: name it in one of them")
+        : members is not null && lost.Except(members).ToArray() is [var stranger, ..]
+            ? Refusal(
+                $"--lost: node {stranger} is no member; the directory knows the nodes {string.Join(',', members)}. If its list is out of "
+                + "date, name all surviving nodes with --survivors")
+        : null;
+
+    private static PartitionPreview PreviewOf(PartitionInfo partition, LogTail? tail, NodeId[] survivors)
+    {
+        VoterLists lists = tail?.Lists is { } own && own.Change >= partition.Change ? own : VoterLists.Of(partition.Nodes);
+        RecoveryOutlook outlook = RecoveryPlanner.AreMajority(survivors, lists.Voters, lists.Next) ? RecoveryOutlook.Complete
+            : tail is not null || survivors.Any(partition.Names) ? RecoveryOutlook.TailAtRisk
+            : RecoveryOutlook.Empty;
+        return new PartitionPreview(partition.Name, [.. lists.All], tail?.End, tail?.LastTimestampMs ?? -1, outlook);
+    }
+
+    private static TopicPartition DirectoryOf(PartitionInfo partition) =>
+        new(DataDirectory.NameOf(partition.Topic.Name, partition.Topic.Id), partition.Index);
+
+    private static BrokerError Refusal(string message) => new(ErrorCode.InvalidArgument, message);
+
+    /// <summary>Applies the intact beginning of the metadata log.</summary>
+    private BrokerError? Replay(MetadataState metadata, string? directory)
+    {
+        Offset next = Offset.Zero;
+        IEnumerable<string> segments = directory is null ? [] : LogTail.SegmentsOf(disk, directory);
+        foreach (DumpedBatch dumped in segments.SelectMany(segment => LogVerifier.Dump(disk, segment)))
+        {
+            if (!dumped.Batch.IsControl && dumped.Batch.BaseOffset == next)
+            {
+                if (MetadataReplay.Apply(metadata, dumped.Bytes, next, ClusterFeatureName.All) is { } error)
+                {
+                    return error;
+                }
+
+                next = dumped.Batch.NextOffset;
+            }
+        }
+
+        return null;
+    }
+}

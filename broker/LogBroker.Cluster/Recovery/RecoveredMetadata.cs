@@ -1,0 +1,32 @@
+using LogBroker.Protocol;
+using LogBroker.Raft;
+using RecoveryDecision = LogBroker.Protocol.Peer.V1.RecoveryDecision;
+
+namespace LogBroker.Cluster;
+
+/// <summary>The records with which a recovery continues the metadata log (R48). The same decision gives the same records. Pure.</summary>
+internal static class RecoveredMetadata
+{
+    /// <summary>More producer ids than a lost end of the log can have handed out.</summary>
+    public const int ProducerIdGap = 1_000_000_000;
+
+    private const int RecordsOfCluster = 3;
+
+    /// <summary>The offset up to which a node must apply the metadata log to know all of the recovery; only moves follow.</summary>
+    public static long EndOf(RecoveryDecision decision) =>
+        decision.Change() + RecordsOfCluster + decision.Survivors.Count + decision.Partitions.Count;
+
+    public static List<MetadataRecord> RecordsOf(RecoveryDecision decision, MetadataState before) =>
+    [
+        new MetadataRecord.FeatureUsed(ClusterFeature.Recovery),
+        new MetadataRecord.FeatureUsed(ClusterFeature.Membership),
+        new MetadataRecord.ProducerIdsTaken(before.NextProducerId, ProducerIdGap),
+        .. decision.Survivors.Select(s => new MetadataRecord.NodeAdmitted(new NodeId(s.NodeId), s.PeerAddress)),
+        .. decision.Partitions.Select(p => new MetadataRecord.PartitionRecovered(
+            p.Partition(), p.VoterIds(), decision.Change(), new LogPosition(new Epoch(decision.Epoch), new Offset(p.End)))),
+        .. from p in decision.Partitions
+           let wanted = before.Find(p.Partition())!.Value.Wanted
+           where !VoterSets.AreSame(wanted, p.VoterIds())
+           select new MetadataRecord.NodesWanted(p.Partition(), wanted),
+    ];
+}

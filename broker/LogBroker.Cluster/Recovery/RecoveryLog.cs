@@ -1,0 +1,19 @@
+using Microsoft.Extensions.Logging;
+
+namespace LogBroker.Cluster;
+
+/// <summary>What a recovery from a lost majority tells the operator.</summary>
+internal static partial class RecoveryLog
+{
+    [LoggerMessage(3200, LogLevel.Warning, "The recovery from a lost majority waits: {Reason}")]
+    public static partial void Waits(ILogger log, string reason);
+
+    [LoggerMessage(3201, LogLevel.Warning, "Partition {Partition} lost its majority and continues at offset {End}; later records are lost")]
+    public static partial void TailLost(ILogger log, string partition, long end);
+
+    [LoggerMessage(3202, LogLevel.Warning, "The recovered metadata does not know {Directory}; its files are kept in {Kept}")]
+    public static partial void Orphaned(ILogger log, string directory, string kept);
+
+    [LoggerMessage(3203, LogLevel.Warning, "Recovered {Partitions} partitions in epoch {Epoch}; {Lost} of them had lost their majority")]
+    public static partial void Recovered(ILogger log, int partitions, int epoch, int lost);
+}

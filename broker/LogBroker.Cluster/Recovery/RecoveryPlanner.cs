@@ -1,0 +1,71 @@
+using LogBroker.Protocol;
+using RecoveryDecision = LogBroker.Protocol.Peer.V1.RecoveryDecision;
+using RecoveryReport = LogBroker.Protocol.Peer.V1.RecoveryReport;
+using Replica = LogBroker.Protocol.Peer.V1.RecoveryReport.Types.Replica;
+
+namespace LogBroker.Cluster;
+
+/// <summary>Decides from the reports of all survivors whose log each partition continues, and who votes in it (R46). Pure.</summary>
+internal static class RecoveryPlanner
+{
+    /// <summary>More elections than the lost nodes can have held without any survivor hearing of one.</summary>
+    public const int EpochGap = 10_000;
+
+    public static RecoveryDecision Decide(IReadOnlyDictionary<int, RecoveryReport> reports, Func<NodeId, string> addressOf, Guid id)
+    {
+        // The most advanced replica of each partition comes first.
+        ILookup<PartitionId, Held> replicas = reports
+            .SelectMany(r => r.Value.Partitions.Where(p => p.Replica is not null).Select(p => new Held(p.Partition(), r.Key, p.Replica)))
+            .OrderByDescending(held => (held.Replica.Epoch, held.Replica.End, held.Replica.HasVote, -held.Node))
+            .ToLookup(held => held.Partition);
+        int metadataSource = replicas[MetadataLog.PartitionId].First().Node;
+        RecoveryReport metadata = reports[metadataSource];
+        return new RecoveryDecision
+        {
+            Id = id.ToBytes(),
+
+            // A request that was replaced may have led to a decision that only a node which is lost since has carried out.
+            Epoch = reports.Values.Max(r => r.Epoch) + (EpochGap * (1 + reports.Values.Max(r => r.Request.Replaced))),
+            Survivors =
+            {
+                reports.Select(r => new RecoveryDecision.Types.Survivor
+                {
+                    NodeId = r.Key,
+                    RequestId = r.Value.Request.Id,
+                    PeerAddress = addressOf(new NodeId(r.Key)),
+                }),
+            },
+            Partitions =
+            {
+                metadata.Partitions.Where(p => p.IsKnown)
+                    .OrderBy(p => p.Partition() != MetadataLog.PartitionId)
+                    .Select(p => Decide([.. replicas[p.Partition()].DefaultIfEmpty(new(p.Partition(), metadataSource, new Replica()))])),
+            },
+            DeletedTopics = { metadata.DeletedTopics.Intersect(replicas.Select(held => held.Key.Topic.Value.ToBytes())) },
+        };
+    }
+
+    /// <summary>True if these nodes are a majority of each voter list, so that one of them has all that was committed.</summary>
+    public static bool AreMajority<T>(IReadOnlyCollection<T> nodes, IReadOnlyCollection<T> voters, IReadOnlyCollection<T> nextVoters) =>
+        2 * voters.Count(nodes.Contains) > voters.Count
+        && (nextVoters.Count == 0 || 2 * nextVoters.Count(nodes.Contains) > nextVoters.Count);
+
+    private static RecoveryDecision.Types.Partition Decide(Held[] replicas)
+    {
+        (PartitionId partition, int source, Replica best) = replicas[0];
+        int[] withVote = [.. replicas.Where(held => held.Replica.HasVote).Select(held => held.Node)];
+        bool lostMajority = !AreMajority(withVote, best.Voters, best.NextVoters);
+        return new RecoveryDecision.Types.Partition
+        {
+            TopicId = partition.Topic.Value.ToBytes(),
+            Index = partition.Index,
+            Source = source,
+            End = best.End,
+            Voters = { best.Voters.Union(best.NextVoters).Intersect(withVote).Take(VoterLists.NodesMax - 1).Union([source]) },
+            LostMajority = lostMajority,
+            Diverging = { replicas.Where(held => lostMajority && held.Replica.Epoch != best.Epoch).Select(held => held.Node) },
+        };
+    }
+
+    private readonly record struct Held(PartitionId Partition, int Node, Replica Replica);
+}

@@ -1,0 +1,34 @@
+using LogBroker.Protocol;
+
+namespace LogBroker.Cluster;
+
+/// <summary>What a recovery means for one partition, as far as one survivor's directory shows it.</summary>
+public enum RecoveryOutlook
+{
+    /// <summary>A majority of its voters survives: nothing is lost.</summary>
+    Complete,
+
+    /// <summary>It continues from the most advanced surviving replica; later records are lost.</summary>
+    TailAtRisk,
+
+    /// <summary>No survivor has a replica: it continues empty.</summary>
+    Empty,
+
+    /// <summary>The metadata here does not know the files. They are kept.</summary>
+    Unknown,
+}
+
+/// <summary>One partition of a <see cref="RecoveryPreview"/>.</summary>
+/// <param name="Name">Topic and index; for an unknown one, the name of the topic's directory.</param>
+/// <param name="Voters">Its voters before the recovery.</param>
+/// <param name="End">The position at which its log ends here; null without a replica.</param>
+/// <param name="LastTimestampMs">The timestamp of its last batch here, or -1.</param>
+/// <param name="Outlook">What becomes of it.</param>
+public sealed record PartitionPreview(
+    TopicPartition Name, IReadOnlyList<NodeId> Voters, LogPosition? End, long LastTimestampMs, RecoveryOutlook Outlook);
+
+/// <summary>The plan that <c>logbroker storage recover</c> shows.</summary>
+/// <param name="Node">The node of the directory.</param>
+/// <param name="Survivors">The nodes that take part, in order of id.</param>
+/// <param name="Partitions">The metadata partition first, then by name.</param>
+public sealed record RecoveryPreview(NodeId Node, IReadOnlyList<NodeId> Survivors, IReadOnlyList<PartitionPreview> Partitions);

@@ -1,0 +1,118 @@
+using LogBroker.Protocol;
+using LogBroker.Raft;
+using LogBroker.Storage;
+using RecoveryDecision = LogBroker.Protocol.Peer.V1.RecoveryDecision;
+
+namespace LogBroker.Cluster;
+
+/// <summary>
+/// Carries a decision out on one survivor's disk (R47, R48). No replica runs until all of it is durable, and each step can be repeated: a
+/// start after a crash does all of it again.
+/// </summary>
+internal sealed class RecoveryWriter(ReplicaEnvironment env, DataDirectory directory, SurvivingLogs logs, RecoveryDecision decision)
+{
+    /// <summary>Few enough for the smallest segments of the metadata log, whatever their lists.</summary>
+    private const int BatchRecordsMax = 200;
+
+    private readonly RecoveryMark _mark = new(new Epoch(decision.Epoch), decision.Id.ToId());
+
+    /// <summary>Writes everything; the roster with which the node continues.</summary>
+    public Roster Write(Roster before)
+    {
+        directory.RaiseFormat();
+        SetOrphansAside();
+        StoreVotes();
+        foreach (RecoveryDecision.Types.Partition partition in decision.Partitions.Where(p => p.Source == env.Node.Value))
+        {
+            logs.Use(partition.Partition(), (log, _) => Continue(log, partition));
+        }
+
+        IEnumerable<ClusterNode> survivors = decision.Survivors.Select(s => new ClusterNode(new NodeId(s.NodeId), s.PeerAddress));
+        Roster roster = before with
+        {
+            Members = [.. before.Members.UnionBy(survivors, member => member.Node).OrderBy(member => member.Node.Value)],
+            Version = RecoveredMetadata.EndOf(decision),
+            Recovery = _mark,
+            FencedAt = Epoch.None,
+        };
+        env.StoreState(new StateBatch().Put(RecoveryMark.NodeKey, _mark.ToValue()), "recovery from a lost majority");
+        RosterFile.Write(env.Logs.Disk, directory, roster);
+        return roster;
+    }
+
+    /// <summary>Left in place, a partition that the metadata does not know would be mixed up with one that is added later.</summary>
+    private void SetOrphansAside()
+    {
+        HashSet<PartitionId> recovered = [.. decision.Partitions.Select(p => p.Partition())];
+        foreach ((PartitionDirectory found, PartitionId? id) in logs.Directories)
+        {
+            if (id is not { } known || !(recovered.Contains(known) || decision.DeletedTopics.Contains(known.Topic.Value.ToBytes())))
+            {
+                RecoveryLog.Orphaned(env.Log, found.Path, directory.SetAside(found, id, env.Logs.State, _mark.Epoch));
+            }
+        }
+    }
+
+    /// <summary>Every replica becomes a new one, with a vote only if the decision says so. The epoch comes before its row (R2).</summary>
+    private void StoreVotes()
+    {
+        var batch = new StateBatch();
+        foreach (RecoveryDecision.Types.Partition partition in decision.Partitions)
+        {
+            PartitionId id = partition.Partition();
+            bool isVoter = partition.Voters.Contains(env.Node.Value);
+            long madeFor = isVoter && id != MetadataLog.PartitionId ? decision.Change() : VoterLists.NoChange;
+            ReplicaIdentityStore.Put(batch, id, new ReplicaIdentity(new DirectoryId(env.Settings.NewId()), isVoter, madeFor));
+            if (isVoter)
+            {
+                HardStateStore.Put(batch, id, new HardState(_mark.Epoch, NodeId.None, default));
+                batch.Put(RecoveryMark.KeyOf(id), _mark.ToValue());
+            }
+
+            if (partition.Diverging.Contains(env.Node.Value))
+            {
+                RestoredCluster.ForgetCommitted(env.Logs.State, StateKey.OfPartition(id), batch);
+            }
+        }
+
+        env.StoreState(batch, "votes of recovered partitions");
+    }
+
+    private void Continue(PartitionLog log, RecoveryDecision.Types.Partition partition)
+    {
+        bool hasRow = log.Epochs.Last == _mark.Epoch;
+        if (!hasRow && log.Bounds.End.Value != partition.End)
+        {
+            throw new RecoveryException(
+                $"{log.Directory} ends at offset {log.Bounds.End}, and ended at {partition.End} when the recovery began: stop all "
+                + "survivors, delete their files recovery.request, and run `logbroker storage recover` again");
+        }
+
+        if (!hasRow)
+        {
+            SurvivingLogs.Require(log.AppendRow(_mark.Epoch, env.WallClockMs, VoterLists.Of(partition.VoterIds(), decision.Change())));
+        }
+
+        if (log.Id == MetadataLog.PartitionId)
+        {
+            int written = (int)(log.Bounds.End.Value - partition.End);
+            foreach (MetadataRecord[] records in RecoveredMetadata.RecordsOf(decision, logs.Metadata).Skip(written).Chunk(BatchRecordsMax))
+            {
+                Append(log, records);
+            }
+        }
+
+        if (partition.LostMajority)
+        {
+            RecoveryLog.TailLost(env.Log, logs.NameOf(log.Id).ToString(), partition.End);
+        }
+    }
+
+    private void Append(PartitionLog log, MetadataRecord[] records)
+    {
+        long nowMs = env.WallClockMs;
+        using var builder = new BatchBuilder(Limits.BatchBytesDefault);
+        Invariant.Require(records.All(record => builder.TryAppend(nowMs, OptionalBytes.Null, record.Write())));
+        SurvivingLogs.Require(log.Append([builder.Finish().ToArray()], _mark.Epoch, nowMs).Error);
+    }
+}

@@ -1,0 +1,114 @@
+using LogBroker.Protocol;
+using LogBroker.Storage;
+using RecoveryReport = LogBroker.Protocol.Peer.V1.RecoveryReport;
+using RecoveryRequest = LogBroker.Protocol.Peer.V1.RecoveryRequest;
+
+namespace LogBroker.Cluster;
+
+/// <summary>A recovery cannot continue now; the message says why. It is tried again.</summary>
+internal sealed class RecoveryException(string message) : Exception(message);
+
+/// <summary>The logs on a survivor's disk while no replica is open. Each is opened for one use, and closed in good order.</summary>
+internal sealed class SurvivingLogs
+{
+    private readonly ReplicaEnvironment _env;
+    private readonly DataDirectory _directory;
+    private readonly PartitionOpener _opener;
+    private readonly Dictionary<PartitionId, string> _paths = [];
+
+    /// <summary>Reads the node's metadata log up to an offset, committed or not, and finds the partition of each directory.</summary>
+    public SurvivingLogs(ReplicaEnvironment env, DataDirectory directory, PartitionOpener opener, Offset metadataLimit)
+    {
+        (_env, _directory, _opener) = (env, directory, opener);
+        Metadata = new MetadataState(
+            env.Settings.TopicDefaults, MetadataLog.TopicWith(env.Settings.MetadataSegmentBytes, directory.Meta.FormedWith));
+        Use(MetadataLog.PartitionId, (log, _) =>
+        {
+            log.RaiseHighWatermark(log.Bounds.End); // only lets it be read; it is not stored
+            Offset from = log.Bounds.LogStart;
+            Require(MetadataReplay.Apply(Metadata, log, ref from, Offset.Min(metadataLimit, log.Bounds.End), ClusterFeatureName.All));
+        });
+
+        // The state store also knows replicas of which the metadata log has lost its record; another survivor may have that.
+        ILookup<(string, int), PartitionId> stored = env.Logs.State.Scan(StateKey.OfPartitions())
+            .Where(entry => StateKey.KindOf(entry.Key) == StateKind.HardState)
+            .Select(entry => StateKey.PartitionOf(entry.Key))
+            .ToLookup(id => (id.Topic.Short, id.Index));
+        var known = Metadata.Partitions.ToDictionary(p => directory.PathOf(p.Topic.Name, p.Topic.Id, p.Index), p => p.Id);
+        foreach (PartitionDirectory found in directory.ListPartitions())
+        {
+            PartitionId[] ids = known.TryGetValue(found.Path, out PartitionId id) ? [id] : [.. stored[(found.ShortTopicId, found.Index)]];
+            bool isIdentified = ids.Length == 1 && _paths.TryAdd(ids[0], found.Path);
+            Directories.Add((found, isIdentified ? ids[0] : null));
+        }
+    }
+
+    public MetadataState Metadata { get; }
+
+    /// <summary>All directories of partitions, each with its id if that can be found.</summary>
+    public List<(PartitionDirectory Directory, PartitionId? Id)> Directories { get; } = [];
+
+    public static void Require(BrokerError? error)
+    {
+        if (error is not null)
+        {
+            throw new RecoveryException(error.Message);
+        }
+    }
+
+    public RecoveryReport Report(RecoveryRequest request, Epoch epochMin)
+    {
+        var report = new RecoveryReport { Request = request, Epoch = epochMin.Value };
+        report.DeletedTopics.Add(Metadata.Deleted.Keys.Select(id => id.Value.ToBytes()));
+        foreach (PartitionId id in Metadata.Partitions.Select(p => p.Id).Union(_paths.Keys))
+        {
+            var entry = new RecoveryReport.Types.Partition
+            {
+                TopicId = id.Topic.Value.ToBytes(),
+                Index = id.Index,
+                IsKnown = Metadata.Find(id) is not null,
+            };
+            if (_paths.ContainsKey(id))
+            {
+                Use(id, (log, identity) => entry.Replica = ReplicaOf(log, identity));
+            }
+
+            int seen = Math.Max(entry.Replica?.Epoch ?? 0, HardStateStore.Load(_env.Logs.State, id)?.Epoch.Value ?? 0);
+            report.Epoch = Math.Max(report.Epoch, seen);
+            report.Partitions.Add(entry);
+        }
+
+        return report;
+    }
+
+    /// <summary>Opens a log as a start would, or makes an empty one. What <paramref name="use"/> appends is durable afterwards.</summary>
+    public void Use(PartitionId id, Action<PartitionLog, ReplicaIdentity> use)
+    {
+        TopicInfo? topic = Metadata.Topic(id.Topic);
+        string path = _paths.GetValueOrDefault(id)
+            ?? _directory.CreatePartition(topic?.Name ?? throw new RecoveryException($"the files of {id} are gone"), id.Topic, id.Index);
+        ReplicaIdentity identity = ReplicaIdentityStore.Load(_env.Logs.State, id, _env.Node, _env.Disk, FormingOf(id));
+        LogOpening opening = _opener.OpenLog(topic?.Config ?? _env.Settings.TopicDefaults, id, path, NameOf(id), known: null, ref identity);
+        using PartitionLog log = opening.Log ?? throw new RecoveryException(opening.Damage!.ToString());
+        log.MayUseHeadroom = true;
+        use(log, identity);
+        log.Close(syncState: false);
+    }
+
+    public TopicPartition NameOf(PartitionId id) => new(Metadata.Topic(id.Topic)?.Name ?? id.Topic.ToString(), id.Index);
+
+    private IReadOnlyList<FormedVoter> FormingOf(PartitionId id) => Metadata.Topic(id.Topic)?.VotersOf(id.Index) ?? [];
+
+    private RecoveryReport.Types.Replica ReplicaOf(PartitionLog log, ReplicaIdentity identity)
+    {
+        VoterLists lists = log.Epochs.LastLists ?? VoterLists.Of([.. FormingOf(log.Id).Select(voter => voter.Node)]);
+        return new RecoveryReport.Types.Replica
+        {
+            Epoch = ReplicaRecovery.RowsOf(log)[^1].Epoch.Value,
+            End = log.Bounds.End.Value,
+            HasVote = identity.IsReadmitted,
+            Voters = { lists.Voters.Select(voter => voter.Value) },
+            NextVoters = { lists.Next.Select(voter => voter.Value) },
+        };
+    }
+}

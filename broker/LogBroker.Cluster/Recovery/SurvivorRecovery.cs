@@ -1,0 +1,157 @@
+using LogBroker.Protocol;
+using LogBroker.Storage;
+using RecoveryDecision = LogBroker.Protocol.Peer.V1.RecoveryDecision;
+using RecoveryReport = LogBroker.Protocol.Peer.V1.RecoveryReport;
+using RecoveryRequest = LogBroker.Protocol.Peer.V1.RecoveryRequest;
+
+namespace LogBroker.Cluster;
+
+/// <summary>
+/// Takes a survivor from a recovery request to an ordinary start (R45): it reports what it has, gets the decision, stores it, carries it
+/// out, and only then opens its replicas. The survivor with the lowest id decides. All work runs under <see cref="ChangeLock"/>.
+/// </summary>
+internal sealed class SurvivorRecovery(
+    ReplicaEnvironment env,
+    IBrokerThreads threads,
+    DataDirectory directory,
+    ChangeLock changes,
+    PartitionOpener opener,
+    MetadataFollower metadata)
+{
+    private const int RepeatTicks = 20;
+
+    private readonly RecoveryFiles _files = new(env.Logs.Disk, directory.Path);
+    private readonly SortedDictionary<int, RecoveryReport> _reports = [];
+    private readonly Lock _lock = new(); // for the reports, which come on the transport's threads
+    private volatile RecoveryDecision? _received;
+    private volatile bool _isWorking;
+    private string? _lastReason;
+    private long _ticks;
+
+    private KnownNodes Nodes => env.Peers.Nodes!;
+
+    /// <summary>On the thread of ticks.</summary>
+    public void Tick()
+    {
+        if (!_isWorking && Nodes.Recovery.Request is { } request && _ticks++ % RepeatTicks == 0)
+        {
+            _isWorking = true;
+            threads.Start(() => changes.Run(() => Work(request)));
+        }
+    }
+
+    /// <summary>Any thread.</summary>
+    public void Take(NodeId from, RecoveryReport report)
+    {
+        if (Nodes.Recovery.Decision is { } decision && decision.IsFor(report.Request.Id))
+        {
+            env.Peers.Send(from, new RecoveryDecided(decision));
+        }
+        else if (Nodes.Recovery.Request is not null)
+        {
+            lock (_lock)
+            {
+                _reports[from.Value] = report;
+            }
+        }
+    }
+
+    /// <summary>Any thread.</summary>
+    public void Take(RecoveryDecision decision)
+    {
+        if (Nodes.Recovery.Request is { } request && decision.IsFor(request.Id))
+        {
+            _received = decision;
+        }
+    }
+
+    private async Task Work(RecoveryRequest request)
+    {
+        try
+        {
+            CarryOut(Nodes.Recovery.Decision is { } stored && stored.IsFor(request.Id) ? stored : Store(_received ?? Decide(request)));
+        }
+        catch (Exception e) when (e is RecoveryException or DiskFullException or DiskBusyException)
+        {
+            if (e.Message != _lastReason)
+            {
+                RecoveryLog.Waits(env.Log, _lastReason = e.Message);
+            }
+
+            _isWorking = false;
+            return;
+        }
+        catch (DiskException e)
+        {
+            env.Logs.Fatal.Fail("recovery from a lost majority", e);
+            throw;
+        }
+
+        if (await metadata.Begin(null, CancellationToken.None) is { } error)
+        {
+            BrokerLog.MetadataUnreadable(env.Log, error.Message);
+        }
+    }
+
+    /// <exception cref="RecoveryException">A report is missing, or another survivor decides.</exception>
+    private RecoveryDecision Decide(RecoveryRequest request)
+    {
+        if (!ReportsOf(request).TryGetValue(env.Node.Value, out RecoveryReport? own))
+        {
+            own = new SurvivingLogs(env, directory, opener, new Offset(long.MaxValue)).Report(request, Nodes.Roster!.FencedAt);
+            Take(env.Node, own);
+        }
+
+        foreach (int other in request.Survivors.Where(survivor => survivor != env.Node.Value))
+        {
+            env.Peers.Send(new NodeId(other), new RecoveryReported(own));
+        }
+
+        Dictionary<int, RecoveryReport> reports = ReportsOf(request);
+        foreach (int node in request.Survivors)
+        {
+            if (!reports.TryGetValue(node, out RecoveryReport? report))
+            {
+                throw new RecoveryException(
+                    $"node {node} has not reported. Run `logbroker storage recover` there and start it, or name it in --lost everywhere");
+            }
+
+            if (!report.Request.Survivors.Equals(request.Survivors))
+            {
+                throw new RecoveryException(
+                    $"the survivors are {string.Join(',', request.Survivors)} here, and {string.Join(',', report.Request.Survivors)} on "
+                    + $"node {node}. Run `logbroker storage recover` again with the same --survivors everywhere");
+            }
+        }
+
+        return request.Survivors[0] == env.Node.Value
+            ? RecoveryPlanner.Decide(reports, Nodes.AddressOf, env.Settings.NewId())
+            : throw new RecoveryException($"node {request.Survivors[0]} has not decided yet");
+    }
+
+    private Dictionary<int, RecoveryReport> ReportsOf(RecoveryRequest request)
+    {
+        lock (_lock)
+        {
+            return _reports.Where(report => request.Survivors.Contains(report.Key)).ToDictionary();
+        }
+    }
+
+    private RecoveryDecision Store(RecoveryDecision decision)
+    {
+        _files.Write(decision);
+        Nodes.Recovery = Nodes.Recovery with { Decision = decision };
+        return decision;
+    }
+
+    private void CarryOut(RecoveryDecision decision)
+    {
+        // The source of the metadata may have continued its log before a crash.
+        var limit = new Offset(decision.Partitions[0].Source == env.Node.Value ? decision.Change() : long.MaxValue);
+        var logs = new SurvivingLogs(env, directory, opener, limit);
+        Roster roster = new RecoveryWriter(env, directory, logs, decision).Write(Nodes.Roster!);
+        _files.DeleteRequest();
+        Nodes.Recovered(roster);
+        RecoveryLog.Recovered(env.Log, decision.Partitions.Count, decision.Epoch, decision.Partitions.Count(p => p.LostMajority));
+    }
+}

@@ -1,0 +1,37 @@
+using LogBroker.Protocol;
+
+namespace LogBroker.Storage;
+
+/// <summary>Where a log ends, read offline from its last segment, which explains itself (R9).</summary>
+/// <param name="End">The position after the last intact item.</param>
+/// <param name="Lists">The voter lists of its last epoch row, if that has any.</param>
+/// <param name="LastTimestampMs">The largest timestamp of the segment's last batch of records, or -1.</param>
+public sealed record LogTail(LogPosition End, VoterLists? Lists, long LastTimestampMs)
+{
+    /// <summary>Reads the directory of a partition; changes nothing.</summary>
+    public static LogTail Read(IDisk disk, string partition)
+    {
+        var tail = new LogTail(LogPosition.Zero, null, -1);
+        foreach (string segment in SegmentsOf(disk, partition).Reverse().TakeWhile(_ => tail.End == LogPosition.Zero))
+        {
+            using IDiskFile file = disk.Open(segment, DiskAccess.ReadOnly);
+            using var scanner = new BatchScanner(file, 0);
+            while (scanner.MoveNext() == ScanStep.Batch)
+            {
+                RecordBatch batch = scanner.Current;
+                tail = batch.IsEpochRow && EpochRow.TryRead(batch.Bytes, out EpochRow row) == BatchFault.None
+                    ? tail with { End = row.Position, Lists = row.Lists }
+                    : tail with { End = new LogPosition(batch.LeaderEpoch, batch.NextOffset), LastTimestampMs = batch.MaxTimestampMs };
+            }
+        }
+
+        return tail;
+    }
+
+    /// <summary>The paths of a partition's segment files, in order of offsets.</summary>
+    public static IEnumerable<string> SegmentsOf(IDisk disk, string partition) => disk.List(partition)
+        .Select(entry => SegmentName.TryParse(entry.Name, SegmentName.Log))
+        .OfType<Offset>()
+        .Order()
+        .Select(baseOffset => SegmentName.PathOf(partition, baseOffset, SegmentName.Log));
+}
