@@ -15,6 +15,8 @@ namespace LogBroker.Raft.Planted.Tests;
 /// 112 an old copy of a disk is taken for the disk.
 /// 131, 132 and 147 are the other halves of S31, S32 and S47: only the old list is counted; only the new list elects; a change is taken
 /// back behind a gap in the epochs.
+/// Of a recovery from a lost majority: 161 a lost directory is not fenced; 162 it forgets its fencing at a restart; 163 the least advanced
+/// replica is continued; 164 a voter campaigns without the recovery's row.
 /// </summary>
 public static class PlantedBugs
 {

@@ -59,6 +59,10 @@ public sealed class PlantedBugTests
         { 43, "membership", 1, 40 },
         { 45, "membership", 1, 40 },
         { 47, "membership", 46, 138 },
+        { 161, "recovery", 1, 20 },
+        { 162, "recovery", 1, 20 },
+        { 163, "recovery", 1, 40 },
+        { 164, "recovery", 7, 200 },
     };
 
     [Theory]
@@ -97,6 +101,7 @@ public sealed class PlantedBugTests
         "tables" => Swarm.OfTables(seed),
         "memory" => Swarm.OfMemory(seed),
         "membership" => MembershipMix.Of(seed),
+        "recovery" => MajorityLoss.SwarmOf(seed),
         _ => Swarm.OfLog(seed, nodes: 3),
     };
 }

@@ -2,7 +2,7 @@ using LogBroker.TestKit;
 
 namespace LogBroker.Simulator.Tests;
 
-/// <summary>Eighty-five seeds in every run of the tests; <c>.ci/run</c> goes on behind them, with the command.</summary>
+/// <summary>Some seeds of each mixture in every run of the tests; <c>.ci/run</c> goes on behind them, with the command.</summary>
 public sealed class SeedTests
 {
     private static readonly int SeedsPerCase = TestEffort.Seeds(10);
@@ -42,6 +42,11 @@ public sealed class SeedTests
         Assert.InRange(done.ConditionsHeld, 40 * SeedsPerCase, long.MaxValue);
         Assert.InRange(done.ConditionsRefused, 8 * SeedsPerCase, long.MaxValue);
     }
+
+    /// <summary>A lost majority: the survivors serve what they have, old directories are fenced, and all replicas return.</summary>
+    [Fact]
+    public void NothingIsBrokenWhereTheLastCopyIsRecovered() =>
+        Assert.InRange(RunAll(1, MajorityLoss.SwarmOf).Sum(r => r.Acknowledged), 40 * SeedsPerCase, int.MaxValue);
 
     /// <summary>Compacted topics: replicas compact at different times, and no newest record of a key is ever gone.</summary>
     [Fact]

@@ -82,7 +82,7 @@ internal sealed partial class Simulation
         SimViolation? violation = null;
         try
         {
-            simulation.Live();
+            simulation.Live(trace);
         }
         catch (SimViolation e)
         {
@@ -112,7 +112,7 @@ internal sealed partial class Simulation
             [.. cluster.Trace.Kept]);
     }
 
-    private void Live()
+    private void Live(Action<string>? trace)
     {
         foreach (SimNode node in _cluster.Nodes)
         {
@@ -135,6 +135,11 @@ internal sealed partial class Simulation
         _membership?.Begin();
         BeginClients();
         _cluster.RunUntil(_cluster.Scheduler.NowTicks + SimScheduler.Ms(_swarm.FaultySeconds * 1_000));
+        if (_swarm.LosesMajority)
+        {
+            MajorityLoss.Run(_cluster, _swarm, trace);
+            return;
+        }
         _faults.Heal();
         _upgrade?.End();
         _membership?.End();

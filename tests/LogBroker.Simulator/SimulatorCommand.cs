@@ -10,7 +10,8 @@ namespace LogBroker.Simulator;
 /// disk again and again, <c>--copies</c> the one in which it comes back with old copies of it, <c>--elections</c> the one in which leaders
 /// change all the time, <c>--groups</c> the one with groups and their members, <c>--tables</c> the one with tables and conditional appends,
 /// <c>--compaction</c> takes compacted topics, <c>--memory</c> topics that are acknowledged in memory, <c>--membership</c> nodes that come
-/// and go and partitions that move, <c>--log</c> leaves out what is built on the log. Several mixtures run one after the other.
+/// and go and partitions that move, <c>--recovery</c> a majority that is lost for good, <c>--log</c> leaves out what is built on the log.
+/// Several mixtures run one after the other.
 /// Exit code 1 when anything was broken, 2 for a wrong command.
 /// </summary>
 internal static class SimulatorCommand
@@ -26,6 +27,7 @@ internal static class SimulatorCommand
         ["--memory"] = (seed, _) => Swarm.OfMemory(seed),
         ["--upgrades"] = (seed, _) => Swarm.OfUpgrades(seed),
         ["--membership"] = (seed, _) => MembershipMix.Of(seed),
+        ["--recovery"] = (seed, _) => MajorityLoss.SwarmOf(seed),
         ["--log"] = Swarm.OfLog,
     };
 

@@ -56,6 +56,9 @@ internal sealed class SimCluster
 
     public SimChecks Checks { get; }
 
+    /// <summary>False where the invariants do not hold, because an operator overrides a majority.</summary>
+    public bool IsChecked { get; init; } = true;
+
     /// <summary>The nodes that form the cluster.</summary>
     public IReadOnlyList<NodeId> Founders { get; }
 
@@ -180,7 +183,13 @@ internal sealed class SimCluster
         };
     }
 
-    internal void Observe(SimNode node, bool isWhole) => Checks.Observe(node, isWhole);
+    internal void Observe(SimNode node, bool isWhole)
+    {
+        if (IsChecked)
+        {
+            Checks.Observe(node, isWhole);
+        }
+    }
 
     internal void NodeDied(SimNode node, bool isSilent, bool isInStep)
     {

@@ -1,0 +1,261 @@
+using System.Buffers;
+using LogBroker.Cluster;
+using LogBroker.Protocol;
+using LogBroker.Raft;
+using LogBroker.Storage;
+using LogBroker.TestKit;
+
+namespace LogBroker.Simulator;
+
+/// <summary>
+/// In the middle of a seed's faults some nodes are lost for good, and an operator recovers the cluster from the others (R45 to R49).
+/// Survivors crash at any step of it, the lost directories come back, and at last the lost nodes rejoin empty. The disks move to a second
+/// <see cref="SimCluster"/> for this, because the invariants of the first do not hold across a recovery. One thread.
+/// </summary>
+internal sealed class MajorityLoss : IProduceSink
+{
+    private const int LookMs = 100;
+    private const int PatienceMs = 90_000;
+
+    private static readonly LossMode[] Losses = Enum.GetValues<LossMode>();
+
+    private readonly SimCluster _cluster;
+    private readonly SimNode[] _survivors;
+    private readonly RecoveredRecords _records = new();
+    private int _crashesLeft;
+    private long _batches;
+
+    private MajorityLoss(SimCluster before, Swarm swarm, NodeId[] survivors, Action<string>? trace)
+    {
+        _records.NoteBeforeLoss(before, survivors);
+        _cluster = new SimCluster(~before.Seed, swarm.Nodes, trace, spares: before.Nodes.Count - swarm.Nodes)
+        {
+            IsChecked = false,
+            Settings = before.Settings,
+        };
+        _cluster.Network.Faults = swarm.Network;
+        foreach ((SimNode old, SimNode node) in before.Nodes.Zip(_cluster.Nodes))
+        {
+            old.Ended = null;
+            old.Kill(Random.Pick(Losses));
+            node.Restore(old.Copy(), isSnapshot: Random.Chance(0.5));
+            (node.Joinings, node.IsInService) = (old.Joinings, old.IsInService);
+        }
+
+        _survivors = [.. survivors.Select(_cluster.Node)];
+        _crashesLeft = Random.Next(8);
+    }
+
+    private SimRandom Random => _cluster.Random;
+
+    private MetadataState Metadata => _survivors[0].Broker!.Cluster.Metadata.State;
+
+    /// <summary>Three to six machines, in half of the seeds with moves and changes of nodes under way.</summary>
+    public static Swarm SwarmOf(ulong seed)
+    {
+        Swarm swarm = seed % 2 == 0 ? MembershipMix.Of(seed) : Swarm.OfLog(seed, seed % 4 == 1 ? 3 : 5);
+        return swarm with
+        {
+            LosesMajority = true,
+            FaultySeconds = 2 + (seed % 7),
+            Membership = swarm.Membership is { } mix ? mix with { ThrottlesPerSecond = 0 } : null,
+
+            // With fewer, the reads of the checks would close files, and meet the faults that are meant for the brokers.
+            OpenFilesMax = LogEnvironment.OpenFilesMaxDefault,
+
+            // Batches are compared by their checksums, so nothing else may change or lose them.
+            Compacts = false,
+            IsInMemory = false,
+            TableReaders = 0,
+            Conditionals = 0,
+            Groups = 0,
+            Wipes = 0,
+            Restores = 0,
+            Flips = 0,
+        };
+    }
+
+    public static void Run(SimCluster before, Swarm swarm, Action<string>? trace)
+    {
+        NodeId[] Staying() => [.. before.Registered.Where(n => before.Node(n).IsInService && before.Newest!.Cluster.MemberList.Stays(n))];
+        _ = before.RunUntil(() => Staying().Length > 0, SimScheduler.Ms(PatienceMs));
+        NodeId[] candidates = Staying();
+        before.Random.Shuffle(candidates);
+        var loss = new MajorityLoss(before, swarm, candidates[..(int)before.Random.Between(1, candidates.Length - 1)], trace);
+        try
+        {
+            loss.Recover();
+            loss.FenceLostDirectories();
+            loss.Rejoin();
+        }
+        finally
+        {
+            loss._cluster.End();
+        }
+    }
+
+    public void Completed(ulong correlationId, in ProduceOutcome outcome)
+    {
+        // What counts is what the replicas take for committed.
+    }
+
+    private static IEnumerable<PartitionReplica> ReplicasOf(IEnumerable<SimNode> nodes) =>
+        nodes.SelectMany(node => node.Broker?.Hosted.Replicas ?? []).Where(replica => !replica.Log.IsClosed);
+
+    /// <summary>The survivors alone serve every partition again, whenever they crash meanwhile.</summary>
+    private void Recover()
+    {
+        foreach (SimNode node in _survivors)
+        {
+            Request(node);
+            node.Ended = () => StartSoon(node);
+            StartSoon(node);
+        }
+
+        // Lost nodes that run meanwhile may be a majority of their own, and write what must never reach a survivor.
+        foreach (SimNode lost in LostDirectories().Where(_ => Random.Chance(0.5)))
+        {
+            lost.Start();
+        }
+
+        for (int looks = Random.Next(100); looks > 0; looks--)
+        {
+            Write(_cluster.Nodes);
+            Wait();
+        }
+
+        _crashesLeft = 0;
+        Array.ForEach(_survivors, node => node.Machine.CrashAt = null);
+        _cluster.Network.Faults = new SimNetworkFaults();
+        Until("SurvivorsServe", WhyNotServed);
+        Write(_survivors);
+        Wait();
+        foreach (PartitionReplica leader in ReplicasOf(_survivors).Where(replica => replica.View.Serves))
+        {
+            _records.Note(leader, leader.Core.HighWatermark);
+        }
+    }
+
+    /// <summary>The operator's command, which may lose power at any step and is then typed again.</summary>
+    private void Request(SimNode node)
+    {
+        var recovery = new OfflineRecovery(node.Disk, _cluster.Settings.DataDirectory);
+        NodeId[] lost = [.. _cluster.Nodes.Except(_survivors).Select(n => n.Id)];
+        RecoveryPreview preview = recovery.Preview(lost, [.. _survivors.Select(n => n.Id)], CancellationToken.None).Value;
+        node.Machine.CrashAt = node.Machine.Operations + Random.Next(12);
+        try
+        {
+            _ = recovery.Request(preview, new Guid(Random.Next(), 0, 0, new byte[8]));
+        }
+        catch (SimulatedCrashException)
+        {
+            node.Machine.Restart(Random.Pick(Losses), Random);
+        }
+
+        node.Machine.CrashAt = null;
+        Invariant.Require(recovery.Request(preview, new Guid(Random.Next(), 0, 0, new byte[8])) is null);
+    }
+
+    private void StartSoon(SimNode node) => _cluster.Scheduler.After(SimScheduler.Ms(Random.Between(1, 800)), () =>
+    {
+        node.Start();
+        if (_crashesLeft-- > 0)
+        {
+            node.KillInOperation(Random.Next(Random.Pick([40, 150, 400])), Random.Pick(Losses));
+        }
+    });
+
+    /// <summary>Each old directory that meets a survivor stops, and does not start again.</summary>
+    private void FenceLostDirectories()
+    {
+        foreach (SimNode lost in LostDirectories().Where(node => Metadata.Members.Has(node.Id)))
+        {
+            Until("LostDirectoryIsFenced", () =>
+            {
+                if (lost.State == SimNodeState.Down && lost.Refusal is null)
+                {
+                    lost.Start();
+                }
+
+                return lost.Refusal is null && Metadata.Members.Has(lost.Id) ? $"node {lost.Id} runs on its old directory" : null;
+            });
+        }
+    }
+
+    /// <summary>With empty directories for the lost nodes, each partition gets all its replicas back, and each has all records.</summary>
+    private void Rejoin()
+    {
+        foreach (SimNode lost in _cluster.Nodes.Except(_survivors))
+        {
+            _cluster.TakeOutOfService(lost, LossMode.KeepAll);
+            lost.Wipe(disk: true, store: true);
+        }
+
+        foreach (SimNode lost in _cluster.Nodes.Except(_survivors).Where(node => Metadata.Members.Has(node.Id)))
+        {
+            bool keepsFlags = _cluster.Founders.Contains(lost.Id) && _survivors.Any(node => _cluster.Founders.Contains(node.Id));
+            lost.Joinings = keepsFlags ? 0 : 1;
+            lost.Start();
+        }
+
+        Until("ReplicasReturn", WhyNotReplicated);
+        foreach (PartitionReplica replica in ReplicasOf(_cluster.Nodes).Where(replica => replica.Core.IsVoter))
+        {
+            _records.RequireIn(replica);
+        }
+    }
+
+    private IEnumerable<SimNode> LostDirectories() => _cluster.Nodes.Except(_survivors).Where(
+        node => MetaFile.TryRead(node.Disk, _cluster.Settings.DataDirectory) is { IsOk: true, Value.IsFormed: true }).ToArray();
+
+    private string? WhyNotServed() =>
+        Array.Find(_survivors, node => node.Broker is not { Cluster.NotReady: null }) is { } late
+            ? $"node {late.Id} is {late.State}: {late.Refusal ?? late.Broker?.Cluster.NotReady}"
+            : Metadata.Partitions.Where(p => !ReplicasOf(_survivors).Any(replica => replica.Id == p.Id && replica.View.Serves))
+                .Select(p => $"{p.Name} has no leader")
+                .FirstOrDefault();
+
+    private string? WhyNotReplicated()
+    {
+        ILookup<PartitionId, RaftCore> voters = ReplicasOf(_cluster.Nodes).Where(r => r.Core.IsVoter).ToLookup(r => r.Id, r => r.Core);
+        return Metadata.Partitions
+            .Where(p => p.Wish is not null
+                || voters[p.Id].Count() != p.Nodes.Count
+                || voters[p.Id].DistinctBy(core => core.AppendedPosition).Count() > 1
+                || voters[p.Id].Any(core => !core.IsReadmitted || core.HighWatermark < core.End))
+            .Select(p => $"{p.Name} is wanted on {string.Join(',', p.Wanted)}, and has "
+                + string.Join(", ", voters[p.Id].Select(core => $"{core.Lists} at {core.AppendedPosition}")))
+            .FirstOrDefault();
+    }
+
+    /// <summary>One batch for each partition that these nodes lead.</summary>
+    private void Write(IEnumerable<SimNode> nodes)
+    {
+        foreach (SimNode node in nodes)
+        {
+            foreach (PartitionReplica leader in ReplicasOf([node]).Where(r => r.View.Serves && !r.Topic.IsInternal).ToArray())
+            {
+                using var builder = new BatchBuilder(Limits.BatchBytesDefault);
+                Invariant.Require(builder.TryAppend(1_000, "key"u8, BitConverter.GetBytes(++_batches)));
+                byte[] batch = builder.Finish().ToArray();
+                var command = new ProduceCommand(leader.Name, 0, RequiredAcks.Quorum, 1_000, Epoch.None);
+                node.Call(broker => broker.Produce(command, BatchBuffer.CopyOf(new ReadOnlySequence<byte>(batch)), this).AsTask());
+            }
+        }
+    }
+
+    private void Wait() => _cluster.RunUntil(_cluster.Scheduler.NowTicks + SimScheduler.Ms(LookMs));
+
+    private void Until(string invariant, Func<string?> whyNot)
+    {
+        for (int ms = 0; whyNot() is { } why; ms += LookMs)
+        {
+            if (ms >= PatienceMs)
+            {
+                throw new SimViolation(invariant, $"with the survivors {string.Join(',', _survivors.Select(node => node.Id))}, {why}");
+            }
+
+            Wait();
+        }
+    }
+}

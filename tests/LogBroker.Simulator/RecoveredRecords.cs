@@ -1,0 +1,90 @@
+using LogBroker.Cluster;
+using LogBroker.Protocol;
+using LogBroker.Storage;
+using LogBroker.TestKit;
+
+namespace LogBroker.Simulator;
+
+/// <summary>The batches that a recovered cluster must have, each at its offset.</summary>
+internal sealed class RecoveredRecords
+{
+    private const int ReadBytesMax = 1024 * 1024;
+
+    private readonly Dictionary<PartitionId, Dictionary<Offset, uint>> _due = [];
+    private readonly Dictionary<PartitionId, Offset> _deletedUpTo = [];
+
+    /// <summary>Notes what survivors have committed and on disk, and all that is committed where they are a majority.</summary>
+    public void NoteBeforeLoss(SimCluster cluster, IReadOnlyList<NodeId> survivors)
+    {
+        uint surviving = survivors.Aggregate(0u, (set, node) => set | (1u << node.Value));
+        foreach (SimNode node in cluster.Nodes.Where(n => n.Broker is not null))
+        {
+            foreach (PartitionReplica replica in node.Broker!.Hosted.Replicas.Where(r => !r.Log.IsClosed))
+            {
+                SimPartition partition = cluster.Checks.Find(replica.Id)!;
+                if (SimVoters.IsMajority(surviving, partition.Voters.InForce))
+                {
+                    Note(replica, replica.Core.HighWatermark);
+                }
+                else if (survivors.Contains(node.Id) && replica.Core.Durable.Epoch == replica.Core.Epoch)
+                {
+                    Note(replica, Offset.Min(replica.Core.HighWatermark, replica.Core.Durable.Offset));
+                }
+            }
+        }
+
+        foreach (SimPartition partition in cluster.Checks.Partitions)
+        {
+            _deletedUpTo[partition.Id] = cluster.Nodes.Max(node => cluster.Checks.Find(node.Id, partition.Id)?.LogStart ?? Offset.Zero);
+        }
+    }
+
+    /// <summary>Notes the batches of a replica up to an offset; no other replica may have shown different ones.</summary>
+    public void Note(PartitionReplica replica, Offset until)
+    {
+        Dictionary<Offset, uint> due = _due[replica.Id] = _due.GetValueOrDefault(replica.Id) ?? [];
+        foreach ((Offset offset, uint crc) in BatchesOf(replica.Log, until))
+        {
+            if (!due.TryAdd(offset, crc) && due[offset] != crc)
+            {
+                throw new SimViolation("LastCopyIsServed", $"{replica.Name} has another batch at offset {offset} than was committed");
+            }
+        }
+    }
+
+    public void RequireIn(PartitionReplica replica)
+    {
+        LogBounds bounds = replica.Log.Bounds;
+        Note(replica, bounds.HighWatermark);
+        if (_due[replica.Id].Keys.Any(offset => offset >= bounds.HighWatermark))
+        {
+            throw new SimViolation(
+                "LastCopyIsServed", $"{replica.Name} ends at {bounds.HighWatermark}, and had a batch at {_due[replica.Id].Keys.Max()}");
+        }
+
+        if (bounds.LogStart > _deletedUpTo.GetValueOrDefault(replica.Id))
+        {
+            throw new SimViolation("LastCopyIsServed", $"{replica.Name} begins at {bounds.LogStart}, and nobody deleted so much");
+        }
+    }
+
+    private static List<(Offset Offset, uint Crc)> BatchesOf(PartitionLog log, Offset until)
+    {
+        var batches = new List<(Offset, uint)>();
+        for (Offset at = log.Bounds.LogStart; at < until;)
+        {
+            Result<LogSlice> read = log.Read(at, until, ReadBytesMax);
+            using LogSlice slice = read.IsOk ? read.Value : throw new SimViolation("LastCopyIsServed", read.Error.Message);
+            var bytes = new byte[slice.Length];
+            slice.CopyTo(0, bytes);
+            for (ReadOnlySpan<byte> rest = bytes; !rest.IsEmpty; rest = rest[new RecordBatch(rest).TotalBytes..])
+            {
+                batches.Add((new RecordBatch(rest).BaseOffset, new RecordBatch(rest).Crc));
+            }
+
+            at = slice.Length > 0 ? slice.NextOffset : until;
+        }
+
+        return batches;
+    }
+}
