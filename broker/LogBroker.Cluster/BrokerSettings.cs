@@ -93,6 +93,9 @@ public sealed record BrokerSettings
     /// <summary>HOST:PORT that Kafka clients are told, "" while there is none. Asked again and again: a port may be bound later.</summary>
     public Func<string> KafkaAddress { get; init; } = static () => "";
 
+    /// <summary>The advertised addresses of the named listeners that are bound now.</summary>
+    public Func<ListenerAddresses> Listeners { get; init; } = static () => default;
+
     /// <summary>The cluster this node takes part in, or null for a node alone.</summary>
     public ClusterSettings? Cluster { get; init; }
 

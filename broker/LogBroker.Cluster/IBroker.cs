@@ -134,7 +134,8 @@ public interface IBroker
 /// <param name="Node">The node.</param>
 /// <param name="KafkaAddress">HOST:PORT that Kafka clients are told; "" for a node that they cannot reach.</param>
 /// <param name="Rack">Its rack, or "".</param>
-public sealed record BrokerNode(NodeId Node, string KafkaAddress, string Rack);
+/// <param name="Listeners">The advertised addresses of its named listeners.</param>
+public sealed record BrokerNode(NodeId Node, string KafkaAddress, string Rack, ListenerAddresses Listeners = default);
 
 /// <summary>How much must have happened before a batch is acknowledged; numbers as on the wire.</summary>
 public enum RequiredAcks

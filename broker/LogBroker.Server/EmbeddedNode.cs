@@ -49,6 +49,7 @@ internal sealed class EmbeddedNode : IAsyncDisposable
     private readonly NodeHealth _health;
     private readonly Gatekeeper _gate;
     private readonly KafkaDoor _kafka;
+    private readonly GrpcPorts _ports;
     private GrpcPeerTransport? _peers;
     private GrpcServer? _grpc;
     private string _advertised = "";
@@ -61,6 +62,7 @@ internal sealed class EmbeddedNode : IAsyncDisposable
         _health = new NodeHealth(_grpcHealth);
         _gate = new Gatekeeper(options.Security, TimeProvider.System, loggers);
         _kafka = new KafkaDoor(options, _gate, _metrics, loggers);
+        _ports = new GrpcPorts(options, _gate);
     }
 
     /// <summary>The broker.</summary>
@@ -111,13 +113,10 @@ internal sealed class EmbeddedNode : IAsyncDisposable
             OpenPorts = _options.OpenPortsWith(() => _peers?.BoundEndPoints ?? []),
         };
         var services = ServerNode.Services(Broker, facts, _options, _grpcHealth);
-        var grpc = new GrpcServer(
-            ServerNode.GrpcOptions(_options, _gate, _metrics) with { EndPoints = EndPoint is null ? _options.GrpcEndPoints : [EndPoint] },
-            services,
-            _loggers);
+        var grpc = new GrpcServer(ServerNode.GrpcOptions(_options, Broker, _ports, _metrics), services, _loggers);
         try
         {
-            await grpc.StartAsync();
+            await _ports.StartAsync(grpc);
         }
         catch (IOException)
         {
@@ -218,10 +217,8 @@ internal sealed class EmbeddedNode : IAsyncDisposable
         }
 
         var opened = await Broker.OpenAsync(
-            ServerNode.SettingsOf(_options, cluster, () => Volatile.Read(ref _advertised).Length > 0) with
-            {
-                KafkaAddress = () => _kafka.Advertised,
-            },
+            ServerNode.WithAddresses(
+                ServerNode.SettingsOf(_options, cluster, () => Volatile.Read(ref _advertised).Length > 0), _ports, _kafka),
             settings.Disk, settings.State, settings.Time, _loggers, settings.Fatal, peers,
             cancellation: cancellation);
         if (!opened.IsOk)

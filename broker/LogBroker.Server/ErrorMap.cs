@@ -8,7 +8,7 @@ namespace LogBroker.Server;
 /// <summary>Turns the broker's errors into the statuses of calls. Pure.</summary>
 internal static class ErrorMap
 {
-    /// <summary>The status with code, message and details of an error.</summary>
+    /// <summary>The status with code, message and details of an error. One that names a node needs <see cref="GrpcAddresses"/>.</summary>
     public static RpcStatus ToStatus(BrokerError error) => Protocol.StatusDetails.ToStatus(error);
 
     /// <summary>Ends a call with an error. Goes the way of an answer, which an exception would not: it returns an empty one.</summary>
@@ -20,7 +20,7 @@ internal static class ErrorMap
     }
 
     /// <summary>Ends a stream with an error, when its handler returns.</summary>
-    public static void Refuse(ServerCallContext context, BrokerError error) => context.SetStatus(ToStatus(error));
+    public static void Refuse(ServerCallContext context, BrokerError error) => context.SetStatus(context.Addresses.ToStatus(error));
 
     /// <summary>Ends a call from inside a handler that cannot return.</summary>
     public static RpcException Exception(BrokerError error) => ToStatus(error).ToException();

@@ -12,6 +12,9 @@ internal static partial class Log
         "Serving gRPC on {Grpc} (clients are told {Advertised}), HTTP on {Http}; the console is {Console}")]
     public static partial void Serving(ILogger logger, string grpc, string advertised, string http, string console);
 
+    [LoggerMessage(1039, LogLevel.Information, "Listener {Name} serves {Api} with {Security} on {Bound}, advertised as {Advertised}")]
+    public static partial void Listening(ILogger logger, string name, string api, string security, string bound, string advertised);
+
     [LoggerMessage(1003, LogLevel.Warning,
         "Listening on {Address} without authentication: whoever can connect can read and delete everything")]
     public static partial void Insecure(ILogger logger, string address);

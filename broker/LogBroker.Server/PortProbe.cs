@@ -11,6 +11,7 @@ internal static class PortProbe
         Check(options, ConfigTable.ListenGrpc, options.GrpcEndPoints)
         ?? Check(options, ConfigTable.ListenHttp, options.HttpEndPoints)
         ?? (options.IsKafkaChosen ? Check(options, ConfigTable.ListenKafka, options.KafkaEndPoints) : null)
+        ?? options.ListenerPorts.Select(port => Check(options, port.Key, port.EndPoints)).FirstOrDefault(fault => fault is not null)
         ?? (options.Cluster is { } cluster ? Check(options, cluster.EndPointsKey, cluster.EndPoints) : null);
 
     /// <summary>Why binding failed, to follow the address in a sentence.</summary>

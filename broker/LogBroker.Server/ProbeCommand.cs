@@ -34,7 +34,7 @@ internal static class ProbeCommand
         using var handler = new SocketsHttpHandler { UseProxy = false, AllowAutoRedirect = false };
         handler.SslOptions.RemoteCertificateValidationCallback = (_, _, _, _) => true;
         using var client = new HttpClient(handler) { Timeout = Patience, MaxResponseContentBufferSize = AnswerBytesMax };
-        bool hasTls = SecurityOptions.HasCertificate(config) && config.Number(SecurityKeys.TlsClients) != 0;
+        bool hasTls = ListenerSecurity.Of(config, Listener.DefaultName).Security.UsesTls;
         string address = $"{(hasTls ? "https" : "http")}://{at}/healthz/{page}";
         try
         {

@@ -75,8 +75,8 @@ internal static class ServerNode
 
         var fatal = new ServerFatalFailure(options.Config.Duration(ConfigTable.FailureBackoff), signals.Asked, log);
         await using var kafka = new KafkaDoor(options, gate, metrics, loggers);
-        var settings = SettingsOf(options, cluster, () => Volatile.Read(ref advertised).Length > 0);
-        settings = settings with { KafkaAddress = () => kafka.Advertised };
+        var ports = new GrpcPorts(options, gate);
+        var settings = WithAddresses(SettingsOf(options, cluster, () => Volatile.Read(ref advertised).Length > 0), ports, kafka);
         var opened = await OpenAsync(options, settings, peers, loggers, fatal, progress, signals.Asked);
         if (!opened.IsOk)
         {
@@ -89,8 +89,9 @@ internal static class ServerNode
 
         var facts = new NodeFacts(options.Config, () => Volatile.Read(ref advertised), () => metrics.Uptime);
         facts = facts with { OpenPorts = options.OpenPortsWith(() => peers?.BoundEndPoints ?? []) };
-        await using var grpc = new GrpcServer(GrpcOptions(options, gate, metrics), Services(broker, facts, options, grpcHealth), loggers);
-        if ((gate.Open(broker.Access) ?? await OpenDoorsAsync(options, broker, grpc, kafka)) is { } doorFault)
+        await using var grpc = new GrpcServer(
+            GrpcOptions(options, broker, ports, metrics), Services(broker, facts, options, grpcHealth), loggers);
+        if ((gate.Open(broker.Access) ?? await OpenDoorsAsync(options, broker, grpc, ports, kafka)) is { } doorFault)
         {
             return Refuse(ServerExit.Failed, doorFault);
         }
@@ -98,7 +99,7 @@ internal static class ServerNode
         Volatile.Write(ref advertised, options.AddressOf(options.Advertised, grpc.BoundEndPoints[0]));
         http.ConsoleDoor.Open(advertised, grpc.BoundEndPoints[0]);
         health.Serving(broker);
-        SayReady(options, log, broker, grpc, kafka, http, peers, advertised);
+        SayReady(options, log, broker, ports, kafka, http, peers, advertised);
         progress.Ready($"serving gRPC on {grpc.BoundEndPoints[0]}");
         RehearseIn(cluster);
         await UntilStoppedAsync(options, log, signals, removed.Task);
@@ -122,8 +123,9 @@ internal static class ServerNode
         : SayStart(options, log) is { } tooFew ? Refuse(ServerExit.Configuration, tooFew)
         : null;
 
-    private static async Task<string?> OpenDoorsAsync(BrokerOptions options, Broker broker, GrpcServer grpc, KafkaDoor kafka) =>
-        await BindAsync(() => grpc.StartAsync(), options, ConfigTable.ListenGrpc) ?? await kafka.OpenAsync(broker);
+    private static async Task<string?> OpenDoorsAsync(
+        BrokerOptions options, Broker broker, GrpcServer grpc, GrpcPorts ports, KafkaDoor kafka) =>
+        await BindAsync(() => ports.StartAsync(grpc), options, ConfigTable.ListenGrpc) ?? await kafka.OpenAsync(broker);
 
     /// <summary>Null, or why a door could not be opened.</summary>
     private static async Task<string?> BindAsync(Func<Task> start, BrokerOptions options, ConfigKey address)
@@ -286,14 +288,23 @@ internal static class ServerNode
         Cluster = cluster,
     };
 
+    /// <summary>Lets the broker look up the addresses that this node advertises.</summary>
+    internal static BrokerSettings WithAddresses(BrokerSettings settings, GrpcPorts grpc, KafkaDoor kafka) => settings with
+    {
+        KafkaAddress = () => kafka.Advertised,
+        Listeners = grpc.Named.Count + kafka.Named.Count == 0
+            ? settings.Listeners
+            : () => ListenerPort.AddressesOf(grpc.Named.Concat(kafka.Named)),
+    };
+
     // One change of a large group must fit into a segment, however small those of other topics are.
     private const int OffsetsSegmentBytesMin = 32 * 1024 * 1024;
     private const int OffsetsSegmentBytesMax = 100 * 1024 * 1024;
 
     /// <summary>The port of clients, and every limit of it.</summary>
-    internal static GrpcServerOptions GrpcOptions(BrokerOptions options, Gatekeeper gate, ServerMetrics metrics) => new()
+    internal static GrpcServerOptions GrpcOptions(BrokerOptions options, IBroker broker, GrpcPorts ports, ServerMetrics metrics) => new()
     {
-        EndPoints = options.GrpcEndPoints,
+        EndPoints = ports.EndPoints,
         ReceiveBytesMax = (int)options.Config.Number(ConfigTable.MaxRequestBytes),
         CallsMax = (int)options.Config.Number(ConfigTable.MaxCalls),
         ConnectionsMax = (int)options.Config.Number(ConfigTable.MaxConnections),
@@ -304,8 +315,8 @@ internal static class ServerNode
         StreamIdleTimeout = options.Config.Duration(ConfigTable.StreamIdleTimeout),
         OffersDirectConnections = true,
         Observer = metrics,
-        Guard = listen => gate.Guard(listen, Door.Grpc),
-        Admit = CallPass.AdmitAsync,
+        Guard = ports.Guard,
+        Admit = (context, method) => CallPass.AdmitAsync(context, method, broker),
     };
 
     /// <summary>The public API.</summary>
@@ -344,23 +355,31 @@ internal static class ServerNode
         BrokerOptions options,
         ILogger log,
         IBroker broker,
-        GrpcServer grpc,
+        GrpcPorts grpc,
         KafkaDoor kafka,
         HttpServer http,
         GrpcPeerTransport? peers,
         string advertised)
     {
-        var endPoints = grpc.BoundEndPoints.Concat(http.BoundEndPoints).Concat(kafka.BoundEndPoints);
+        var endPoints = grpc.EndPoints.Concat(http.BoundEndPoints).Concat(kafka.BoundEndPoints)
+            .Concat(kafka.Named.SelectMany(port => port.EndPoints));
         foreach (var endPoint in endPoints.Where(e => !options.Security.Authenticates && !IPAddress.IsLoopback(e.Address)))
         {
             Log.Insecure(log, endPoint.ToString());
         }
 
         string console = ConsoleDoor.PlaceOf(options, advertised, http.BoundEndPoints[0]);
-        Log.Serving(log, string.Join(", ", grpc.BoundEndPoints), advertised, string.Join(", ", http.BoundEndPoints), console);
+        Log.Serving(log, string.Join(", ", grpc.Default), advertised, string.Join(", ", http.BoundEndPoints), console);
         string peer = peers?.BoundEndPoints is [var bound, ..] ? $"peer={bound} " : "";
         string kafkas = kafka.BoundEndPoints.Count == 0 ? "" : $"kafka={kafka.BoundEndPoints[0]} ";
-        Console.Out.WriteLine($"LogBroker ready: grpc={grpc.BoundEndPoints[0]} http={http.BoundEndPoints[0]} {peer}{kafkas}"
+        string named = "";
+        foreach (var (door, listener, at, address) in grpc.Named.Concat(kafka.Named))
+        {
+            Log.Listening(log, listener.Name, door.Name, listener.Security.Name, string.Join(", ", at), address.ToString());
+            named += $"{door.Name}.{listener.Name}={at[0]} ";
+        }
+
+        Console.Out.WriteLine($"LogBroker ready: grpc={grpc.Default[0]} http={http.BoundEndPoints[0]} {peer}{kafkas}{named}"
             + $"data={options.DataDirectory} node={broker.NodeId} version={ServerVersion.Text}");
         Console.Out.Flush();
     }

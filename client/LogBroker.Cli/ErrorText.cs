@@ -146,7 +146,8 @@ internal static class ErrorText
         ErrorCode.OutcomeUnknown when context.IsAboutCluster && failure.Topic is null => "the command is safe to repeat",
         ErrorCode.UnknownUser => "see: logbroker user list",
         ErrorCode.None when IsOfHandshake(failure) =>
-            "for a broker without TLS leave out --tls, --tls-dir, --tls-ca and --user, also in the environment and the profile",
+            "for a broker without TLS leave out --tls, --tls-dir, --tls-ca and --user, also in the environment and the profile; "
+                + "for a SASL_PLAINTEXT listener keep --user, and set LOGBROKER_SASL_PLAINTEXT=true",
         ErrorCode.OutcomeUnknown when failure is { Topic: { } topic, Partition: null } =>
             $"see whether it was done: logbroker topic describe {topic}",
         ErrorCode.None when failure.Partition is not null && failure.InnerException is not ServerUnreachableException => LeadersHint,

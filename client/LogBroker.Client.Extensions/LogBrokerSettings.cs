@@ -26,6 +26,9 @@ public sealed class LogBrokerSettings
     /// </summary>
     public Credentials? Credentials { get; set; }
 
+    /// <summary>See <see cref="LogBrokerClientOptions.SaslPlaintext"/>.</summary>
+    public bool SaslPlaintext { get; set; }
+
     /// <summary>See <see cref="LogBrokerClientOptions.ClientId"/>.</summary>
     public string ClientId { get; set; } = Defaults.ClientId;
 
@@ -82,6 +85,7 @@ public sealed class LogBrokerSettings
         ClientId = ClientId,
         Tls = Tls,
         Credentials = Credentials,
+        SaslPlaintext = SaslPlaintext,
         Rack = Rack,
         ConnectTimeout = ConnectTimeout,
         NodeConnectTimeout = NodeConnectTimeout,

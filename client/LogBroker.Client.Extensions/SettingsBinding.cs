@@ -96,6 +96,7 @@ internal static class SettingsBinding
         [nameof(LogBrokerSettings.ClientId)] = static (ref s, e) => s.ClientId = SettingValue.Text(e),
         [nameof(LogBrokerSettings.Tls)] = static (ref s, e) => s.Tls = SecurityBinding.TlsOf(e),
         [nameof(LogBrokerSettings.Credentials)] = static (ref s, e) => s.Credentials = SecurityBinding.CredentialsOf(e),
+        [nameof(LogBrokerSettings.SaslPlaintext)] = static (ref s, e) => s.SaslPlaintext = SettingValue.Truth(e),
         [nameof(LogBrokerSettings.Rack)] = static (ref s, e) => s.Rack = SettingValue.Text(e),
         [nameof(LogBrokerSettings.ConnectTimeout)] = static (ref s, e) => s.ConnectTimeout = SettingValue.Time(e),
         [nameof(LogBrokerSettings.NodeConnectTimeout)] = static (ref s, e) => s.NodeConnectTimeout = SettingValue.Time(e),

@@ -22,6 +22,11 @@ public sealed record LogBrokerClientOptions
     /// <summary>A password or token; needs <see cref="Tls"/>. Default null: the client certificate says who calls, if any.</summary>
     public Credentials? Credentials { get; init; }
 
+    /// <summary>
+    /// Allows <see cref="Credentials"/> without TLS, for a SASL_PLAINTEXT listener on a network that encrypts by itself. Default false.
+    /// </summary>
+    public bool SaslPlaintext { get; init; }
+
     /// <summary>Names this program in logs and quotas; at most 255 bytes of UTF-8. Default: the name of the process.</summary>
     public string ClientId { get; init; } = AppDomain.CurrentDomain.FriendlyName;
 
@@ -104,9 +109,10 @@ public sealed record LogBrokerClientOptions
         {
             _ = new TlsFiles(Tls);
         }
-        else if (Credentials is not null)
+        else if (Credentials is not null && !SaslPlaintext)
         {
-            throw new ArgumentException($"Credentials ({Credentials}) are never sent without TLS; set Tls too");
+            throw new ArgumentException(
+                $"Credentials ({Credentials}) are not sent without TLS; set Tls too, or SaslPlaintext if the network encrypts");
         }
     }
 }

@@ -73,7 +73,7 @@ public sealed class GrpcChannel : IAsyncDisposable, IDisposable
             throw new ArgumentException($"'{Escaped.Cut(address.ToString())}' is no address like http://host:port.", nameof(address));
         }
 
-        if (options?.Authorization is not null && address.Scheme != Uri.UriSchemeHttps)
+        if (options is { Authorization: not null, AllowsPlaintextAuthorization: false } && address.Scheme != Uri.UriSchemeHttps)
         {
             throw new ArgumentException($"Credentials are not sent without TLS; use https://{address.Authority}.", nameof(address));
         }

@@ -53,6 +53,9 @@ public sealed record GrpcChannelOptions
     /// </summary>
     public Func<CancellationToken, ValueTask<string>>? Authorization { get; init; }
 
+    /// <summary>Allows <see cref="Authorization"/> for an <c>http</c> address; default false.</summary>
+    public bool AllowsPlaintextAuthorization { get; init; }
+
     /// <summary>The clock of deadlines; default the system's.</summary>
     public TimeProvider TimeProvider { get; init; } = TimeProvider.System;
 }

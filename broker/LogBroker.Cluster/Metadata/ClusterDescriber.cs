@@ -48,11 +48,11 @@ internal sealed class ClusterDescriber(ReplicaEnvironment env, DataDirectory dir
 
     /// <summary>See <see cref="IBroker.Nodes"/>.</summary>
     public IReadOnlyList<BrokerNode> HeardNodes => env.Settings.Cluster is not { } settings
-        ? [new BrokerNode(env.Node, env.Settings.KafkaAddress(), "")]
+        ? [new BrokerNode(env.Node, env.Settings.KafkaAddress(), "", env.Settings.Listeners())]
         :
         [
             .. Members(settings).Where(n => env.Peers.IsHeard(n.Node)).Select(n => n.Node == env.Node
-                ? new BrokerNode(n.Node, env.Settings.KafkaAddress(), settings.Rack)
+                ? new BrokerNode(n.Node, env.Settings.KafkaAddress(), settings.Rack, env.Settings.Listeners())
                 : Heard(n.Node)),
         ];
 
@@ -65,7 +65,7 @@ internal sealed class ClusterDescriber(ReplicaEnvironment env, DataDirectory dir
     }
 
     private BrokerNode Heard(NodeId node) => Array.Find(cluster.Nodes, r => r.Node == node) is { } record
-        ? new BrokerNode(node, record.KafkaAddress, record.Rack)
+        ? new BrokerNode(node, record.KafkaAddress, record.Rack, record.Listeners)
         : new BrokerNode(node, "", "");
 
     /// <summary>See <see cref="IBroker.DescribeCluster"/>.</summary>

@@ -142,7 +142,7 @@ internal sealed class Membership(
             clients,
             peers,
             settings.Rack,
-            NodeRecord.Describe(settings.Version, env.Settings.KafkaAddress(), settings.Reads));
+            NodeRecord.Describe(settings.Version, env.Settings.KafkaAddress(), settings.Reads) + env.Settings.Listeners().Words);
         if (cluster.Nodes.FirstOrDefault(n => n.Node == env.Node) == record)
         {
             return;

@@ -11,7 +11,7 @@ namespace LogBroker.Cluster;
 /// <param name="About">
 /// The version of its program and, each behind a space, <c>kafka=</c> with the HOST:PORT that Kafka clients are told and <c>reads=</c>
 /// with the features that it reads, separated by commas. Nodes of 0.1.0 say the version only, and keep the text of others as it is; so do
-/// nodes that meet words of a later version.
+/// nodes that meet words of a later version. The <see cref="ListenerAddresses"/> come last.
 /// </param>
 public sealed record NodeRecord(
     NodeId Node, DirectoryId Directory, string ClientAddress, string PeerAddress, string Rack, string About)
@@ -24,6 +24,9 @@ public sealed record NodeRecord(
 
     /// <summary>HOST:PORT that Kafka clients are told, or "".</summary>
     public string KafkaAddress => Find(KafkaWord);
+
+    /// <summary>The advertised addresses of its named listeners.</summary>
+    public ListenerAddresses Listeners => new(About);
 
     /// <summary>True when the node reads what a feature writes.</summary>
     public bool Reads(ClusterFeature feature) => Find(ReadsWord).Split(',').Contains(ClusterFeatureName.Of(feature));

@@ -25,6 +25,9 @@ internal sealed record BrokerOptions
     /// <summary>What Kafka clients are told, or null for the bound address.</summary>
     public HostPort? AdvertisedKafka { get; init; }
 
+    /// <summary>The gRPC and Kafka ports of the named listeners.</summary>
+    public IReadOnlyList<ListenerPort> ListenerPorts { get; init; } = [];
+
     /// <summary>Where HTTP listens.</summary>
     public required IReadOnlyList<IPEndPoint> HttpEndPoints { get; init; }
 
@@ -46,11 +49,18 @@ internal sealed record BrokerOptions
     /// <summary>The ports that other machines reach without encryption or authentication, each in a sentence.</summary>
     public IReadOnlyList<string> OpenPorts =>
     [
-        .. from port in (IEnumerable<(Door Door, IReadOnlyList<IPEndPoint> At)>)
-               [(Door.Grpc, GrpcEndPoints), (Door.Kafka, KafkaEndPoints), (Door.Http, HttpEndPoints)]
+        .. from port in ((IEnumerable<(Door Door, Listener Listener, IReadOnlyList<IPEndPoint> At)>)
+               [
+                   (Door.Grpc, Security.DefaultListener, GrpcEndPoints),
+                   (Door.Kafka, Security.DefaultListener, KafkaEndPoints),
+                   (Door.Http, Security.DefaultListener, HttpEndPoints),
+                   .. ListenerPorts.Select(named => (named.Door, named.Listener, named.EndPoints)),
+               ])
            from at in port.At
-           where !Security.Authenticates && !IPAddress.IsLoopback(at.Address)
-           select $"the {port.Door.Name} port {at} has no {(Security.EncryptsClients ? "" : "TLS and no ")}authentication",
+           let security = port.Listener.Security
+           where (security.AllowsAnonymous || !security.UsesTls) && !IPAddress.IsLoopback(at.Address)
+           select $"the {port.Door.Name} port {at} has no "
+               + (security.UsesTls ? "authentication" : security.AllowsAnonymous ? "TLS and no authentication" : "TLS"),
         .. OpenPeerPorts(Cluster?.EndPoints ?? []),
     ];
 
@@ -120,12 +130,17 @@ internal sealed record BrokerOptions
 
         found.AddRange(TimeoutsOfGroups(config));
         found.AddRange(ConsoleKeys.FaultsOf(config));
-        var security = SecurityOptions.From(config, cluster, found);
+        var ports = ListenerPort.From(config, others.Concat(kafka), found);
+        string kafkaHost = advertisedKafka?.Host ?? config.Text(ConfigTable.NodeHost);
+        found.AddRange(cluster is null ? [] : ListenerPort.CheckSize(config, ports, kafkaHost));
+        var security = SecurityOptions.From(config, cluster, ports, found);
+        found.AddRange(ListenerSecurity.Check(config, security.Methods));
         return found.Count > 0 ? null : new BrokerOptions
         {
             Config = config,
             GrpcEndPoints = grpc,
             KafkaEndPoints = kafka,
+            ListenerPorts = ports,
             HttpEndPoints = http,
             Advertised = advertised,
             AdvertisedKafka = advertisedKafka,
@@ -147,6 +162,13 @@ internal sealed record BrokerOptions
     private static IReadOnlyList<IPEndPoint> Listen(EffectiveConfig config, ConfigKey key, List<ConfigFault> faults)
     {
         HostPort.TryParse(config.Text(key), out var at);
+        return Listen(config, key, Listener.DefaultName, at, faults);
+    }
+
+    /// <summary>Resolves an address of a listener, and checks that it is not open to other machines by mistake.</summary>
+    internal static IReadOnlyList<IPEndPoint> Listen(
+        EffectiveConfig config, ConfigKey key, string listener, HostPort at, List<ConfigFault> faults)
+    {
         var endPoints = at.Resolve();
         if (endPoints.Count == 0)
         {
@@ -155,10 +177,11 @@ internal sealed record BrokerOptions
         }
 
         bool isLoopback = endPoints.All(endPoint => IPAddress.IsLoopback(endPoint.Address));
-        if (!isLoopback && !SecurityOptions.AsksForIdentities(config) && config.Number(ConfigTable.ListenInsecure) == 0)
+        if (!isLoopback && ListenerSecurity.Of(config, listener).Security.AllowsAnonymous && config.Number(ConfigTable.ListenInsecure) == 0)
         {
             faults.Add(config.Fault(key, "is reachable from other machines, and there is no authentication",
-                $"{SecurityOptions.HowToSecure(config)}, listen on 127.0.0.1, or say --insecure to serve everybody who can connect"));
+                $"{ListenerSecurity.HowToSecure(config, listener)}, listen on 127.0.0.1, "
+                + "or say --insecure to serve everybody who can connect"));
         }
 
         return endPoints;

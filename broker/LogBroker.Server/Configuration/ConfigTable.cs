@@ -298,6 +298,7 @@ internal static class ConfigTable
     [
         NodeId, NodeRack, NodeHost, NodeAdvertisedGrpc, NodeAdvertisedKafka, NodeStopTimeout,
         ListenGrpc, ListenKafka, ListenHttp, ListenPeer, ListenInsecure,
+        .. ListenerKeys.Section,
         ClusterPeers, ClusterKeys.Join, ClusterPeerSecretFile, SecurityKeys.PeerTls, ClusterKeys.MetadataVoters, ClusterKeys.AutoBalance,
         .. SecurityKeys.Sections,
         ConsoleKeys.Enabled, ConsoleKeys.AllowedHosts,

@@ -20,7 +20,7 @@ internal static class ConsoleKeys
     /// </summary>
     public static bool IsOn(BrokerOptions options) => options.Config.Number(Enabled) != 0
         && (options.Config[Enabled].Origin != ConfigOrigin.Default
-            || options.Security.Authenticates
+            || !options.Security.DefaultListener.Security.AllowsAnonymous
             || options.HttpEndPoints.All(at => IPAddress.IsLoopback(at.Address)));
 
     /// <summary>The entries of <see cref="AllowedHosts"/> that no browser would send.</summary>

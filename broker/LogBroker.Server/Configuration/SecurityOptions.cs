@@ -8,13 +8,16 @@ internal sealed record SecurityOptions
     /// <summary>The files and what they held at the start; null without a certificate.</summary>
     public (TlsFiles Files, TlsMaterial First)? Tls { get; init; }
 
-    /// <summary>True when the ports for clients need TLS.</summary>
-    public bool EncryptsClients { get; init; }
+    /// <summary>The listener of Listen:Grpc, Listen:Kafka and Listen:Http.</summary>
+    public Listener DefaultListener { get; init; } = new(Listener.DefaultName, SecurityProtocol.Plaintext);
+
+    /// <summary>True when the ports of the default listener need TLS.</summary>
+    public bool EncryptsClients => DefaultListener.Security.UsesTls;
 
     /// <summary>How clients may prove who they are; empty when they need not.</summary>
     public string[] Methods { get; init; } = [];
 
-    /// <summary>True when clients need an identity, and access rules count.</summary>
+    /// <summary>True when some listener authenticates, so that ACLs apply on all.</summary>
     public bool Authenticates => Methods.Length > 0;
 
     /// <summary>The users whom no rule limits.</summary>
@@ -39,22 +42,25 @@ internal sealed record SecurityOptions
     public static bool HasCertificate(EffectiveConfig config) =>
         config.Text(SecurityKeys.TlsDirectory).Length + config.Text(SecurityKeys.TlsCertificate).Length > 0;
 
-    /// <summary>True when the configuration has clients use TLS and prove who they are.</summary>
-    public static bool AsksForIdentities(EffectiveConfig config) => HasCertificate(config) && config.Number(SecurityKeys.TlsClients) != 0
-        && !config.Text(SecurityKeys.Methods).Equals(Identity.ByNothing, StringComparison.OrdinalIgnoreCase);
+    /// <summary>True when the configuration lets clients prove who they are, on any listener.</summary>
+    public static bool AsksForIdentities(EffectiveConfig config) => ListenerSecurity.AnyAuthenticates(config);
 
     /// <summary>What is missing for that.</summary>
     public static string HowToSecure(EffectiveConfig config) =>
         !HasCertificate(config) ? "give --tls-dir a directory that `logbroker certs create` has made"
         : config.Number(SecurityKeys.TlsClients) == 0 ? "remove Tls:Clients=false"
+        : config[SecurityKeys.Methods].Origin == ConfigOrigin.Default ? "give a listener SASL_SSL in Listeners:Security"
         : "remove Auth:Methods=none";
 
     /// <summary>Reads and checks; of no use when a fault was added.</summary>
-    public static SecurityOptions From(EffectiveConfig config, ClusterOptions? cluster, List<ConfigFault> faults)
+    public static SecurityOptions From(EffectiveConfig config, ClusterOptions? cluster, ListenerPort[] ports, List<ConfigFault> faults)
     {
-        bool encrypts = HasCertificate(config) && config.Number(SecurityKeys.TlsClients) != 0;
+        Listener listener = ListenerSecurity.Of(config, Listener.DefaultName);
+        bool encrypts = listener.Security.UsesTls;
         TlsFiles? files = HasCertificate(config) ? FilesOf(config, cluster, encrypts) : null;
-        string[] methods = AsksForIdentities(config) ? MethodsOf(config, files!, faults) : [];
+        var hosts = ports.Where(port => port.Listener.Security.UsesTls).Select(port => port.Advertised.Host).Where(host => host.Length > 0);
+        files = files is null ? null : files with { ClientHosts = [.. files.ClientHosts, .. hosts] };
+        string[] methods = AsksForIdentities(config) ? MethodsOf(config, files, faults) : [];
         string[] superUsers = [.. ListOf(config, SecurityKeys.SuperUsers).Select(WithoutPrefix)];
 
         // Who sets one of these believes that the node is secured.
@@ -69,7 +75,7 @@ internal sealed record SecurityOptions
         return new SecurityOptions
         {
             Tls = tls,
-            EncryptsClients = encrypts,
+            DefaultListener = listener,
             Methods = methods,
             SuperUsers = superUsers,
             Tokens = methods.Contains(Identity.ByToken) ? TokensOf(config, faults) : null,
@@ -78,7 +84,7 @@ internal sealed record SecurityOptions
                 : "",
             DataDirectory = data,
             HandshakeTime = config.Duration(ConfigTable.HandshakeTimeout),
-            Warnings = tls is null ? [] : [.. WarningsOf(files!, lacksSuperUser: methods.Length > 0 && superUsers.Length == 0)],
+            Warnings = [.. WarningsOf(tls is null ? null : files, lacksSuperUser: methods.Length > 0 && superUsers.Length == 0)],
         };
     }
 
@@ -132,12 +138,12 @@ internal sealed record SecurityOptions
         }
     }
 
-    private static string[] MethodsOf(EffectiveConfig config, TlsFiles files, List<ConfigFault> faults)
+    private static string[] MethodsOf(EffectiveConfig config, TlsFiles? files, List<ConfigFault> faults)
     {
         string? ProblemOf(string method) => method switch
         {
             Identity.ByPassword => null,
-            Identity.ByCertificate => files.Authority.Length > 0 ? null : "needs Tls:AuthorityFile",
+            Identity.ByCertificate => files?.Authority.Length > 0 ? null : "needs Tls:AuthorityFile",
             Identity.ByToken => config.Text(SecurityKeys.TokenIssuer).Length > 0 ? null : "needs Auth:TokenIssuer",
             _ => "is no method",
         };
@@ -169,9 +175,9 @@ internal sealed record SecurityOptions
             config.Duration(SecurityKeys.TokenClockSkew));
     }
 
-    private static IEnumerable<string> WarningsOf(TlsFiles files, bool lacksSuperUser)
+    private static IEnumerable<string> WarningsOf(TlsFiles? files, bool lacksSuperUser)
     {
-        if (!OperatingSystem.IsWindows() && File.GetUnixFileMode(files.Key).HasFlag(UnixFileMode.OtherRead))
+        if (files is not null && !OperatingSystem.IsWindows() && File.GetUnixFileMode(files.Key).HasFlag(UnixFileMode.OtherRead))
         {
             yield return $"{files.Key} can be read by every account of this machine: chmod 600 it";
         }

@@ -1,4 +1,5 @@
 using System.Net;
+using LogBroker.Cluster;
 using LogBroker.Protocol;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
@@ -29,6 +30,11 @@ internal sealed class ConsoleDoor(BrokerOptions options, Gatekeeper gate, ILogge
             : $"off, because whoever reaches that port could change everything; set {ConsoleKeys.Enabled.Name} to true to allow that";
     }
 
+    /// <summary>True when an ACL of a principal names a host. The console cannot obey it, because its calls come from this node.</summary>
+    public static bool DependOnHost(AccessRules rules, string principal) => rules
+        .Find([new() { Principal = principal }, new() { Principal = AccessRule.UserPrefix + AccessRule.Any }])
+        .Any(rule => rule.Host != AccessRule.Any);
+
     /// <summary>The node serves gRPC now.</summary>
     /// <param name="advertised">What clients are told.</param>
     /// <param name="bound">Where it listens.</param>
@@ -50,6 +56,12 @@ internal sealed class ConsoleDoor(BrokerOptions options, Gatekeeper gate, ILogge
         {
             return $"the console is not served under the host name {ShownValue.Of(name)}; if that name is this node's, "
                 + $"add it to {ConsoleKeys.AllowedHosts.Name}";
+        }
+
+        if (gate.Options is { Authenticates: true, DefaultListener.Security.AllowsAnonymous: true }
+            && DependOnHost(gate.State.Rules, Identity.Anonymous.Principal))
+        {
+            return $"an ACL for {Identity.Anonymous.Principal} names a host, and the console cannot obey that; use the command line";
         }
 
         // Either scheme: a proxy in front may end TLS.
@@ -96,6 +108,7 @@ internal sealed class ConsoleDoor(BrokerOptions options, Gatekeeper gate, ILogge
         .Concat(["localhost", options.Config.Text(ConfigTable.NodeHost)])
         .Concat(((ConfigKey[])[ConfigTable.ListenHttp, ConfigTable.NodeAdvertisedGrpc, ConfigTable.NodeAdvertisedKafka])
             .Select(key => HostPort.HostOf(options.Config.Text(key))))
+        .Concat(options.ListenerPorts.Select(port => port.Advertised.Host))
         .Select(host => host.TrimEnd('.'))
         .Where(host => host.Length > 0);
 }

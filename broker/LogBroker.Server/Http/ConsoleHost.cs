@@ -17,7 +17,8 @@ internal sealed class ConsoleHost(BrokerOptions options, Gatekeeper gate, Func<T
 
     public string Version => ServerVersion.Text;
 
-    public IReadOnlyList<string> Methods => options.Security.Methods;
+    public IReadOnlyList<string> Methods =>
+        options.Security.DefaultListener.Security is { AllowsAnonymous: false } security ? security.Accepted(gate.Options.Methods) : [];
 
     /// <summary>Loads the console. Not inlined, for that would load it with its caller.</summary>
     [MethodImpl(MethodImplOptions.NoInlining)]
@@ -94,10 +95,8 @@ internal sealed class ConsoleHost(BrokerOptions options, Gatekeeper gate, Func<T
                 return null;
             }
 
-            // The console's calls come from this node's address, so a rule for a host would be applied to the wrong one.
             string principal = caller.Identity.Principal;
-            AccessRuleFilter[] own = [new() { Principal = principal }, new() { Principal = AccessRule.UserPrefix + AccessRule.Any }];
-            if (rules.Find(own).Any(rule => rule.Host != AccessRule.Any))
+            if (ConsoleDoor.DependOnHost(rules, principal))
             {
                 return new BrokerError(
                     ErrorCode.Unauthenticated,

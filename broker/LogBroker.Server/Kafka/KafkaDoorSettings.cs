@@ -14,6 +14,9 @@ internal sealed record KafkaDoorSettings
     /// <summary>Knows the callers.</summary>
     public required Gatekeeper Gate { get; init; }
 
+    /// <summary>The name of the listener whose clients the handlers serve.</summary>
+    public string ListenerName { get; init; } = Listener.DefaultName;
+
     /// <summary>The clock.</summary>
     public TimeProvider Time { get; init; } = TimeProvider.System;
 

@@ -10,7 +10,7 @@ namespace LogBroker.Server;
 /// The search of one partition, step by step. Between two steps it holds nothing but an offset, so retention, compaction and a change of
 /// the leader need not wait for it. Used by one caller at a time.
 /// </summary>
-internal sealed class PartitionSearch(IBroker broker, SearchRequest request, SearchPartition asked)
+internal sealed class PartitionSearch(IBroker broker, SearchRequest request, SearchPartition asked, GrpcAddresses addresses = default)
 {
     private readonly TopicPartition _partition = new(request.Topic, asked.Partition);
     private Offset _next = new(asked.FromOffset);
@@ -146,6 +146,6 @@ internal sealed class PartitionSearch(IBroker broker, SearchRequest request, Sea
     private void Fail(BrokerError error)
     {
         News.Done = false;
-        News.Error = ErrorMap.ToStatus(error);
+        News.Error = addresses.ToStatus(error);
     }
 }

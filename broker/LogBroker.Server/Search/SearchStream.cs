@@ -38,7 +38,8 @@ internal sealed class SearchStream : IDisposable
         IServerStreamWriter<SearchResponse> responses,
         ServerCallContext context)
     {
-        _waiting = new(request.Partitions.Select(asked => new PartitionSearch(broker, request, asked) { SentAt = time.GetTimestamp() }));
+        _waiting = new(request.Partitions.Select(
+            asked => new PartitionSearch(broker, request, asked, context.Addresses) { SentAt = time.GetTimestamp() }));
         _turns = turns;
         _time = time;
         _matcher = matcher;

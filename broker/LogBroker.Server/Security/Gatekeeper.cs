@@ -73,11 +73,12 @@ internal sealed class Gatekeeper : IDisposable
         return Audit.Open();
     }
 
-    /// <summary>Puts the quotas of addresses, and TLS, in front of a port for clients.</summary>
-    public void Guard(ListenOptions listen, Door door)
+    /// <summary>Puts the quotas of addresses, and TLS, in front of a port of a listener; null is the default listener.</summary>
+    public void Guard(ListenOptions listen, Door door, Listener? listener = null)
     {
-        listen.Use(next => connection => VisitAsync(connection, door, next));
-        if (Options.EncryptsClients)
+        listener ??= Options.DefaultListener;
+        listen.Use(next => connection => VisitAsync(connection, door, listener, next));
+        if (listener.Security.UsesTls)
         {
             bool asks = Options.Methods.Contains(Identity.ByCertificate);
             new TlsPort(door, Certificates!, Options.HandshakeTime, _log) { AsksForCertificate = asks }.AddTo(listen);
@@ -92,9 +93,9 @@ internal sealed class Gatekeeper : IDisposable
         Metrics.Dispose();
     }
 
-    private async Task VisitAsync(ConnectionContext connection, Door door, ConnectionDelegate next)
+    private async Task VisitAsync(ConnectionContext connection, Door door, Listener listener, ConnectionDelegate next)
     {
-        using var visit = new Visit(this, door, AccessChecks.Plain(((IPEndPoint)connection.RemoteEndPoint!).Address));
+        using var visit = new Visit(this, door, AccessChecks.Plain(((IPEndPoint)connection.RemoteEndPoint!).Address)) { Listener = listener };
         connection.Features.Set(visit);
 
         // A probe that a quota turned away would have the node restarted.

@@ -45,6 +45,11 @@ internal static class HeaderSignIn
 
     private static async Task<Proof> CheckAsync(string header, Visit visit, CancellationToken cancellation)
     {
+        if (visit.Listener is { Security.UsesSasl: false } listener)
+        {
+            return Proof.Failed($"the listener {listener.Name} uses {listener.Security.Name}, which accepts no password and no token");
+        }
+
         string[] words = header.Split(' ', 2, StringSplitOptions.TrimEntries);
         switch (words[0].ToUpperInvariant(), words[^1], visit.Gate)
         {
@@ -58,7 +63,7 @@ internal static class HeaderSignIn
                     : Proof.Failed("the authorization header must be Basic and USER:PASSWORD in Base64");
             default:
                 return Proof.Failed("the authorization header is neither a password (Basic) nor a token (Bearer) that this node takes; "
-                    + $"it takes: {string.Join(", ", visit.Gate.Options.Methods)}");
+                    + $"it takes: {visit.Methods}");
         }
     }
 }

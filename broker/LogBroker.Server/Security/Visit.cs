@@ -26,6 +26,12 @@ internal sealed class Visit(Gatekeeper gate, Door door, IPAddress host) : IDispo
 
     public IPAddress Host => host;
 
+    /// <summary>The listener that accepted the connection.</summary>
+    public Listener Listener { get => field ?? gate.Options.DefaultListener; init; }
+
+    /// <summary>The authentication methods of that listener, for messages.</summary>
+    public string Methods => string.Join(", ", Listener.Security.Accepted(gate.Options.Methods));
+
     /// <summary>The last <c>authorization</c> header that was accepted, so that it is not checked for each call.</summary>
     public AcceptedHeader? Accepted { get; set; }
 
@@ -37,9 +43,14 @@ internal sealed class Visit(Gatekeeper gate, Door door, IPAddress host) : IDispo
             return new Proof(Identity.Anonymous, "");
         }
 
+        if (Listener.Security.AllowsAnonymous && peer is null or { Certificate: null, Problem: null })
+        {
+            return new Proof(Identity.Unauthenticated, "");
+        }
+
         if (peer?.Certificate is not { } certificate)
         {
-            return Proof.Failed(peer?.Problem ?? $"no credentials were given; this node takes: {string.Join(", ", gate.Options.Methods)}");
+            return Proof.Failed(peer?.Problem ?? $"no credentials were given; this node takes: {Methods}");
         }
 
         string?[] names =

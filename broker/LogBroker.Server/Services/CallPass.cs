@@ -17,6 +17,9 @@ internal sealed class CallPass(Caller caller, string clientId) : ICallPass
 
     public Caller Caller => caller;
 
+    /// <summary>The addresses of the nodes for this caller.</summary>
+    public GrpcAddresses Addresses { get; init; }
+
     public Throttle Throttle => caller.ThrottleOf(clientId);
 
     /// <inheritdoc/>
@@ -26,7 +29,7 @@ internal sealed class CallPass(Caller caller, string clientId) : ICallPass
     public static CallPass Of(ServerCallContext context) => (CallPass)context.GetHttpContext().Features.GetRequiredFeature<ICallPass>();
 
     /// <summary>Gives a call its pass before any of its messages is read. Null, or the refusal.</summary>
-    public static async ValueTask<Google.Rpc.Status?> AdmitAsync(HttpContext context, IMethod method)
+    public static async ValueTask<Google.Rpc.Status?> AdmitAsync(HttpContext context, IMethod method, IBroker broker)
     {
         if (method.FullName == Probe)
         {
@@ -45,7 +48,7 @@ internal sealed class CallPass(Caller caller, string clientId) : ICallPass
             return Unavailable(tooMany);
         }
 
-        var pass = new CallPass(caller.Value, clientId);
+        var pass = new CallPass(caller.Value, clientId) { Addresses = new(broker, caller.Value.Visit.Listener) };
         context.Features.Set<ICallPass>(pass);
         if (pass.Throttle.Owes(QuotaKeys.RequestPercentage))
         {
@@ -110,6 +113,9 @@ internal static class CallPasses
     {
         /// <summary>Who makes the call.</summary>
         public Caller Caller => CallPass.Of(context).Caller;
+
+        /// <summary>The addresses of the nodes for the caller.</summary>
+        public GrpcAddresses Addresses => CallPass.Of(context).Addresses;
 
         /// <summary>Makes changes in the caller's name.</summary>
         public AuditedChanges ChangesOf(IBroker broker) => new(broker, context.Caller, context.CancellationToken);

@@ -8,21 +8,21 @@ namespace LogBroker.Server;
 internal static class ClusterMessages
 {
     /// <summary>A node as clients need it.</summary>
-    public static Node ToNode(NodeRecord record) => new()
+    public static Node ToNode(NodeRecord record, GrpcAddresses addresses) => new()
     {
         NodeId = record.Node.Value,
-        GrpcAddress = record.ClientAddress,
+        GrpcAddress = addresses.Of(record),
         Rack = record.Rack,
         Version = record.Version,
     };
 
     /// <summary>A node for people; <paramref name="self"/> says what the node that answers knows of itself, registered or not.</summary>
-    public static NodeInfo ToInfo(NodeDescription node, Node? self) => new()
+    public static NodeInfo ToInfo(NodeDescription node, Node? self, GrpcAddresses addresses) => new()
     {
         NodeId = node.Node.Value,
         State = node.IsHeard ? NodeInfo.Types.State.Heard
             : node.SilentMs < 0 ? NodeInfo.Types.State.NeverHeard : NodeInfo.Types.State.Silent,
-        GrpcAddress = self?.GrpcAddress ?? node.Registered?.ClientAddress ?? "",
+        GrpcAddress = self?.GrpcAddress ?? addresses.Of(node.Registered),
         PeerAddress = node.PeerAddress,
         Rack = self?.Rack ?? node.Registered?.Rack ?? "",
         Version = self?.Version ?? node.Registered?.Version ?? "",

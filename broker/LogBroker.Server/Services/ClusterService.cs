@@ -43,7 +43,7 @@ internal sealed class ClusterService(IBroker broker, NodeFacts facts)
             NodeId = broker.NodeId.Value,
         };
         ClusterDescription cluster = _recent.Get();
-        response.Nodes.Add(KnownNodes(cluster));
+        response.Nodes.Add(KnownNodes(cluster, context.Addresses));
         response.RemovedNodeIds.Add(cluster.Removed.Select(node => node.Value));
         foreach (string name in request.Topics)
         {
@@ -123,7 +123,7 @@ internal sealed class ClusterService(IBroker broker, NodeFacts facts)
             PartitionsUnderReplicated = cluster.Partitions.Count(ClusterMessages.IsUnderReplicated),
         };
         response.NodeIdsUnheard.Add(cluster.Nodes.Where(node => !node.IsHeard).Select(node => node.Node.Value));
-        response.Nodes.Add(KnownNodes(cluster));
+        response.Nodes.Add(KnownNodes(cluster, context.Addresses));
         response.Problems.Add(problems);
         response.OpenPorts.Add(facts.OpenPorts);
         return Task.FromResult(response);
@@ -139,7 +139,8 @@ internal sealed class ClusterService(IBroker broker, NodeFacts facts)
             ControllerNodeId = cluster.Controller.Value,
             RemovedNodeIds = { cluster.Removed.Select(node => node.Value) },
         };
-        response.Nodes.Add(cluster.Nodes.Select(node => ClusterMessages.ToInfo(node, node.Node == cluster.Self ? ThisNode() : null)));
+        response.Nodes.Add(cluster.Nodes.Select(
+            node => ClusterMessages.ToInfo(node, node.Node == cluster.Self ? ThisNode(context.Addresses) : null, context.Addresses)));
         return Task.FromResult(response);
     }
 
@@ -224,14 +225,14 @@ internal sealed class ClusterService(IBroker broker, NodeFacts facts)
     }
 
     /// <summary>This node, and all others that clients can be sent to.</summary>
-    private IEnumerable<Node> KnownNodes(ClusterDescription cluster) => cluster.Nodes
+    private IEnumerable<Node> KnownNodes(ClusterDescription cluster, GrpcAddresses addresses) => cluster.Nodes
         .Where(node => node.Node == cluster.Self || node.Registered is not null)
-        .Select(node => node.Node == cluster.Self ? ThisNode() : ClusterMessages.ToNode(node.Registered!));
+        .Select(node => node.Node == cluster.Self ? ThisNode(addresses) : ClusterMessages.ToNode(node.Registered!, addresses));
 
-    private Node ThisNode() => new()
+    private Node ThisNode(GrpcAddresses addresses) => new()
     {
         NodeId = broker.NodeId.Value,
-        GrpcAddress = facts.Advertised(),
+        GrpcAddress = addresses.Of(broker.NodeId, facts.Advertised()),
         Rack = facts.Config.Text(ConfigTable.NodeRack),
         Version = ServerVersion.Text,
     };

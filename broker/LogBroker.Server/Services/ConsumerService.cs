@@ -71,7 +71,7 @@ internal sealed class ConsumerService(IBroker broker, StreamLimits limits)
 
             context.DisposeAtEnd(result.Value);
             throttle.Charge(QuotaKeys.ConsumerByteRate, result.Value.Bytes);
-            return Answer(request, result.Value);
+            return Answer(request, result.Value, context.Addresses);
         }
         catch (OperationCanceledException) when (context.Stopping.IsCancellationRequested)
         {
@@ -79,9 +79,9 @@ internal sealed class ConsumerService(IBroker broker, StreamLimits limits)
         }
     }
 
-    private static FetchOut Answer(FetchRequest request, FetchAnswer answer)
+    private static FetchOut Answer(FetchRequest request, FetchAnswer answer, GrpcAddresses addresses)
     {
-        var response = new FetchOut();
+        var response = new FetchOut { Addresses = addresses };
         for (int i = 0; i < request.Partitions.Count; i++)
         {
             response.Add(new TopicPartition(request.Partitions[i].Topic, request.Partitions[i].Partition), answer.Items[i]);
@@ -100,13 +100,13 @@ internal sealed class ConsumerService(IBroker broker, StreamLimits limits)
         var response = new ListOffsetsResponse();
         foreach (var one in request.Partitions)
         {
-            response.Partitions.Add(await ListOne(one, context.CancellationToken));
+            response.Partitions.Add(await ListOne(one, context));
         }
 
         return response;
     }
 
-    private async ValueTask<ListedOffset> ListOne(ListOffsetsPartition one, CancellationToken cancellationToken)
+    private async ValueTask<ListedOffset> ListOne(ListOffsetsPartition one, ServerCallContext context)
     {
         var listed = new ListedOffset { Topic = one.Topic, Partition = one.Partition, TimestampMs = -1 };
         var query = QueryOf(one.Position, "position");
@@ -114,7 +114,7 @@ internal sealed class ConsumerService(IBroker broker, StreamLimits limits)
         if (error is null)
         {
             var asked = query.Value with { WithAge = one.WithAge };
-            var found = await broker.FindOffset(new TopicPartition(one.Topic, one.Partition), asked, cancellationToken);
+            var found = await broker.FindOffset(new TopicPartition(one.Topic, one.Partition), asked, context.CancellationToken);
             error = found.Error;
             if (error is null)
             {
@@ -128,7 +128,7 @@ internal sealed class ConsumerService(IBroker broker, StreamLimits limits)
             }
         }
 
-        listed.Error = error is null ? null : ErrorMap.ToStatus(error);
+        listed.Error = error is null ? null : context.Addresses.ToStatus(error);
         return listed;
     }
 }

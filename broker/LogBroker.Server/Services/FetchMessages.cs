@@ -14,12 +14,14 @@ internal sealed class FetchOut
 {
     public List<(FetchedHead Head, LogSlice Slice)> Partitions { get; } = [];
 
+    public GrpcAddresses Addresses { get; init; }
+
     public void Add(TopicPartition partition, in FetchedItem item, long id = 0)
     {
         var head = new FetchedHead(
             partition.Topic,
             partition.Partition,
-            item.Error is null ? null : ErrorMap.ToStatus(item.Error),
+            item.Error is null ? null : Addresses.ToStatus(item.Error),
             item.LogStart.Value,
             item.HighWatermark.Value,
             item.LeaderEpoch.Value);

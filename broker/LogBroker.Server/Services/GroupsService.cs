@@ -36,7 +36,8 @@ internal sealed class GroupsService(IBroker broker, NodeFacts facts)
         return new Wire.FindCoordinatorResponse
         {
             NodeId = place.Value.Node.Value,
-            GrpcAddress = place.Value.Node == broker.NodeId ? facts.Advertised() : place.Value.Address,
+            GrpcAddress = context.Addresses.Of(
+                place.Value.Node, place.Value.Node == broker.NodeId ? facts.Advertised() : place.Value.Address),
             Partition = place.Value.Partition,
             LeaderEpoch = place.Value.LeaderEpoch.Value,
         };
@@ -97,7 +98,7 @@ internal sealed class GroupsService(IBroker broker, NodeFacts facts)
                 Partition = offsets[i].Partition.Partition,
                 Offset = offsets[i].Offset,
                 LeaderEpoch = offsets[i].LeaderEpoch,
-                Error = stored.Value[i] is { } error ? ErrorMap.ToStatus(error) : null,
+                Error = stored.Value[i] is { } error ? context.Addresses.ToStatus(error) : null,
             });
         }
 

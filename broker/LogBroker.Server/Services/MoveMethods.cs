@@ -95,7 +95,7 @@ internal sealed class MoveMethods(IBroker broker, RecentDescription recent)
             ThrottleBytesPerSecond = report.Value.BytesPerSecond,
             NodeId = broker.NodeId.Value,
             ControllerNodeId = controller.Value,
-            ControllerAddress = recent.Get().Nodes.FirstOrDefault(node => node.Node == controller)?.Registered?.ClientAddress ?? "",
+            ControllerAddress = context.Addresses.Of(recent.Get().Nodes.FirstOrDefault(node => node.Node == controller)?.Registered),
         };
     }
 }

@@ -185,7 +185,7 @@ internal sealed class ProduceStream : IProduceSink, IDisposable
         _isQuiet = true;
     }
 
-    private static ProduceAckView AckOf(in InFlightBatch batch, in ProduceOutcome outcome)
+    private ProduceAckView AckOf(in InFlightBatch batch, in ProduceOutcome outcome)
     {
         var error = outcome.Error;
         return error is null
@@ -194,7 +194,7 @@ internal sealed class ProduceStream : IProduceSink, IDisposable
             {
                 NextLeaderNodeId = outcome.NextLeader.Value,
             }
-            : new ProduceAckView(batch.CorrelationId, ErrorMap.ToStatus(error), 0, 0, default, false, 0);
+            : new ProduceAckView(batch.CorrelationId, _pass.Addresses.ToStatus(error), 0, 0, default, false, 0);
     }
 
     private static BrokerError? Check(in ProduceHead head)

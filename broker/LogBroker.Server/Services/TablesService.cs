@@ -45,7 +45,7 @@ internal sealed class TablesService(IBroker broker)
             }
 
             Result<TableGetResponse> found = await finding;
-            await output.WriteAsync(found.IsOk ? new() { Found = found.Value } : new() { Error = ErrorMap.ToStatus(found.Error) });
+            await output.WriteAsync(found.IsOk ? new() { Found = found.Value } : new() { Error = pass.Addresses.ToStatus(found.Error) });
         }
     }
 
@@ -109,7 +109,7 @@ internal sealed class TablesService(IBroker broker)
             var page = await broker.ScanTable(ask, context.CancellationToken);
             if (!page.IsOk)
             {
-                throw ErrorMap.Exception(page.Error);
+                throw context.Addresses.ToStatus(page.Error).ToException();
             }
 
             var (entries, next, freshness) = page.Value;

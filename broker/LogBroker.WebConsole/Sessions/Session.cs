@@ -17,6 +17,7 @@ internal sealed class Session : IAsyncDisposable
             Route = address => address == node.Advertised ? node.Direct : address,
             Tls = node.UsesTls ? new TlsOptions { AuthorityFile = node.AuthorityFile } : null,
             Credentials = credentials,
+            SaslPlaintext = !node.UsesTls,
             ClientId = "logbroker-console",
             ConnectTimeout = TimeSpan.FromSeconds(5),
             RequestTimeout = TimeSpan.FromSeconds(15),

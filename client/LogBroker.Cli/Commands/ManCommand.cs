@@ -14,6 +14,7 @@ internal static class ManCommand
         ("LOGBROKER_PROFILES", "The file of profiles. Default: logbroker/profiles.json below XDG_CONFIG_HOME or ~/.config."),
         ("LOGBROKER_TIMEOUT", "As --timeout."),
         ("LOGBROKER_TLS, LOGBROKER_TLS_DIR, LOGBROKER_TLS_CA, LOGBROKER_USER", "As the options of these names."),
+        ("LOGBROKER_SASL_PLAINTEXT", "true sends the password or token without TLS, to a SASL_PLAINTEXT listener."),
         ("LOGBROKER_TLS_CERT, LOGBROKER_TLS_KEY", "The PEM files of a client certificate."),
         ("LOGBROKER_PASSWORD, LOGBROKER_PASSWORD_FILE", "The user's password."),
         ("LOGBROKER_TOKEN, LOGBROKER_TOKEN_FILE", "An access token."),

@@ -46,6 +46,7 @@ internal sealed class ChannelPool : IDisposable
                 : options.NodeConnectTimeout,
             Tls = tls is null ? null : () => tls.ForConnection(log),
             Authorization = options.Credentials?.Header,
+            AllowsPlaintextAuthorization = options.SaslPlaintext,
             Headers = new Metadata { { AccessMessages.ClientIdHeader, Uri.EscapeDataString(options.ClientId) } },
         };
         _fetchOptions = _options with { StreamWindowBytes = FetchWindowBytes };

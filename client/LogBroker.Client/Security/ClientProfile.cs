@@ -14,6 +14,9 @@ public sealed record ClientProfile
     /// <summary>Whether TLS is used; without it, whenever files or credentials are named. <c>LOGBROKER_TLS</c>.</summary>
     public bool? Tls { get; init; }
 
+    /// <summary><see cref="LogBrokerClientOptions.SaslPlaintext"/>: credentials imply no TLS. <c>LOGBROKER_SASL_PLAINTEXT</c>.</summary>
+    public bool? SaslPlaintext { get; init; }
+
     /// <summary>For <see cref="TlsOptions.FromDirectory"/>; a file that is named wins. <c>LOGBROKER_TLS_DIR</c>.</summary>
     public string? TlsDirectory { get; init; }
 
@@ -57,10 +60,12 @@ public sealed record ClientProfile
     public LogBrokerClientOptions ToOptions()
     {
         Credentials? credentials = ToCredentials();
-        bool needsTls = credentials is not null || (TlsDirectory ?? AuthorityFile ?? CertificateFile ?? KeyFile) is not null;
+        bool needsTls = (credentials is not null && SaslPlaintext != true)
+            || (TlsDirectory ?? AuthorityFile ?? CertificateFile ?? KeyFile) is not null;
         if (needsTls && Tls == false)
         {
-            throw new ArgumentException("TLS is set to false (LOGBROKER_TLS), but certificates or credentials are named, which need it");
+            throw new ArgumentException("TLS is set to false (LOGBROKER_TLS), but certificates or credentials are named, which need it; "
+                + "for a SASL_PLAINTEXT listener set LOGBROKER_SASL_PLAINTEXT=true");
         }
 
         TlsOptions found = TlsDirectory is null ? new TlsOptions() : TlsOptions.FromDirectory(TlsDirectory);
@@ -70,7 +75,12 @@ public sealed record ClientProfile
             CertificateFile = CertificateFile ?? found.CertificateFile,
             KeyFile = KeyFile ?? found.KeyFile,
         };
-        var options = new LogBrokerClientOptions { Tls = (Tls ?? needsTls) ? tls : null, Credentials = credentials };
+        var options = new LogBrokerClientOptions
+        {
+            Tls = (Tls ?? needsTls) ? tls : null,
+            Credentials = credentials,
+            SaslPlaintext = SaslPlaintext == true,
+        };
         return Servers is null ? options : options with { Servers = Servers };
     }
 

@@ -34,16 +34,19 @@ internal static class ProfileLayers
     public static string? Text(Func<string, string?> environment, string name) =>
         environment(name)?.Trim() is { Length: > 0 } text ? text : null;
 
+    private static bool? Flag(Func<string, string?> environment, string name) => Text(environment, name)?.ToLowerInvariant() switch
+    {
+        null => null,
+        "true" or "1" or "yes" or "on" => true,
+        "false" or "0" or "no" or "off" => false,
+        var other => throw new ArgumentException($"{name} is {ShownValue.Of(other)}; write true or false"),
+    };
+
     private static ClientProfile FromVariables(Func<string, string?> environment) => new()
     {
         Servers = Text(environment, "LOGBROKER_SERVERS"),
-        Tls = Text(environment, "LOGBROKER_TLS")?.ToLowerInvariant() switch
-        {
-            null => null,
-            "true" or "1" or "yes" or "on" => true,
-            "false" or "0" or "no" or "off" => false,
-            var other => throw new ArgumentException($"LOGBROKER_TLS is {ShownValue.Of(other)}; write true or false"),
-        },
+        Tls = Flag(environment, "LOGBROKER_TLS"),
+        SaslPlaintext = Flag(environment, "LOGBROKER_SASL_PLAINTEXT"),
         TlsDirectory = Text(environment, "LOGBROKER_TLS_DIR"),
         AuthorityFile = Text(environment, "LOGBROKER_TLS_CA"),
         CertificateFile = Text(environment, "LOGBROKER_TLS_CERT"),
@@ -64,6 +67,7 @@ internal static class ProfileLayers
         {
             Servers = upper.Servers ?? lower.Servers,
             Tls = upper.Tls ?? lower.Tls,
+            SaslPlaintext = upper.SaslPlaintext ?? lower.SaslPlaintext,
             TlsDirectory = files.TlsDirectory,
             AuthorityFile = upper.AuthorityFile ?? files.AuthorityFile,
             CertificateFile = upper.CertificateFile ?? files.CertificateFile,

@@ -17,6 +17,8 @@ public sealed class SecuredServer : IAsyncLifetime
     /// <summary>Of every user. Colon, comma, equals sign and umlaut each mean something to one of the mechanisms.</summary>
     public const string Password = "wäs:a,well=kept-secret";
 
+    private const string Listeners = "PLAINTEXT://127.0.0.1:0,SSL://127.0.0.1:0,MTLS://127.0.0.1:0,mesh://127.0.0.1:0";
+
     private readonly TestDirectory _directory = new();
 
     public TestAuthority Authority { get; } = new("issuing authority", new TestAuthority("root authority"));
@@ -44,6 +46,7 @@ public sealed class SecuredServer : IAsyncLifetime
         [
             "--tls-dir", NodeDirectory, "--super-user", "admin", "--auth:tokenissuer", Provider.Issuer, "--logging:level", "Debug",
             "--groups:offsetspartitions", "1", "--groups:initialrebalancedelay", "0", "--topicdefaults:partitions", "1",
+            "--grpc-listeners", Listeners, "--kafka-listeners", Listeners, "--listener-security", "mesh:SASL_PLAINTEXT",
         ]);
         string admin = Authority.Write(_directory.File("admin"), Authority.Issue("admin"));
         Admin = new LogBrokerClient(new LogBrokerClientOptions { Servers = Server.GrpcAddress, Tls = TlsOptions.FromDirectory(admin) });

@@ -39,10 +39,31 @@ public sealed class SecurityFilesTests : IDisposable
     [InlineData("--tls-dir ./good --auth:tokenissuer http://login.example", "https")]
     [InlineData("--tls-dir ./good --auth:methods none --http 0.0.0.0:7080", "--insecure")]
     [InlineData("--tls-dir ./good --tls:clients false --http 0.0.0.0:7080", "--insecure")]
+    [InlineData("--tls-dir ./good --host 127.0.0.1 --kafka-listeners PLAINTEXT://:19092", "--insecure")]
+    [InlineData("--tls-dir ./good --grpc-listeners out://127.0.0.2:17070", "is not for the host 127.0.0.2")]
+    [InlineData("--tls-dir ./good --auth:methods password --listener-security default:MTLS", "no way to authenticate")]
+    [InlineData("--auth:methods none --listener-security default:SASL_PLAINTEXT", "no way to authenticate")]
+    [InlineData("--kafka-listeners SSL://127.0.0.1:19092", "the listener ssl uses SSL")]
+    [InlineData("--kafka-listeners out://127.0.0.1:7070", "listens already")]
+    [InlineData("--kafka-listeners 127.0.0.1:19092", "NAME://HOST:PORT")]
+    [InlineData("--kafka-listeners a://127.0.0.1:0,A://127.0.0.1:0", "twice")]
+    [InlineData("--kafka-listeners a=b://127.0.0.1:0", "letters, digits")]
+    [InlineData("--insecure true --kafka-listeners out://:19092", "that clients can connect to")]
+    [InlineData("--listeners:advertisedgrpc out://log.example:7070", "is no listener")]
+    [InlineData("--listener-security out:SSL", "is no listener")]
+    [InlineData("--listener-security default:SASL", "is no security protocol")]
     public void What_would_not_be_secure_or_would_not_work_is_refused(string flags, string said)
     {
         Assert.Null(From(flags, out IReadOnlyList<ConfigFault> faults));
         Assert.Contains(said, Assert.Single(faults).ToString(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Listeners_that_a_controller_would_not_register_are_refused()
+    {
+        string listeners = string.Join(',', Enumerable.Range(0, 20).Select(n => $"net{n}://127.0.0.1:0"));
+        Assert.Null(From($"--kafka-listeners {listeners} {Cluster}", out IReadOnlyList<ConfigFault> faults));
+        Assert.Contains("a cluster stores 384", Assert.Single(faults).ToString(), StringComparison.Ordinal);
     }
 
     [Fact]

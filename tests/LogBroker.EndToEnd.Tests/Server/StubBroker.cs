@@ -117,7 +117,13 @@ internal sealed class StubNode : IAsyncDisposable
         var services = new GrpcServices();
         new ClusterService(Broker, new NodeFacts(config, () => Address, () => TimeSpan.FromSeconds(7))).AddTo(services);
         new TopicsService(Broker).AddTo(services);
-        _server = new GrpcServer(new() { Guard = listen => OpenGate.Gate.Guard(listen, Door.Grpc), Admit = CallPass.AdmitAsync }, services);
+        _server = new GrpcServer(
+            new()
+            {
+                Guard = listen => OpenGate.Gate.Guard(listen, Door.Grpc),
+                Admit = (context, method) => CallPass.AdmitAsync(context, method, Broker),
+            },
+            services);
     }
 
     public StubBroker Broker { get; }

@@ -6,7 +6,7 @@ internal static class KafkaAdminHandlers
     /// <summary>One handler for each API. They answer from here on what other nodes pass on, too.</summary>
     public static IReadOnlyList<IKafkaHandler> Of(KafkaDoorSettings settings)
     {
-        var cluster = new KafkaCluster(settings.Broker);
+        var cluster = new KafkaCluster(settings.Broker, settings.ListenerName);
         var topics = new KafkaTopicConfigs(settings.Config);
         var node = new KafkaNodeConfigs(settings.Broker, settings.Config, topics, settings.Gate.Options);
         var creation = new CreateTopicsHandler(settings.Broker, topics);
@@ -35,7 +35,11 @@ internal static class KafkaAdminHandlers
             new DescribeClientQuotasHandler(settings.Broker),
             new AlterClientQuotasHandler(settings.Broker),
         ];
-        PassedRequests.Serve(settings.Broker, settings.Gate, handlers);
+        if (settings.ListenerName == Listener.DefaultName)
+        {
+            PassedRequests.Serve(settings.Broker, settings.Gate, handlers);
+        }
+
         return handlers;
     }
 }

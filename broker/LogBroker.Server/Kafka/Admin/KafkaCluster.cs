@@ -13,9 +13,9 @@ internal sealed record KafkaNode(int Id, string Host, int Port, string? Rack);
 
 /// <summary>
 /// The cluster in the terms of Kafka's clients. They know a node by the address that they are told here, so one without such an address
-/// does not exist for them, and what it leads has no leader. Thread-safe.
+/// does not exist for them, and what it leads has no leader. The addresses are those of one listener. Thread-safe.
 /// </summary>
-internal sealed class KafkaCluster(IBroker broker)
+internal sealed class KafkaCluster(IBroker broker, string listener = Listener.DefaultName)
 {
     private Reachable _reachable = new([], []);
 
@@ -125,7 +125,10 @@ internal sealed class KafkaCluster(IBroker broker)
         return isSame;
     }
 
-    private static KafkaNode? Read(BrokerNode node) => HostPort.TryParse(node.KafkaAddress, out HostPort at)
+    private string AddressOf(BrokerNode node) =>
+        listener == Listener.DefaultName ? node.KafkaAddress : node.Listeners.Find(Door.Kafka.Name, listener);
+
+    private KafkaNode? Read(BrokerNode node) => HostPort.TryParse(AddressOf(node), out HostPort at)
         ? new KafkaNode(node.Node.Value, at.Host, at.Port, node.Rack.Length == 0 ? null : node.Rack)
         : null;
 

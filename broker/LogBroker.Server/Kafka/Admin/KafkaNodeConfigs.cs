@@ -19,15 +19,34 @@ internal sealed class KafkaNodeConfigs(IBroker broker, EffectiveConfig config, K
 
     /// <summary>All keys, in order of name.</summary>
     public IEnumerable<KafkaConfigEntry> All() => Named().Concat(OfTopics()).Concat(OfGroups()).Concat(topics.OfNode())
+        .Concat(OfListeners())
         .Concat(ThrottleKeys.EntriesOf(broker.Moves.BytesPerSecond))
         .OrderBy(e => e.Name, StringComparer.Ordinal)
         .Concat(config.Values.Select(Own));
 
+    private IEnumerable<KafkaConfigEntry> OfListeners()
+    {
+        BrokerNode? self = broker.Nodes.FirstOrDefault(n => n.Node == broker.NodeId);
+        var all = ListenerKeys.EntriesOf(config, ListenerKeys.Kafka).Select(entry => (
+            Name: entry.Name.ToUpperInvariant(),
+            Protocol: ListenerSecurity.Of(config, entry.Name).Security.KafkaName,
+            Listens: entry.Value,
+            Advertised: self?.Listeners.Find(Door.Kafka.Name, entry.Name))).ToList();
+        if (config.Text(ConfigTable.ListenKafka) is { Length: > 0 } listens)
+        {
+            string protocol = security.DefaultListener.Security.KafkaName;
+            all.Insert(0, (all.Exists(l => l.Name == protocol) ? "DEFAULT" : protocol, protocol, listens, self?.KafkaAddress));
+        }
+
+        KafkaConfigEntry List(string name, string documentation, IEnumerable<string> entries) =>
+            Entry(name, TopicConfigType.List, documentation, string.Join(',', entries));
+        yield return List("advertised.listeners", "Where clients connect.", all.Select(l => $"{l.Name}://{l.Advertised}"));
+        yield return List("listeners", "Where it listens.", all.Select(l => $"{l.Name}://{l.Listens}"));
+        yield return List("listener.security.protocol.map", "The security of each listener.", all.Select(l => $"{l.Name}:{l.Protocol}"));
+    }
+
     private IEnumerable<KafkaConfigEntry> Named()
     {
-        string address = broker.Nodes.FirstOrDefault(n => n.Node == broker.NodeId)?.KafkaAddress ?? "";
-        string protocol = security.Authenticates ? "SASL_SSL" : security.EncryptsClients ? "SSL" : "PLAINTEXT";
-        yield return Entry("advertised.listeners", TopicConfigType.List, "Where clients connect.", $"{protocol}://{address}");
         yield return Entry("auto.create.topics.enable", TopicConfigType.Flag, ConfigTable.KafkaAutoCreateTopics);
         yield return Entry("broker.id", TopicConfigType.Int32, ConfigTable.NodeId);
         yield return Entry("broker.rack", TopicConfigType.Text, ConfigTable.NodeRack);
@@ -36,7 +55,6 @@ internal sealed class KafkaNodeConfigs(IBroker broker, EffectiveConfig config, K
             "inter.broker.protocol.version", TopicConfigType.Text, "The release of Kafka whose protocol is spoken here.", ProtocolVersion);
         yield return Entry("log.dirs", TopicConfigType.List, ConfigTable.DataDirectory);
         yield return Entry("node.id", TopicConfigType.Int32, ConfigTable.NodeId);
-        yield return Entry("listeners", TopicConfigType.List, "Where it listens.", $"{protocol}://{config.Text(ConfigTable.ListenKafka)}");
         yield return Entry("max.connections", TopicConfigType.Int32, ConfigTable.MaxConnections);
         yield return Entry("process.roles", TopicConfigType.List, "Every node can be the controller.", "broker,controller");
         yield return Entry("producer.id.expiration.ms", TopicConfigType.Int32, ConfigTable.ProducerExpiry);

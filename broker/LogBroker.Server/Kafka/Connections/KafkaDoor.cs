@@ -11,12 +11,18 @@ namespace LogBroker.Server;
 internal sealed class KafkaDoor(BrokerOptions options, Gatekeeper gate, ServerMetrics metrics, ILoggerFactory loggers) : IAsyncDisposable
 {
     private readonly ILogger _log = loggers.CreateLogger<KafkaDoor>();
+    private readonly KafkaCapacity _capacity = new(options.Config.Number(ConfigTable.MaxBytesInFlightTotal));
+    private readonly ListenerPort[] _named = [.. options.ListenerPorts.Where(port => port.Door == Door.Kafka)];
+    private readonly List<KafkaServer> _namedServers = [];
     private IReadOnlyList<IPEndPoint> _endPoints = options.KafkaEndPoints;
     private IReadOnlyList<IKafkaHandler>? _handlers;
     private KafkaServer? _server;
     private volatile string _advertised = "";
 
-    /// <summary>Where it listens; empty while it does not.</summary>
+    /// <summary>The ports of the named listeners. Any thread.</summary>
+    public IReadOnlyList<ListenerPort> Named => _named;
+
+    /// <summary>Where the default listener listens; empty while it does not.</summary>
     public IReadOnlyList<IPEndPoint> BoundEndPoints => _server?.BoundEndPoints ?? [];
 
     /// <summary>HOST:PORT that clients are told; "" before it was opened, and without one. Any thread.</summary>
@@ -24,10 +30,28 @@ internal sealed class KafkaDoor(BrokerOptions options, Gatekeeper gate, ServerMe
 
     /// <summary>Opens it, unless it is switched off or open.</summary>
     /// <returns>Null, or why the address that somebody chose cannot be had.</returns>
-    public Task<string?> OpenAsync(IBroker broker) =>
-        OpenAsync(_handlers ??= KafkaHandlers.Of(new KafkaDoorSettings { Broker = broker, Config = options.Config, Gate = gate }));
+    public async Task<string?> OpenAsync(IBroker broker)
+    {
+        var settings = new KafkaDoorSettings { Broker = broker, Config = options.Config, Gate = gate };
+        for (int i = _namedServers.Count; i < _named.Length; i++)
+        {
+            ListenerPort port = _named[i];
+            try
+            {
+                var handlers = KafkaHandlers.Of(settings with { ListenerName = port.Listener.Name });
+                _namedServers.Add(await StartAsync(handlers, port.EndPoints, port.Listener));
+                Volatile.Write(ref _named[i], port.BoundTo(_namedServers[i].BoundEndPoints));
+            }
+            catch (IOException e)
+            {
+                return PortProbe.Fault(options, port.Key, e).ToString();
+            }
+        }
 
-    /// <summary>The same with other handlers.</summary>
+        return await OpenAsync(_handlers ??= KafkaHandlers.Of(settings));
+    }
+
+    /// <summary>Opens the default listener alone, with these handlers.</summary>
     internal async Task<string?> OpenAsync(IReadOnlyList<IKafkaHandler> handlers)
     {
         if (_server is not null || _endPoints.Count == 0)
@@ -37,7 +61,7 @@ internal sealed class KafkaDoor(BrokerOptions options, Gatekeeper gate, ServerMe
 
         try
         {
-            await StartAsync(handlers, _endPoints);
+            _server = await StartAsync(handlers, _endPoints);
         }
         catch (IOException e) when (options.IsKafkaChosen)
         {
@@ -51,7 +75,7 @@ internal sealed class KafkaDoor(BrokerOptions options, Gatekeeper gate, ServerMe
         catch (IOException)
         {
             string taken = _endPoints[0].ToString();
-            await StartAsync(handlers, [.. _endPoints.Select(endPoint => new IPEndPoint(endPoint.Address, 0))]);
+            _server = await StartAsync(handlers, [.. _endPoints.Select(endPoint => new IPEndPoint(endPoint.Address, 0))]);
             KafkaLog.PortReplaced(_log, taken, BoundEndPoints[0].ToString());
         }
 
@@ -64,25 +88,29 @@ internal sealed class KafkaDoor(BrokerOptions options, Gatekeeper gate, ServerMe
     /// <summary>Accepts nobody any more; what is in flight may take so long.</summary>
     public async Task CloseAsync(TimeSpan grace)
     {
-        if (_server is { } server)
+        KafkaServer[] servers = [.. _namedServers.Append(_server).OfType<KafkaServer>()];
+        _server = null;
+        _namedServers.Clear();
+        await Task.WhenAll(servers.Select(async server =>
         {
-            _server = null;
             await server.StopAsync(grace);
             await server.DisposeAsync();
-        }
+        }));
     }
 
     /// <inheritdoc/>
     public async ValueTask DisposeAsync() => await CloseAsync(TimeSpan.Zero);
 
-    private async Task StartAsync(IReadOnlyList<IKafkaHandler> handlers, IReadOnlyList<IPEndPoint> endPoints)
+    private async Task<KafkaServer> StartAsync(
+        IReadOnlyList<IKafkaHandler> handlers, IReadOnlyList<IPEndPoint> endPoints, Listener? listener = null)
     {
         var limits = new KafkaServerOptions
         {
             EndPoints = endPoints,
             Gate = gate,
+            Listener = listener ?? gate.Options.DefaultListener,
             ConnectionsMax = (int)options.Config.Number(ConfigTable.MaxConnections),
-            RequestsBytesMax = options.Config.Number(ConfigTable.MaxBytesInFlightTotal),
+            Capacity = _capacity,
             ReadTimeout = options.Config.Duration(ConfigTable.MessageReadTimeout),
         };
         var server = new KafkaServer(limits, handlers, metrics.Kafka, loggers);
@@ -96,6 +124,6 @@ internal sealed class KafkaDoor(BrokerOptions options, Gatekeeper gate, ServerMe
             throw;
         }
 
-        _server = server;
+        return server;
     }
 }

@@ -18,7 +18,7 @@ internal static class KafkaPreface
 
         string hint = bytes switch
         {
-            [0x16, 0x03, ..] => "it speaks TLS, and this port does not: set security.protocol=PLAINTEXT",
+            [0x16, 0x03, ..] => "it speaks TLS, and this port does not: set security.protocol=PLAINTEXT or SASL_PLAINTEXT",
             [(byte)'G', (byte)'E', (byte)'T', ..] or [(byte)'P', (byte)'O', (byte)'S', (byte)'T'] => "it speaks HTTP",
             [(byte)'P', (byte)'R', (byte)'I', ..] => "it speaks gRPC, which has a port of its own",
             _ => $"it announces a request of {size} bytes, and 1 to {bytesMax} are allowed",

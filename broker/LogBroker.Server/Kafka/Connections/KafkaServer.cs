@@ -23,7 +23,6 @@ internal sealed class KafkaServer : IAsyncDisposable
     private readonly KestrelServer _kestrel;
     private readonly List<ListenOptions> _listens = [];
     private readonly NameCache _names = new(NamesMax);
-    private int _connections;
 
     /// <summary>Prepares a server; nothing listens yet.</summary>
     public KafkaServer(
@@ -35,14 +34,14 @@ internal sealed class KafkaServer : IAsyncDisposable
         {
             kestrel.Listen(endPoint, listen =>
             {
-                options.Gate.Guard(listen, Door.Kafka);
+                options.Gate.Guard(listen, Door.Kafka, options.Listener);
                 listen.Run(ServeAsync);
                 _listens.Add(listen);
             });
         }
 
         // Kestrel's TLS works on its pipes.
-        bool hasTls = options.Gate.Options.EncryptsClients;
+        bool hasTls = options.Listener.Security.UsesTls;
         var transport = new SocketListeners(DescriptorBudget.Ordinary, hasTls ? SocketListeners.LargeBlocks() : null, options.Time, loggers)
         {
             DefersPipes = !hasTls,
@@ -80,7 +79,7 @@ internal sealed class KafkaServer : IAsyncDisposable
         var client = new KafkaClient(context.Features.GetRequiredFeature<Visit>(), context.Features.Get<TlsPeer>(), _names);
         try
         {
-            if (Interlocked.Increment(ref _connections) > _parts.Options.ConnectionsMax)
+            if (_parts.Capacity.Connect() > _parts.Options.ConnectionsMax)
             {
                 _parts.SayRefused(client.Host, $"there are {_parts.Options.ConnectionsMax} already, the limit of Limits:MaxConnections");
                 return;
@@ -97,7 +96,7 @@ internal sealed class KafkaServer : IAsyncDisposable
         }
         finally
         {
-            Interlocked.Decrement(ref _connections);
+            _parts.Capacity.Disconnect();
         }
     }
 

@@ -11,6 +11,12 @@ internal sealed record KafkaServerOptions
     /// <summary>Knows the callers.</summary>
     public required Gatekeeper Gate { get; init; }
 
+    /// <summary>The listener that it serves.</summary>
+    public Listener Listener { get => field ?? Gate.Options.DefaultListener; init; }
+
+    /// <summary>The counters that it shares with other servers; null for its own, with <see cref="RequestsBytesMax"/>.</summary>
+    public KafkaCapacity? Capacity { get; init; }
+
     /// <summary>Open connections. One more is closed at once.</summary>
     public int ConnectionsMax { get; init; } = 4096;
 

@@ -15,8 +15,11 @@ internal sealed class KafkaServerParts(
     /// <summary>Who answers what.</summary>
     public KafkaHandlerTable Handlers { get; } = new(handlers);
 
+    /// <summary>The connections and the memory that are in use.</summary>
+    public KafkaCapacity Capacity { get; } = options.Capacity ?? new(options.RequestsBytesMax);
+
     /// <summary>The room for requests.</summary>
-    public FrameBudget Budget { get; } = new(options.RequestsBytesMax);
+    public FrameBudget Budget => Capacity.Budget;
 
     /// <summary>What is counted.</summary>
     public KafkaMetrics Metrics => metrics;

@@ -6,7 +6,7 @@ internal static class KafkaDataHandlers
     /// <summary>One handler for each API.</summary>
     public static IReadOnlyList<IKafkaHandler> Of(KafkaDoorSettings settings)
     {
-        var cluster = new KafkaCluster(settings.Broker);
+        var cluster = new KafkaCluster(settings.Broker, settings.ListenerName);
         return
         [
             new ProduceHandler(cluster),

@@ -5,14 +5,12 @@ using LogBroker.Protocol;
 namespace LogBroker.Server;
 
 /// <summary>FindCoordinator: which node has the groups of these names.</summary>
-internal sealed class FindCoordinatorHandler(IBroker broker) : KafkaHandler<FindCoordinatorRequest, FindCoordinatorResponse>(
+internal sealed class FindCoordinatorHandler(KafkaCluster cluster) : KafkaHandler<FindCoordinatorRequest, FindCoordinatorResponse>(
     KafkaApi.FindCoordinator, FindCoordinatorRequest.VersionMin, FindCoordinatorRequest.VersionMax)
 {
     private const short VersionWithManyKeys = 4;
     private const sbyte Group = 0;
     private const sbyte Transaction = 1;
-
-    private readonly KafkaCluster _cluster = new(broker);
 
     /// <inheritdoc/>
     protected override async ValueTask<FindCoordinatorResponse?> AnswerAsync(FindCoordinatorRequest request, KafkaCall call)
@@ -60,14 +58,14 @@ internal sealed class FindCoordinatorHandler(IBroker broker) : KafkaHandler<Find
             return Refused(key, KafkaError.GroupAuthorizationFailed, denied.Message);
         }
 
-        Result<CoordinatorPlace> place = await broker.Groups.FindCoordinator(key, call.Ends);
+        Result<CoordinatorPlace> place = await cluster.Broker.Groups.FindCoordinator(key, call.Ends);
         if (!place.IsOk)
         {
             bool isForever = place.Error.Code == ErrorCode.InvalidGroupId;
             return Refused(key, isForever ? KafkaError.InvalidGroupId : KafkaError.CoordinatorNotAvailable, place.Error.Message);
         }
 
-        return _cluster.Nodes.FirstOrDefault(n => n.Id == place.Value.Node.Value) is { } node
+        return cluster.Nodes.FirstOrDefault(n => n.Id == place.Value.Node.Value) is { } node
             ? new FindCoordinatorResponse.Coordinator
             {
                 Key = key,

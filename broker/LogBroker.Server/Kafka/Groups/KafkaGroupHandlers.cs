@@ -6,7 +6,7 @@ internal static class KafkaGroupHandlers
     /// <summary>One handler for each API.</summary>
     public static IReadOnlyList<IKafkaHandler> Of(KafkaDoorSettings settings) =>
     [
-        new FindCoordinatorHandler(settings.Broker),
+        new FindCoordinatorHandler(new KafkaCluster(settings.Broker, settings.ListenerName)),
         new JoinGroupHandler(settings.Broker),
         new SyncGroupHandler(settings.Broker),
         new HeartbeatHandler(settings.Broker),

@@ -21,7 +21,7 @@ internal sealed class KafkaSignIn(Visit visit, TlsPeer? peer)
     public Caller? Caller => _caller;
 
     /// <summary>True while the client has yet to prove who it is.</summary>
-    public bool IsStranger => _caller is null && visit.Gate.Options.Authenticates && peer?.Certificate is null;
+    public bool IsStranger => _caller is null && !visit.Listener.Security.AllowsAnonymous && peer?.Certificate is null;
 
     /// <summary>True when the next frame is a SASL token without a header, as after version 0 of the handshake.</summary>
     public bool ExpectsBareToken => _isBare && _exchange is not null;
@@ -63,7 +63,7 @@ internal sealed class KafkaSignIn(Visit visit, TlsPeer? peer)
     /// <summary>Begins an exchange.</summary>
     public SaslHandshakeResponse Begin(string mechanism, bool isBare)
     {
-        if (!visit.Gate.Options.Authenticates || _caller is { Identity.ExpiresAt: null })
+        if (!visit.Listener.Security.UsesSasl || _caller is { Identity.ExpiresAt: null })
         {
             return new SaslHandshakeResponse { ErrorCode = (short)KafkaError.IllegalSaslState };
         }

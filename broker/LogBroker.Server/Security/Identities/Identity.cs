@@ -16,6 +16,12 @@ internal sealed record Identity(string User, string Method)
     /// <summary>Everybody on a node without authentication.</summary>
     public static Identity Anonymous { get; } = new("ANONYMOUS", ByNothing);
 
+    /// <summary>
+    /// A caller without credentials to whom ACLs apply. Its method differs from that of <see cref="Anonymous"/>, so a node that checks no
+    /// ACLs refuses the requests that are forwarded for it.
+    /// </summary>
+    public static Identity Unauthenticated { get; } = new(Anonymous.User, "anonymous");
+
     /// <summary>As access rules name it.</summary>
     public string Principal { get; } = AccessRule.UserPrefix + User;
 

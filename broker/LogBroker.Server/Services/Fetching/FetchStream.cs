@@ -20,7 +20,7 @@ internal sealed class FetchStream(IBroker broker, ServerCallContext context)
     private readonly CallPass _pass = CallPass.Of(context);
     private readonly AsyncSignal _wake = new();
     private readonly AsyncSignal _applied = new();
-    private readonly FetchOut _response = new();
+    private readonly FetchOut _response = new() { Addresses = context.Addresses };
 
     /// <summary>Ends the wait of the current fetch. The send loop replaces it before it looks for the reason.</summary>
     private CancellationTokenSource _interrupt = new();
@@ -49,11 +49,11 @@ internal sealed class FetchStream(IBroker broker, ServerCallContext context)
         }
     }
 
-    private static void Require(BrokerError? error)
+    private void Require(BrokerError? error)
     {
         if (error is not null)
         {
-            throw ErrorMap.Exception(error);
+            throw _pass.Addresses.ToStatus(error).ToException();
         }
     }
 

@@ -1,0 +1,40 @@
+using System.Net;
+using LogBroker.Rpc.Server;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
+
+namespace LogBroker.Server;
+
+/// <summary>
+/// The ports of a node's gRPC server, and the listener of each. One server has them all, so they share its limits. A server that is
+/// started again gets the same ports. Used by one caller at a time, except for <see cref="Named"/>.
+/// </summary>
+internal sealed class GrpcPorts(BrokerOptions options, Gatekeeper gate)
+{
+    private volatile ListenerPort[] _named = [.. options.ListenerPorts.Where(port => port.Door == Door.Grpc)];
+
+    /// <summary>Where the default listener listens.</summary>
+    public IReadOnlyList<IPEndPoint> Default { get; private set; } = options.GrpcEndPoints;
+
+    /// <summary>The ports of the named listeners.</summary>
+    public IReadOnlyList<ListenerPort> Named => _named;
+
+    /// <summary>Where the server listens, the default listener first.</summary>
+    public IReadOnlyList<IPEndPoint> EndPoints => [.. Default, .. _named.SelectMany(port => port.EndPoints)];
+
+    /// <summary>Secures one of <see cref="EndPoints"/>. They are compared by reference, because several may ask for port 0.</summary>
+    public void Guard(ListenOptions listen)
+    {
+        bool IsIn(IReadOnlyList<IPEndPoint> endPoints) => endPoints.Any(at => ReferenceEquals(at, listen.EndPoint));
+        gate.Guard(listen, Door.Grpc, IsIn(Default) ? null : _named.Single(port => IsIn(port.EndPoints)).Listener);
+    }
+
+    /// <summary>Starts a server that was made with <see cref="EndPoints"/>, and records the addresses that it has bound.</summary>
+    /// <exception cref="IOException">An address cannot be bound.</exception>
+    public async Task StartAsync(GrpcServer server)
+    {
+        await server.StartAsync();
+        var rest = new Queue<IPEndPoint>(server.BoundEndPoints);
+        Default = [.. Default.Select(_ => rest.Dequeue())];
+        _named = Array.ConvertAll(_named, port => port.BoundTo([.. port.EndPoints.Select(_ => rest.Dequeue())]));
+    }
+}

@@ -1,0 +1,114 @@
+using System.Net;
+using LogBroker.Cluster;
+using LogBroker.Protocol;
+
+namespace LogBroker.Server;
+
+/// <summary>The gRPC or Kafka port of a named listener, as configured and checked. Immutable.</summary>
+/// <param name="Door">The API that it serves.</param>
+/// <param name="Listener">Its name and security.</param>
+/// <param name="EndPoints">Where it listens.</param>
+/// <param name="Advertised">The address for clients. Port 0 stands for the port that will be bound.</param>
+internal sealed record ListenerPort(Door Door, Listener Listener, IReadOnlyList<IPEndPoint> EndPoints, HostPort Advertised)
+{
+    private const int NameCharsMax = 32;
+
+    /// <summary>The key that configures it.</summary>
+    public ConfigKey Key => Door == Door.Grpc ? ListenerKeys.Grpc : ListenerKeys.Kafka;
+
+    /// <summary>The same port after it was bound.</summary>
+    public ListenerPort BoundTo(IReadOnlyList<IPEndPoint> bound) =>
+        this with { EndPoints = bound, Advertised = Advertised.Port == 0 ? Advertised with { Port = bound[0].Port } : Advertised };
+
+    /// <summary>The addresses that a node registers for these ports.</summary>
+    public static ListenerAddresses AddressesOf(IEnumerable<ListenerPort> ports) => ports.Aggregate(
+        default(ListenerAddresses), (addresses, port) => addresses.With(port.Door.Name, port.Listener.Name, $"{port.Advertised}"));
+
+    /// <summary>Reads the ports of all named listeners. They must differ from each other and from <paramref name="taken"/>.</summary>
+    public static ListenerPort[] From(EffectiveConfig config, IEnumerable<IPEndPoint> taken, List<ConfigFault> faults)
+    {
+        ListenerPort[] ports =
+        [
+            .. Read(config, Door.Grpc, ListenerKeys.Grpc, ListenerKeys.AdvertisedGrpc, faults),
+            .. Read(config, Door.Kafka, ListenerKeys.Kafka, ListenerKeys.AdvertisedKafka, faults),
+        ];
+        List<IPEndPoint> used = [.. taken];
+        foreach (ListenerPort port in ports)
+        {
+            if (used.Find(other => port.EndPoints.Any(own => Overlap(own, other))) is { } twice)
+            {
+                faults.Add(config.Fault(port.Key, $"gives {port.Listener.Name} the port of {twice}, where this node listens already",
+                    "give each a port of its own; --kafka \"\" turns the default Kafka listener off"));
+            }
+
+            used.AddRange(port.EndPoints);
+        }
+
+        return ports;
+    }
+
+    /// <summary>Checks that the addresses fit into the node's registration, whose size nodes of every version limit.</summary>
+    public static IEnumerable<ConfigFault> CheckSize(EffectiveConfig config, ListenerPort[] ports, string kafkaHost)
+    {
+        // The rest is for the version and the features, which grow from release to release.
+        const int CharsMax = PeerChecks.TextCharsMax - 128;
+        IPEndPoint[] longest = [new(IPAddress.Any, IPEndPoint.MaxPort)];
+        int chars = kafkaHost.Length + (AddressesOf(ports.Select(port => port.BoundTo(longest))).Words?.Length ?? 0);
+        if (ports.Length > 0 && chars > CharsMax)
+        {
+            yield return config.Fault(ports[^1].Key,
+                $"makes the names and advertised addresses of the listeners {chars} characters long, and a cluster stores {CharsMax}",
+                "use shorter names or fewer listeners");
+        }
+    }
+
+    private static bool Overlap(IPEndPoint a, IPEndPoint b) =>
+        a.Port != 0 && a.Port == b.Port && (a.Equals(b) || HostPort.IsEveryInterface(a.Address) || HostPort.IsEveryInterface(b.Address));
+
+    private static IEnumerable<ListenerPort> Read(
+        EffectiveConfig config, Door door, ConfigKey key, ConfigKey advertisedKey, List<ConfigFault> faults)
+    {
+        string[] names = [.. ListenerKeys.EntriesOf(config, key).Select(entry => entry.Name)];
+        faults.AddRange([.. ListenerKeys.CheckNames(config, key, names), .. ListenerKeys.CheckNames(config, advertisedKey, names)]);
+        foreach (var (name, address) in ListenerKeys.EntriesOf(config, key))
+        {
+            // As in Kafka, a listener without a host listens on every interface.
+            if (!HostPort.TryParse(address.StartsWith(':') ? IPAddress.Any + address : address, out HostPort at))
+            {
+                faults.Add(config.Fault(key, $"has no valid address for {ShownValue.Of(name)}", "give NAME://HOST:PORT"));
+            }
+            else if (name is Listener.DefaultName or { Length: 0 or > NameCharsMax }
+                || !name.All(c => char.IsAsciiLetterOrDigit(c) || c is '_' or '-'))
+            {
+                faults.Add(config.Fault(key, $"has the name {ShownValue.Of(name)}",
+                    $"use 1 to {NameCharsMax} letters, digits, - and _, and not the name {Listener.DefaultName}"));
+            }
+            else
+            {
+                yield return new ListenerPort(
+                    door,
+                    ListenerSecurity.Of(config, name),
+                    BrokerOptions.Listen(config, key, name, at, faults),
+                    AdvertisedOf(config, advertisedKey, name, at, faults));
+            }
+        }
+    }
+
+    private static HostPort AdvertisedOf(EffectiveConfig config, ConfigKey key, string name, HostPort listens, List<ConfigFault> faults)
+    {
+        string? chosen = ListenerKeys.EntriesOf(config, key).FirstOrDefault(entry => entry.Name == name).Value;
+        string host = listens.IsWildcard ? config.Text(ConfigTable.NodeHost) : listens.Host;
+        if (chosen is not null && HostPort.TryParse(chosen, out HostPort at) && at is { IsWildcard: false, Port: > 0 })
+        {
+            return at;
+        }
+
+        if (chosen is not null || host.Length == 0)
+        {
+            faults.Add(config.Fault(
+                key, $"has no address for {name} that clients can connect to", $"give {name}://HOST:PORT, without a wildcard or port 0"));
+        }
+
+        return listens with { Host = host };
+    }
+}
