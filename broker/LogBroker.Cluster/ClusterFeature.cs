@@ -35,12 +35,16 @@ public enum ClusterFeature
 
     /// <summary>A recovery from a lost majority: metadata records of kind 18, and the fencing of lost directories (R49).</summary>
     Recovery,
+
+    /// <summary>The proof of the peer secret on links with TLS. Nothing of it is stored, so it is never marked as in use.</summary>
+    PeerSecretOverTls,
 }
 
 /// <summary>The names of features in the metadata and between nodes: they never change.</summary>
 public static class ClusterFeatureName
 {
-    private static readonly string[] Names = ["codecs", "classic-groups", "access", "membership", "topic-settings", "recovery"];
+    private static readonly string[] Names =
+        ["codecs", "classic-groups", "access", "membership", "topic-settings", "recovery", "peer-secret-tls"];
 
     /// <summary>The features that this version reads.</summary>
     public static IReadOnlyList<ClusterFeature> All { get; } = [.. Names.Select((_, at) => (ClusterFeature)at)];

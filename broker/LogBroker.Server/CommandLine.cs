@@ -185,9 +185,14 @@ internal sealed class CommandLine
         var validate = new Command("validate", "Checks the configuration without starting.");
         validate.SetAction(parsed =>
         {
-            if (LoadOptions(parsed) is null)
+            if (LoadOptions(parsed) is not { } options)
             {
                 return ServerExit.Configuration;
+            }
+
+            foreach (string warning in options.Security.Warnings)
+            {
+                Console.Error.WriteLine("warning: " + warning);
             }
 
             Console.Out.WriteLine("the configuration is valid");

@@ -306,6 +306,8 @@ internal static class ServerNode
     {
         EndPoints = ports.EndPoints,
         ReceiveBytesMax = (int)options.Config.Number(ConfigTable.MaxRequestBytes),
+        HeaderBytesMax = (16 * 1024) + options.Security.TokenBytesMax,
+        HeadersBytesMax = (32 * 1024) + options.Security.TokenBytesMax,
         CallsMax = (int)options.Config.Number(ConfigTable.MaxCalls),
         ConnectionsMax = (int)options.Config.Number(ConfigTable.MaxConnections),
         StreamsPerConnectionMax = (int)options.Config.Number(ConfigTable.MaxStreamsPerConnection),

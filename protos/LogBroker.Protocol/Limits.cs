@@ -104,4 +104,7 @@ public static class Limits
 
     /// <summary>Characters of a bad value shown in an error.</summary>
     public const int ShownValueCharsMax = 64;
+
+    /// <summary>The largest access token. Identity providers list a user's groups and roles in it.</summary>
+    public const int TokenBytesMax = 64 * 1024;
 }

@@ -1,4 +1,5 @@
 using System.Security.Cryptography.X509Certificates;
+using System.Text;
 using LogBroker.Cluster;
 using LogBroker.Server;
 using LogBroker.TestTools;
@@ -80,6 +81,36 @@ public sealed class MutualTlsTests : IDisposable
         Assert.Equal(namesNode, (await atTwo).Roster!.Members.Count > 0);
     }
 
+    /// <summary>Node 1 requires TLS and has a secret. Both certificates are good.</summary>
+    [Theory]
+    [InlineData("ours", false, true, null)]
+    [InlineData("theirs", false, false, "has another peer secret")]
+    [InlineData(null, false, false, "proves no peer secret")]
+    [InlineData("ours", true, false, null)]
+    [InlineData(null, true, true, "is too old to prove the peer secret")]
+    public async Task The_secret_is_checked_over_TLS(string? secret, bool isOld, bool areAllUpgraded, string? refusal)
+    {
+        await using TestNode two = await StartAsync(2, _authority.Issue("two", Here, node: 2), change: settings => settings with
+        {
+            Secret = secret is null ? null : PeerSecret.Of(Encoding.UTF8.GetBytes(secret)),
+            Reads = [.. settings.Reads.Where(feature => !isOld || feature != ClusterFeature.PeerSecretOverTls)],
+        });
+        await using TestNode one = await StartAsync(1, _authority.Issue("one", Here, node: 1), change: settings => settings with
+        {
+            Secret = PeerSecret.Of("ours"u8),
+            Tls = settings.Tls! with { AllProveSecret = () => areAllUpgraded },
+        });
+        if (refusal is null)
+        {
+            await Task.WhenAll(one.Receiver.WaitAsync<ToldUp>(2), two.Receiver.WaitAsync<ToldUp>(2));
+            return;
+        }
+
+        Assert.Contains(refusal, await one.Log.WaitAsync(1056), StringComparison.Ordinal);
+        await two.Log.WaitAsync(1056);
+        Assert.Empty(one.Log.Of(1051).Concat(one.Log.Of(1052)));
+    }
+
     public void Dispose() => _directory.Delete(recursive: true);
 
     private static Task<PeerCard> CardShownTo(TestNode node)
@@ -95,16 +126,22 @@ public sealed class MutualTlsTests : IDisposable
     }
 
     /// <summary>A node that does not check its own certificate, and has the secret until it requires TLS.</summary>
-    private Task<TestNode> StartAsync(int node, X509Certificate2 certificate, string? mode = "Require", bool knowsPeers = true)
+    private Task<TestNode> StartAsync(
+        int node,
+        X509Certificate2 certificate,
+        string? mode = "Require",
+        bool knowsPeers = true,
+        Func<PeerTransportSettings, PeerTransportSettings>? change = null)
     {
         string at = _authority.Write(Path.Combine(_directory.FullName, $"{node}"), certificate);
         var files = new TlsFiles($"{at}/tls.crt", $"{at}/tls.key", $"{at}/ca.crt");
         var certificates = new TlsCertificates(files, files.Read(certificate.NotBefore), new FakeTimeProvider(), NullLogger.Instance);
-        return TestNode.StartAsync(_nodes, node, settings => settings with
+        change ??= settings => settings;
+        return TestNode.StartAsync(_nodes, node, settings => change(settings with
         {
             Nodes = knowsPeers ? settings.Nodes : [],
             Tls = mode is null ? null : new PeerTls(certificates, Enum.Parse<PeerTlsMode>(mode)),
             Secret = mode == "Require" ? null : settings.Secret,
-        });
+        }));
     }
 }

@@ -11,14 +11,15 @@ public sealed class TestAuthority
 
     /// <param name="name">Its common name.</param>
     /// <param name="parent">Makes it an intermediate authority of that one.</param>
-    public TestAuthority(string name = "test authority", TestAuthority? parent = null)
+    /// <param name="untilDay">The day of its expiry, counted from now.</param>
+    public TestAuthority(string name = "test authority", TestAuthority? parent = null, int? untilDay = null)
     {
         _parent = parent;
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var request = new CertificateRequest($"CN={name}", key, HashAlgorithmName.SHA256);
         request.CertificateExtensions.Add(X509BasicConstraintsExtension.CreateForCertificateAuthority());
         int days = parent is null ? 1_000 : 900;
-        Certificate = Sign(request, key, parent, -days, days);
+        Certificate = Sign(request, key, parent, -days, untilDay ?? days);
     }
 
     public X509Certificate2 Certificate { get; }
@@ -35,6 +36,23 @@ public sealed class TestAuthority
         }
 
         return Sign(request, key, isSelfSigned ? null : this, fromDay, untilDay);
+    }
+
+    /// <summary>A certificate with any subject and extensions.</summary>
+    public X509Certificate2 IssueFor(string subject, params X509Extension[] extensions)
+    {
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        var request = new CertificateRequest(subject, key, HashAlgorithmName.SHA256);
+        Array.ForEach(extensions, request.CertificateExtensions.Add);
+        return Sign(request, key, this, -1, 365);
+    }
+
+    /// <summary>A revocation list as DER, whose next update is due in an hour.</summary>
+    public byte[] Revoke(params X509Certificate2[] certificates)
+    {
+        var list = new CertificateRevocationListBuilder();
+        Array.ForEach(certificates, certificate => list.AddEntry(certificate));
+        return list.Build(Certificate, 1, DateTimeOffset.UtcNow.AddHours(1), HashAlgorithmName.SHA256);
     }
 
     /// <summary>Writes ca.crt, tls.crt and tls.key into a directory, and returns it.</summary>
@@ -82,6 +100,11 @@ public sealed class TestAuthority
         (DateTimeOffset from, DateTimeOffset until) = (DateTimeOffset.UtcNow.AddDays(fromDay), DateTimeOffset.UtcNow.AddDays(untilDay));
         return issuer is null
             ? request.CreateSelfSigned(from, until)
-            : request.Create(issuer.Certificate, from, until, RandomNumberGenerator.GetBytes(16)).CopyWithPrivateKey(key);
+            : request.Create(
+                issuer.Certificate.SubjectName,
+                X509SignatureGenerator.CreateForECDsa(issuer.Certificate.GetECDsaPrivateKey()!),
+                from,
+                until,
+                RandomNumberGenerator.GetBytes(16)).CopyWithPrivateKey(key);
     }
 }

@@ -53,18 +53,18 @@ renew_by() {
     eventually "node $node reads its new files" eval '[ "$(grep -c "New connections use" "node-$node.err")" -gt "${before[node]}" ]'
   done
 }
-trust() { local own; for own in certs/*/; do cat "$@" > "$own/new" && mv "$own/new" "$own/ca.crt"; done; }
-take_next() { local own; for own in admin node-{1,2,3}; do mv "next/$own"/tls.* "certs/$own"; done; }
 
 replace_certificates() {
   begin_load
   renew_by logbroker certs renew
-  logbroker certs create --nodes "$nodes" --out next > /dev/null
   cp -r certs/admin old-admin
-  cp next/ca.crt old-admin
-  renew_by trust certs/ca.crt next/ca.crt
-  renew_by take_next
-  renew_by trust next/ca.crt
+  local steps step
+  mapfile -t steps < <(printed shell | grep '^logbroker certs replace-ca')
+  for step in "${steps[@]}"; do
+    renew_by eval "$step"
+    says User:admin logbroker whoami
+  done
+  cp certs/ca.crt old-admin
   refused "a certificate of the old authority" 'not a trusted authority' logbroker whoami -s host1:7070 --tls-dir old-admin
   restart_node 2 --node-id 2 --host host2 --cluster "$nodes" --tls-dir certs/node-2 --super-user admin
   says User:node-1 logbroker whoami -s host2:7070 --tls-dir certs/node-1
@@ -89,6 +89,10 @@ change_over() {
     [ "$step" != require ] || secret=()
     for node in 1 2 3; do open restart_node "$node" "${secret[@]}" --tls-dir "certs/node-$node" --tls:clients false --peer-tls "$step"; done
   done
+
+  # Its peers trust only the certificate in --peer-tls-dir.
+  logbroker certs create --nodes "$nodes" --out public 2> /dev/null
+  open restart_node 1 --tls-dir "$work/public/node-1" --tls:clients false --peer-tls-dir certs/node-1
   ! grep 'takes links without TLS' health.out || fail "links are still open"
   end_load "secret replaced, and links changed over to mutual TLS"
 }

@@ -14,6 +14,9 @@ internal sealed class AccessCommands(ClusterView cluster, Controller controller,
     public AccessState State => cluster.MetadataIfFormed?.State.Access ?? AccessState.Empty;
 
     /// <inheritdoc/>
+    public bool PeersProveSecretOverTls => features.Reads(ClusterFeature.PeerSecretOverTls);
+
+    /// <inheritdoc/>
     public bool IsKnown
     {
         get

@@ -24,8 +24,37 @@ public sealed record AccessState
     /// </summary>
     public byte[] DecoyKey { get; private init; } = [];
 
-    /// <summary>The state after changes.</summary>
-    public AccessState With(IEnumerable<AccessChange> changes) => changes.Aggregate(this, static (state, change) => state.With(change));
+    /// <summary>The credentials that the broker derived from one password for all mechanisms.</summary>
+    private ImmutableHashSet<(string User, ScramMechanism Mechanism)> SetTogether { get; init; } = [];
+
+    /// <summary>
+    /// The state after the changes of one record. The record has no field for the origin of a credential. The broker's own are those
+    /// that come for all mechanisms at once, with its salt length and iterations.
+    /// </summary>
+    public AccessState With(IEnumerable<AccessChange> changes)
+    {
+        AccessChange[] all = [.. changes];
+        AccessChange.OfUser[] ofUsers = [.. all.OfType<AccessChange.OfUser>()];
+        var together = ofUsers
+            .Where(change => change.Credential is { Salt.Length: ScramMechanism.SaltBytes, Iterations: ScramMechanism.IterationsDefault })
+            .GroupBy(change => change.User, change => (change.User, change.Mechanism))
+            .Where(keys => keys.Count() == ScramMechanism.All.Count)
+            .SelectMany(keys => keys);
+        return all.Aggregate(this, static (state, change) => state.With(change)) with
+        {
+            SetTogether = SetTogether.Except(ofUsers.Select(change => (change.User, change.Mechanism))).Union(together),
+        };
+    }
+
+    /// <summary>
+    /// Completes changes of one user's credentials. A new password for one mechanism deletes the other credential of a password that
+    /// was set for all mechanisms, because the old password would still work there.
+    /// </summary>
+    public IEnumerable<AccessChange.OfUser> EndingOldPassword(string user, IReadOnlyList<AccessChange.OfUser> changes) => changes.Concat(
+        ScramMechanism.All
+            .Except(changes.Select(change => change.Mechanism))
+            .Where(other => SetTogether.Contains((user, other)) && changes.Any(change => change.Credential is not null))
+            .Select(other => new AccessChange.OfUser(user, other, null)));
 
     /// <summary>The mechanisms for which a user has a credential.</summary>
     public IEnumerable<ScramMechanism> MechanismsOf(string user) => ScramMechanism.All.Where(m => Credentials.ContainsKey((user, m)));

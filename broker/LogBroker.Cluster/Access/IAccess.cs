@@ -14,6 +14,9 @@ public interface IAccess
     /// </summary>
     bool IsKnown { get; }
 
+    /// <summary>True when every member has registered with <see cref="ClusterFeature.PeerSecretOverTls"/>.</summary>
+    bool PeersProveSecretOverTls => false;
+
     /// <summary>Makes changes, all or none; durable when it returns. Only the controller can.</summary>
     /// <param name="plan">The changes that follow from the newest state. It may be called more than once.</param>
     /// <param name="cancellation">Nobody waits any more.</param>

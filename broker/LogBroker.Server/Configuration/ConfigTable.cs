@@ -69,7 +69,7 @@ internal static class ConfigTable
 
     public static readonly ConfigKey ClusterPeerSecretFile = new("Cluster:PeerSecretFile", ConfigType.Path, "",
         "A file with the secret that the nodes prove to each other, the same on every node: at least 16 bytes without surrounding "
-        + "white space, readable by nobody else. It is read for each new link. Links with mutual TLS do not use it.")
+        + "white space, readable by nobody else. It is read for each new link. Links with mutual TLS check it too.")
     { AllowsEmpty = true, ShortFlag = "--peer-secret-file", HelpName = "FILE" };
 
     public static readonly ConfigKey DataDirectory = new("Storage:DataDirectory", ConfigType.Path, "./data",

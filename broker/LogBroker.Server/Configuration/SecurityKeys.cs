@@ -17,8 +17,17 @@ internal static class SecurityKeys
     { AllowsEmpty = true, ShortFlag = "--tls-key", HelpName = "FILE" };
 
     public static readonly ConfigKey TlsAuthority = new("Tls:AuthorityFile", ConfigType.Path, "",
-        "The root authorities of client and node certificates, as PEM. Empty: ca.crt in Tls:Directory, if it is there.")
+        "The root or issuing CAs of client and node certificates, as PEM. Empty: ca.crt in Tls:Directory, if it is there.")
     { AllowsEmpty = true, ShortFlag = "--tls-ca", HelpName = "FILE" };
+
+    public static readonly ConfigKey TlsPeerDirectory = new("Tls:PeerDirectory", ConfigType.Path, "",
+        "A directory with tls.crt, tls.key and ca.crt for links between nodes. The other files are then for clients alone, and their "
+        + "certificate may come from a public CA. Empty: peers use the same files as clients.")
+    { AllowsEmpty = true, ShortFlag = "--peer-tls-dir" };
+
+    public static readonly ConfigKey TlsRevocations = new("Tls:RevocationFile", ConfigType.Path, "",
+        "Certificate revocation lists for clients and peers: one as DER, or several as PEM. A changed file is used within a second.")
+    { AllowsEmpty = true, ShortFlag = "--tls-crl", HelpName = "FILE" };
 
     public static readonly ConfigKey TlsClients = new("Tls:Clients", ConfigType.Flag, "true",
         "False keeps the gRPC, Kafka and HTTP ports in plaintext and without authentication: the certificate is for peers alone.");
@@ -34,12 +43,25 @@ internal static class SecurityKeys
     { AllowsEmpty = true, Max = 255 };
 
     public static readonly ConfigKey SuperUsers = new("Auth:SuperUsers", ConfigType.Text, "",
-        "The users whom no access rule limits, separated by commas. Use the same list on every node.")
+        "The users whom no access rule limits, separated by commas; whole subjects by semicolons. Use the same list on every node.")
     { AllowsEmpty = true, Max = 4096, ShortFlag = "--super-user", HelpName = "NAME,…" };
 
+    public static readonly ConfigKey PrincipalRules = new("Auth:PrincipalMappingRules", ConfigType.Text, "",
+        "Rules that map a certificate's subject or SPIFFE ID to a user, as in Kafka's ssl.principal.mapping.rules. DEFAULT keeps the "
+        + "whole subject. Empty: the common name, or else the SPIFFE ID. Use the same rules on every node.")
+    { AllowsEmpty = true, Max = 16_384 };
+
     public static readonly ConfigKey TokenIssuer = new("Auth:TokenIssuer", ConfigType.Url, "",
-        "The OpenID Connect provider whose tokens are taken, exactly as their claim iss has it. Its keys are found by discovery.")
+        "The OpenID Connect provider whose tokens are taken, exactly as their claim iss has it.")
     { AllowsEmpty = true };
+
+    public static readonly ConfigKey TokenKeys = new("Auth:TokenKeys", ConfigType.Text, "",
+        "The https address or the file of the provider's JSON Web Key Set. Empty: found by discovery at Auth:TokenIssuer.")
+    { AllowsEmpty = true, Max = 4096 };
+
+    public static readonly ConfigKey TokenAuthority = new("Auth:TokenAuthorityFile", ConfigType.Path, "",
+        "The CAs of the provider's HTTPS certificate, as PEM. They are trusted for nothing else. Empty: those of the system.")
+    { AllowsEmpty = true, HelpName = "FILE" };
 
     public static readonly ConfigKey TokenAudience = new("Auth:TokenAudience", ConfigType.Text, "logbroker",
         "What the claim aud of a token must contain.")
@@ -60,7 +82,8 @@ internal static class SecurityKeys
     /// <summary>Those of the sections Tls and Auth, in the order of the documentation.</summary>
     public static IReadOnlyList<ConfigKey> Sections { get; } =
     [
-        TlsDirectory, TlsCertificate, TlsKey, TlsAuthority, TlsClients,
-        Methods, SuperUsers, TokenIssuer, TokenAudience, TokenUserClaim, TokenClockSkew, AuditFile,
+        TlsDirectory, TlsCertificate, TlsKey, TlsAuthority, TlsPeerDirectory, TlsRevocations, TlsClients,
+        Methods, SuperUsers, PrincipalRules,
+        TokenIssuer, TokenKeys, TokenAuthority, TokenAudience, TokenUserClaim, TokenClockSkew, AuditFile,
     ];
 }

@@ -8,6 +8,15 @@ internal sealed record SecurityOptions
     /// <summary>The files and what they held at the start; null without a certificate.</summary>
     public (TlsFiles Files, TlsMaterial First)? Tls { get; init; }
 
+    /// <summary>The same for links between nodes; null when they use <see cref="Tls"/>.</summary>
+    public (TlsFiles Files, TlsMaterial First)? PeerTls { get; init; }
+
+    /// <summary>The revoked certificates at the start, or null.</summary>
+    public RevocationList? Revocations { get; init; }
+
+    /// <summary>Finds the user of a certificate.</summary>
+    public PrincipalMapping Principals { get; init; } = new("");
+
     /// <summary>The listener of Listen:Grpc, Listen:Kafka and Listen:Http.</summary>
     public Listener DefaultListener { get; init; } = new(Listener.DefaultName, SecurityProtocol.Plaintext);
 
@@ -25,6 +34,9 @@ internal sealed record SecurityOptions
 
     /// <summary>Null when tokens are not taken.</summary>
     public TokenOptions? Tokens { get; init; }
+
+    /// <summary>The bytes that listeners allow for a token, on top of their limits for unauthenticated requests.</summary>
+    public int TokenBytesMax => Tokens is null ? 0 : Limits.TokenBytesMax;
 
     /// <summary>The audit log, or "".</summary>
     public string AuditFile { get; init; } = "";
@@ -57,39 +69,50 @@ internal sealed record SecurityOptions
     {
         Listener listener = ListenerSecurity.Of(config, Listener.DefaultName);
         bool encrypts = listener.Security.UsesTls;
-        TlsFiles? files = HasCertificate(config) ? FilesOf(config, cluster, encrypts) : null;
+        TlsFiles? peerFiles = HasCertificate(config) ? PeerFilesOf(config, cluster) : null;
+        TlsFiles? files = HasCertificate(config) ? FilesOf(config, peerFiles is null ? cluster : null, encrypts) : null;
         var hosts = ports.Where(port => port.Listener.Security.UsesTls).Select(port => port.Advertised.Host).Where(host => host.Length > 0);
         files = files is null ? null : files with { ClientHosts = [.. files.ClientHosts, .. hosts] };
         string[] methods = AsksForIdentities(config) ? MethodsOf(config, files, faults) : [];
-        string[] superUsers = [.. ListOf(config, SecurityKeys.SuperUsers).Select(WithoutPrefix)];
+        string[] superUsers = IdentityConfig.SuperUsersOf(config);
+        PrincipalMapping principals = IdentityConfig.MappingOf(config, faults);
+        faults.AddRange(IdentityConfig.UnusedOf(config));
 
         // Who sets one of these believes that the node is secured.
         ConfigKey[] idle = AsksForIdentities(config) ? [] : [SecurityKeys.Methods, SecurityKeys.SuperUsers, SecurityKeys.TokenIssuer];
         idle = files is null ? [.. idle, SecurityKeys.TlsKey, SecurityKeys.TlsAuthority, SecurityKeys.PeerTls] : idle;
+        idle = files is null ? [.. idle, SecurityKeys.TlsPeerDirectory, SecurityKeys.TlsRevocations, SecurityKeys.PrincipalRules] : idle;
         faults.AddRange(idle
             .Where(key => config[key].Origin != ConfigOrigin.Default && config.Text(key) is not ("" or Identity.ByNothing))
             .Select(key => config.Fault(key, $"has no effect without {(encrypts ? "authentication" : "TLS")}", HowToSecure(config))));
 
         string data = Path.GetFullPath(config.Text(ConfigTable.DataDirectory));
-        var tls = files is null ? null : Read(config, files, faults);
+        ConfigKey named = config.Text(SecurityKeys.TlsCertificate).Length > 0 ? SecurityKeys.TlsCertificate : SecurityKeys.TlsDirectory;
+        var tls = files is null ? null : Read(config, named, files, faults);
+        var peerTls = peerFiles is null ? null : Read(config, SecurityKeys.TlsPeerDirectory, peerFiles, faults);
         return new SecurityOptions
         {
             Tls = tls,
+            PeerTls = peerTls,
+            Revocations = files is null ? null : IdentityConfig.RevocationsOf(config, faults),
+            Principals = principals,
             DefaultListener = listener,
             Methods = methods,
             SuperUsers = superUsers,
-            Tokens = methods.Contains(Identity.ByToken) ? TokensOf(config, faults) : null,
+            Tokens = methods.Contains(Identity.ByToken) ? IdentityConfig.TokensOf(config, faults) : null,
             AuditFile = config.Text(SecurityKeys.AuditFile) is { Length: > 0 } file ? Path.GetFullPath(file)
                 : methods.Length > 0 ? Path.Combine(data, "audit.jsonl")
                 : "",
             DataDirectory = data,
             HandshakeTime = config.Duration(ConfigTable.HandshakeTimeout),
-            Warnings = [.. WarningsOf(tls is null ? null : files, lacksSuperUser: methods.Length > 0 && superUsers.Length == 0)],
+            Warnings =
+            [
+                .. WarningsOf(tls, lacksSuperUser: methods.Length > 0 && superUsers.Length == 0),
+                .. WarningsOf(peerTls, lacksSuperUser: false),
+                .. IdentityConfig.WarningsOf(superUsers, principals),
+            ],
         };
     }
-
-    private static string WithoutPrefix(string user) =>
-        user.StartsWith(AccessRule.UserPrefix, StringComparison.Ordinal) ? user[AccessRule.UserPrefix.Length..] : user;
 
     /// <summary>The entries of a value that commas separate.</summary>
     public static string[] ListOf(EffectiveConfig config, ConfigKey key) =>
@@ -103,7 +126,6 @@ internal sealed record SecurityOptions
 
         string authority = FileOf(SecurityKeys.TlsAuthority, PemFiles.AuthorityName);
         bool hasAuthority = config.Text(SecurityKeys.TlsAuthority).Length > 0 || cluster is not null || File.Exists(authority);
-        var self = new NodeId((int)config.Number(ConfigTable.NodeId));
         string[] told = [config.Text(ConfigTable.NodeAdvertisedGrpc), config.Text(ConfigTable.NodeAdvertisedKafka)];
         string[] hosts = [.. told.Select(address => address.Length > 0 ? HostPort.HostOf(address) : config.Text(ConfigTable.NodeHost))];
         return new TlsFiles(
@@ -111,19 +133,34 @@ internal sealed record SecurityOptions
             FileOf(SecurityKeys.TlsKey, PemFiles.KeyName),
             hasAuthority ? authority : "")
         {
-            Node = cluster is null ? null : (self, cluster.OwnAddress is { } own ? HostPort.HostOf(own) : null),
+            Node = NodeOf(config, cluster),
+            IsAuthorityImplicit = config.Text(SecurityKeys.TlsAuthority).Length == 0,
             ClientHosts = encryptsClients ? [.. hosts.Where(host => Uri.CheckHostName(host) != UriHostNameType.Unknown)] : [],
         };
     }
 
-    private static (TlsFiles, TlsMaterial)? Read(EffectiveConfig config, TlsFiles files, List<ConfigFault> faults)
+    private static TlsFiles? PeerFilesOf(EffectiveConfig config, ClusterOptions? cluster)
     {
-        ConfigKey key = config.Text(SecurityKeys.TlsCertificate).Length > 0 ? SecurityKeys.TlsCertificate : SecurityKeys.TlsDirectory;
+        string directory = config.Text(SecurityKeys.TlsPeerDirectory);
+        string FileOf(string name) => Path.Combine(directory, name);
+        return directory.Length == 0 ? null
+            : new(FileOf(PemFiles.CertificateName), FileOf(PemFiles.KeyName), FileOf(PemFiles.AuthorityName))
+            {
+                Node = NodeOf(config, cluster),
+            };
+    }
+
+    private static (NodeId, string?)? NodeOf(EffectiveConfig config, ClusterOptions? cluster) => cluster is null
+        ? null
+        : (new NodeId((int)config.Number(ConfigTable.NodeId)), cluster.OwnAddress is { } own ? HostPort.HostOf(own) : null);
+
+    private static (TlsFiles, TlsMaterial)? Read(EffectiveConfig config, ConfigKey key, TlsFiles files, List<ConfigFault> faults)
+    {
         if (files.Key.Length == 0 || (files.Node is not null && files.Authority.Length == 0))
         {
             faults.Add(files.Key.Length == 0
                 ? config.Fault(key, "comes without its key", "name it with --tls-key")
-                : config.Fault(key, "comes without the authority by which peers are checked", "name it with --tls-ca"));
+                : config.Fault(key, "comes without the authority by which peers are checked", "give --tls-ca or --peer-tls-dir"));
             return null;
         }
 
@@ -157,27 +194,14 @@ internal sealed record SecurityOptions
         return [.. all.Where(method => ProblemOf(method) is null && (asked.Length == 0 || asked.Contains(method)))];
     }
 
-    private static TokenOptions TokensOf(EffectiveConfig config, List<ConfigFault> faults)
+    private static IEnumerable<string> WarningsOf((TlsFiles Files, TlsMaterial First)? tls, bool lacksSuperUser)
     {
-        string issuer = config.Text(SecurityKeys.TokenIssuer);
-        if (new Uri(issuer) is { Scheme: "http", IsLoopback: false })
+        if (tls?.First.Warning is { } warning)
         {
-            faults.Add(config.Fault(SecurityKeys.TokenIssuer, "would have signing keys fetched without TLS", "give an https address"));
+            yield return warning;
         }
 
-        faults.AddRange(((ConfigKey[])[SecurityKeys.TokenAudience, SecurityKeys.TokenUserClaim])
-            .Where(key => config.Text(key).Length == 0)
-            .Select(key => config.Fault(key, "is empty, so no token would be taken", "give what the provider's tokens have")));
-        return new TokenOptions(
-            issuer,
-            config.Text(SecurityKeys.TokenAudience),
-            config.Text(SecurityKeys.TokenUserClaim),
-            config.Duration(SecurityKeys.TokenClockSkew));
-    }
-
-    private static IEnumerable<string> WarningsOf(TlsFiles? files, bool lacksSuperUser)
-    {
-        if (files is not null && !OperatingSystem.IsWindows() && File.GetUnixFileMode(files.Key).HasFlag(UnixFileMode.OtherRead))
+        if (tls?.Files is { } files && !OperatingSystem.IsWindows() && File.GetUnixFileMode(files.Key).HasFlag(UnixFileMode.OtherRead))
         {
             yield return $"{files.Key} can be read by every account of this machine: chmod 600 it";
         }

@@ -1,6 +1,5 @@
 using System.Net;
 using System.Runtime.CompilerServices;
-using System.Security.Cryptography.X509Certificates;
 using LogBroker.Cluster;
 using LogBroker.Protocol;
 using LogBroker.WebConsole;
@@ -59,21 +58,11 @@ internal sealed class ConsoleHost(BrokerOptions options, Gatekeeper gate, Func<T
         return user.Review() is { } refusal ? refusal : user;
     }
 
-    /// <summary>The file that vouches for the node's certificate; null leaves it to the authorities of the system.</summary>
-    private string? OwnAuthority()
+    /// <summary>The file that vouches for the node's certificate: that of the CAs, or else the certificate's own.</summary>
+    private string OwnAuthority()
     {
         var (files, material) = (options.Security.Tls!.Value.Files, gate.Certificates!.Current);
-        X509Certificate2[] own = [material.Identity.TargetCertificate, .. material.Identity.IntermediateCertificates];
-        bool IsTrustedBy(X509Certificate2Collection authorities)
-        {
-            using var chain = new X509Chain { ChainPolicy = CertificateChecks.PolicyOf(authorities) };
-            chain.ChainPolicy.ExtraStore.AddRange(own);
-            return authorities.Count > 0 && chain.Build(own[0]);
-        }
-
-        return IsTrustedBy(material.Authorities) ? files.Authority
-            : IsTrustedBy(PemFiles.ReadCertificates(files.Certificate)) ? files.Certificate
-            : null;
+        return material.Path.IsTrusted ? files.Authority : files.Certificate;
     }
 
     private sealed class User(Caller caller, Gatekeeper gate) : IConsoleUser

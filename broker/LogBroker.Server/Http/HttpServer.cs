@@ -41,7 +41,7 @@ internal sealed class HttpServer : IHttpApplication<IFeatureCollection>, IAsyncD
         kestrel.Limits.RequestHeadersTimeout = options.Config.Duration(ConfigTable.HandshakeTimeout);
         kestrel.Limits.MaxRequestBodySize = 0;
         kestrel.Limits.MaxRequestLineSize = 4 * 1024;
-        kestrel.Limits.MaxRequestHeadersTotalSize = 16 * 1024;
+        kestrel.Limits.MaxRequestHeadersTotalSize = (16 * 1024) + gate.Options.TokenBytesMax;
         kestrel.Limits.MaxRequestHeaderCount = 50;
         foreach (var endPoint in options.HttpEndPoints)
         {

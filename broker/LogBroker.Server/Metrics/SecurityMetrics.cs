@@ -9,15 +9,15 @@ internal sealed class SecurityMetrics : IDisposable
     private readonly Counter<long> _events;
     private readonly Counter<double> _throttled;
 
-    public SecurityMetrics(TlsCertificates? certificates)
+    public SecurityMetrics(TlsCertificates? certificates, TlsCertificates? ofPeers)
     {
         _events = _meter.CreateCounter<long>("logbroker_audit_events_total", null, "Sign-ins, refusals and changes, by event and door.");
         _throttled = _meter.CreateCounter<double>("logbroker_throttle_seconds_total", "s", "How long clients have waited, by quota.");
-        if (certificates is not null)
+        if (certificates is not null && ofPeers is not null)
         {
             _meter.CreateObservableGauge(
                 "logbroker_certificate_expiry_timestamp_seconds",
-                () => certificates.Current.ExpiresAt.ToUnixTimeSeconds(),
+                () => Math.Min(certificates.Current.ExpiresAt.ToUnixTimeSeconds(), ofPeers.Current.ExpiresAt.ToUnixTimeSeconds()),
                 "s",
                 "When the certificate in use, or its authority, expires.");
         }

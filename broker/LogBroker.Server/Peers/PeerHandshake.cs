@@ -37,7 +37,7 @@ internal sealed class PeerHandshake(
             throw PeerRefusals.Unproven(problem);
         }
 
-        var secret = tls is null ? settings.Secret?.Newest() : null;
+        var secret = SecretFor(claimed, hello.Reads, tls is not null);
         var here = PeerFacts.Of(self, cluster());
         var there = Check(hello, here);
         var expected = new NodeId(hello.DialedNodeId);
@@ -54,7 +54,7 @@ internal sealed class PeerHandshake(
         };
         await responses.WriteAsync(new PeerFrame(PeerFrameKind.Challenge, null, challenge), WriteHint.Flush, cancellationToken);
         var proof = await NextAsync<Wire.Proof>(requests, cancellationToken);
-        Demand(proof.Mac, MacOf(secret, PeerFacts.DialerRole, there, here, expected), there.Identity.Node);
+        Demand(proof.Mac, MacOf(secret, PeerFacts.DialerRole, there, here, expected), there.Identity.Node, tls is not null);
 
         // A certificate that names only a host proves no node whose address is not known here.
         bool isProven = address is not null || tls?.Certificate is not { } certificate || CertificateChecks.NodeOf(certificate) is not null;
@@ -89,7 +89,6 @@ internal sealed class PeerHandshake(
         CancellationToken cancellationToken)
     {
         var here = PeerFacts.Of(self, cluster());
-        var secret = settings.DialsWithTls ? null : settings.Secret?.Newest();
         var hello = new Wire.Hello
         {
             FormatVersion = here.FormatVersion,
@@ -115,7 +114,8 @@ internal sealed class PeerHandshake(
         }
 
         CheckCluster(there, here);
-        Demand(challenge.Mac, MacOf(secret, PeerFacts.DialedRole, here, there, expected), there.Identity.Node);
+        var secret = SecretFor(there.Identity.Node, there.Reads, settings.DialsWithTls);
+        Demand(challenge.Mac, MacOf(secret, PeerFacts.DialedRole, here, there, expected), there.Identity.Node, settings.DialsWithTls);
         allowCards();
         var proof = new Wire.Proof { Mac = MacOf(secret, PeerFacts.DialerRole, here, there, expected) };
         await requests.WriteAsync(new PeerFrame(PeerFrameKind.Proof, null, proof), WriteHint.Flush, cancellationToken);
@@ -194,8 +194,17 @@ internal sealed class PeerHandshake(
 
     private PeerNode? NodeOf(NodeId node) => peers().FirstOrDefault(n => n.Node == node);
 
-    private bool TradesCards(IReadOnlyCollection<string> reads) =>
-        settings.Reads.Contains(ClusterFeature.Membership) && reads.Contains(ClusterFeatureName.Of(ClusterFeature.Membership));
+    private bool TradesCards(IReadOnlyCollection<string> reads) => BothRead(ClusterFeature.Membership, reads);
+
+    private bool BothRead(ClusterFeature feature, IReadOnlyCollection<string> reads) =>
+        settings.Reads.Contains(feature) && reads.Contains(ClusterFeatureName.Of(feature));
+
+    /// <summary>The secret of a handshake, or null. Older versions neither send nor accept its proof over TLS.</summary>
+    private PeerSecret? SecretFor(NodeId node, IReadOnlyCollection<string> reads, bool hasTls) =>
+        !hasTls || BothRead(ClusterFeature.PeerSecretOverTls, reads) ? settings.Secret?.Newest()
+        : settings is { Secret: not null, Tls: { Mode: PeerTlsMode.Require } tls } && tls.AllProveSecret() ? throw PeerRefusals.Unproven(
+            $"node {node} is too old to prove the peer secret over TLS: upgrade it, or start node {self.Node} with --peer-tls prefer")
+        : null;
 
     private void CheckCluster(PeerFacts there, PeerFacts here)
     {
@@ -210,8 +219,14 @@ internal sealed class PeerHandshake(
         ? UnsafeByteOperations.UnsafeWrap(PeerFacts.Prove(secret, role, dialer, dialed, expected))
         : ByteString.Empty;
 
-    private void Demand(ByteString given, ByteString due, NodeId node)
+    private void Demand(ByteString given, ByteString due, NodeId node, bool hasTls)
     {
+        // The certificate suffices for a node without a secret, and for one that is changing over: so a secret can be added or removed.
+        if (hasTls && (due.IsEmpty || (given.IsEmpty && settings.Tls is { Mode: not PeerTlsMode.Require })))
+        {
+            return;
+        }
+
         if (due.IsEmpty && !given.IsEmpty)
         {
             throw PeerRefusals.Unproven($"node {node} proves a peer secret, and node {self.Node} has none: give it --peer-secret-file");

@@ -21,6 +21,9 @@ internal enum PeerTlsMode
 /// <summary>Mutual TLS between nodes: each end proves by its certificate which node it is. Thread-safe.</summary>
 internal sealed record PeerTls(TlsCertificates Certificates, PeerTlsMode Mode)
 {
+    /// <summary>Returns true once all members can prove the secret over TLS. No peer can then claim to be too old for that.</summary>
+    public Func<bool> AllProveSecret { get; init; } = () => false;
+
     /// <summary>Why the other end of a connection is not this node, or null. Without an address any host will do.</summary>
     public static string? ProblemOf(TlsPeer peer, NodeId node, string? address) =>
         peer.Certificate is not { } certificate ? peer.Problem ?? $"node {node} has shown no certificate"
@@ -42,7 +45,8 @@ internal sealed record PeerTls(TlsCertificates Certificates, PeerTlsMode Mode)
             {
                 // The name that counts is the node's.
                 var peer = new TlsPeer();
-                peer.Shows(certificate as X509Certificate2, chain, errors & ~SslPolicyErrors.RemoteCertificateNameMismatch);
+                errors &= ~SslPolicyErrors.RemoteCertificateNameMismatch;
+                peer.Shows(certificate as X509Certificate2, chain, errors, Certificates.Revocations);
                 NodeId meant = node == NodeId.None && peer.Certificate is { } shown ? CertificateChecks.NodeOf(shown) ?? node : node;
                 return ProblemOf(peer, meant, address) is { } problem ? throw new AuthenticationException(problem) : true;
             },

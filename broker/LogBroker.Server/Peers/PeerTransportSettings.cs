@@ -16,10 +16,10 @@ internal sealed record PeerTransportSettings
     /// <summary>Where peers are accepted; port 0 takes a free one. Empty: at the address that the cluster has for this node.</summary>
     public required IReadOnlyList<IPEndPoint> EndPoints { get; init; }
 
-    /// <summary>What peers prove to each other without TLS, or null: then the addresses must be loopback.</summary>
+    /// <summary>What peers prove to each other, or null: then links need TLS or loopback addresses.</summary>
     public PeerSecret? Secret { get; init; }
 
-    /// <summary>Mutual TLS, or null. A link that has it does without the secret.</summary>
+    /// <summary>Mutual TLS, or null.</summary>
     public PeerTls? Tls { get; init; }
 
     /// <summary>True when the links that this node dials have TLS.</summary>

@@ -52,7 +52,9 @@ internal static class PeerWiring
                 Nodes = cluster.Nodes,
                 EndPoints = cluster.EndPoints,
                 Secret = cluster.Secret,
-                Tls = cluster.Tls is { } mode ? new PeerTls(gate.Certificates!, mode) : null,
+                Tls = cluster.Tls is { } mode
+                    ? new PeerTls(gate.PeerCertificates!, mode) { AllProveSecret = () => gate.PeersProveSecretOverTls }
+                    : null,
                 IsLoopbackOnly = cluster.IsLoopbackOnly,
                 ItemsBytesMax = settings.PeerBytesMax,
                 Reads = settings.Reads,

@@ -54,7 +54,18 @@ internal readonly struct AuditedChanges(IBroker broker, Caller caller, Cancellat
     public async Task<Result<AccessChange[]>> ChangeAccess(Func<AccessState, IEnumerable<AccessChange>> plan)
     {
         AccessChange[] planned = [];
-        Result<AccessChange[]> made = await broker.Access.Change(state => planned = [.. plan(state)], cancellation);
+        PrincipalChecks principals = caller.Visit.Gate.Principals;
+        BrokerError? refusal = null;
+        AccessChange[] CheckedPlan(AccessState state)
+        {
+            planned = [.. plan(state)];
+            refusal = planned.Select(principals.Check).FirstOrDefault(error => error is not null);
+            return refusal is null ? planned : [];
+        }
+
+        Result<AccessChange[]> made = await broker.Access.Change(CheckedPlan, cancellation);
+        made = refusal ?? made;
+        principals.Warn(made.IsOk ? made.Value : []);
         foreach (AccessChange change in planned)
         {
             caller.Changed(change.ToString(), made.Error);

@@ -13,17 +13,21 @@ namespace LogBroker.Server;
 internal sealed class Gatekeeper : IDisposable
 {
     private readonly ILogger _log;
+    private readonly RevocationFile? _revocations;
     private volatile IAccess? _access;
 
     public Gatekeeper(SecurityOptions options, TimeProvider time, ILoggerFactory loggers)
     {
         (Options, Time) = (options, time);
         _log = loggers.CreateLogger("LogBroker.Security");
-        Certificates = options.Tls is var (files, first) ? new TlsCertificates(files, first, time, _log) : null;
+        _revocations = options.Revocations is { } list ? new RevocationFile(list, time, _log) : null;
+        Certificates = Watch(options.Tls);
+        PeerCertificates = Watch(options.PeerTls) ?? Certificates;
+        Principals = new PrincipalChecks(options, () => State, _log);
         Passwords = options.Methods.Contains(Identity.ByPassword) ? new Passwords(() => State, time) : null;
         Tokens = options.Tokens is { } tokens ? new Tokens(tokens, time, _log) : null;
         Quotas = new Quotas(() => State, time);
-        Metrics = new SecurityMetrics(Certificates);
+        Metrics = new SecurityMetrics(Certificates, PeerCertificates);
         Audit = new Audit(options.AuditFile, Metrics, time, _log);
     }
 
@@ -33,6 +37,17 @@ internal sealed class Gatekeeper : IDisposable
 
     /// <summary>Null without TLS.</summary>
     public TlsCertificates? Certificates { get; }
+
+    /// <summary>The certificates for links between nodes: their own, or <see cref="Certificates"/>.</summary>
+    public TlsCertificates? PeerCertificates { get; }
+
+    /// <summary>A problem with certificates that an operator must attend to, or null.</summary>
+    public string? CertificateProblem => Certificates?.Problem ?? PeerCertificates?.Problem ?? _revocations?.Problem;
+
+    /// <summary>See <see cref="IAccess.PeersProveSecretOverTls"/>.</summary>
+    public bool PeersProveSecretOverTls => _access is { PeersProveSecretOverTls: true };
+
+    public PrincipalChecks Principals { get; }
 
     /// <summary>Null when passwords are not taken.</summary>
     public Passwords? Passwords { get; }
@@ -89,9 +104,14 @@ internal sealed class Gatekeeper : IDisposable
     public void Dispose()
     {
         Certificates?.Dispose();
+        PeerCertificates?.Dispose();
+        _revocations?.Dispose();
         Tokens?.Dispose();
         Metrics.Dispose();
     }
+
+    private TlsCertificates? Watch((TlsFiles, TlsMaterial)? tls) =>
+        tls is var (files, first) ? new TlsCertificates(files, first, Time, _log) { Revocations = _revocations } : null;
 
     private async Task VisitAsync(ConnectionContext connection, Door door, Listener listener, ConnectionDelegate next)
     {

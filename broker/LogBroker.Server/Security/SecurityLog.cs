@@ -26,4 +26,7 @@ internal static partial class SecurityLog
 
     [LoggerMessage(1076, LogLevel.Information, "Clients sign in by {Methods}; super users: {SuperUsers}; audit log: {File}")]
     public static partial void Secured(ILogger logger, string methods, string superUsers, string file);
+
+    [LoggerMessage(1080, LogLevel.Information, "Loaded the revocation list {File}; revoked certificates: {Count}")]
+    public static partial void RevocationsInUse(ILogger logger, string file, int count);
 }

@@ -6,8 +6,6 @@ namespace LogBroker.Server;
 /// <summary>One connection of a client: where it comes from, and what it counts against. Lets callers in. Thread-safe.</summary>
 internal sealed class Visit(Gatekeeper gate, Door door, IPAddress host) : IDisposable
 {
-    private const string CommonName = "2.5.4.3";
-
     /// <summary>As in Kafka: a connection waits this long for its turn, and is turned away when that is not enough.</summary>
     private static readonly TimeSpan WaitMax = TimeSpan.FromSeconds(1);
 
@@ -35,7 +33,7 @@ internal sealed class Visit(Gatekeeper gate, Door door, IPAddress host) : IDispo
     /// <summary>The last <c>authorization</c> header that was accepted, so that it is not checked for each call.</summary>
     public AcceptedHeader? Accepted { get; set; }
 
-    /// <summary>Who the client is without a password or a token: the common name of its certificate.</summary>
+    /// <summary>Who the client is without a password or a token: the user of its certificate.</summary>
     public Proof ProofBy(TlsPeer? peer)
     {
         if (!gate.Options.Authenticates)
@@ -53,15 +51,7 @@ internal sealed class Visit(Gatekeeper gate, Door door, IPAddress host) : IDispo
             return Proof.Failed(peer?.Problem ?? $"no credentials were given; this node takes: {Methods}");
         }
 
-        string?[] names =
-        [
-            .. certificate.SubjectName.EnumerateRelativeDistinguishedNames()
-                .Where(name => !name.HasMultipleElements && name.GetSingleElementType().Value == CommonName)
-                .Select(name => name.GetSingleElementValue()),
-        ];
-        return names is [{ } user]
-            ? Proof.Of(new Identity(user, Identity.ByCertificate))
-            : Proof.Failed($"the certificate {ShownValue.Of(certificate.Subject)} must have one common name (CN), the user's");
+        return gate.Options.Principals.ProofOf(certificate);
     }
 
     /// <summary>Lets in who has proven an identity, and audits the outcome. The error is Busy for who should try again.</summary>

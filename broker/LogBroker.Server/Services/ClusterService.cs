@@ -102,7 +102,7 @@ internal sealed class ClusterService(IBroker broker, NodeFacts facts)
     {
         var status = broker.Status;
         var cluster = broker.DescribeCluster();
-        var problems = ClusterProblems.Of(status, cluster, facts.DiskLowPercent, context.Caller.Visit.Gate.Certificates?.Problem);
+        var problems = ClusterProblems.Of(status, cluster, facts.DiskLowPercent, context.Caller.Visit.Gate.CertificateProblem);
         var response = new GetStatusResponse
         {
             ClusterId = cluster.Cluster?.ToString() ?? "",

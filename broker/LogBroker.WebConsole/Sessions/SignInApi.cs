@@ -45,7 +45,7 @@ internal sealed class SignInApi(IConsoleHost host, SessionBook sessions)
 
     private async Task SignInAsync(Exchange exchange)
     {
-        Form form = await exchange.ReadAsync<Form>();
+        Form form = await exchange.ReadAsync<Form>(2 * Limits.TokenBytesMax);
         Credentials credentials = form.Token is { } token ? Credentials.Token(token) : Credentials.Password(form.User, form.Password);
         Result<IConsoleUser> user = await host.SignInAsync(exchange.Context, await credentials.Header(CancellationToken.None));
         if (!user.IsOk)

@@ -27,6 +27,6 @@ internal sealed partial record CertificateHolder(string Name, int? Node, IReadOn
     [GeneratedRegex(@"^[A-Za-z0-9][A-Za-z0-9._@-]{0,63}\z")]
     private static partial Regex ClientName();
 
-    [GeneratedRegex(@"^(node-[0-9]+|ca(\.crt|\.key)?)\z", RegexOptions.IgnoreCase)]
+    [GeneratedRegex(@"^(node-[0-9]+|ca(\.crt|\.key|\.next)?)\z", RegexOptions.IgnoreCase)]
     private static partial Regex ReservedName();
 }

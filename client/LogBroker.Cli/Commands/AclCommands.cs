@@ -37,6 +37,7 @@ internal static class AclCommands
                 Array.ForEach(rules, RequireNoWildcard);
                 await using LogBrokerClient client = await UserCommands.ConnectAsync(context, ct);
                 await client.Access.CreateRulesAsync(rules, ct);
+                UserNames.WarnOf(context, rules[0].Principal[AccessRule.UserPrefix.Length..]);
                 Array.ForEach(rules, rule => TopicChange.DiffLine(context, '+', Sentence(rule)));
                 return Report(context, rules, $"added {HumanSize.Counted(rules.Length, "rule")}");
             },

@@ -13,6 +13,7 @@ internal static class CertsCommands
     {
         CertsCreateCommand.Create(),
         Renew(),
+        CertsReplaceCommand.Create(),
         List(),
     };
 

@@ -33,7 +33,7 @@ internal static class ClusterNodeCommands
                 string peer = context.Arguments.GetRequiredValue(address);
                 await using LogBrokerClient client = context.CreateClient();
                 await client.Cluster.AddNodeAsync(id, peer, ct);
-                string start = await StartCommand.OfAsync(client, id, ct);
+                string start = await StartCommand.OfAsync(context, client, id, peer, ct);
                 context.Outcome(
                     new OutputRecord { { "nodeId", id }, { "peerAddress", peer }, { "command", start } },
                     $"node {id} is admitted; start it with an empty --data-dir and its own addresses for clients:");

@@ -36,6 +36,7 @@ internal static class QuotaCommands
                 var quota = new QuotaDescription(said.Entity, said.Values());
                 await using LogBrokerClient client = context.CreateClient();
                 await client.Access.AlterQuotasAsync(quota.Entity, quota.Values, [], ct);
+                UserNames.WarnOf(context, quota.Entity.User);
                 context.Outcome(new OutputRecord { { "quotas", RecordsOf(quota) } }, "set " + Sentence(quota));
                 return ExitCode.Ok;
             },

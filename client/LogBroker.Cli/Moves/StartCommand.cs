@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using LogBroker.Client;
 using LogBroker.Protocol;
 
@@ -9,12 +10,20 @@ internal static class StartCommand
     /// <summary>More than one, so that the node joins while a member is down.</summary>
     private const int MembersMax = 3;
 
-    /// <summary>Flags that a new node needs when the cluster's nodes have them, by the key of their configuration.</summary>
-    private static readonly (string Key, string Flag)[] Shared =
-        [("Cluster:PeerSecretFile", "--peer-secret-file"), ("Tls:Directory", "--tls-dir")];
+    private static readonly Dictionary<string, string> ShortFlags = new()
+    {
+        ["Listen:Insecure"] = "--insecure",
+        ["Cluster:PeerSecretFile"] = "--peer-secret-file",
+        ["Cluster:PeerTls"] = "--peer-tls",
+        ["Tls:Directory"] = "--tls-dir",
+        ["Auth:SuperUsers"] = "--super-user",
+        ["Listeners:Grpc"] = "--grpc-listeners",
+        ["Listeners:Kafka"] = "--kafka-listeners",
+        ["Listeners:Security"] = "--listener-security",
+    };
 
     /// <summary>Asks the cluster whom the node can join through, and what it must bring.</summary>
-    public static async Task<string> OfAsync(LogBrokerClient client, int node, CancellationToken ct)
+    public static async Task<string> OfAsync(CommandContext context, LogBrokerClient client, int node, string peer, CancellationToken ct)
     {
         ClusterNodes cluster = await client.Cluster.ListNodesAsync(server: null, ct);
         IEnumerable<string> members = cluster.Nodes
@@ -22,15 +31,37 @@ internal static class StartCommand
             .Select(n => n.PeerAddress).Take(MembersMax);
         List<string> words = ["logbrokerd", "--node-id", $"{node}", "--join", string.Join(',', members)];
         IReadOnlyList<NodeConfigEntry> config = await ConfigAsync(client, ct);
-        foreach ((string key, string flag) in Shared)
+        if (config.Count == 0)
         {
-            if (config.FirstOrDefault(entry => entry.Key == key) is { Value: { Length: > 0 } path })
-            {
-                words.AddRange([flag, path.Replace($"node-{cluster.NodeId}", $"node-{node}", StringComparison.Ordinal)]);
-            }
+            context.Note("warning: you may not read the configuration; add the Tls and Auth settings of the other nodes to the command");
         }
 
-        return string.Join(' ', words.Select(RepeatedCommand.Quoted));
+        if (config.Any(entry => entry is { Key: "Listeners:Grpc" or "Listeners:Kafka", Value.Length: > 0 }))
+        {
+            context.Note("warning: the listeners are those of a member; check their addresses, and add the advertised ones");
+        }
+
+        return string.Join(' ', words.Concat(FlagsOf(config, node, peer)).Select(RepeatedCommand.Quoted));
+    }
+
+    /// <summary>The security settings of a member, with the new node's id in paths, and its host if the member names one.</summary>
+    public static IEnumerable<string> FlagsOf(IReadOnlyList<NodeConfigEntry> config, int node, string peer)
+    {
+        string member = Regex.Escape(config.FirstOrDefault(entry => entry.Key == "Node:Id")?.Value ?? $"{node}");
+        foreach ((string key, string value, _, _, _) in config.Where(entry => entry is { Origin: not "default", Value.Length: > 0 }))
+        {
+            if (key == "Node:Host")
+            {
+                yield return "--host";
+                yield return Regex.Replace(peer, ":[0-9]+$", "").Trim('[', ']');
+            }
+            else if (ShortFlags.ContainsKey(key) || (key.Split(':')[0] is "Tls" or "Auth" && key != "Auth:AuditFile"))
+            {
+                bool isPath = key.EndsWith("File", StringComparison.Ordinal) || key.EndsWith("Directory", StringComparison.Ordinal);
+                yield return ShortFlags.GetValueOrDefault(key) ?? "--" + key.ToLowerInvariant();
+                yield return isPath ? Regex.Replace(value, $"node-{member}(?![0-9])", $"node-{node}") : value;
+            }
+        }
     }
 
     private static async Task<IReadOnlyList<NodeConfigEntry>> ConfigAsync(LogBrokerClient client, CancellationToken ct)

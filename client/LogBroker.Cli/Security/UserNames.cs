@@ -10,6 +10,15 @@ internal static class UserNames
         ? throw CliException.Usage($"{field} has a colon; give the name alone: a password is never taken from the command line")
         : name;
 
+    /// <summary>Warns of a name that the broker has accepted, but that may match nobody.</summary>
+    public static void WarnOf(CommandContext context, string? user)
+    {
+        if (user is not null && PrincipalNames.WarningOf(user) is { } warning)
+        {
+            context.Note("warning: " + warning);
+        }
+    }
+
     /// <summary>The name without <c>User:</c>. Names from tokens and certificates may have colons.</summary>
     public static string Bare(string text, string field)
     {

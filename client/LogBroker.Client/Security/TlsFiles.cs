@@ -51,18 +51,25 @@ internal sealed class TlsFiles
             CertificateChainPolicy = _authorities is { } authorities ? CertificateChecks.PolicyOf(authorities) : null,
             ClientCertificateContext = _identity,
             EnabledSslProtocols = SslProtocols.Tls12 | SslProtocols.Tls13,
-            RemoteCertificateValidationCallback = (_, certificate, chain, errors) =>
-                errors == SslPolicyErrors.None ? true : throw Untrusted(certificate, chain, errors),
+            RemoteCertificateValidationCallback = (_, certificate, chain, errors) => Validate(certificate, chain, errors),
         };
     }
 
-    private UntrustedServerException Untrusted(X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors)
+    /// <summary>Returns true, or throws so that the caller learns the cause.</summary>
+    private bool Validate(X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors)
     {
-        string? problem = certificate is X509Certificate2 shown ? CertificateChecks.ProblemOf(shown, chain, errors) : null;
-        string advice = errors == SslPolicyErrors.RemoteCertificateNameMismatch ? "use one of them, or add this name to the certificate"
+        string? problem = certificate is X509Certificate2 shown
+            ? CertificateChecks.ProblemOf(shown, chain, errors)
+            : "the server has no certificate";
+        if (problem is null)
+        {
+            return true;
+        }
+
+        string advice = chain is not null && CertificatePath.Of(chain).IsTrusted ? "use one of them, or add this name to the certificate"
             : _files.AuthorityFile is { } file ? $"this client trusts the authorities in {file}"
             : "this client trusts the system's authorities, because no file of authorities is named";
-        return new UntrustedServerException($"{problem ?? "the server has no certificate"}; {advice}");
+        throw new UntrustedServerException($"{problem}; {advice}");
     }
 
     /// <summary>Takes over what is good, and returns what is wrong or null.</summary>

@@ -27,14 +27,18 @@ public static class CertificateChecks
     }
 
     /// <summary>Why a handshake does not trust a certificate, or null when it does.</summary>
-    public static string? ProblemOf(X509Certificate2 certificate, X509Chain? chain, SslPolicyErrors errors)
+    public static string? ProblemOf(X509Certificate2 certificate, X509Chain? chain, SslPolicyErrors errors) =>
+        errors == SslPolicyErrors.None ? null : PathProblemOf(certificate, chain is null ? null : CertificatePath.Of(chain), errors);
+
+    /// <summary>As <see cref="ProblemOf"/>, for a path that is already built.</summary>
+    public static string? PathProblemOf(X509Certificate2 certificate, CertificatePath? path, SslPolicyErrors errors)
     {
-        if (errors == SslPolicyErrors.None)
+        if (path is { IsTrusted: true } && (errors & ~SslPolicyErrors.RemoteCertificateChainErrors) == SslPolicyErrors.None)
         {
             return null;
         }
 
-        X509ChainStatusFlags flags = (chain?.ChainStatus ?? []).Aggregate(X509ChainStatusFlags.NoError, (all, one) => all | one.Status);
+        X509ChainStatusFlags flags = path?.Errors ?? X509ChainStatusFlags.NoError;
         const X509ChainStatusFlags Foreign =
             X509ChainStatusFlags.UntrustedRoot | X509ChainStatusFlags.PartialChain | X509ChainStatusFlags.NotSignatureValid;
         string problem = flags switch
@@ -64,6 +68,21 @@ public static class CertificateChecks
     /// <summary>The node that a certificate names by <see cref="NodeUriPrefix"/>, or null.</summary>
     public static NodeId? NodeOf(X509Certificate2 certificate)
     {
+        foreach (string uri in UrisOf(certificate))
+        {
+            if (uri.StartsWith(NodeUriPrefix, StringComparison.Ordinal)
+                && int.TryParse(uri.AsSpan(NodeUriPrefix.Length), NumberStyles.None, CultureInfo.InvariantCulture, out int node))
+            {
+                return new NodeId(node);
+            }
+        }
+
+        return null;
+    }
+
+    /// <summary>The URIs among a certificate's subject alternative names.</summary>
+    public static IEnumerable<string> UrisOf(X509Certificate2 certificate)
+    {
         foreach (X509Extension extension in certificate.Extensions.OfType<X509SubjectAlternativeNameExtension>())
         {
             AsnReader names = new AsnReader(extension.RawData, AsnEncodingRules.BER).ReadSequence();
@@ -75,15 +94,8 @@ public static class CertificateChecks
                     continue;
                 }
 
-                string uri = names.ReadCharacterString(UniversalTagNumber.IA5String, UriName);
-                if (uri.StartsWith(NodeUriPrefix, StringComparison.Ordinal)
-                    && int.TryParse(uri.AsSpan(NodeUriPrefix.Length), NumberStyles.None, CultureInfo.InvariantCulture, out int node))
-                {
-                    return new NodeId(node);
-                }
+                yield return names.ReadCharacterString(UniversalTagNumber.IA5String, UriName);
             }
         }
-
-        return null;
     }
 }

@@ -1,3 +1,4 @@
+using System.Formats.Asn1;
 using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
@@ -54,10 +55,44 @@ public static class PemFiles
         }
         catch (Exception e) when (e is CryptographicException or ArgumentException or NotSupportedException)
         {
-            string problem = key.Contains("ENCRYPTED", StringComparison.Ordinal) ? "has a passphrase; `openssl pkey` writes it without one"
-                : !key.Contains("PRIVATE KEY-----", StringComparison.Ordinal) ? "has no private key in PEM format"
-                : $"is not the RSA or ECDSA key of the first certificate in {certificateFile}";
-            throw new InvalidDataException($"{keyFile} {problem}", e);
+            throw new InvalidDataException($"{keyFile} {KeyProblemOf(key, chain, certificateFile)}", e);
+        }
+    }
+
+    private static string KeyProblemOf(string key, X509Certificate2Collection chain, string certificateFile) =>
+        key.Contains("ENCRYPTED", StringComparison.Ordinal) ? "has a passphrase; `openssl pkey` writes it without one"
+        : key.Contains("OPENSSH PRIVATE", StringComparison.Ordinal) ? "is in OpenSSH's format; `ssh-keygen -p -m PKCS8` converts it"
+        : !key.Contains("PRIVATE KEY-----", StringComparison.Ordinal) ? "has no private key in PEM format"
+        : !HasWholeKey(key) ? "has a private key that is cut off or damaged; copy it again, from its BEGIN line to its END line"
+        : chain.Skip(1).Any(other => IsKeyOf(other, key))
+            ? $"is the key of a later certificate in {certificateFile}; put that certificate first, and its CAs after it"
+        : $"is not the RSA or ECDSA key of the first certificate in {certificateFile}";
+
+    private static bool HasWholeKey(ReadOnlySpan<char> text)
+    {
+        for (; PemEncoding.TryFind(text, out PemFields block); text = text[block.Location.End..])
+        {
+            if (text[block.Label].EndsWith("PRIVATE KEY", StringComparison.Ordinal))
+            {
+                byte[] encoded = Convert.FromBase64String(text[block.Base64Data].ToString());
+                return AsnDecoder.TryReadEncodedValue(encoded, AsnEncodingRules.DER, out _, out _, out _, out int length)
+                    && length == encoded.Length;
+            }
+        }
+
+        return false;
+    }
+
+    private static bool IsKeyOf(X509Certificate2 certificate, string key)
+    {
+        try
+        {
+            X509Certificate2.CreateFromPem(certificate.ExportCertificatePem(), key).Dispose();
+            return true;
+        }
+        catch (Exception e) when (e is CryptographicException or ArgumentException)
+        {
+            return false;
         }
     }
 

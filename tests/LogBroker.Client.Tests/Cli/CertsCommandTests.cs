@@ -46,6 +46,30 @@ public sealed class CertsCommandTests : IDisposable
         Assert.Equal(10, Directory.GetFiles(_home["certs"], "*", SearchOption.AllDirectories).Length);
     }
 
+    [Fact]
+    public async Task EachStepOfReplacingTheCaWorksWithTheOneBefore()
+    {
+        X509Certificate2Collection Trusted() => PemFiles.ReadCertificates(_home["certs/node-1/ca.crt"]);
+        (await CertsAsync("create --nodes a.test")).MustSucceed();
+        X509Certificate2 old = Pair("admin");
+        Assert.Contains("replace-ca prepare", (await CertsAsync("replace-ca issue")).Error);
+        (await CertsAsync("replace-ca prepare")).MustSucceed();
+        Assert.True(_home.IsPrivate("certs/ca.next"));
+        Assert.Contains("replace-ca issue", (await CertsAsync("replace-ca finish")).Error);
+        File.Delete(_home["certs/ca.key"]);
+        foreach (string step in (string[])["prepare", "issue", "prepare", "issue", "finish"])
+        {
+            (X509Certificate2 admin, X509Certificate2Collection trusted) = (Pair("admin"), Trusted());
+            (await CertsAsync("replace-ca " + step)).MustSucceed();
+            Assert.True(CertificatePath.Build(admin, [], Trusted()).IsTrusted);
+            Assert.True(CertificatePath.Build(Pair("admin"), [], trusted).IsTrusted);
+        }
+
+        Assert.False(CertificatePath.Build(old, [], Trusted()).IsTrusted);
+        (await CertsAsync("renew")).MustSucceed();
+        Assert.Equal(Assert.Single(Trusted()).Subject, Pair("node-1").Issuer);
+    }
+
     [Theory]
     [InlineData("--clients shop")]
     [InlineData("--nodes 3")]

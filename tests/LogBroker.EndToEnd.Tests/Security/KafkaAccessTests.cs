@@ -49,6 +49,30 @@ public sealed class KafkaAccessTests(SecuredServer secured)
     }
 
     [Fact]
+    public async Task A_new_password_ends_that_of_user_set_and_single_credentials_stay_independent()
+    {
+        await secured.Admin.Access.SetUserAsync("rotated", SecuredServer.Password);
+        await using KafkaConnection admin = await secured.KafkaAsync(secured.Authority.Issue("admin"));
+        async Task<IEnumerable<int>> SetAsync(sbyte mechanism)
+        {
+            byte[] salted = new byte[32 * mechanism];
+            var change = new AlterUserScramCredentialsRequest
+            {
+                Upsertions =
+                    [new() { Name = "rotated", Mechanism = mechanism, Iterations = 8192, Salt = salted[..24], SaltedPassword = salted }],
+            };
+            Assert.Equal(0, (await admin.AskAsync<AlterUserScramCredentialsResponse>(change, 0)).Results[0].ErrorCode);
+            var query = new DescribeUserScramCredentialsRequest { Users = [new() { Name = "rotated" }] };
+            var described = await admin.AskAsync<DescribeUserScramCredentialsResponse>(query, 0);
+            return described.Results[0].CredentialInfos.Select(info => (int)info.Mechanism);
+        }
+
+        Assert.Equal([2], await SetAsync(2));
+        Assert.Equal([1, 2], await SetAsync(1));
+        Assert.Equal([1, 2], await SetAsync(2));
+    }
+
+    [Fact]
     public async Task The_most_specific_quota_counts()
     {
         await using KafkaConnection admin = await secured.KafkaAsync(secured.Authority.Issue("admin"));

@@ -109,7 +109,9 @@ public sealed class PasswordTests(SecuredServer secured)
         await Assert.ThrowsAsync<EndOfStreamException>(() => half.AskAsync<MetadataResponse>(new MetadataRequest(), 12));
 
         await using KafkaConnection large = await secured.KafkaAsync();
-        await large.SendBytesAsync(new byte[] { 0, 1, 0, 0 });
+
+        // One byte more than the 96 KiB of a node that accepts tokens.
+        await large.SendBytesAsync(new byte[] { 0, 1, 0x80, 1 });
         Assert.Null(await large.ReceiveFrameAsync());
     }
 

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Text;
 using LogBroker.Cluster;
 using LogBroker.Server;
 using Microsoft.Extensions.Time.Testing;
@@ -34,7 +35,7 @@ public sealed class ScramTests
     {
         byte[] salted = System.Security.Cryptography.Rfc2898DeriveBytes.Pbkdf2(password, Credential.Salt, 4096, Scram.Algorithm, 32);
         byte[] key = Scram.Hmac(salted, "Client Key"u8);
-        byte[] signature = Scram.Hmac(Scram.Hash(key), System.Text.Encoding.UTF8.GetBytes($"n=user,r={Own},{First},{last}"));
+        byte[] signature = Scram.Hmac(Scram.Hash(key), Encoding.UTF8.GetBytes($"n=user,r={Own},{First},{last}"));
         (_, Proof? proof) = await FinishAsync($"{last},p={Convert.ToBase64String([.. key.Zip(signature, (a, b) => (byte)(a ^ b))])}");
         Assert.Equal(isTaken, proof!.Identity is not null);
     }
@@ -50,6 +51,20 @@ public sealed class ScramTests
     [Fact]
     public async Task An_unknown_user_has_the_same_salt_each_time() =>
         Assert.Equal(await Exchange().StepAsync("n,,n=nobody,r=a", default), await Exchange().StepAsync("n,,n=nobody,r=a", default));
+
+    [Fact]
+    public void Unknown_users_have_the_salts_and_iterations_of_the_tools_in_use()
+    {
+        ScramCredential ofJava = Scram.CredentialOf("pencil", [.. "1abcdefghijklmnopqrstuvwxy"u8], 4096);
+        AccessState state = AccessState.Empty.With([new AccessChange.OfUser("java", Scram, ofJava)]);
+        var passwords = new Passwords(() => state, TimeProvider.System);
+        ScramCredential[] Decoys() => [.. Enumerable.Range(0, 200).Select(n => passwords.Find($"nobody-{n}", Scram))];
+        Assert.All(Decoys(), d => Assert.Matches("^4096 [0-9a-z]{22,26}$", $"{d.Iterations} {Encoding.UTF8.GetString(d.Salt)}"));
+
+        state = state.With("abc".Select(user => new AccessChange.OfUser($"{user}", Scram, Scram.CredentialOf("pencil"))));
+        Assert.InRange(Decoys().Count(decoy => decoy is { Iterations: 8192, Salt.Length: 24 }), 130, 170);
+        Assert.Equal(4096, passwords.Find("java", ScramMechanism.All[1]).Iterations);
+    }
 
     [Theory]
     [InlineData("user")]

@@ -19,6 +19,11 @@ public sealed class SecurityFilesTests : IDisposable
         _authority.Write(_directory.File("good"), _authority.Issue("node", ["127.0.0.1"], node: 1));
         _authority.Write(_directory.File("expired"), _authority.Issue("node", ["127.0.0.1"], fromDay: -2, untilDay: -1));
         _authority.Write(_directory.File("foreign"), new TestAuthority("foreign").Issue("node", ["127.0.0.1"]));
+        _authority.Write(_directory.File("pods"), _authority.Issue("node", ["*.pods.test"]));
+        File.WriteAllLines(_directory.File("cut.key"), File.ReadAllLines(_directory.File("good/tls.key"))[..^2]);
+        File.WriteAllText(
+            _directory.File("reversed.crt"),
+            _authority.Certificate.ExportCertificatePem() + File.ReadAllText(_directory.File("good/tls.crt")));
     }
 
     [Theory]
@@ -52,6 +57,18 @@ public sealed class SecurityFilesTests : IDisposable
     [InlineData("--listeners:advertisedgrpc out://log.example:7070", "is no listener")]
     [InlineData("--listener-security out:SSL", "is no listener")]
     [InlineData("--listener-security default:SASL", "is no security protocol")]
+    [InlineData("--tls-dir ./good --tls-key ./cut.key", "is cut off")]
+    [InlineData("--tls-dir ./good --tls-cert ./reversed.crt", "put that certificate first")]
+    [InlineData("--tls-dir ./pods --peer 127.0.0.1:17071 --cluster 1@a.pods.test", "only by a wildcard")]
+    [InlineData($"--tls-dir ./good --peer-tls-dir ./foreign {Cluster}", "not a trusted authority")]
+    [InlineData("--peer-tls-dir ./good", "has no effect without TLS")]
+    [InlineData("--tls-dir ./good --tls-crl ./good/ca.crt", "is no revocation list")]
+    [InlineData("--tls-dir ./good --auth:principalmappingrules RULE:a/b", "has no rule at")]
+    [InlineData("--tls-dir ./good --auth:principalmappingrules RULE:(/b/", "invalid pattern")]
+    [InlineData("--tls-dir ./good --auth:principalmappingrules RULE:(.*)/$2/", "is no group")]
+    [InlineData("--tls-dir ./good --auth:tokenkeys ./cut.key", "without Auth:TokenIssuer")]
+    [InlineData("--tls-dir ./good --auth:tokenissuer https://login.example --auth:tokenkeys ./cut.key", "not a JSON Web Key Set")]
+    [InlineData("--tls-dir ./good --auth:tokenissuer https://login.example --auth:tokenkeys http://login.example", "https")]
     public void What_would_not_be_secure_or_would_not_work_is_refused(string flags, string said)
     {
         Assert.Null(From(flags, out IReadOnlyList<ConfigFault> faults));
@@ -111,6 +128,46 @@ public sealed class SecurityFilesTests : IDisposable
         Assert.Contains("expires at", certificates.Problem, StringComparison.Ordinal);
         Swap("good");
         Assert.Null(certificates.Problem);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Of_two_CAs_the_one_in_use_decides_the_expiry(bool usesOld)
+    {
+        var old = new TestAuthority("old", untilDay: 5);
+        X509Certificate2 own = (usesOld ? old : _authority).Issue("node");
+        File.AppendAllText(_authority.Write(_directory.File("both"), own) + "/ca.crt", old.Certificate.ExportCertificatePem());
+        (TlsFiles files, TlsMaterial first) = From("--tls-dir ./both", out _)!.Security.Tls!.Value;
+        using var certificates = new TlsCertificates(files, first, new FakeTimeProvider(DateTimeOffset.UtcNow), NullLogger.Instance);
+        Assert.Equal((usesOld ? old.Certificate : own).NotAfter, first.ExpiresAt);
+        Assert.Equal(usesOld, certificates.Problem is not null);
+    }
+
+    [Fact]
+    public void A_subject_is_one_super_user_and_needs_rules_that_keep_it()
+    {
+        const string Flags = "--tls-dir ./good --super-user User:CN=a,O=x;CN=b,admin";
+        SecurityOptions security = From(Flags, out _)!.Security;
+        Assert.Equal(["CN=a,O=x", "CN=b", "admin"], security.SuperUsers);
+        Assert.Equal(2, security.Warnings.Count(warning => warning.Contains("matches no certificate", StringComparison.Ordinal)));
+        Assert.Empty(From(Flags + " --auth:principalmappingrules DEFAULT", out _)!.Security.Warnings);
+    }
+
+    [Fact]
+    public void The_command_for_a_new_node_has_the_security_settings_of_a_member()
+    {
+        Array.ForEach([1, 4], id => _authority.Write(_directory.File($"node-{id}"), _authority.Issue("node", ["127.0.0.1"], id)));
+        const string Flags = "--host 127.0.0.1 --tls-dir ./foreign --peer-tls-dir ./node-1 --super-user node-1 --auth:methods password";
+        Client.NodeConfigEntry[] member =
+        [
+            .. From($"{Flags} {Cluster}", out _)!.Config.Values
+                .Select(value => new Client.NodeConfigEntry(value.Key.Name, value.Text, ConfigText.Origin(value.Origin), "", "")),
+        ];
+        string printed = string.Join(' ', LogBroker.Cli.StartCommand.FlagsOf(member, 4, "127.0.0.1:17074"));
+        SecurityOptions added = From($"--node-id 4 --join 127.0.0.1:17071 {printed}", out _)!.Security;
+        Assert.StartsWith("--host 127.0.0.1 ", printed, StringComparison.Ordinal);
+        Assert.Equal(("node-1", "password"), (Assert.Single(added.SuperUsers), Assert.Single(added.Methods)));
     }
 
     [Fact]

@@ -1,5 +1,7 @@
 using System.Buffers.Text;
+using System.Net;
 using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using System.Text.Json;
 using Microsoft.AspNetCore.Builder;
@@ -14,10 +16,11 @@ public sealed class TestProvider : IAsyncDisposable
     private readonly WebApplication _host;
     private ECDsa _key = NewKey();
 
-    public TestProvider()
+    public TestProvider(X509Certificate2? certificate = null)
     {
         WebApplicationBuilder builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
-        builder.WebHost.UseKestrelCore().UseUrls("http://127.0.0.1:0");
+        builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel =>
+            kestrel.Listen(IPAddress.Loopback, 0, listen => _ = certificate is null ? listen : listen.UseHttps(certificate)));
         _host = builder.Build();
         _host.Run(AnswerAsync);
     }
@@ -25,6 +28,9 @@ public sealed class TestProvider : IAsyncDisposable
     public string Issuer => _host.Urls.Single();
 
     public bool IsAway { get; set; }
+
+    /// <summary>Replaces the body of every response.</summary>
+    public string? BadResponse { get; set; }
 
     private string KeyId => Convert.ToHexString(_key.ExportParameters(false).Q.X!);
 
@@ -48,6 +54,17 @@ public sealed class TestProvider : IAsyncDisposable
         return $"{signed}.{Base64Url.EncodeToString(signature)}";
     }
 
+    /// <summary>The signing key, after an encryption key as Keycloak lists one.</summary>
+    public string KeySet()
+    {
+        ECPoint point = _key.ExportParameters(false).Q;
+        (string x, string y) = (Base64Url.EncodeToString(point.X), Base64Url.EncodeToString(point.Y));
+        return $$"""
+            {"keys":[{"kty":"RSA","use":"enc","alg":"RSA-OAEP","kid":"enc","n":"{{x}}","e":"AQAB"},
+            {"kty":"EC","crv":"P-256","use":"sig","kid":"{{KeyId}}","x":"{{x}}","y":"{{y}}"}]}
+            """;
+    }
+
     /// <summary>A time as claims have it.</summary>
     public static long In(int seconds) => DateTimeOffset.UtcNow.ToUnixTimeSeconds() + seconds;
 
@@ -57,11 +74,8 @@ public sealed class TestProvider : IAsyncDisposable
 
     private Task AnswerAsync(HttpContext context)
     {
-        ECPoint point = _key.ExportParameters(false).Q;
-        (string x, string y) = (Base64Url.EncodeToString(point.X), Base64Url.EncodeToString(point.Y));
         context.Response.StatusCode = IsAway ? 503 : 200;
-        return context.Response.WriteAsync(context.Request.Path == "/keys"
-            ? $$"""{"keys":[{"kty":"EC","crv":"P-256","use":"sig","kid":"{{KeyId}}","x":"{{x}}","y":"{{y}}"}]}"""
-            : $$"""{"issuer":"{{Issuer}}","jwks_uri":"{{Issuer}}/keys"}""");
+        return context.Response.WriteAsync(
+            BadResponse ?? (context.Request.Path == "/keys" ? KeySet() : $$"""{"issuer":"{{Issuer}}","jwks_uri":"{{Issuer}}/keys"}"""));
     }
 }

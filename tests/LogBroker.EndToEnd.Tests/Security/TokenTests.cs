@@ -88,6 +88,18 @@ public sealed class TokenTests(SecuredServer secured)
         Assert.Equal(58, (await SignInAsync(renewed, Provider.Token("admin"))).ErrorCode);
     }
 
+    [Fact]
+    public async Task A_token_with_many_groups_is_accepted_on_every_listener()
+    {
+        string token = Provider.Token("admin", ("groups", Enumerable.Range(0, 1_240).Select(_ => Guid.NewGuid())));
+        Assert.InRange(token.Length, 63 * 1024, 64 * 1024);
+        Assert.Equal(HttpStatusCode.OK, await StatusAsync(token));
+        await using LogBrokerClient client = secured.Client(Credentials.Token(token));
+        Assert.Equal("User:admin", (await client.Access.WhoAmIAsync()).Principal);
+        await using KafkaConnection kafka = await secured.KafkaAsync();
+        Assert.True((await SignInAsync(kafka, token)).SessionLifetimeMs > 0);
+    }
+
     private static Task<SaslAuthenticateResponse> SignInAsync(KafkaConnection kafka, string token) =>
         SecuredServer.SaslAsync(kafka, "OAUTHBEARER", $"n,,\u0001auth=Bearer {token}\u0001\u0001");
 

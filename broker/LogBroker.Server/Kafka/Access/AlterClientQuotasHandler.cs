@@ -16,7 +16,7 @@ internal sealed class AlterClientQuotasHandler(IBroker broker)
         var entries = new List<AlterClientQuotasResponse.EntryData>();
         foreach (AlterClientQuotasRequest.EntryData entry in request.Entries)
         {
-            AdminError error = AdminErrors.Of(refusal ?? await AlterAsync(entry, request.ValidateOnly, new(Broker, caller, cancellation)));
+            AdminError error = AdminErrors.Of(refusal ?? await AlterAsync(entry, request.ValidateOnly, caller, cancellation));
             entries.Add(new()
             {
                 ErrorCode = error.Code,
@@ -29,7 +29,8 @@ internal sealed class AlterClientQuotasHandler(IBroker broker)
         return new AlterClientQuotasResponse { Entries = [.. entries] };
     }
 
-    private async Task<BrokerError?> AlterAsync(AlterClientQuotasRequest.EntryData entry, bool validateOnly, AuditedChanges audited)
+    private async Task<BrokerError?> AlterAsync(
+        AlterClientQuotasRequest.EntryData entry, bool validateOnly, Caller caller, CancellationToken cancellation)
     {
         Result<QuotaEntity> entity = KafkaQuotaEntities.EntityOf(entry.Entity.Select(part => (part.EntityType, part.EntityName)));
         if (!entity.IsOk)
@@ -45,7 +46,7 @@ internal sealed class AlterClientQuotasHandler(IBroker broker)
                 .Select(op => new AccessChange.OfQuota(entity.Value, op.Key, op.Remove ? null : op.Value)),
         ];
         return validateOnly
-            ? changes.Select(AccessChecks.Check).FirstOrDefault(error => error is not null)
-            : (await audited.ChangeAccess(_ => changes)).Error;
+            ? changes.Select(caller.Visit.Gate.Principals.Check).FirstOrDefault(error => error is not null)
+            : (await new AuditedChanges(Broker, caller, cancellation).ChangeAccess(_ => changes)).Error;
     }
 }

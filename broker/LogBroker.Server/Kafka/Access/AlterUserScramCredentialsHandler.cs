@@ -25,7 +25,8 @@ internal sealed class AlterUserScramCredentialsHandler(IBroker broker)
                 : ofUser.Select(wish => Plan(wish, changes)).FirstOrDefault(planned => planned.IsError);
             if (!error.IsError)
             {
-                error = AdminErrors.Of((await new AuditedChanges(Broker, caller, cancellation).ChangeAccess(_ => changes)).Error);
+                var audited = new AuditedChanges(Broker, caller, cancellation);
+                error = AdminErrors.Of((await audited.ChangeAccess(state => state.EndingOldPassword(ofUser.Key, changes))).Error);
             }
 
             results.Add(new() { User = ofUser.Key, ErrorCode = error.Code, ErrorMessage = error.Message });

@@ -15,12 +15,12 @@ internal sealed class CreateAclsHandler(IBroker broker)
         AdminError denied = KafkaAcls.Refusal(caller, AccessOperation.Alter, refusal);
         AccessChange[] changes = [.. request.Creations.Select(acl => new AccessChange.OfRule(RuleOf(acl), true) { IsFromKafka = true })];
         BrokerError? failure = denied.IsError ? null : (await new AuditedChanges(Broker, caller, cancellation).ChangeAccess(
-            _ => changes.Where(change => AccessChecks.Check(change) is null))).Error;
+            _ => changes.Where(change => caller.Visit.Gate.Principals.Check(change) is null))).Error;
         return new CreateAclsResponse
         {
             Results = Array.ConvertAll(changes, change =>
             {
-                AdminError error = denied.IsError ? denied : AdminErrors.Of(AccessChecks.Check(change) ?? failure);
+                AdminError error = denied.IsError ? denied : AdminErrors.Of(caller.Visit.Gate.Principals.Check(change) ?? failure);
                 return new CreateAclsResponse.AclCreationResult { ErrorCode = error.Code, ErrorMessage = error.Message };
             }),
         };

@@ -79,7 +79,7 @@ internal sealed class KafkaFrames : IDisposable
             _headEnd += received;
         }
 
-        int bytesMax = _signIn.IsStranger ? KafkaSignIn.StrangerBytesMax : _options.RequestBytesMax;
+        int bytesMax = _signIn.IsStranger ? _signIn.StrangerBytesMax : _options.RequestBytesMax;
         int size = KafkaPreface.SizeOf(_head.AsSpan(_headStart, sizeof(int)), bytesMax);
         _headStart += sizeof(int);
         await _budget.TakeAsync(size);

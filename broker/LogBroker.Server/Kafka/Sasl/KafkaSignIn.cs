@@ -10,12 +10,12 @@ namespace LogBroker.Server;
 /// </summary>
 internal sealed class KafkaSignIn(Visit visit, TlsPeer? peer)
 {
-    /// <summary>The largest request of somebody who has proven nothing yet.</summary>
-    public const int StrangerBytesMax = 32 * 1024;
-
     private volatile Caller? _caller;
     private volatile SaslExchange? _exchange;
     private bool _isBare;
+
+    /// <summary>The largest request of somebody who has proven nothing yet.</summary>
+    public int StrangerBytesMax => (32 * 1024) + visit.Gate.Options.TokenBytesMax;
 
     /// <summary>Null until somebody was let in.</summary>
     public Caller? Caller => _caller;

@@ -1,6 +1,5 @@
 using System.Net;
 using System.Security.Cryptography;
-using System.Text;
 using LogBroker.Cluster;
 using LogBroker.Protocol;
 
@@ -27,13 +26,17 @@ internal sealed class Passwords(Func<AccessState> state, TimeProvider time)
     /// <summary>Hashing a password takes milliseconds: those who have no identity yet get half of the cores at most.</summary>
     private readonly SemaphoreSlim _cores = new(Math.Max(1, Environment.ProcessorCount / 2));
 
+    private volatile ScramDecoys? _decoys;
+
     /// <summary>A user's credential, or a decoy that no password matches.</summary>
     public ScramCredential Find(string user, ScramMechanism mechanism)
     {
         AccessState now = state();
-        byte[] salt = mechanism.Hmac(now.DecoyKey, Encoding.UTF8.GetBytes(user))[..ScramMechanism.SaltBytes];
-        byte[] key = RandomNumberGenerator.GetBytes(mechanism.KeyBytes);
-        return now.Credentials.GetValueOrDefault((user, mechanism)) ?? new(salt, ScramMechanism.IterationsDefault, key, key);
+        ScramDecoys decoys = _decoys is { } known && known.IsFor(now) ? known : _decoys = new ScramDecoys(now);
+
+        // Also made for a known user, so that both take the same time.
+        ScramCredential decoy = decoys.For(user, mechanism);
+        return now.Credentials.GetValueOrDefault((user, mechanism)) ?? decoy;
     }
 
     /// <summary>Checks a password that came as it is, inside TLS.</summary>

@@ -1,12 +1,10 @@
 using Microsoft.Extensions.Logging;
-using Microsoft.IdentityModel.Protocols;
-using Microsoft.IdentityModel.Protocols.OpenIdConnect;
 using Microsoft.IdentityModel.Tokens;
 
 namespace LogBroker.Server;
 
 /// <summary>
-/// The signing keys of an OpenID Connect provider. While it is away, the keys that it gave last stay. The library's own cache refreshes
+/// The signing keys of an OpenID Connect provider. After a failure, the keys that it gave last stay. The library's own cache refreshes
 /// in the background and would refuse the first token of a new key, which Kafka's clients take for final. Thread-safe.
 /// </summary>
 internal sealed class ProviderKeys : IDisposable
@@ -14,9 +12,8 @@ internal sealed class ProviderKeys : IDisposable
     private static readonly TimeSpan Period = TimeSpan.FromMinutes(5);
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
 
-    private readonly HttpClient _http = new() { Timeout = TimeSpan.FromSeconds(5), MaxResponseContentBufferSize = 1024 * 1024 };
     private readonly Lock _lock = new();
-    private readonly string _address;
+    private readonly ProviderKeySource _source;
     private readonly TimeProvider _time;
     private readonly ILogger _log;
     private readonly ITimer _timer;
@@ -25,9 +22,9 @@ internal sealed class ProviderKeys : IDisposable
     private Task _rested = Task.CompletedTask;
     private bool _isAway;
 
-    public ProviderKeys(string issuer, TimeProvider time, ILogger log)
+    public ProviderKeys(TokenOptions options, TimeProvider time, ILogger log)
     {
-        (_address, _time, _log) = (issuer.TrimEnd('/') + "/.well-known/openid-configuration", time, log);
+        (_source, _time, _log) = (new ProviderKeySource(options), time, log);
         _timer = time.CreateTimer(_ => RefreshAsync(), null, TimeSpan.Zero, Period);
     }
 
@@ -50,11 +47,7 @@ internal sealed class ProviderKeys : IDisposable
     }
 
     /// <inheritdoc/>
-    public void Dispose()
-    {
-        _timer.Dispose();
-        _http.Dispose();
-    }
+    public void Dispose() => _timer.Dispose();
 
     private async Task RestAsync(Task after)
     {
@@ -72,15 +65,14 @@ internal sealed class ProviderKeys : IDisposable
 
         try
         {
-            var documents = new HttpDocumentRetriever(_http) { RequireHttps = !new Uri(_address).IsLoopback };
-            _keys = [.. (await OpenIdConnectConfigurationRetriever.GetAsync(_address, documents, CancellationToken.None)).SigningKeys];
+            _keys = await _source.LoadAsync();
             _isAway = false;
         }
         catch (Exception e)
         {
             if (!_isAway)
             {
-                SecurityLog.ProviderAway(_log, _address, e.GetBaseException().Message, _keys.Length);
+                SecurityLog.ProviderAway(_log, _source.Location, e.GetBaseException().Message, _keys.Length);
             }
 
             _isAway = true;

@@ -6,7 +6,17 @@ using Microsoft.IdentityModel.Tokens;
 namespace LogBroker.Server;
 
 /// <summary>Which tokens are taken. Immutable.</summary>
-internal sealed record TokenOptions(string Issuer, string Audience, string UserClaim, TimeSpan ClockSkew);
+internal sealed record TokenOptions(string Issuer, string Audience, string UserClaim, TimeSpan ClockSkew)
+{
+    /// <summary>The address or file of the provider's key set; "" for discovery.</summary>
+    public string Keys { get; init; } = "";
+
+    /// <summary>The CAs of the provider's HTTPS certificate; "" for those of the system.</summary>
+    public string AuthorityFile { get; init; } = "";
+
+    /// <summary>True when <see cref="Keys"/> names a file.</summary>
+    public bool HasKeyFile => Keys.Length > 0 && !Keys.Contains("://", StringComparison.Ordinal);
+}
 
 /// <summary>Checks JSON Web Tokens of one OpenID Connect provider. No message shows a token. Thread-safe.</summary>
 internal sealed class Tokens(TokenOptions options, TimeProvider time, ILogger log) : IDisposable
@@ -14,11 +24,16 @@ internal sealed class Tokens(TokenOptions options, TimeProvider time, ILogger lo
     private static readonly string[] Algorithms = ["RS256", "RS384", "RS512", "PS256", "PS384", "PS512", "ES256", "ES384", "ES512"];
 
     private readonly JsonWebTokenHandler _handler = new();
-    private readonly ProviderKeys _keys = new(options.Issuer, time, log);
+    private readonly ProviderKeys _keys = new(options, time, log);
 
     /// <summary>Who a token stands for.</summary>
     public async Task<Proof> CheckAsync(string text, CancellationToken cancellation)
     {
+        if (text.Length > Limits.TokenBytesMax)
+        {
+            return Proof.Failed($"the token has {text.Length} bytes, at most {Limits.TokenBytesMax} are allowed; remove claims from it");
+        }
+
         if (Read(text) is not { } token)
         {
             return Proof.Failed("the token is not a JSON Web Token");

@@ -1,3 +1,4 @@
+using LogBroker.Protocol;
 using Microsoft.Extensions.Logging;
 
 namespace LogBroker.Server;
@@ -30,17 +31,22 @@ internal sealed class TlsCertificates : IDisposable
     /// <summary>What new connections use.</summary>
     public TlsMaterial Current => _current;
 
+    /// <summary>The revoked certificates, or null without a revocation list.</summary>
+    public RevocationFile? Revocations { get; init; }
+
     /// <summary>What an operator must attend to, or null. Short-lived certificates count in the last tenth of their life.</summary>
     public string? Problem
     {
         get
         {
-            TlsMaterial now = _current;
-            TimeSpan left = now.ExpiresAt - _time.GetUtcNow();
-            bool isSoon = left < WarningTime && left < (now.ExpiresAt - now.Identity.TargetCertificate.NotBefore) / 10;
+            (TlsMaterial material, DateTimeOffset now) = (_current, _time.GetUtcNow());
+            var expiring = material.InUse
+                .Where(used => used.NotAfter - now < WarningTime && used.NotAfter - now < (used.NotAfter - used.NotBefore) / 10)
+                .MinBy(used => used.NotAfter);
             return _refusal is { } refusal ? $"the changed certificate files are not used: {refusal}"
-                : isSoon ? $"the certificate, or its authority, {(left > TimeSpan.Zero ? "expires" : "expired")} at {now.ExpiresAt:u}"
-                : null;
+                : expiring is null ? Revocations?.Current.ProblemOf(material.InUse)
+                : $"the certificate {ShownValue.Of(expiring.Subject)} {(expiring.NotAfter > now ? "expires" : "expired")} "
+                    + $"at {expiring.NotAfter.ToUniversalTime():u}";
         }
     }
 

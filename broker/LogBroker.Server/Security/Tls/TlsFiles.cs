@@ -16,6 +16,9 @@ internal sealed record TlsFiles(string Certificate, string Key, string Authority
     /// <summary>The hosts that clients are told to connect to.</summary>
     public IReadOnlyList<string> ClientHosts { get; init; } = [];
 
+    /// <summary>True when the CA file was not named, but came with the certificate that clients see. It may hold a public CA.</summary>
+    public bool IsAuthorityImplicit { get; init; }
+
     /// <summary>What the files hold, to see whether it has changed.</summary>
     /// <exception cref="InvalidDataException">One cannot be read.</exception>
     public string ReadText() => string.Concat(((string[])[Certificate, Key, Authority]).Where(f => f.Length > 0).Select(PemFiles.ReadText));
@@ -24,8 +27,17 @@ internal sealed record TlsFiles(string Certificate, string Key, string Authority
     /// <exception cref="InvalidDataException">Clients or peers would refuse them; the message names file and cause.</exception>
     public TlsMaterial Read(DateTimeOffset now)
     {
-        var material = new TlsMaterial(
-            PemFiles.ReadIdentity(Certificate, Key), Authority.Length > 0 ? PemFiles.ReadCertificates(Authority) : []);
+        SslStreamCertificateContext identity = PemFiles.ReadIdentity(Certificate, Key);
+        X509Certificate2Collection listed = Authority.Length > 0 ? PemFiles.ReadCertificates(Authority) : [];
+        X509Certificate2[] ofSystem = IsAuthorityImplicit ? [.. listed.Where(IsTrustedBySystem)] : [];
+        X509Certificate2[] ignored = [.. ofSystem.Where(authority => !ReachesRoot(authority, CertificateChecks.PolicyOf(listed)))];
+        var material = new TlsMaterial(identity, [.. listed.Except(ignored)])
+        {
+            Warning = ofSystem.Length == 0 ? null
+                : $"{Authority} has {ShownValue.Of(ignored.FirstOrDefault(ofSystem[0]).Subject)}, which may be a public CA because the "
+                    + $"system trusts it. {(ignored.Length > 0 ? "It is ignored" : "It can issue any identity")}: "
+                    + "name your own CA with --tls-ca",
+        };
         X509Certificate2 own = material.Identity.TargetCertificate;
         string? problem = CertificateChecks.TimeProblemOf(own, now)
             ?? (Node is var (id, host) ? NodeCertificate.ProblemOf(own, id, host) ?? ProblemForPeers(material) : null)
@@ -33,23 +45,17 @@ internal sealed record TlsFiles(string Certificate, string Key, string Authority
         return problem is null ? material : throw new InvalidDataException($"{Certificate} {problem}");
     }
 
-    private string? ProblemForPeers(TlsMaterial material)
-    {
-        X509Certificate2 own = material.Identity.TargetCertificate;
-        using var chain = new X509Chain { ChainPolicy = CertificateChecks.PolicyOf(material.Authorities) };
-        chain.ChainPolicy.ExtraStore.AddRange(material.Identity.IntermediateCertificates.ToArray());
-        return chain.Build(own)
-            ? null
-            : $"is not trusted by {Authority}: {CertificateChecks.ProblemOf(own, chain, SslPolicyErrors.RemoteCertificateChainErrors)}";
-    }
-}
+    private static bool IsTrustedBySystem(X509Certificate2 authority) =>
+        ReachesRoot(authority, new X509ChainPolicy { RevocationMode = X509RevocationMode.NoCheck, DisableCertificateDownloads = true });
 
-/// <summary>What the files held at one moment. Immutable.</summary>
-internal sealed record TlsMaterial(SslStreamCertificateContext Identity, X509Certificate2Collection Authorities)
-{
-    /// <summary>When the certificate expires, or one of its chain, or the last of the authorities.</summary>
-    public DateTimeOffset ExpiresAt { get; } = Identity.IntermediateCertificates
-        .Append(Identity.TargetCertificate)
-        .Concat(Authorities.OrderBy(authority => authority.NotAfter).TakeLast(1))
-        .Min(certificate => certificate.NotAfter.ToUniversalTime());
+    private static bool ReachesRoot(X509Certificate2 certificate, X509ChainPolicy policy)
+    {
+        using var chain = new X509Chain { ChainPolicy = policy };
+        return chain.Build(certificate);
+    }
+
+    private string? ProblemForPeers(TlsMaterial material) =>
+        CertificateChecks.PathProblemOf(material.Identity.TargetCertificate, material.Path, SslPolicyErrors.None) is { } problem
+            ? $"is not trusted by {Authority}: {problem}; {material.Warning ?? "--peer-tls-dir gives peers their own certificates"}"
+            : null;
 }

@@ -18,7 +18,10 @@ namespace LogBroker.Server;
 internal sealed class TlsPeer
 {
     /// <summary>Its certificate, if it has shown one that is trusted.</summary>
-    public X509Certificate2? Certificate { get; private set; }
+    public X509Certificate2? Certificate => Path.Count > 0 ? Path[0] : null;
+
+    /// <summary>That certificate and its CAs, or nothing.</summary>
+    public IReadOnlyList<X509Certificate2> Path { get; private set; } = [];
 
     /// <summary>Why the certificate that it has shown is not trusted, or null.</summary>
     public string? Problem { get; private set; }
@@ -27,10 +30,14 @@ internal sealed class TlsPeer
     public bool IsEstablished { get; set; }
 
     /// <summary>Takes what the handshake has found.</summary>
-    public void Shows(X509Certificate2? certificate, X509Chain? chain, SslPolicyErrors errors)
+    public void Shows(X509Certificate2? certificate, X509Chain? chain, SslPolicyErrors errors, RevocationFile? revocations)
     {
-        Problem = certificate is null ? null : CertificateChecks.ProblemOf(certificate, chain, errors);
-        Certificate = certificate is null || Problem is not null ? null : X509CertificateLoader.LoadCertificate(certificate.RawData);
+        if (certificate is not null && chain is not null)
+        {
+            var path = CertificatePath.Of(chain);
+            Problem = CertificateChecks.PathProblemOf(certificate, path, errors) ?? revocations?.Current.ProblemOf(path.Certificates);
+            Path = Problem is null ? path.Certificates : [];
+        }
     }
 }
 
@@ -81,9 +88,10 @@ internal sealed class TlsPort(Door door, TlsCertificates certificates, TimeSpan 
             behind = next;
             return connection =>
             {
-                connection.Features.GetRequiredFeature<TlsPeer>().IsEstablished = true;
+                TlsPeer peer = connection.Features.GetRequiredFeature<TlsPeer>();
+                peer.IsEstablished = true;
                 connection.Transport = connection.Features.GetRequiredFeature<TlsOutput>().Above(connection.Transport);
-                return next(connection);
+                return certificates.Revocations?.ServeAsync(connection, door, peer, next) ?? next(connection);
             };
         });
     }
@@ -168,7 +176,7 @@ internal sealed class TlsPort(Door door, TlsCertificates certificates, TimeSpan 
             AllowTlsResume = false,
             RemoteCertificateValidationCallback = (_, certificate, chain, errors) =>
             {
-                peer.Shows(certificate as X509Certificate2, chain, errors);
+                peer.Shows(certificate as X509Certificate2, chain, errors, certificates.Revocations);
                 return true;
             },
         });

@@ -1,0 +1,52 @@
+using LogBroker.Cluster;
+using LogBroker.Protocol;
+using Microsoft.Extensions.Logging;
+
+namespace LogBroker.Server;
+
+/// <summary>Finds names in ACLs and quotas that match nobody. It refuses them where that is certain, and else warns. Thread-safe.</summary>
+internal sealed class PrincipalChecks(SecurityOptions options, Func<AccessState> state, ILogger log)
+{
+    /// <summary>The reason why a name may match nobody, or null.</summary>
+    public static string? WarningOf(string user, PrincipalMapping mapping) =>
+        !PrincipalNames.IsSubject(user) ? PrincipalNames.WarningOf(user)
+        : mapping.ProblemOfSubject(user) is { } problem ? $"user {ShownValue.Of(user)} matches no certificate: {problem}"
+        : mapping.Keeps(user) ? null
+        : PrincipalNames.WarningOf(user);
+
+    /// <summary>The reason why a change is refused, or null. Any name may come in a token, or once authentication is enabled.</summary>
+    public BrokerError? Check(AccessChange change) => AccessChecks.Check(change) ?? (
+        options is { Authenticates: true, Tokens: null } && UnknownUserOf(change) is { } user && PrincipalNames.IsSubject(user)
+        && options.Principals.ProblemOfSubject(user) is { } problem
+            ? new BrokerError(ErrorCode.InvalidArgument, $"user {ShownValue.Of(user)} would match nobody: {problem}")
+            : null);
+
+    /// <summary>Logs the doubtful names of changes that were made.</summary>
+    public void Warn(IEnumerable<AccessChange> changes)
+    {
+        foreach (string warning in changes.Select(WarningOf).OfType<string>().Distinct())
+        {
+            Log.Unwise(log, warning);
+        }
+    }
+
+    private static bool IsUser(string principal) => principal.StartsWith(AccessRule.UserPrefix, StringComparison.Ordinal);
+
+    private string? WarningOf(AccessChange change) =>
+        change is AccessChange.OfRule({ Principal: var principal }, true) && !IsUser(principal)
+            ? $"the ACL for {ShownValue.Of(principal)} matches nobody: every principal is User:NAME"
+        : UnknownUserOf(change) is { } user ? WarningOf(user, options.Principals)
+        : null;
+
+    /// <summary>The user of a new ACL or quota, unless it has a password. Deletions are never checked.</summary>
+    private string? UnknownUserOf(AccessChange change)
+    {
+        string? user = change switch
+        {
+            AccessChange.OfRule(var rule, true) when IsUser(rule.Principal) => rule.Principal[AccessRule.UserPrefix.Length..],
+            AccessChange.OfQuota(var entity, _, not null) => entity.User,
+            _ => null,
+        };
+        return user is null || state().MechanismsOf(user).Any() ? null : user;
+    }
+}

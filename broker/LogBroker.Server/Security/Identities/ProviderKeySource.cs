@@ -1,0 +1,58 @@
+using System.Net.Security;
+using System.Security.Authentication;
+using System.Security.Cryptography.X509Certificates;
+using LogBroker.Protocol;
+using Microsoft.IdentityModel.Protocols;
+using Microsoft.IdentityModel.Protocols.OpenIdConnect;
+using Microsoft.IdentityModel.Tokens;
+
+namespace LogBroker.Server;
+
+/// <summary>Loads the identity provider's signing keys: by discovery, from an address, or from a file. Thread-safe.</summary>
+internal sealed class ProviderKeySource(TokenOptions options)
+{
+    /// <summary>The address or the file.</summary>
+    public string Location => options.Keys.Length > 0 ? options.Keys : options.Issuer.TrimEnd('/') + "/.well-known/openid-configuration";
+
+    /// <summary>The keys of a file; at least one.</summary>
+    /// <exception cref="InvalidDataException">The file cannot be used.</exception>
+    public static SecurityKey[] ReadFile(string file) => Parse(PemFiles.ReadText(file), file);
+
+    /// <summary>Returns at least one key, or throws.</summary>
+    public async Task<SecurityKey[]> LoadAsync()
+    {
+        if (options.HasKeyFile)
+        {
+            return ReadFile(options.Keys);
+        }
+
+        // A client for each load reads the file of CAs again, so that it can be replaced.
+        using var handler = new SocketsHttpHandler { SslOptions = options.AuthorityFile.Length > 0 ? OwnTrust() : new() };
+        using var http = new HttpClient(handler) { Timeout = TimeSpan.FromSeconds(5), MaxResponseContentBufferSize = 1024 * 1024 };
+        var documents = new HttpDocumentRetriever(http) { RequireHttps = !new Uri(Location).IsLoopback };
+        string address = options.Keys.Length > 0 ? options.Keys
+            : OpenIdConnectConfiguration.Create(await documents.GetDocumentAsync(Location, CancellationToken.None)).JwksUri
+                ?? throw new InvalidDataException("its response has no jwks_uri");
+        return Parse(await documents.GetDocumentAsync(address, CancellationToken.None), address);
+    }
+
+    private static SecurityKey[] Parse(string json, string origin)
+    {
+        try
+        {
+            SecurityKey[] keys = [.. new JsonWebKeySet(json).GetSigningKeys().OfType<AsymmetricSecurityKey>()];
+            return keys.Length > 0 ? keys : throw new InvalidDataException($"{origin} has no RSA or ECDSA signing key");
+        }
+        catch (ArgumentException)
+        {
+            throw new InvalidDataException($"{origin} is not a JSON Web Key Set");
+        }
+    }
+
+    private SslClientAuthenticationOptions OwnTrust() => new()
+    {
+        CertificateChainPolicy = CertificateChecks.PolicyOf(PemFiles.ReadCertificates(options.AuthorityFile)),
+        RemoteCertificateValidationCallback = (_, certificate, chain, errors) => certificate is X509Certificate2 shown
+            && (CertificateChecks.ProblemOf(shown, chain, errors) is { } problem ? throw new AuthenticationException(problem) : true),
+    };
+}

@@ -1,0 +1,90 @@
+using System.Collections.Concurrent;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.Extensions.Logging;
+
+namespace LogBroker.Server;
+
+/// <summary>
+/// Reloads the revocation list every second, and closes the connections of certificates that it revokes. A file that cannot be used
+/// changes nothing. Thread-safe.
+/// </summary>
+internal sealed class RevocationFile : IDisposable
+{
+    private static readonly TimeSpan Period = TimeSpan.FromSeconds(1);
+
+    private readonly ConcurrentDictionary<ConnectionContext, (Door Door, TlsPeer Peer)> _connections = new();
+    private readonly Lock _lock = new();
+    private readonly TimeProvider _time;
+    private readonly ILogger _log;
+    private readonly ITimer _timer;
+    private volatile RevocationList _current;
+    private volatile string? _refusal;
+
+    public RevocationFile(RevocationList first, TimeProvider time, ILogger log)
+    {
+        (_current, _time, _log) = (first, time, log);
+        _timer = time.CreateTimer(_ => Reload(), null, Period, Period);
+    }
+
+    /// <summary>The last good content.</summary>
+    public RevocationList Current => _current;
+
+    /// <summary>A problem that an operator must attend to, or null.</summary>
+    public string? Problem =>
+        _refusal is { } refusal ? $"the changed revocation list is not used: {refusal}"
+        : _current.NextUpdate < _time.GetUtcNow() ? $"the revocation list {_current.Path} is out of date since {_current.NextUpdate:u}"
+        : null;
+
+    /// <summary>Serves a connection until it ends or its certificate is revoked.</summary>
+    public async Task ServeAsync(ConnectionContext connection, Door door, TlsPeer peer, ConnectionDelegate next)
+    {
+        _connections[connection] = (door, peer);
+        try
+        {
+            // The list may have changed since the handshake.
+            CloseIfRevoked(connection, door, peer);
+            await next(connection);
+        }
+        finally
+        {
+            _connections.TryRemove(connection, out _);
+        }
+    }
+
+    /// <inheritdoc/>
+    public void Dispose() => _timer.Dispose();
+
+    private void CloseIfRevoked(ConnectionContext connection, Door door, TlsPeer peer)
+    {
+        if (_current.ProblemOf(peer.Path) is { } problem)
+        {
+            SecurityLog.ConnectionClosed(_log, door.Name, $"{connection.RemoteEndPoint}", problem, 0);
+            connection.Abort();
+        }
+    }
+
+    private void Reload()
+    {
+        lock (_lock)
+        {
+            try
+            {
+                RevocationList before = _current;
+                (_current, _refusal) = (RevocationList.Read(before.Path, before), null);
+                if (_current != before)
+                {
+                    SecurityLog.RevocationsInUse(_log, before.Path, _current.Count);
+                    Array.ForEach(_connections.ToArray(), open => CloseIfRevoked(open.Key, open.Value.Door, open.Value.Peer));
+                }
+            }
+            catch (InvalidDataException e)
+            {
+                if (e.Message != _refusal)
+                {
+                    _refusal = e.Message;
+                    SecurityLog.CertificateRefused(_log, e.Message);
+                }
+            }
+        }
+    }
+}

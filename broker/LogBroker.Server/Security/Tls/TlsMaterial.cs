@@ -1,0 +1,26 @@
+using System.Net.Security;
+using System.Security.Cryptography.X509Certificates;
+using LogBroker.Protocol;
+
+namespace LogBroker.Server;
+
+/// <summary>The content of <see cref="TlsFiles"/> at one moment. Immutable.</summary>
+internal sealed record TlsMaterial(SslStreamCertificateContext Identity, X509Certificate2Collection Authorities)
+{
+    /// <summary>The path from the node's certificate to one of the CAs. It is not trusted if another CA issued the certificate.</summary>
+    public CertificatePath Path { get; } =
+        CertificatePath.Build(Identity.TargetCertificate, Identity.IntermediateCertificates, Authorities);
+
+    /// <summary>A warning for the operator, or null.</summary>
+    public string? Warning { get; init; }
+
+    /// <summary>The certificates whose expiry stops new connections. Of a CA that is listed twice, the later certificate counts.</summary>
+    public IEnumerable<X509Certificate2> InUse => Path.IsTrusted
+        ? Path.Certificates.SelectMany(used => Latest(Authorities.Where(ca => CertificatePath.HaveSameNameAndKey(ca, used)).Append(used)))
+        : [Identity.TargetCertificate, .. Identity.IntermediateCertificates, .. Latest(Authorities)];
+
+    /// <summary>When the first of them expires.</summary>
+    public DateTimeOffset ExpiresAt => InUse.Min(certificate => certificate.NotAfter.ToUniversalTime());
+
+    private static IEnumerable<X509Certificate2> Latest(IEnumerable<X509Certificate2> all) => all.OrderBy(one => one.NotAfter).TakeLast(1);
+}

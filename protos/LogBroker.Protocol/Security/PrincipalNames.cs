@@ -1,0 +1,26 @@
+using System.Text.RegularExpressions;
+
+namespace LogBroker.Protocol;
+
+/// <summary>Recognizes user names that probably do not mean what their author expects.</summary>
+public static partial class PrincipalNames
+{
+    /// <summary>True for a name that looks like a certificate's subject, such as <c>CN=shop,O=Example</c>.</summary>
+    public static bool IsSubject(string user) => SubjectStart().IsMatch(user);
+
+    /// <summary>The reason why a name, given without <c>User:</c>, may match nobody; or null.</summary>
+    public static string? WarningOf(string user)
+    {
+        string? cause = IsSubject(user) ? "a certificate's user is its common name, unless Auth:PrincipalMappingRules keeps the subject"
+            : user is [_, .., '*'] ? "a * within a name is no wildcard"
+            : TypePrefix().IsMatch(user) ? "the text before its colon counts as part of a user's name"
+            : null;
+        return cause is null ? null : $"user {ShownValue.Of(user)} may match nobody: {cause}; `logbroker whoami` shows a client's name";
+    }
+
+    [GeneratedRegex(@"^/?(CN|OU|O|DC|C|L|ST|STREET|UID|E|EMAILADDRESS|SERIALNUMBER|[0-9]+(\.[0-9]+)+) *=", RegexOptions.IgnoreCase)]
+    private static partial Regex SubjectStart();
+
+    [GeneratedRegex("^(User|Group):", RegexOptions.IgnoreCase)]
+    private static partial Regex TypePrefix();
+}
