@@ -9,6 +9,9 @@ namespace LogBroker.Server;
 /// <summary>logbroker.v1.Groups: translates only.</summary>
 internal sealed class GroupsService(IBroker broker, NodeFacts facts)
 {
+    private const int DescribedAtOnce = 64;
+    private const int PageBytes = 1024 * 1024;
+
     /// <summary>Offers the methods.</summary>
     public void AddTo(GrpcServices services)
     {
@@ -124,11 +127,40 @@ internal sealed class GroupsService(IBroker broker, NodeFacts facts)
 
     private async Task<Wire.ListGroupsResponse> ListGroups(Wire.ListGroupsRequest request, ServerCallContext context)
     {
-        var response = new Wire.ListGroupsResponse();
-        var groups = await broker.Groups.List(context.CancellationToken);
+        if (broker.NotReady is { } notReady)
+        {
+            return ErrorMap.Refuse<Wire.ListGroupsResponse>(context, notReady);
+        }
 
-        // Only Kafka's protocol can name the group with the empty id.
-        response.Groups.Add(groups.Where(g => g.Group.Length > 0 && context.Caller.SeesGroup(g.Group)).Select(GroupMessages.ToMessage));
+        var response = new Wire.ListGroupsResponse();
+        Caller caller = context.Caller;
+        long bytes = 0;
+
+        // Leaves out the group with the empty id too, which only Kafka's protocol can name.
+        var groups = (await broker.Groups.List(context.CancellationToken))
+            .Where(g => string.CompareOrdinal(g.Group, request.PageToken) > 0 && caller.SeesGroup(g.Group));
+        foreach (var some in groups.Select(GroupMessages.ToMessage).Chunk(DescribedAtOnce))
+        {
+            Result<DescribedGroup>[] described = !request.WithDescriptions ? []
+                : await Task.WhenAll(some.Select(g => broker.Groups.DescribeFor(caller, g.Group, context.CancellationToken).AsTask()));
+            for (int i = 0; i < some.Length; i++)
+            {
+                if (bytes >= PageBytes)
+                {
+                    response.NextPageToken = response.Groups[^1].Group;
+                    return response;
+                }
+
+                if (request.WithDescriptions && described[i].IsOk)
+                {
+                    some[i].Description = GroupMessages.ToMessage(described[i].Value, broker.Topics);
+                    bytes += some[i].CalculateSize();
+                }
+
+                response.Groups.Add(some[i]);
+            }
+        }
+
         return response;
     }
 

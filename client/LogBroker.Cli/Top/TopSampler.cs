@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using LogBroker.Client;
 
 namespace LogBroker.Cli;
@@ -17,8 +16,6 @@ internal sealed record TopSample(DateTimeOffset Time, ClusterHealth? Health, Top
 /// </summary>
 internal sealed class TopSampler : IAsyncDisposable
 {
-    private const int GroupsAtOnce = 8;
-
     private readonly CommandContext _context;
     private readonly LogBrokerClient _client;
     private readonly TopicSurvey _survey;
@@ -115,26 +112,11 @@ internal sealed class TopSampler : IAsyncDisposable
         };
     }
 
-    private async Task<OutputRecord[]> GroupsAsync(CancellationToken ct)
-    {
-        var rows = new ConcurrentBag<OutputRecord>();
-        var some = new ParallelOptions { MaxDegreeOfParallelism = GroupsAtOnce, CancellationToken = ct };
-        await Parallel.ForEachAsync(await _client.Groups.ListAsync(ct), some, async (group, _) => rows.Add(await GroupAsync(group, ct)));
-        return [.. rows];
-    }
+    private async Task<OutputRecord[]> GroupsAsync(CancellationToken ct) =>
+        [.. (await _client.Groups.ListWithLagAsync(withTime: true, ct)).Select(g => Group(g.Summary, g.Lag))];
 
-    private async Task<OutputRecord> GroupAsync(GroupSummary group, CancellationToken ct)
+    private OutputRecord Group(GroupSummary group, GroupLag? lag)
     {
-        GroupLag? lag = null;
-        try
-        {
-            lag = await _client.Groups.GetLagAsync(group.Group, withTime: true, ct);
-        }
-        catch (LogBrokerException)
-        {
-            // Deleted meanwhile, or its coordinator moves: the row says that the lag is not known.
-        }
-
         double? rate = _commits.PerSecond((lag?.Partitions ?? []).Select(p => ((group.Group, p.Topic, p.Partition), p.Committed)));
         return new OutputRecord
         {

@@ -244,3 +244,8 @@ public sealed record PartitionLag(
 /// <param name="CommittedAt">When it was committed.</param>
 /// <param name="Metadata">What was said with it.</param>
 public sealed record GroupOffset(string Topic, int Partition, long Offset, DateTimeOffset CommittedAt, string Metadata);
+
+/// <summary>A group and how far it is behind.</summary>
+/// <param name="Summary">The group.</param>
+/// <param name="Lag">Its lag; null when the group was deleted meanwhile, or its coordinator cannot be reached.</param>
+public sealed record GroupWithLag(GroupSummary Summary, GroupLag? Lag);

@@ -19,6 +19,12 @@ public sealed class GroupsAdmin
     public Task<IReadOnlyList<GroupSummary>> ListAsync(CancellationToken cancellationToken = default) =>
         _calls.ListAsync(cancellationToken);
 
+    /// <summary>As <see cref="ListAsync"/>, with the lag of each group. It takes a few calls per node, and none per group.</summary>
+    /// <param name="withTime">See <see cref="GetLagAsync"/>.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    public Task<IReadOnlyList<GroupWithLag>> ListWithLagAsync(bool withTime = true, CancellationToken cancellationToken = default) =>
+        _calls.ListWithLagAsync(withTime, cancellationToken);
+
     /// <summary>The members of a group, their partitions, what is being waited for, and the committed offsets.</summary>
     /// <exception cref="LogBrokerException">With <see cref="ErrorCode.UnknownGroup"/> when there is none.</exception>
     public Task<GroupDescription> DescribeAsync(string group, CancellationToken cancellationToken = default)

@@ -10,20 +10,61 @@ internal sealed partial class GroupsCalls
     public async Task<GroupLag> GetLagAsync(string group, bool withTime, CancellationToken cancellation)
     {
         GroupDescription described = await DescribeAsync(group, cancellation).ConfigureAwait(false);
+        return new GroupLag(group, await LagsOfAsync(described.Partitions, withTime, cancellation).ConfigureAwait(false));
+    }
+
+    public async Task<IReadOnlyList<GroupWithLag>> ListWithLagAsync(bool withTime, CancellationToken cancellation)
+    {
+        ListedGroup[] groups = await _listing.ListAsync(withDescriptions: true, cancellation).ConfigureAwait(false);
+        var partitions = new GroupPartition[]?[groups.Length];
+        var few = new ParallelOptions { MaxDegreeOfParallelism = ReadsAtATimeMax, CancellationToken = cancellation };
+        await Parallel.ForAsync(
+            0, groups.Length, few, async (i, ct) => partitions[i] = await PartitionsOfAsync(groups[i], ct).ConfigureAwait(false))
+            .ConfigureAwait(false);
+        GroupPartition[] measured = await MeasureAsync([.. partitions.SelectMany(static p => p ?? [])], cancellation).ConfigureAwait(false);
+        PartitionLag[] lags = await LagsOfAsync(measured, withTime, cancellation).ConfigureAwait(false);
+        var listed = new GroupWithLag[groups.Length];
+        for (int i = 0, from = 0; i < groups.Length; i++)
+        {
+            GroupSummary group = groups[i].Summary;
+            int to = from + (partitions[i]?.Length ?? 0);
+            listed[i] = new GroupWithLag(group, partitions[i] is null ? null : new GroupLag(group.Group, lags[from..to]));
+            from = to;
+        }
+
+        return listed;
+    }
+
+    /// <summary>Older brokers need a call for each group. Null when it was deleted meanwhile, or its coordinator moves.</summary>
+    private async Task<GroupPartition[]?> PartitionsOfAsync(ListedGroup group, CancellationToken cancellation)
+    {
+        try
+        {
+            return PartitionsOf(group.Description ?? await AskDescriptionAsync(group.Summary.Group, cancellation).ConfigureAwait(false));
+        }
+        catch (LogBrokerException)
+        {
+            return null;
+        }
+    }
+
+    private async Task<PartitionLag[]> LagsOfAsync(IReadOnlyList<GroupPartition> measured, bool withTime, CancellationToken cancellation)
+    {
         using var places = new SemaphoreSlim(ReadsAtATimeMax);
         using var deadline = new CancellationTokenSource(calls.Options.RequestTimeout, calls.Options.TimeProvider);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellation);
-        Dictionary<TopicPartition, TimeSpan> ages = withTime ? await AgesOfAsync(described, either.Token).ConfigureAwait(false) : [];
-        PartitionLag[] partitions = await Task.WhenAll(described.Partitions.Select(async p =>
+        Dictionary<(TopicPartition, Position), TimeSpan> ages =
+            withTime ? await AgesOfAsync(measured, either.Token).ConfigureAwait(false) : [];
+        PartitionLag[] partitions = await Task.WhenAll(measured.Select(async p =>
         {
             TimeSpan? time = p.Lag == 0 ? TimeSpan.Zero
-                : ages.TryGetValue(p.Id, out TimeSpan age) ? age
+                : p.Lag > 0 && ages.TryGetValue((p.Id, FromOf(p)), out TimeSpan age) ? age
                 : withTime && p.Lag > 0 ? await AgeOfAsync(p, places, either.Token).ConfigureAwait(false)
                 : null;
             return new PartitionLag(p.Topic, p.Partition, p.Committed, p.HighWatermark, p.Lag, time, p.MemberId);
         })).ConfigureAwait(false);
         cancellation.ThrowIfCancellationRequested();
-        return new GroupLag(group, partitions);
+        return partitions;
     }
 
     public async Task<OffsetPlan> PlanAsync(
@@ -93,16 +134,17 @@ internal sealed partial class GroupsCalls
         ]);
 
     /// <summary>How long the oldest record that a group has not read has been in its partition, as the leaders say.</summary>
-    private async Task<Dictionary<TopicPartition, TimeSpan>> AgesOfAsync(GroupDescription described, CancellationToken cancellation)
+    private async Task<Dictionary<(TopicPartition, Position), TimeSpan>> AgesOfAsync(
+        IReadOnlyList<GroupPartition> partitions, CancellationToken cancellation)
     {
         (TopicPartition, Position)[] questions =
-            [.. described.Partitions.Where(static p => p.Lag > 0).Select(static p => (p.Id, FromOf(p)))];
+            [.. partitions.Where(static p => p.Lag > 0).Select(static p => (p.Id, FromOf(p))).Distinct()];
         try
         {
             IReadOnlyList<ListedOffset?> listed = questions.Length == 0 ? [] :
                 await new OffsetLookup(calls, metadata) { WithAge = true }.ListKnownAsync(questions, cancellation).ConfigureAwait(false);
-            return listed.Where(static l => l?.Age is not null)
-                .ToDictionary(static l => new TopicPartition(l!.Topic, l.Partition), static l => l!.Age!.Value);
+            return questions.Zip(listed).Where(static l => l.Second?.Age is not null)
+                .ToDictionary(static l => l.First, static l => l.Second!.Age!.Value);
         }
         catch (OperationCanceledException)
         {

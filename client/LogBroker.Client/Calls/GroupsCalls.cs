@@ -9,40 +9,15 @@ namespace LogBroker.Client;
 /// <summary>The calls of the service Groups that administer groups, in the client's own types. Thread-safe.</summary>
 internal sealed partial class GroupsCalls(BrokerCalls calls, MetadataCache metadata, ClusterCalls cluster)
 {
-    private readonly LeaderCalls _one = new(calls);
+    private readonly GroupListing _listing = new(calls, cluster);
 
-    public async Task<IReadOnlyList<GroupSummary>> ListAsync(CancellationToken cancellation)
-    {
-        ClusterMetadata known = await cluster.GetMetadataAsync([], cancellation).ConfigureAwait(false);
-        (BrokerNode Node, ListGroupsResponse? Said, LogBrokerException? Failure)[] answers =
-            await Task.WhenAll(known.Nodes.Select(n => AskOneAsync(n, cancellation))).ConfigureAwait(false);
-        if (!answers.Any(static a => a.Said is not null) && answers.Length > 0)
-        {
-            throw answers[0].Failure!;
-        }
-
-        // While a coordinator moves two nodes may name a group: the later epoch counts.
-        return
-        [
-            .. answers.Where(static a => a.Said is not null)
-                .SelectMany(static a => a.Said!.Groups.Select(
-                    g => new GroupSummary(g.Group, (GroupState)g.State, g.Members, g.GroupEpoch, a.Node.NodeId)
-                    {
-                        Kind = (GroupKind)g.Kind,
-                        ProtocolType = g.ProtocolType,
-                    }))
-                .GroupBy(static g => g.Group, StringComparer.Ordinal)
-                .Select(static g => g.MaxBy(static s => s.Epoch)!)
-                .OrderBy(static g => g.Group, StringComparer.Ordinal),
-        ];
-    }
+    public async Task<IReadOnlyList<GroupSummary>> ListAsync(CancellationToken cancellation) =>
+        [.. (await _listing.ListAsync(withDescriptions: false, cancellation).ConfigureAwait(false)).Select(static g => g.Summary)];
 
     public async Task<GroupDescription> DescribeAsync(string group, CancellationToken cancellation)
     {
-        DescribeGroupResponse said = await AskAsync(
-            group, GroupMethods.DescribeGroup, new DescribeGroupRequest { Group = group }, cancellation).ConfigureAwait(false);
-        GroupPartition[] partitions = await MeasureAsync(
-            [.. said.Partitions.Select(Describe), .. Waiting(said)], cancellation).ConfigureAwait(false);
+        DescribeGroupResponse said = await AskDescriptionAsync(group, cancellation).ConfigureAwait(false);
+        GroupPartition[] partitions = await MeasureAsync(PartitionsOf(said), cancellation).ConfigureAwait(false);
         var reasons = new WaitReasons(said);
         return new GroupDescription
         {
@@ -53,10 +28,7 @@ internal sealed partial class GroupsCalls(BrokerCalls calls, MetadataCache metad
             Assignor = said.Assignor,
             CoordinatorNodeId = said.CoordinatorNodeId,
             Members = [.. said.Members.Select(m => Describe(m, reasons)).OrderBy(static m => m.MemberId, StringComparer.Ordinal)],
-            Partitions =
-            [
-                .. partitions.OrderBy(static p => p.Topic, StringComparer.Ordinal).ThenBy(static p => p.Partition),
-            ],
+            Partitions = partitions,
             WaitingFor = said.WaitingFor,
             Waiting = TimeSpan.FromMilliseconds(said.WaitingMs),
             Rebalances = said.Rebalances,
@@ -132,26 +104,18 @@ internal sealed partial class GroupsCalls(BrokerCalls calls, MetadataCache metad
     public Task DeleteAsync(string group, bool validateOnly, CancellationToken cancellation) => AskAsync(
         group, GroupMethods.DeleteGroup, new DeleteGroupRequest { Group = group, ValidateOnly = validateOnly }, cancellation);
 
+    private Task<DescribeGroupResponse> AskDescriptionAsync(string group, CancellationToken cancellation) =>
+        AskAsync(group, GroupMethods.DescribeGroup, new DescribeGroupRequest { Group = group }, cancellation);
+
     private Task<TResponse> AskAsync<TRequest, TResponse>(
         string group, Method<TRequest, TResponse> method, TRequest request, CancellationToken cancellation) =>
         new CoordinatorCalls(calls, group).AskAsync(method, () => request, calls.Options.RequestTimeout, cancellation);
 
-    private async Task<(BrokerNode Node, ListGroupsResponse? Said, LogBrokerException? Failure)> AskOneAsync(
-        BrokerNode node, CancellationToken cancellation)
-    {
-        string server = calls.Servers.AddressOf(node.NodeId) ?? node.Address;
-        try
-        {
-            return (
-                node,
-                await _one.OneAsync(server, GroupMethods.ListGroups, new ListGroupsRequest(), cancellation).ConfigureAwait(false),
-                null);
-        }
-        catch (LogBrokerException e)
-        {
-            return (node, null, e);
-        }
-    }
+    private static GroupPartition[] PartitionsOf(DescribeGroupResponse said) =>
+    [
+        .. said.Partitions.Select(Describe).Concat(Waiting(said))
+            .OrderBy(static p => p.Topic, StringComparer.Ordinal).ThenBy(static p => p.Partition),
+    ];
 
     /// <summary>
     /// Partitions that are assigned to a member, but that nobody holds and for which nothing is committed. The coordinator does not list
@@ -182,15 +146,15 @@ internal sealed partial class GroupsCalls(BrokerCalls calls, MetadataCache metad
     private async Task<Dictionary<TopicPartition, long>> BoundsAsync(
         IEnumerable<GroupPartition> partitions, Position position, CancellationToken cancellation)
     {
-        IReadOnlyList<ListedOffset?>[] listed = await Task.WhenAll(partitions
+        TopicPartition[][] existing = await Task.WhenAll(partitions
             .GroupBy(static p => p.Topic, static p => p.Id, StringComparer.Ordinal)
-            .Select(t => BoundsAsync(t.Key, [.. t], position, cancellation))).ConfigureAwait(false);
-        return listed.SelectMany(static l => l).OfType<ListedOffset>()
-            .ToDictionary(static o => new TopicPartition(o.Topic, o.Partition), static o => o.Offset);
+            .Select(t => ExistingAsync(t.Key, [.. t.Distinct()], cancellation))).ConfigureAwait(false);
+        IReadOnlyList<ListedOffset?> listed = await new OffsetLookup(calls, metadata).ListKnownAsync(
+            [.. existing.SelectMany(static t => t).Select(p => (p, position))], cancellation).ConfigureAwait(false);
+        return listed.OfType<ListedOffset>().ToDictionary(static o => new TopicPartition(o.Topic, o.Partition), static o => o.Offset);
     }
 
-    private async Task<IReadOnlyList<ListedOffset?>> BoundsAsync(
-        string topic, TopicPartition[] partitions, Position position, CancellationToken cancellation)
+    private async Task<TopicPartition[]> ExistingAsync(string topic, TopicPartition[] partitions, CancellationToken cancellation)
     {
         try
         {
@@ -200,9 +164,7 @@ internal sealed partial class GroupsCalls(BrokerCalls calls, MetadataCache metad
                 known = await metadata.RefreshAsync(topic, cancellation, isElsewhere: true).ConfigureAwait(false);
             }
 
-            return await new OffsetLookup(calls, metadata).ListKnownAsync(
-                [.. partitions.Where(p => p.Partition < known.Partitions.Count).Select(p => (p, position))],
-                cancellation).ConfigureAwait(false);
+            return [.. partitions.Where(p => p.Partition < known.Partitions.Count)];
         }
         catch (LogBrokerException e)
         {
