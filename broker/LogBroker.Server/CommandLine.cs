@@ -139,27 +139,16 @@ internal sealed class CommandLine
         return ConfigLoader.Load(parsed.GetValue(_file), Environment.GetEnvironmentVariables(), written, out faults);
     }
 
-    private BrokerOptions? LoadOptions(ParseResult parsed)
-    {
-        if (Load(parsed, out var faults) is { } config
-            && BrokerOptions.From(config, Environment.GetEnvironmentVariable, out faults) is { } options)
-        {
-            return options;
-        }
-
-        foreach (var fault in faults)
-        {
-            Console.Error.WriteLine($"logbrokerd: configuration: {fault}");
-        }
-
-        return null;
-    }
+    private BrokerOptions? LoadOptions(ParseResult parsed, out IReadOnlyList<ConfigFault> faults) =>
+        Load(parsed, out faults) is { } config ? BrokerOptions.From(config, Environment.GetEnvironmentVariable, out faults) : null;
 
     private async Task<int> Serve(ParseResult parsed)
     {
-        if (LoadOptions(parsed) is not { } options)
+        var (options, exitCode) = await StartupOptions.LoadAsync(
+            (out faults) => LoadOptions(parsed, out faults), Console.Error, TimeProvider.System);
+        if (options is null)
         {
-            return ServerExit.Configuration;
+            return exitCode;
         }
 
         try
@@ -185,8 +174,9 @@ internal sealed class CommandLine
         var validate = new Command("validate", "Checks the configuration without starting.");
         validate.SetAction(parsed =>
         {
-            if (LoadOptions(parsed) is not { } options)
+            if (LoadOptions(parsed, out var faults) is not { } options)
             {
+                StartupOptions.Report(faults, Console.Error);
                 return ServerExit.Configuration;
             }
 
@@ -206,11 +196,7 @@ internal sealed class CommandLine
     private EffectiveConfig? LoadConfig(ParseResult parsed)
     {
         var config = Load(parsed, out var faults);
-        foreach (var fault in faults)
-        {
-            Console.Error.WriteLine($"logbrokerd: configuration: {fault}");
-        }
-
+        StartupOptions.Report(faults, Console.Error);
         return config;
     }
 

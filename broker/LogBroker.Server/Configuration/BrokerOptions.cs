@@ -172,7 +172,8 @@ internal sealed record BrokerOptions
         var endPoints = at.Resolve();
         if (endPoints.Count == 0)
         {
-            faults.Add(config.Fault(key, "names a host that this machine cannot resolve", "give an address of this machine"));
+            ConfigFault fault = config.Fault(key, "names a host that this machine cannot resolve", "give an address of this machine");
+            faults.Add(fault with { IsUnresolvedName = true });
             return [];
         }
 

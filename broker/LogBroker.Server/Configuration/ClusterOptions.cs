@@ -219,8 +219,9 @@ internal sealed record ClusterOptions
         var endPoints = at.Resolve();
         if (endPoints.Count == 0)
         {
-            faults.Add(config.Fault(key, $"names a host that this machine cannot resolve: {ShownValue.Of(at.Host)}",
-                "give an address of this machine, or say with --peer where to listen"));
+            ConfigFault fault = config.Fault(key, $"names a host that this machine cannot resolve: {ShownValue.Of(at.Host)}",
+                "give an address of this machine, or say with --peer where to listen");
+            faults.Add(fault with { IsUnresolvedName = true });
         }
 
         return endPoints;

@@ -217,7 +217,7 @@ internal static class ConfigTable
     { Min = 1, Max = 1_000_000 };
 
     public static readonly ConfigKey MaxHttpConnections = new("Limits:MaxHttpConnections", ConfigType.Integer, "256",
-        "Open connections to the port of console, health and metrics; one more is closed at once.")
+        "Open connections to the port of console, health and metrics; further ones are served only for probes.")
     { Min = 1, Max = 1_000_000 };
 
     public static readonly ConfigKey MaxCalls = new("Limits:MaxCalls", ConfigType.Integer, "4096",

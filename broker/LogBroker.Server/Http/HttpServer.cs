@@ -20,6 +20,7 @@ internal readonly record struct HttpPage(int Status, string ContentType, string 
 /// </summary>
 internal sealed class HttpServer : IHttpApplication<IFeatureCollection>, IAsyncDisposable
 {
+    private const string ProbesPath = "/healthz/";
     private const string PlainText = "text/plain; charset=utf-8";
     private static readonly TimeSpan IdleTime = TimeSpan.FromSeconds(75);
     private static readonly TimeSpan StopTime = TimeSpan.FromSeconds(1);
@@ -28,14 +29,15 @@ internal sealed class HttpServer : IHttpApplication<IFeatureCollection>, IAsyncD
     private readonly Dictionary<string, Func<IFeatureCollection, ValueTask<HttpPage>>> _pages = new(StringComparer.Ordinal);
     private readonly List<ListenOptions> _listens = [];
     private readonly ILogger _logger;
+    private readonly HttpConnectionLimit _limit;
 
     /// <summary>Prepares a server; nothing listens yet.</summary>
     public HttpServer(BrokerOptions options, Gatekeeper gate, ILoggerFactory loggers)
     {
         _logger = loggers.CreateLogger<HttpServer>();
         ConsoleDoor = new ConsoleDoor(options, gate, loggers);
+        _limit = new HttpConnectionLimit(options.Config.Number(ConfigTable.MaxHttpConnections));
         var kestrel = new KestrelServerOptions { AddServerHeader = false, AllowSynchronousIO = false };
-        kestrel.Limits.MaxConcurrentConnections = options.Config.Number(ConfigTable.MaxHttpConnections);
         kestrel.Limits.MaxConcurrentUpgradedConnections = 0;
         kestrel.Limits.KeepAliveTimeout = IdleTime;
         kestrel.Limits.RequestHeadersTimeout = options.Config.Duration(ConfigTable.HandshakeTimeout);
@@ -48,6 +50,7 @@ internal sealed class HttpServer : IHttpApplication<IFeatureCollection>, IAsyncD
             kestrel.Listen(endPoint, listen =>
             {
                 listen.Protocols = HttpProtocols.Http1;
+                listen.Use(next => connection => _limit.ServeAsync(connection, next));
                 gate.Guard(listen, Door.Http);
                 if (!options.Security.EncryptsClients)
                 {
@@ -114,7 +117,15 @@ internal sealed class HttpServer : IHttpApplication<IFeatureCollection>, IAsyncD
             context.GetRequiredFeature<IHttpResponseFeature>().OnStarting(CloseIfBodyIsRefused, context);
         }
 
-        if (!ConsoleDoor.Takes(request))
+        if (HttpConnectionLimit.IsExceededBy(context))
+        {
+            context.GetRequiredFeature<IHttpResponseFeature>().Headers.Connection = "close";
+            HttpPage page = request.Path.StartsWith(ProbesPath, StringComparison.Ordinal)
+                ? await FindAsync(request, context)
+                : new HttpPage(StatusCodes.Status503ServiceUnavailable, PlainText, _limit.Refusal);
+            await WriteAsync(page, request, context);
+        }
+        else if (!ConsoleDoor.Takes(request))
         {
             await WriteAsync(await FindAsync(request, context), request, context);
         }
