@@ -88,7 +88,7 @@ public sealed class Broker : IBroker, IAsyncDisposable
         var balance = new AutoBalance(env, threads, _cluster, new ClusterSurvey(env, _cluster, loads), Moves);
         _ticks = new NodeTicks(
             env, _changes, _cluster, membership, recovery, _features, renewal, watches, _leaderships, moves, balance, replicas,
-            coordinators, _cleaning);
+            coordinators, _cleaning, new HealthMonitor(env, threads, _cluster));
     }
 
     /// <summary>Who runs the partitions; simulations take every step themselves.</summary>
@@ -135,6 +135,12 @@ public sealed class Broker : IBroker, IAsyncDisposable
 
     /// <inheritdoc/>
     public BrokerError? NotReady => _cluster.NotReady;
+
+    /// <inheritdoc/>
+    public BrokerHealth Health => _cluster.Health;
+
+    /// <inheritdoc/>
+    public IReadOnlyList<BrokerNode> AllNodes => _describer.AllNodes;
 
     /// <inheritdoc/>
     public TopicCatalog Topics => _cluster.Hosted.Catalog;
@@ -263,7 +269,7 @@ public sealed class Broker : IBroker, IAsyncDisposable
     public int ReplicationFactorDefault => ReplicationFactors.Default(_cluster.NodeCount);
 
     /// <inheritdoc/>
-    public NodeId Controller => _cluster.MetadataIfFormed?.Replica.View.Leader ?? NodeId.None;
+    public NodeId Controller => _cluster.MetadataIfFormed?.Replica.AdvertisedView.Leader ?? NodeId.None;
 
     /// <inheritdoc/>
     public bool Reads(ClusterFeature feature) => _features.Reads(feature);

@@ -178,4 +178,11 @@ internal static partial class BrokerLog
 
     [LoggerMessage(3070, LogLevel.Error, "The start waits for room on the disk, and goes on by itself: {Reason}")]
     public static partial void NoRoomToStart(ILogger log, string reason);
+
+    [LoggerMessage(3110, LogLevel.Warning,
+        "This node cannot write: {Reason}. It gives up each leadership that a healthy majority of other nodes can take")]
+    public static partial void Sick(ILogger log, string reason);
+
+    [LoggerMessage(3111, LogLevel.Information, "This node can write again")]
+    public static partial void WritesAgain(ILogger log);
 }

@@ -13,6 +13,9 @@ internal interface IBrokerThreads
 
     HardStateQueue HardStates { get; }
 
+    /// <summary>Everything that polls partitions.</summary>
+    IReadOnlyList<IWorker> Loops { get; }
+
     /// <summary>
     /// Begins asynchronous work of the broker itself, not on the caller's thread; in order of the calls where it is pumped.
     /// </summary>
@@ -68,6 +71,8 @@ internal sealed class BrokerThreads : IBrokerThreads
 
     public HardStateQueue HardStates { get; }
 
+    public IReadOnlyList<IWorker> Loops => [.. _loops, _guests];
+
     public ColdReads? Cold { get; } = new();
 
     public void Start(Func<Task> work) => _ = Task.Run(async () =>
@@ -110,7 +115,7 @@ internal sealed class BrokerThreads : IBrokerThreads
 /// No threads at all: whoever waits runs partitions in the order in which they were scheduled, and a flush turn when none has
 /// anything to do. The same calls give the same order of disk operations. One thread at a time.
 /// </summary>
-internal sealed class PumpedThreads(LogEnvironment env, bool isOneOfSeveral) : IBrokerThreads, IPartitionScheduler
+internal sealed class PumpedThreads(LogEnvironment env, bool isOneOfSeveral) : IBrokerThreads, IPartitionScheduler, IWorker
 {
     private const int JoinMsMax = 30_000;
 
@@ -128,6 +133,12 @@ internal sealed class PumpedThreads(LogEnvironment env, bool isOneOfSeveral) : I
     public FlushQueue Flushes { get; } = new(env, withThread: false);
 
     public HardStateQueue HardStates { get; } = new(env, withThread: false);
+
+    public IReadOnlyList<IWorker> Loops => [this];
+
+    public bool HasWork => _scheduled.Count > 0;
+
+    public long StepsDone { get; private set; }
 
     public ColdReads? Cold => null;
 
@@ -205,6 +216,7 @@ internal sealed class PumpedThreads(LogEnvironment env, bool isOneOfSeveral) : I
 
         replica.ClearScheduled();
         replica.Poll();
+        StepsDone++;
         return true;
     }
 

@@ -19,9 +19,15 @@ public interface IBroker
     bool IsFormed { get; }
 
     /// <summary>
-    /// Why topics cannot be told apart from topics that do not exist yet (no leader of the metadata was heard since the start), or null.
+    /// Why topics cannot be told apart from topics that do not exist yet (the node has not caught up with the metadata), or null.
     /// </summary>
     BrokerError? NotReady { get; }
+
+    /// <summary>What is wrong with this node itself; cheap to ask for.</summary>
+    BrokerHealth Health { get; }
+
+    /// <summary>As <see cref="Nodes"/>, with the members that this node cannot reach.</summary>
+    IReadOnlyList<BrokerNode> AllNodes { get; }
 
     /// <summary>Topics and their partitions as of the last applied metadata record; immutable, cheap to ask for.</summary>
     TopicCatalog Topics { get; }

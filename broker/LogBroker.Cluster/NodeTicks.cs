@@ -18,7 +18,8 @@ internal sealed class NodeTicks(
     AutoBalance balance,
     ReplicaTicks replicas,
     NodeCoordinators coordinators,
-    Cleaning cleaning)
+    Cleaning cleaning,
+    HealthMonitor health)
 {
     private const int TickMsAlone = 100;
 
@@ -37,6 +38,7 @@ internal sealed class NodeTicks(
 
         try
         {
+            health.Tick((int)Interval.TotalMilliseconds);
             if (!env.IsAlone)
             {
                 membership.Tick();

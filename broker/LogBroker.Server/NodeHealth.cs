@@ -50,15 +50,17 @@ internal sealed class NodeHealth(HealthServiceImpl grpc)
     /// <summary>A stop was asked for.</summary>
     public void Draining() => Set(NodePhase.Draining, ServingStatus.NotServing);
 
-    /// <summary>The process runs and answers.</summary>
-    public ProbeAnswer Live() => new(true, "live");
+    /// <summary>The process responds, and no partition loop is stuck.</summary>
+    public ProbeAnswer Live() => _broker is { Health.NeedsRestart: true }
+        ? new ProbeAnswer(false, "not live: a partition loop is stuck; check the disk, and restart the node")
+        : new ProbeAnswer(true, "live");
 
     /// <summary>Recovery is done.</summary>
     public ProbeAnswer Startup() => _phase is NodePhase.Starting
         ? new ProbeAnswer(false, $"starting: {_recoveredPercent}% of the log recovered")
         : new ProbeAnswer(true, "started: 100% of the log recovered");
 
-    /// <summary>The node takes work.</summary>
+    /// <summary>This node takes work, whatever happens to partitions on other nodes.</summary>
     public ProbeAnswer Ready()
     {
         if (_phase is not NodePhase.Serving || _broker is not { } broker)
@@ -71,14 +73,13 @@ internal sealed class NodeHealth(HealthServiceImpl grpc)
             return new ProbeAnswer(false, "not ready: " + notReady.Message);
         }
 
-        var status = broker.Status;
-        if (status.DiskFull)
+        if (broker.Health is { ShouldBeAvoided: true, Outdated: { } why })
         {
-            return new ProbeAnswer(false, "not ready: the disk is full up to Storage:DiskHeadroom");
+            return new ProbeAnswer(false, "not ready: " + why.Message);
         }
 
-        return status.PartitionsLeaderless > 0
-            ? new ProbeAnswer(false, $"not ready: {status.PartitionsLeaderless} partitions have no leader")
+        return broker.Status.DiskFull
+            ? new ProbeAnswer(false, "not ready: the disk is full up to Storage:DiskHeadroom")
             : new ProbeAnswer(true, "ready");
     }
 

@@ -9,7 +9,7 @@ namespace LogBroker.Storage;
 /// <see cref="RunTurn"/> (simulation). Failure policy: a failed sync or state write ends the process and is never repeated. No listener is
 /// told anything about that turn or a later one.
 /// </remarks>
-public sealed class FlushQueue : IDisposable
+public sealed class FlushQueue : IWorker, IDisposable
 {
     /// <summary>Longest time between two synced checkpoints while there are turns.</summary>
     private static readonly TimeSpan CheckpointSyncInterval = TimeSpan.FromSeconds(10);
@@ -40,9 +40,25 @@ public sealed class FlushQueue : IDisposable
     private long _checkpointSyncedAt;
     private volatile bool _failed;
     private long _turns;
+    private long _syncs;
 
     /// <summary>Turns that synced something, so far.</summary>
     public long Turns => Volatile.Read(ref _turns);
+
+    /// <inheritdoc/>
+    public bool HasWork
+    {
+        get
+        {
+            lock (_gate)
+            {
+                return _wanting.Count + _serving.Count > 0;
+            }
+        }
+    }
+
+    /// <inheritdoc/>
+    public long StepsDone => Turns + Volatile.Read(ref _syncs);
 
     /// <summary>Makes the queue of a disk; with a thread it starts serving at once.</summary>
     public FlushQueue(LogEnvironment env, bool withThread)
@@ -213,6 +229,7 @@ public sealed class FlushQueue : IDisposable
         try
         {
             _marks[at] = _turn[at].Flush.SyncFiles();
+            Interlocked.Increment(ref _syncs);
         }
         catch (DiskBusyException)
         {

@@ -23,6 +23,9 @@ public readonly record struct PeerHeartbeat(
 
     /// <summary>A digest over the replicas that are not in sync.</summary>
     public ulong LaggingDigest { get; init; }
+
+    /// <summary>How well the sender can write.</summary>
+    public int Condition { get; init; }
 }
 
 /// <summary>The hand codec of <c>Heartbeat</c> frames: the same bytes as the generated one. Pure and thread-safe.</summary>
@@ -40,6 +43,7 @@ public static class PeerHeartbeatCodec
     private const int NotedAgeField = 10;
     private const int NotedOldCopyField = 11;
     private const int LaggingDigestField = 12;
+    private const int ConditionField = 13;
     private const int FlagBytes = 2;
 
     /// <summary>Bytes of the whole frame.</summary>
@@ -62,6 +66,7 @@ public static class PeerHeartbeatCodec
         writer.Field(NotedAgeField, heartbeat.NotedAge);
         writer.Field(NotedOldCopyField, heartbeat.IsOldCopy ? 1 : 0);
         writer.Field(LaggingDigestField, (long)heartbeat.LaggingDigest);
+        writer.Field(ConditionField, heartbeat.Condition);
         Invariant.Require(writer.Written == destination.Length);
     }
 
@@ -80,6 +85,7 @@ public static class PeerHeartbeatCodec
         long notedAge = 0;
         bool isOldCopy = false;
         ulong laggingDigest = 0;
+        int condition = 0;
         var reader = new WireReader(body);
         bool isGood = true;
         while (isGood && !reader.IsAtEnd)
@@ -98,6 +104,7 @@ public static class PeerHeartbeatCodec
                 NotedAgeField << 3 => reader.TryReadInt64(out notedAge),
                 NotedOldCopyField << 3 => reader.TryReadBool(out isOldCopy),
                 LaggingDigestField << 3 => reader.TryReadVarint(out laggingDigest),
+                ConditionField << 3 => reader.TryReadInt32(out condition),
                 _ => reader.TrySkip(tag),
             };
         }
@@ -110,6 +117,7 @@ public static class PeerHeartbeatCodec
             NotedAge = notedAge,
             IsOldCopy = isOldCopy,
             LaggingDigest = laggingDigest,
+            Condition = condition,
         };
         return isGood;
     }
@@ -126,5 +134,6 @@ public static class PeerHeartbeatCodec
         + PeerIds.Size(heartbeat.NotedDisk)
         + WireFormat.FieldSize(heartbeat.NotedAge)
         + (heartbeat.IsOldCopy ? FlagBytes : 0)
-        + WireFormat.FieldSize(heartbeat.LaggingDigest);
+        + WireFormat.FieldSize(heartbeat.LaggingDigest)
+        + WireFormat.FieldSize(heartbeat.Condition);
 }

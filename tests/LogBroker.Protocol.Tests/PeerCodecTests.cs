@@ -91,6 +91,7 @@ public sealed class PeerCodecTests
             NotedAge = notedAge,
             IsOldCopy = old,
             LaggingDigest = unchecked((ulong)lagging),
+            Condition = (int)(lagging & 3),
         };
 
     [Fact]
@@ -307,6 +308,7 @@ public sealed class PeerCodecTests
         NotedAge = h.NotedAge,
         NotedOldCopy = h.IsOldCopy,
         LaggingDigest = h.LaggingDigest,
+        Condition = h.Condition,
     };
 
     private static ByteString Bytes(Guid id) => id == Guid.Empty ? ByteString.Empty : ByteString.CopyFrom(id.ToByteArray(bigEndian: true));

@@ -231,7 +231,7 @@ internal sealed class BrokerGroups(
     {
         ReplicaView Now() => cluster.Hosted.Find(OffsetsTopic.Name)?.Partitions[partition] switch
         {
-            { Replica: { } replica } => replica.View,
+            { Replica: { } replica } => replica.AdvertisedView,
             { Elsewhere: { } elsewhere } => elsewhere.View,
             { } missing => ReplicaView.Starting with { Detail = missing.Damage?.ToString() ?? missing.Detail },
             null => ReplicaView.Starting,

@@ -28,14 +28,15 @@ internal sealed class CoordinatorCalls(ReplicaEnvironment env, IBrokerThreads th
 
         HostedPartition partition = topic.Partitions[GroupIds.PartitionOf(group, topic.Partitions.Length)];
         var name = new TopicPartition(OffsetsTopic.Name, partition.Index);
-        if (partition.Replica?.Companion is GroupCoordinator found)
+        if (partition.Replica is { Companion: GroupCoordinator found, CorrectedView: null })
         {
             coordinator = found;
             ReplicaView here = partition.Replica.View;
             return here.Serves ? null : coordinator.RefusalNow(group);
         }
 
-        ReplicaView view = partition.Elsewhere?.View ?? ReplicaView.Starting with { Detail = partition.Detail };
+        ReplicaView view = partition.Replica?.AdvertisedView ?? partition.Elsewhere?.View
+            ?? ReplicaView.Starting with { Detail = partition.Detail };
         return GroupErrors.NotCoordinator(group, name, view, env.ClientAddressOf(view.Leader));
     }
 

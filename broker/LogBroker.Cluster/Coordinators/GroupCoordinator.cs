@@ -73,7 +73,7 @@ internal sealed class GroupCoordinator : IReplicaCompanion
         || _env.RunningMs - Volatile.Read(ref _caredMs) > CareMsMax;
 
     /// <summary>True while this node leads the partition. Any thread.</summary>
-    public bool MayServe => _replica.View.Serves;
+    public bool MayServe => _replica.AdvertisedView.Serves;
 
     /// <summary>Proves that this node leads the partition still. Any thread.</summary>
     public Task<bool> ProveLeadership() => _replica.ConfirmLeadership();

@@ -47,11 +47,16 @@ internal sealed class ClusterDescriber(ReplicaEnvironment env, DataDirectory dir
     }
 
     /// <summary>See <see cref="IBroker.Nodes"/>.</summary>
-    public IReadOnlyList<BrokerNode> HeardNodes => env.Settings.Cluster is not { } settings
+    public IReadOnlyList<BrokerNode> HeardNodes => NodesWhere(n => env.Peers.IsHeard(n) || cluster.LeadersBehindBrokenLinks.Contains(n));
+
+    /// <summary>See <see cref="IBroker.AllNodes"/>.</summary>
+    public IReadOnlyList<BrokerNode> AllNodes => NodesWhere(static _ => true);
+
+    private BrokerNode[] NodesWhere(Func<NodeId, bool> isListed) => env.Settings.Cluster is not { } settings
         ? [new BrokerNode(env.Node, env.Settings.KafkaAddress(), "", env.Settings.Listeners())]
         :
         [
-            .. Members(settings).Where(n => env.Peers.IsHeard(n.Node)).Select(n => n.Node == env.Node
+            .. Members(settings).Where(n => isListed(n.Node)).Select(n => n.Node == env.Node
                 ? new BrokerNode(n.Node, env.Settings.KafkaAddress(), settings.Rack, env.Settings.Listeners())
                 : Heard(n.Node)),
         ];
@@ -82,7 +87,7 @@ internal sealed class ClusterDescriber(ReplicaEnvironment env, DataDirectory dir
         return new ClusterDescription(
             metadata is null ? null : directory.Meta.ClusterId,
             env.Node,
-            metadata?.Replica.View.Leader ?? NodeId.None,
+            metadata?.Replica.AdvertisedView.Leader ?? NodeId.None,
             nodes,
             partitions)
         {

@@ -13,7 +13,7 @@ internal sealed class ClusterView
     private volatile MetadataLog? _metadata;
     private HostedTopics _hosted = HostedTopics.None;
     private TopicCatalog? _toHost;
-    private bool _wasCaughtUp;
+    private volatile bool _wasCaughtUp;
     private NodeRecord[] _nodes = [];
     private volatile MemberList _members = MemberList.Of([]);
     private volatile string? _obstacle;
@@ -76,6 +76,15 @@ internal sealed class ClusterView
         set => _obstacle = value;
     }
 
+    /// <summary>What is wrong with this node. Set by the thread of ticks.</summary>
+    public BrokerHealth Health { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = BrokerHealth.Good;
+
+    /// <summary>Nodes that this one cannot reach, and that others still follow. Set by the thread of ticks.</summary>
+    public NodeId[] LeadersBehindBrokenLinks { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = [];
+
+    /// <summary>Why a topic that this node does not know may exist all the same, or null.</summary>
+    public BrokerError? MayMissTopics => NotReady ?? Health.Outdated;
+
     /// <summary>The features of which something may have been written.</summary>
     public FrozenSet<ClusterFeature> FeaturesInUse => Volatile.Read(ref _featuresInUse);
 
@@ -95,12 +104,12 @@ internal sealed class ClusterView
             }
 
             ReplicaView view = metadata.Replica.View;
-            if (view.Leader != NodeId.None && metadata.Replica.Log.Bounds.HighWatermark <= metadata.Applied)
+            if (!_wasCaughtUp && metadata.Replica.Distance.FirstCommittedEnd is { } end && HostedUpTo >= end)
             {
-                Volatile.Write(ref _wasCaughtUp, true);
+                _wasCaughtUp = true;
             }
 
-            return Volatile.Read(ref _wasCaughtUp) ? null : PartitionErrors.NotLeader(
+            return _wasCaughtUp ? null : PartitionErrors.NotLeader(
                 new TopicPartition(MetadataLog.TopicName, 0), view with { Detail = "the metadata of the cluster is not known yet" });
         }
     }
@@ -121,6 +130,11 @@ internal sealed class ClusterView
     public BrokerError? Find(HostedTopics hosted, TopicPartition name, out HostedPartition partition)
     {
         BrokerError? error = hosted.Find(name, out partition);
+        if (error is null && partition.Replica!.CorrectedView is { } view)
+        {
+            return PartitionErrors.NotLeader(name, view, ClientAddressOf(view.Leader));
+        }
+
         if (error is not { Code: ErrorCode.UnknownTopicOrPartition })
         {
             return error;
@@ -128,7 +142,7 @@ internal sealed class ClusterView
 
         // Others may have heard before that it is led here.
         bool isBeingOpened = Volatile.Read(ref _toHost)?.Find(name.Topic) is { } topic && (uint)name.Partition < (uint)topic.PartitionCount;
-        return NotReady ?? (isBeingOpened ? PartitionErrors.BeingOpened(name) : error);
+        return MayMissTopics ?? (isBeingOpened ? PartitionErrors.BeingOpened(name) : error);
     }
 
     /// <summary>The topics of this catalogue are hosted in a moment: who asks for one too early may try again.</summary>

@@ -46,7 +46,7 @@ internal sealed class Controller(ReplicaEnvironment env, ChangeLock changes, Clu
             return cluster.NotReady;
         }
 
-        ReplicaView view = metadata.Replica.View;
+        ReplicaView view = metadata.Replica.AdvertisedView;
         if (!view.Serves)
         {
             return PartitionErrors.NotLeader(

@@ -47,7 +47,7 @@ internal sealed record HostedPartition(int Index, PartitionReplica? Replica, Log
             return new PartitionDescription(Index, NodeId.None, Epoch.None, Offset.Zero, Offset.Zero, 0, State, detail);
         }
 
-        ReplicaView view = Replica.View;
+        ReplicaView view = Replica.AdvertisedView;
         LogBounds bounds = Replica.Log.Bounds;
         return new PartitionDescription(
             Index,

@@ -51,8 +51,7 @@ internal sealed class MetadataFollower(
         await hosting.Begin(progress, cancellation);
         if (!env.IsAlone)
         {
-            replica.HighWatermarkMoved = Moved;
-            Moved();
+            Follow(replica);
         }
 
         return null;
@@ -64,6 +63,12 @@ internal sealed class MetadataFollower(
     public void GoOnWith(PartitionReplica replica)
     {
         cluster.Metadata = cluster.Metadata.With(replica);
+        Follow(replica);
+    }
+
+    private void Follow(PartitionReplica replica)
+    {
+        replica.Table.AskForWhole(); // the node is ready once a leader has confirmed its high watermark
         replica.HighWatermarkMoved = Moved;
         Moved();
     }

@@ -280,7 +280,7 @@ internal sealed class TopicCommands(
 
     /// <summary>See <see cref="IBroker.DescribeTopic"/>.</summary>
     public Result<TopicDescription> Describe(string topic) =>
-        cluster.Hosted.Find(topic) is { } hosted ? hosted.Describe() : PartitionErrors.UnknownTopic(topic);
+        cluster.Hosted.Find(topic) is { } hosted ? hosted.Describe() : cluster.MayMissTopics ?? PartitionErrors.UnknownTopic(topic);
 
     private Result<HostedTopic> FindForChange(string topic)
     {

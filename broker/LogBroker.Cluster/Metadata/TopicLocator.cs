@@ -34,7 +34,7 @@ internal sealed class TopicLocator(ReplicaEnvironment env, ClusterView cluster)
         }
 
         // This replica may know of a newer leader, or of none, before that has said anything.
-        ReplicaView view = replica.View;
+        ReplicaView view = replica.AdvertisedView;
         LedBy known = view.Leader == env.Node ? new LedBy(view.Leader, view.Epoch) { Lagging = replica.Lagging }
             : view.Leader == led.Node && view.Epoch == led.Epoch ? led
             : new LedBy(view.Leader, view.Epoch);

@@ -7,12 +7,21 @@ namespace LogBroker.Cluster;
 /// the append. A poll may wait for the disk, so there is one guest at a time: the other threads of the pool go on serving heartbeats.
 /// An exception out of a partition ends the process, as on a loop. Thread-safe.
 /// </summary>
-internal sealed class GuestPolls(IFatalFailure fatal)
+internal sealed class GuestPolls(IFatalFailure fatal) : IWorker
 {
     private readonly Lock _guest = new();
 
     /// <summary>With one core the pool begins with one thread, which must not wait for the disk.</summary>
     private bool _isClosed = Environment.ProcessorCount == 1;
+
+    /// <summary>Rises when a guest enters and when it leaves.</summary>
+    private long _steps;
+
+    /// <inheritdoc/>
+    public bool HasWork => long.IsOddInteger(StepsDone);
+
+    /// <inheritdoc/>
+    public long StepsDone => Volatile.Read(ref _steps);
 
     /// <summary>Polls a replica once. False when another guest is here, or the replica is busy: then its loop must do it.</summary>
     public bool TryPoll(ReplicaTurns replica)
@@ -22,6 +31,7 @@ internal sealed class GuestPolls(IFatalFailure fatal)
             return false;
         }
 
+        Volatile.Write(ref _steps, _steps + 1);
         try
         {
             return !_isClosed && replica.TryPollOnce();
@@ -33,6 +43,7 @@ internal sealed class GuestPolls(IFatalFailure fatal)
         }
         finally
         {
+            Volatile.Write(ref _steps, _steps + 1);
             _guest.Exit();
         }
     }

@@ -10,7 +10,7 @@ namespace LogBroker.Cluster;
 /// Failure policy: a failed write ends the process; nobody is told anything after it.
 /// Ownership: requests may come from any thread. Turns run on a thread of its own, or without one on whoever calls <see cref="RunTurn"/>.
 /// </summary>
-internal sealed class HardStateQueue : IDisposable
+internal sealed class HardStateQueue : IWorker, IDisposable
 {
     private readonly LogEnvironment _env;
     private readonly Lock _gate = new();
@@ -24,6 +24,7 @@ internal sealed class HardStateQueue : IDisposable
     private volatile bool _isStopping;
     private volatile bool _hasFailed;
     private long _written;
+    private long _turns;
 
     public HardStateQueue(LogEnvironment env, bool withThread)
     {
@@ -37,6 +38,21 @@ internal sealed class HardStateQueue : IDisposable
 
     /// <summary>Hard states written so far.</summary>
     public long Written => Volatile.Read(ref _written);
+
+    /// <inheritdoc/>
+    public bool HasWork
+    {
+        get
+        {
+            lock (_gate)
+            {
+                return _wanting.Count + _serving.Count + _wantingValues.Count + _servingValues.Count > 0;
+            }
+        }
+    }
+
+    /// <inheritdoc/>
+    public long StepsDone => Volatile.Read(ref _turns);
 
     /// <summary>Has a state written; the replica is told by <see cref="ReplicaInbox.HardStateWritten"/>.</summary>
     public void Request(PartitionReplica replica, HardState state)
@@ -119,6 +135,7 @@ internal sealed class HardStateQueue : IDisposable
         }
 
         Volatile.Write(ref _written, _written + _serving.Count);
+        Volatile.Write(ref _turns, _turns + 1);
         _serving.Clear();
         _servingValues.Clear();
         return count;

@@ -11,6 +11,10 @@ internal sealed class LeaderDistance(ReplicaContext replica)
     private bool _hasReachedEnd;
     private bool _isAtEnd;
     private long _atEndMs;
+    private long _firstCommittedEnd = -1;
+
+    /// <summary>The high watermark when this replica first had everything that was ever committed (R29); null until then.</summary>
+    public Offset? FirstCommittedEnd => Volatile.Read(ref _firstCommittedEnd) is >= 0 and var end ? new Offset(end) : null;
 
     /// <summary>True when this replica once had all that a leader knew to be committed, since its log was last emptied.</summary>
     public bool HasReachedEnd => Volatile.Read(ref _hasReachedEnd);
@@ -27,12 +31,26 @@ internal sealed class LeaderDistance(ReplicaContext replica)
     /// <summary>A leader's answer said how far it knows the log to be committed.</summary>
     public void NoteAnswer(Offset highWatermark)
     {
+        if (replica.Core.HasAllCommitted)
+        {
+            OnAllCommitted();
+        }
+
         bool isThere = replica.Core.End >= highWatermark;
         Volatile.Write(ref _isAtEnd, isThere);
         if (isThere)
         {
             Volatile.Write(ref _hasReachedEnd, true);
             Volatile.Write(ref _atEndMs, replica.Env.RunningMs);
+        }
+    }
+
+    /// <summary>This replica has everything that was ever committed, as leader or as follower.</summary>
+    public void OnAllCommitted()
+    {
+        if (_firstCommittedEnd < 0)
+        {
+            Volatile.Write(ref _firstCommittedEnd, replica.Core.HighWatermark.Value);
         }
     }
 

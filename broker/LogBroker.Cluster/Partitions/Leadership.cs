@@ -148,6 +148,7 @@ internal sealed class Leadership(
         }
 
         replica.HasServed = true;
+        distance.OnAllCommitted();
         conditions.Begin();
         replica.Publish(new ReplicaView(replica.Env.Node, replica.Core.Epoch, true, "") { ServesSince = replica.Core.Epoch });
         _served.TrySetResult();

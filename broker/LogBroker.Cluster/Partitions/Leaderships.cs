@@ -77,6 +77,12 @@ internal sealed class Leaderships(ReplicaEnvironment env, ClusterView cluster, C
                 ErrorCode.Timeout, $"node {target} is stopping; node {env.Node} leads partition {partition} on");
         }
 
+        if (env.Peers.Liveness?.ConditionOf(target) == NodeCondition.Sick)
+        {
+            return new BrokerError(
+                ErrorCode.Timeout, $"the disk of node {target} is full or hangs; node {env.Node} still leads partition {partition}");
+        }
+
         // Producers are stopped only for a node that is near: one that catches up would keep them waiting in vain.
         if (!env.Peers.IsHeard(target)
             || !await watches.Until(() => !IsFarBehind(replica, target), LeaveWaitMs).WaitAsync(cancellation)
@@ -186,6 +192,7 @@ internal sealed class Leaderships(ReplicaEnvironment env, ClusterView cluster, C
         bool isDue = preferred != env.Node
             && !replica.IsMoving
             && !cluster.IsDraining(preferred)
+            && liveness.ConditionOf(preferred) == NodeCondition.Healthy
             && liveness.HeardForMs(preferred) >= PreferredHeardMsMin
             && MayLead(replica, preferred);
         return isDue ? preferred : NodeId.None;
@@ -197,5 +204,6 @@ internal sealed class Leaderships(ReplicaEnvironment env, ClusterView cluster, C
     private bool MayLead(PartitionReplica replica, NodeId node) =>
         env.Peers.IsHeard(node)
         && !env.Peers.Liveness!.IsLeaving(node)
+        && env.Peers.Liveness.ConditionOf(node) != NodeCondition.Sick
         && replica.Progress.Any(p => p.Node == node && p.IsInSync);
 }

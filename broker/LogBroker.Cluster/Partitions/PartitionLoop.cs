@@ -16,7 +16,7 @@ internal interface IPartitionScheduler
 /// The thread of a share of the partitions, one per core: polls what was scheduled, in order. An exception out of a partition is a
 /// bug or a failed disk and ends the process; nothing goes on after it.
 /// </summary>
-internal sealed class PartitionLoop : IPartitionScheduler, IDisposable
+internal sealed class PartitionLoop : IPartitionScheduler, IWorker, IDisposable
 {
     private readonly IFatalFailure _fatal;
     private readonly GuestPolls _guests;
@@ -26,6 +26,7 @@ internal sealed class PartitionLoop : IPartitionScheduler, IDisposable
     private List<ReplicaTurns> _scheduled = [];
     private List<ReplicaTurns> _polling = [];
     private volatile bool _isStopping;
+    private long _polls;
 
     public PartitionLoop(int index, IFatalFailure fatal, GuestPolls guests)
     {
@@ -34,6 +35,21 @@ internal sealed class PartitionLoop : IPartitionScheduler, IDisposable
         _thread = new Thread(Run) { IsBackground = true, Name = $"partitions-{index}" };
         _thread.Start();
     }
+
+    /// <inheritdoc/>
+    public bool HasWork
+    {
+        get
+        {
+            lock (_lock)
+            {
+                return _scheduled.Count + _polling.Count > 0;
+            }
+        }
+    }
+
+    /// <inheritdoc/>
+    public long StepsDone => Volatile.Read(ref _polls);
 
     public void Schedule(ReplicaTurns replica)
     {
@@ -86,6 +102,7 @@ internal sealed class PartitionLoop : IPartitionScheduler, IDisposable
                 {
                     replica.ClearScheduled();
                     replica.Poll();
+                    Volatile.Write(ref _polls, _polls + 1);
                 }
 
                 _polling.Clear();

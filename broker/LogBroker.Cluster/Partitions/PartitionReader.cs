@@ -219,7 +219,7 @@ internal sealed class PartitionReader(ReplicaEnvironment env, ChangeLock changes
         HostedTopics hosted, FetchCommand command, int at, long bytesLeft, bool isFirst, bool isConfirmed, ref bool isFinal)
     {
         FetchItem asked = command.Items[at];
-        if (cluster.Find(hosted, asked.Partition, out HostedPartition partition) is { } error)
+        if ((cluster.Find(hosted, asked.Partition, out HostedPartition partition) ?? RefusalAtEnd(partition.Replica!, asked)) is { } error)
         {
             isFinal = true;
             return new FetchedItem(error, LogSlice.Empty(asked.Offset), Offset.None, Offset.None, Epoch.None);
@@ -296,4 +296,14 @@ internal sealed class PartitionReader(ReplicaEnvironment env, ChangeLock changes
     /// <param name="Bytes">Its bytes.</param>
     /// <param name="IsFinal">True when waiting would not bring more.</param>
     private readonly record struct FetchLook(FetchAnswer Answer, long Bytes, bool IsFinal);
+
+    /// <summary>A sick or cut-off follower serves what it has, and then sends consumers to the leader: no more records reach it.</summary>
+    private BrokerError? RefusalAtEnd(PartitionReplica replica, in FetchItem asked)
+    {
+        bool getsNoRecords = env.Peers.Liveness?.Condition == NodeCondition.Sick
+            || ((cluster.Health.Outdated is not null || cluster.LeadersBehindBrokenLinks.Length > 0) && !replica.HasLeader);
+        return getsNoRecords && replica.View is var view && view.Leader != env.Node && asked.Offset >= replica.Log.Bounds.HighWatermark
+            ? PartitionErrors.NotLeader(asked.Partition, view, cluster.ClientAddressOf(view.Leader))
+            : null;
+    }
 }

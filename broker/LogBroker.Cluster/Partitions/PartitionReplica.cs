@@ -114,6 +114,12 @@ internal sealed class PartitionReplica
 
     public ReplicaView View => _replica.View;
 
+    /// <summary>Set while the node is stalled and <see cref="View"/> is out of date. Any thread.</summary>
+    public ReplicaView? CorrectedView { get => _replica.CorrectedView; set => _replica.CorrectedView = value; }
+
+    /// <summary>The view that clients and peers are told. Any thread.</summary>
+    public ReplicaView AdvertisedView => CorrectedView ?? View;
+
     /// <summary>True when this replica serves, or follows a leader that is heard. Any thread.</summary>
     public bool HasLeader => _replica.HasLeader;
 

@@ -102,7 +102,10 @@ internal sealed class ProgressWatch(ReplicaContext replica)
     private ReplicaProgress Of(Progress peer, long nowMs)
     {
         RaftCore core = replica.Core;
-        Offset has = peer.Counted ?? Offset.Min(peer.Position.Offset, core.HighWatermark);
+
+        // Of a replica that has not fetched from this leader it is only known that it lacks the records of this epoch.
+        Offset epochStart = core.Table.LastEpoch == core.Epoch ? core.Table.LastStart : core.End;
+        Offset has = peer.Counted ?? (peer.Directory == default ? epochStart : Offset.Min(peer.Position.Offset, core.HighWatermark));
         long lag = Math.Max(0, core.End - has);
         bool lags = lag > 0 || peer.Counted is null;
         if (!lags)
@@ -117,7 +120,8 @@ internal sealed class ProgressWatch(ReplicaContext replica)
         long lagMs = lags ? Math.Max(1, nowMs - _laggingSinceMs[peer.Voter]) : 0;
         bool isLittle = core.End - (peer.Counted ?? Offset.Zero) <= InSyncLagRecords;
         bool isInSync = replica.Env.Peers.IsHeard(peer.Voter) && peer.IsReadmitted && peer.Counted is not null
-            && (isLittle || lagMs < InSyncLagMs);
+            && (isLittle || lagMs < InSyncLagMs)
+            && !(lags && replica.Env.Peers.Liveness?.ConditionOf(peer.Voter) == NodeCondition.Sick);
 
         // One that was not heard in this epoch is not known to be wiped.
         bool isWiped = peer.Directory != default && !peer.IsReadmitted;

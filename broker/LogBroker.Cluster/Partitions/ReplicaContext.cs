@@ -71,6 +71,9 @@ internal sealed class ReplicaContext(ReplicaEnvironment env, ReplicaTurns turns,
     /// <summary>What other threads know of the leadership.</summary>
     public ReplicaView View => Volatile.Read(ref _view);
 
+    /// <summary>See <see cref="PartitionReplica.CorrectedView"/>; written by the thread of ticks.</summary>
+    public ReplicaView? CorrectedView { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
     /// <summary>How far the replica is on its way out.</summary>
     public ReplicaLife Life
     {

@@ -21,6 +21,7 @@ internal sealed class NodeLiveness
     private long _nowMs;
     private long _sent;
     private bool _isLeaving;
+    private volatile NodeCondition _condition;
 
     /// <summary>Those that are heard, made anew whenever that may have changed: it is asked for each partition at each tick.</summary>
     private volatile NodeId[] _heard = [];
@@ -33,6 +34,21 @@ internal sealed class NodeLiveness
 
     /// <summary>The peers that are heard; another object whenever they are others.</summary>
     public IReadOnlyList<NodeId> HeardPeers => _heard;
+
+    /// <summary>The condition of this node, which its heartbeats report.</summary>
+    public NodeCondition Condition { get => _condition; set => _condition = value; }
+
+    /// <summary>True when a reachable peer reports that it is sick.</summary>
+    public bool HasSickPeer => Array.Exists(_heard, node => ConditionOf(node) == NodeCondition.Sick);
+
+    /// <summary>The condition that a peer reported last.</summary>
+    public NodeCondition ConditionOf(NodeId node)
+    {
+        lock (_lock)
+        {
+            return _peers.TryGetValue(node.Value, out Peer? peer) ? peer.Condition : NodeCondition.Healthy;
+        }
+    }
 
     /// <summary>These are the peers from now on; those that are not any more, and of which all is forgotten.</summary>
     public NodeId[] Follow(IEnumerable<NodeId> nodes)
@@ -118,7 +134,8 @@ internal sealed class NodeLiveness
             }
 
             peer.IsGone = false;
-            peer.IsLeaving = heartbeat.IsLeaving;
+            peer.IsLeaving = heartbeat is { IsLeaving: true, Condition: NodeCondition.Healthy };
+            peer.Condition = heartbeat.Condition;
             peer.HeardSequence = Math.Max(peer.HeardSequence, heartbeat.Sequence);
             peer.HeardTick = _tick;
             bool isEcho = heartbeat.EchoBoot == self
@@ -305,11 +322,13 @@ internal sealed class NodeLiveness
     {
         var due = new List<(NodeId, Heartbeat)>(_peers.Count);
         _sent++;
+        NodeCondition condition = _isLeaving ? NodeCondition.Healthy : _condition;
+        bool isLeaving = _isLeaving || condition != NodeCondition.Healthy;
         foreach (Peer peer in _peers.Values)
         {
             peer.Sequence++;
             peer.SentAt[peer.Sequence % SentRemembered] = (_tick, _nowMs);
-            due.Add((peer.Node, new Heartbeat(peer.Sequence, peer.Boot, peer.HeardSequence, 0, 0, _isLeaving)));
+            due.Add((peer.Node, new Heartbeat(peer.Sequence, peer.Boot, peer.HeardSequence, 0, 0, isLeaving) { Condition = condition }));
         }
 
         return due;
@@ -362,6 +381,8 @@ internal sealed class NodeLiveness
         public bool IsGone { get; set; }
 
         public bool IsLeaving { get; set; }
+
+        public NodeCondition Condition { get; set; }
 
         public long? HeardSinceTick { get; set; }
 

@@ -53,6 +53,9 @@ public sealed record Heartbeat(
 
     /// <summary>A digest over <see cref="LedPartition.Lagging"/> of all that the sender leads; 0 when all replicas are in sync.</summary>
     public ulong LaggingDigest { get; init; }
+
+    /// <summary>The sender's condition. Unless it is healthy, <see cref="IsLeaving"/> is set only for older versions.</summary>
+    public NodeCondition Condition { get; init; }
 }
 
 /// <summary>One partition that a node leads.</summary>

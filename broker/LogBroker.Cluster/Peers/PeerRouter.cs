@@ -440,7 +440,7 @@ internal sealed class PeerRouter : IPeerReceiver
 
         var led = new LedPartitions(
         [
-            .. All().Where(r => r.View is { } v && v.Leader == Self && v.Epoch > Epoch.None)
+            .. All().Where(r => r.AdvertisedView is { } v && v.Leader == Self && v.Epoch > Epoch.None)
                 .Select(r => new LedPartition(r.Id, r.View.Epoch) { Lagging = r.Lagging }),
         ]);
         lock (_suspects)

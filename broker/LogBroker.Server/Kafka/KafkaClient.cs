@@ -23,6 +23,9 @@ internal sealed class KafkaClient(Visit visit, TlsPeer? tls, NameCache names)
     /// <summary>True from its first Produce request on.</summary>
     public bool HasProduced { get; set; }
 
+    /// <summary>Closes the connection after the response. Clients try another node only when they lose their connection.</summary>
+    public bool ShouldTryAnotherNode { get; set; }
+
     /// <summary>The group for which it last committed without being a member, or null.</summary>
     public string? LastGroupSet { get; set; }
 

@@ -14,6 +14,6 @@ internal static class KafkaHandlers
             new SaslHandshakeHandler(),
             new SaslAuthenticateHandler(),
         ];
-        return [.. handlers, new ApiVersionsHandler(handlers)];
+        return [.. handlers.Select(handler => CaughtUpHandler.Guard(handler, settings.Broker)), new ApiVersionsHandler(handlers)];
     }
 }

@@ -254,6 +254,7 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
             NotedDisk = heartbeat.Noted.Disk.Directory.Value,
             NotedAge = heartbeat.Noted.Disk.Age,
             IsOldCopy = heartbeat.Noted.IsOldCopy,
+            Condition = (int)heartbeat.Condition,
             LaggingDigest = heartbeat.LaggingDigest,
         };
     }
@@ -339,6 +340,7 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
             Noted = new DiskNote(
                 new DiskAge(new DirectoryId(heartbeat.NotedDisk), PeerChecks.Count(heartbeat.NotedAge, "noted_age")),
                 heartbeat.IsOldCopy),
+            Condition = (NodeCondition)Math.Clamp(heartbeat.Condition, 0, (int)NodeCondition.Sick),
             LaggingDigest = heartbeat.LaggingDigest,
         };
     }

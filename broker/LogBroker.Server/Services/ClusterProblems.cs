@@ -39,6 +39,22 @@ internal static class ClusterProblems
         return [.. problems.OrderByDescending(problem => problem.Critical)];
     }
 
+    /// <summary>A stall of this node, or that it has not caught up with its controller.</summary>
+    public static List<Problem> OfNode(IBroker broker)
+    {
+        var problems = new List<Problem>();
+        if (broker.Health.Stall is { } stall)
+        {
+            Add(problems, Problem.Types.Scope.Node, true, NodesCommand, $"{stall}");
+        }
+        else if (broker.NotReady is not null && broker.Controller != NodeId.None)
+        {
+            Add(problems, Problem.Types.Scope.Node, false, NodesCommand, $"the node has not caught up with the cluster's metadata yet");
+        }
+
+        return problems;
+    }
+
     /// <summary>All of them in one sentence, or that there are none.</summary>
     public static string Summary(IReadOnlyList<Problem> problems, BrokerStatus status) => problems.Count switch
     {

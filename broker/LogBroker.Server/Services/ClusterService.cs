@@ -45,15 +45,16 @@ internal sealed class ClusterService(IBroker broker, NodeFacts facts)
         ClusterDescription cluster = _recent.Get();
         response.Nodes.Add(KnownNodes(cluster, context.Addresses));
         response.RemovedNodeIds.Add(cluster.Removed.Select(node => node.Value));
+        BrokerError? mayMissTopics = broker.NotReady ?? broker.Health.Outdated;
         foreach (string name in request.Topics)
         {
             if (broker.DescribeTopic(name) is { IsOk: true } described)
             {
                 response.Topics.Add(ToMessage(described.Value));
             }
-            else if (broker.NotReady is { } notReady)
+            else if (mayMissTopics is not null)
             {
-                return Task.FromResult(ErrorMap.Refuse<GetMetadataResponse>(context, notReady));
+                return Task.FromResult(ErrorMap.Refuse<GetMetadataResponse>(context, mayMissTopics));
             }
         }
 
@@ -103,6 +104,7 @@ internal sealed class ClusterService(IBroker broker, NodeFacts facts)
         var status = broker.Status;
         var cluster = broker.DescribeCluster();
         var problems = ClusterProblems.Of(status, cluster, facts.DiskLowPercent, context.Caller.Visit.Gate.CertificateProblem);
+        problems.InsertRange(0, ClusterProblems.OfNode(broker)); // these may explain the others
         var response = new GetStatusResponse
         {
             ClusterId = cluster.Cluster?.ToString() ?? "",
@@ -155,7 +157,7 @@ internal sealed class ClusterService(IBroker broker, NodeFacts facts)
         }
 
         // Health and drains are judged by this list: one that left partitions out would call a cluster well that is not.
-        error ??= request.Topic.Length > 0 ? null : context.Caller.CheckAllTopics(broker.Topics);
+        error ??= request.Topic.Length > 0 ? broker.NotReady : context.Caller.CheckAllTopics(broker.Topics);
         if (error is not null)
         {
             return Task.FromResult(ErrorMap.Refuse<ListClusterPartitionsResponse>(context, error));

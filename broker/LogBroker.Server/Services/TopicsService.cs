@@ -51,7 +51,7 @@ internal sealed class TopicsService(IBroker broker)
 
     private Task<ListTopicsResponse> ListTopics(ListTopicsRequest request, ServerCallContext context)
     {
-        if (ErrorMap.OutOfRange("page_size", request.PageSize, 0, int.MaxValue) is { } error)
+        if ((ErrorMap.OutOfRange("page_size", request.PageSize, 0, int.MaxValue) ?? broker.NotReady) is { } error)
         {
             return Task.FromResult(ErrorMap.Refuse<ListTopicsResponse>(context, error));
         }

@@ -47,6 +47,11 @@ internal static class ClusterListCommands
             {
                 string? name = context.Arguments.GetValue(topic);
                 ClusterView view = await ClusterSurvey.TakeAsync(context, name, ct);
+                if (view.ClusterId.Length == 0)
+                {
+                    throw new Client.ServerUnreachableException("no node that responds has joined its cluster yet; try again");
+                }
+
                 if (name is not null && view.Partitions.Count == 0)
                 {
                     throw new CliException(ExitCode.NotFound, $"topic {ShownValue.Of(name)} does not exist", "see: logbroker topic list");

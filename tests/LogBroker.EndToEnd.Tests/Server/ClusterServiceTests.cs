@@ -52,6 +52,15 @@ public sealed class ClusterServiceTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_node_that_has_not_caught_up_lists_no_topics_and_is_not_healthy()
+    {
+        _cluster.Nodes[1].Broker.NotReady = new BrokerError(ErrorCode.NotLeader, "not yet");
+        var refused = await Assert.ThrowsAsync<RpcException>(() => Call(BrokerMethods.ListTopics, new ListTopicsRequest()));
+        Assert.Equal("not yet", refused.Status.Detail);
+        Assert.Contains("not caught up", (await Call(BrokerMethods.GetStatus, new GetStatusRequest())).Summary, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Nodes_are_listed_with_everything_that_is_known_of_them()
     {
         StubBroker broker = _cluster.Nodes[1].Broker;

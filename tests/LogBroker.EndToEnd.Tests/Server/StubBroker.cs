@@ -30,6 +30,10 @@ internal sealed class StubBroker(int nodeId) : IBroker
 
     public BrokerError? NotReady { get; set; }
 
+    public IReadOnlyList<BrokerNode> AllNodes => Nodes;
+
+    public BrokerHealth Health { get; set; } = BrokerHealth.Good;
+
     public TopicCatalog Topics => TopicCatalog.Empty;
 
     public IGroups Groups => throw new NotSupportedException();
@@ -42,11 +46,13 @@ internal sealed class StubBroker(int nodeId) : IBroker
     public INodeCalls NodeCalls => throw new NotSupportedException();
 
     /// <summary>So many questions for the status come too early.</summary>
+    public int PartitionsLeaderless { get; set; }
+
     public int StatusRefusals { get; set; }
 
     public BrokerStatus Status => StatusRefusals-- > 0
         ? throw new RpcException(new Status(StatusCode.Unavailable, "it is starting"))
-        : new(1, 2, 0, 0, 10, 50, 100, DiskFull: false);
+        : new(1, 2, 0, 0, 10, 50, 100, DiskFull: false) { PartitionsLeaderless = PartitionsLeaderless };
 
     public TopicPlaces? Locate(string topic) => null;
 

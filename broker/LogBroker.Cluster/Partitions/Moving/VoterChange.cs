@@ -190,7 +190,9 @@ internal sealed class VoterChange
         return successor == NodeId.None ? (MoveCause.Changing, NodeId.None) : HandOverTo(successor, nowMs);
     }
 
-    private bool MayLead(NodeId node) => _replica.Env.Peers.IsHeard(node) && _replica.Env.Peers.Liveness?.IsLeaving(node) != true;
+    private bool MayLead(NodeId node) => _replica.Env.Peers.IsHeard(node)
+        && _replica.Env.Peers.Liveness?.IsLeaving(node) != true
+        && _replica.Env.Peers.Liveness?.ConditionOf(node) != NodeCondition.Sick;
 
     private (MoveCause, NodeId) HandOverTo(NodeId successor, long nowMs)
     {

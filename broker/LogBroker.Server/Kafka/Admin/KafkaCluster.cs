@@ -43,6 +43,9 @@ internal sealed class KafkaCluster(IBroker broker, string listener = Listener.De
         }
     }
 
+    /// <summary>The same, with those that this node cannot reach.</summary>
+    public KafkaNode[] AllNodes => [.. broker.AllNodes.Select(Read).OfType<KafkaNode>()];
+
     /// <summary>A topic that clients can see, or null.</summary>
     public TopicInfo? Find(string name) => name == TopicName.ClusterMetadata ? null : broker.Topics.Find(name);
 

@@ -13,22 +13,26 @@ internal sealed class MetadataHandler(KafkaCluster cluster, TopicAutoCreation? c
     /// <inheritdoc/>
     protected override ValueTask<MetadataResponse?> AnswerAsync(MetadataRequest request, KafkaCall call)
     {
-        bool isReady = cluster.Broker.NotReady is null;
+        bool isReady = cluster.Broker.Health.Outdated is null;
+        KafkaNode[] nodes = cluster.Nodes;
+        MetadataResponse.MetadataResponseTopic[] topics = TopicsOf(request, call, nodes, isReady);
 
-        // An answer without nodes lets clients keep what they know and ask again; one without topics would say that there are none.
-        KafkaNode[] nodes = isReady ? cluster.Nodes : [];
+        // A node that is cut off names all nodes, and sends away the clients that it cannot help. The others may stay: perhaps the rest
+        // of the cluster is down.
+        call.Client.ShouldTryAnotherNode |= !isReady
+            && topics.Any(t => t.ErrorCode == (short)KafkaError.LeaderNotAvailable || t.Partitions.Any(p => p.LeaderId < 0));
         return ValueTask.FromResult<MetadataResponse?>(new MetadataResponse
         {
-            Brokers = Array.ConvertAll(nodes, n => new MetadataResponse.MetadataResponseBroker
+            Brokers = Array.ConvertAll(isReady ? nodes : cluster.AllNodes, n => new MetadataResponse.MetadataResponseBroker
             {
                 NodeId = n.Id,
                 Host = n.Host,
                 Port = n.Port,
                 Rack = n.Rack,
             }),
-            ClusterId = isReady ? cluster.Broker.ClusterId.ToString() : null,
+            ClusterId = cluster.Broker.ClusterId.ToString(),
             ControllerId = cluster.ControllerOf(nodes),
-            Topics = TopicsOf(request, call, nodes, isReady),
+            Topics = topics,
             ClusterAuthorizedOperations = call.Operations(request.IncludeClusterAuthorizedOperations, AccessResource.Cluster),
         });
     }
@@ -39,7 +43,7 @@ internal sealed class MetadataHandler(KafkaCluster cluster, TopicAutoCreation? c
         bool withOperations = request.IncludeTopicAuthorizedOperations;
         if (request.Topics is null || (version == 0 && request.Topics.Length == 0))
         {
-            return isReady ? AllTopics(nodes, call, withOperations) : [];
+            return AllTopics(nodes, call, withOperations);
         }
 
         // A name that comes twice is answered once: the answer would grow faster than the request.

@@ -195,7 +195,7 @@ internal sealed class KafkaClientConnection : IDisposable
                 await _frames.SendAsync(call.Header, answer);
             }
 
-            if (_client.SignIn.HasFailed)
+            if (_client.SignIn.HasFailed || _client.ShouldTryAnotherNode)
             {
                 _frames.EndReading();
             }

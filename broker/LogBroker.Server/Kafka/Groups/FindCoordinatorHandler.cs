@@ -59,6 +59,8 @@ internal sealed class FindCoordinatorHandler(KafkaCluster cluster) : KafkaHandle
         }
 
         Result<CoordinatorPlace> place = await cluster.Broker.Groups.FindCoordinator(key, call.Ends);
+        call.Client.ShouldTryAnotherNode |= (cluster.Broker.NotReady ?? cluster.Broker.Health.Outdated) is not null
+            && !(place.IsOk && cluster.Nodes.Any(n => n.Id == place.Value.Node.Value));
         if (!place.IsOk)
         {
             bool isForever = place.Error.Code == ErrorCode.InvalidGroupId;

@@ -1,0 +1,138 @@
+using LogBroker.Protocol;
+using LogBroker.Raft;
+using LogBroker.Storage;
+
+namespace LogBroker.Cluster;
+
+/// <summary>
+/// Watches this node's disk, its partition loops and its contact with the controller. Reports to peers by heartbeats, and to listeners and
+/// probes by <see cref="ClusterView.Health"/>. Owned by the thread of ticks, which waits for no sync.
+/// </summary>
+internal sealed class HealthMonitor(ReplicaEnvironment env, IBrokerThreads threads, ClusterView cluster)
+{
+    private const int CheckTicks = 5;
+    private const int RestartMs = 30_000;
+    private const int TakeOverBytesMin = 1024 * 1024;
+
+    /// <summary>The time in which peers hear that this node is full, and report whether they are too.</summary>
+    private const int PeersReportMs = 1_000;
+
+    /// <summary>Longer than an election takes.</summary>
+    private const int UnreachableMs = 3_000;
+
+    private readonly StallTimer _loops = new(threads.Loops);
+    private readonly StallTimer _syncs = new([threads.Flushes, threads.HardStates]);
+    private readonly ConditionTracker _tracker = new();
+    private readonly LeaderEvacuation _evacuation = new(env, cluster);
+    private Dictionary<NodeId, long> _unreachableLeadersMs = [];
+    private long _withoutControllerMs;
+    private long _sickMs;
+    private long _ticks;
+
+    public void Tick(int tickMs)
+    {
+        if (++_ticks % CheckTicks == 0)
+        {
+            Check(tickMs * CheckTicks);
+        }
+    }
+
+    private void Check(int elapsedMs)
+    {
+        long loopMs = _loops.Tick(elapsedMs);
+        long syncMs = _syncs.Tick(elapsedMs);
+        bool isFull = env.Logs.Space.IsFull;
+        bool wasSick = _tracker.Condition == NodeCondition.Sick;
+        _tracker.Tick(elapsedMs, Math.Max(loopMs, syncMs), isFull, LacksSpaceToTakeOver());
+        bool isSick = _tracker.Condition == NodeCondition.Sick;
+        string? stall = !_tracker.IsStalled ? null
+            : syncMs >= loopMs ? $"the disk has finished no sync for {syncMs / 1000} s"
+            : $"a partition loop has been stuck for {loopMs / 1000} s";
+        if (isSick && !wasSick)
+        {
+            BrokerLog.Sick(env.Log, stall ?? "the disk is full");
+        }
+        else if (wasSick && !isSick)
+        {
+            BrokerLog.WritesAgain(env.Log);
+        }
+
+        // A loop that waits for free space resumes by itself, and a restart would wait as well.
+        BrokerHealth health = stall is null && loopMs < RestartMs
+            ? BrokerHealth.Good
+            : new BrokerHealth { Stall = stall, NeedsRestart = loopMs >= RestartMs && !isFull };
+        if (env.Peers.Liveness is { } liveness)
+        {
+            liveness.Condition = _tracker.Condition;
+            _sickMs = isSick ? _sickMs + elapsedMs : 0;
+            _evacuation.Check(_tracker.IsStalled || _sickMs > PeersReportMs, _tracker.IsStalled);
+            FindUnreachableLeaders(elapsedMs);
+            health = WithContact(health, elapsedMs);
+        }
+
+        cluster.Health = health;
+    }
+
+    private BrokerHealth WithContact(BrokerHealth health, int elapsedMs)
+    {
+        _withoutControllerMs = cluster.MetadataIfFormed is { Replica.HasLeader: false } ? _withoutControllerMs + elapsedMs : 0;
+        if (health.Stall is null && _withoutControllerMs < UnreachableMs)
+        {
+            return health;
+        }
+
+        NodeId[] members = [.. cluster.Members.Select(m => m.Node)];
+        bool isReplaced = health.Stall is not null && _evacuation.HasHealthyMajority(members);
+        if (!isReplaced && _withoutControllerMs < UnreachableMs)
+        {
+            return health;
+        }
+
+        string why = isReplaced ? health.Stall! : "it cannot reach a controller";
+        return health with
+        {
+            Outdated = new BrokerError(ErrorCode.NotLeader, $"the metadata of node {env.Node} may be out of date: {why}; try another node"),
+            ShouldBeAvoided = isReplaced || 2 * env.Peers.CountHeard(members) < members.Length,
+        };
+    }
+
+    /// <summary>When a reachable majority does not replace an unreachable leader, only the link from this node to it is broken.</summary>
+    private void FindUnreachableLeaders(int elapsedMs)
+    {
+        if (_unreachableLeadersMs.Count == 0 && env.Peers.Liveness!.HeardPeers.Count + 1 >= cluster.Members.Count)
+        {
+            return;
+        }
+
+        _unreachableLeadersMs = cluster.Hosted.Topics
+            .SelectMany(topic => topic.Partitions.Select(partition => UnreachableLeaderOf(topic.Info, partition)))
+            .Where(leader => leader != NodeId.None)
+            .Distinct()
+            .ToDictionary(leader => leader, leader => _unreachableLeadersMs.GetValueOrDefault(leader) + elapsedMs);
+        cluster.LeadersBehindBrokenLinks = [.. _unreachableLeadersMs.Where(l => l.Value >= UnreachableMs).Select(l => l.Key)];
+    }
+
+    private NodeId UnreachableLeaderOf(TopicInfo topic, HostedPartition partition)
+    {
+        NodeId leader = partition.Replica?.View.Leader ?? env.Peers.Liveness!.LeaderOf(new PartitionId(topic.Id, partition.Index)).Node;
+        if (leader == NodeId.None || env.Peers.IsHeard(leader))
+        {
+            return NodeId.None;
+        }
+
+        IReadOnlyList<NodeId> voters = topic.ReplicasOf(partition.Index, leader);
+        return env.Peers.CountHeard(voters) >= Quorum.Majority(voters.Count) ? leader : NodeId.None;
+    }
+
+    /// <summary>Disks often fill up together, and a follower of a full leader has no write from which it would learn that.</summary>
+    private bool LacksSpaceToTakeOver()
+    {
+        if (env.Peers.Liveness is not { HasSickPeer: true })
+        {
+            return false;
+        }
+
+        DiskSpace space = env.Logs.Space.Space;
+        return space.FreeBytes - env.Logs.Space.HeadroomBytes(space.TotalBytes) < TakeOverBytesMin;
+    }
+}

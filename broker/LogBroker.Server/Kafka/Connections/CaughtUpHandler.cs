@@ -1,0 +1,52 @@
+using System.Buffers;
+using LogBroker.Cluster;
+using LogBroker.Kafka;
+
+namespace LogBroker.Server;
+
+/// <summary>
+/// Guards an API that responds from this node's metadata. Until the node has caught up, the response would deny topics or be an empty
+/// list. So the request waits a moment, and then its connection is closed, after which every client tries again.
+/// </summary>
+internal sealed class CaughtUpHandler(IKafkaHandler inner, IBroker broker) : IKafkaHandler
+{
+    private const int ChecksMax = 80;
+
+    private static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(25);
+
+    /// <inheritdoc/>
+    public KafkaApi Api => inner.Api;
+
+    /// <inheritdoc/>
+    public short VersionMin => inner.VersionMin;
+
+    /// <inheritdoc/>
+    public short VersionMax => inner.VersionMax;
+
+    /// <summary>Guards a handler that needs it. The others have retriable errors of their own, or are served by the controller.</summary>
+    public static IKafkaHandler Guard(IKafkaHandler handler, IBroker broker) => handler.Api
+        is KafkaApi.Metadata or KafkaApi.DescribeCluster or KafkaApi.DescribeTopicPartitions or KafkaApi.DescribeConfigs
+        or KafkaApi.ListConfigResources or KafkaApi.DescribeLogDirs or KafkaApi.ListGroups or KafkaApi.DescribeAcls
+        or KafkaApi.DescribeClientQuotas or KafkaApi.DescribeUserScramCredentials
+        ? new CaughtUpHandler(handler, broker)
+        : handler;
+
+    /// <inheritdoc/>
+    public ValueTask<IKafkaMessage?> HandleAsync(in ReadOnlySequence<byte> body, KafkaCall call) =>
+        broker.NotReady is null ? inner.HandleAsync(body, call) : WaitAsync(body, call);
+
+    private async ValueTask<IKafkaMessage?> WaitAsync(ReadOnlySequence<byte> body, KafkaCall call)
+    {
+        for (int checks = 0; broker.NotReady is { } why; checks++)
+        {
+            if (checks == ChecksMax)
+            {
+                throw new KafkaFormatException($"this node cannot serve {Api} yet: {why.Message}");
+            }
+
+            await Task.Delay(CheckInterval, call.Ends);
+        }
+
+        return await inner.HandleAsync(body, call);
+    }
+}

@@ -1,0 +1,96 @@
+using System.Collections;
+using System.Net;
+using System.Net.Sockets;
+using Grpc.HealthCheck;
+using LogBroker.Cluster;
+using LogBroker.Kafka;
+using LogBroker.KafkaWire;
+using LogBroker.Protocol;
+using LogBroker.Server;
+using Microsoft.Extensions.Time.Testing;
+
+namespace LogBroker.EndToEnd.Tests;
+
+/// <summary>What the listeners of a node tell probes and clients when something is wrong.</summary>
+public sealed class SickNodeListenerTests
+{
+    private static readonly BrokerError TryAgain = new(ErrorCode.NotLeader, "try again");
+
+    private readonly StubBroker _broker = new(1);
+
+    [Fact]
+    public void Probes_are_about_this_node()
+    {
+        var health = new NodeHealth(new HealthServiceImpl());
+        health.Serving(_broker);
+        _broker.PartitionsLeaderless = 3;
+        Assert.Equal((true, true), (health.Live().IsOk, health.Ready().IsOk));
+        _broker.Health = new BrokerHealth { Outdated = TryAgain, ShouldBeAvoided = true };
+        Assert.Equal((true, false), (health.Live().IsOk, health.Ready().IsOk));
+        _broker.Health = _broker.Health with { NeedsRestart = true };
+        Assert.False(health.Live().IsOk);
+    }
+
+    [Fact]
+    public async Task Probes_are_answered_when_idle_connections_fill_the_port()
+    {
+        await using var server = await ServerProcess.StartAsync(arguments: ["--limits:maxhttpconnections", "2"]);
+        using var http = new HttpClient();
+        TcpClient[] idle = [.. Enumerable.Range(0, 100).Select(_ => new TcpClient())];
+        try
+        {
+            await Task.WhenAll(idle.Select(c => c.ConnectAsync(IPEndPoint.Parse(server.HttpAddress))));
+            Assert.Equal("live\n", await http.GetStringAsync(server.HttpUri("/healthz/live")));
+            using HttpResponseMessage refused = await http.GetAsync(server.HttpUri("/metrics"));
+            Assert.Contains("Limits:MaxHttpConnections", await refused.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+        }
+        finally
+        {
+            Array.ForEach(idle, c => c.Dispose());
+        }
+
+        await Wait.UntilAsync(async () => (await http.GetAsync(server.HttpUri("/metrics"))).IsSuccessStatusCode);
+    }
+
+    [Fact]
+    public async Task Kafka_clients_are_sent_away_by_a_node_that_cannot_help_them()
+    {
+        await using var server = await TestKafkaServer.StartAsync(
+            CaughtUpHandler.Guard(new MetadataHandler(new KafkaCluster(_broker), null), _broker));
+        _broker.Health = new BrokerHealth { Outdated = TryAgain };
+        await using KafkaConnection client = await server.ConnectAsync();
+        await client.AskAsync<MetadataResponse>(new MetadataRequest { Topics = [] }, 4);
+        var response = await client.AskAsync<MetadataResponse>(new MetadataRequest { Topics = [new() { Name = "orders" }] }, 4);
+        Assert.Equal((short)KafkaError.LeaderNotAvailable, response.Topics[0].ErrorCode);
+        Assert.Null(await client.ReceiveFrameAsync());
+
+        _broker.NotReady = TryAgain;
+        await using KafkaConnection early = await server.ConnectAsync();
+        await early.SendAsync(new MetadataRequest { Topics = null }, 4);
+        Assert.Null(await early.ReceiveFrameAsync());
+    }
+
+    [Theory]
+    [InlineData(3, ServerExit.Ok)]
+    [InlineData(int.MaxValue, ServerExit.Failed)]
+    public async Task A_name_that_does_not_resolve_yet_is_waited_for(int failures, int exitCode)
+    {
+        var time = new FakeTimeProvider();
+        using var errors = new StringWriter();
+        var loading = StartupOptions.LoadAsync(
+            (out faults) =>
+            {
+                faults = [new ConfigFault("flag", "Listen:Grpc", "here:1", "does not resolve", "wait") { IsUnresolvedName = true }];
+                return failures-- > 0 ? null : BrokerOptions.From(ConfigLoader.Load(null, new Hashtable(), [], out _)!, null, out faults);
+            },
+            errors,
+            time);
+        await Wait.UntilAsync(() =>
+        {
+            time.Advance(TimeSpan.FromSeconds(failures > 3 ? 30 : 0.5));
+            return loading.IsCompleted;
+        });
+        Assert.Equal(exitCode, (await loading).ExitCode);
+        Assert.StartsWith("logbrokerd: waiting", errors.ToString(), StringComparison.Ordinal);
+    }
+}
