@@ -37,7 +37,7 @@ search() {
 }
 
 while [ "$SECONDS" -lt "$end" ]; do
-  for mixture in '' --groups --tables --compaction --memory --elections --wipes --membership --recovery; do
+  for mixture in '' --groups --tables --compaction --memory --elections --wipes --membership --recovery --sick-node; do
     search "simulator ${mixture#--}" dotnet run -c Release --no-build --project tests/LogBroker.Simulator -- \
       --from "$seed" --seeds 500 --quiet ${mixture:+"$mixture"}
   done

@@ -16,9 +16,15 @@ if (args is ["--membership", .. var membership])
     return await MembershipProgram.RunAsync(membership);
 }
 
+if (args is ["--sick-node", .. var sickNode])
+{
+    return await SickNodeProgram.RunAsync(sickNode);
+}
+
 const string Usage = """
     Breaks a cluster of three logbrokerd for a while, by a seed, and checks everything that clients saw. With --storm as the first word:
-    the members of a consumer group. With --membership: nodes come and go, and partitions move. --help behind either says more.
+    the members of a consumer group. With --membership: nodes come and go, and partitions move. With --sick-node: clients must
+    make progress while one node is sick. --help after any of these says more.
 
       --seconds N      how long faults are made; default 600
       --seed N         what is broken, in which order; default: the time

@@ -134,6 +134,11 @@ internal sealed partial class Simulation
         _upgrade?.Begin();
         _membership?.Begin();
         BeginClients();
+        if (_swarm.Sickness is { } sickness)
+        {
+            new SickNode(_clients, _faults.Victim).Run(sickness, _changes.Partitions, () => NewBatch(1));
+        }
+
         _cluster.RunUntil(_cluster.Scheduler.NowTicks + SimScheduler.Ms(_swarm.FaultySeconds * 1_000));
         if (_swarm.LosesMajority)
         {

@@ -11,6 +11,7 @@ namespace LogBroker.Simulator;
 /// change all the time, <c>--groups</c> the one with groups and their members, <c>--tables</c> the one with tables and conditional appends,
 /// <c>--compaction</c> takes compacted topics, <c>--memory</c> topics that are acknowledged in memory, <c>--membership</c> nodes that come
 /// and go and partitions that move, <c>--recovery</c> a majority that is lost for good, <c>--log</c> leaves out what is built on the log.
+/// <c>--sick-node</c> makes one node sick, and checks that clients make progress with the others.
 /// Several mixtures run one after the other.
 /// Exit code 1 when anything was broken, 2 for a wrong command.
 /// </summary>
@@ -28,6 +29,7 @@ internal static class SimulatorCommand
         ["--upgrades"] = (seed, _) => Swarm.OfUpgrades(seed),
         ["--membership"] = (seed, _) => MembershipMix.Of(seed),
         ["--recovery"] = (seed, _) => MajorityLoss.SwarmOf(seed),
+        ["--sick-node"] = (seed, _) => SickNode.MixtureOf(seed),
         ["--log"] = Swarm.OfLog,
     };
 

@@ -132,6 +132,9 @@ internal sealed record Swarm
     /// <summary>How nodes and replicas change; null when they stay as they were formed.</summary>
     public MembershipMix? Membership { get; init; }
 
+    /// <summary>What is wrong with one node while clients must make progress; null for no such check.</summary>
+    public Sickness? Sickness { get; init; }
+
     /// <summary>True when the faults end with the loss of nodes and a recovery (<see cref="MajorityLoss"/>).</summary>
     public bool LosesMajority { get; init; }
 

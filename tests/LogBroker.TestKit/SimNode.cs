@@ -79,6 +79,12 @@ internal sealed class SimNode
 
     public SimPace Pace { get; set; } = new();
 
+    /// <summary>While true, no sync of a log or of a hard state finishes.</summary>
+    public bool SyncsHang { get; set; }
+
+    /// <summary>While true, no partition is polled, as when a loop waits in a write. Ticks and heartbeats continue.</summary>
+    public bool LoopsHang { get; set; }
+
     /// <summary>Starts of a process so far; tells its lives apart.</summary>
     public int Lives { get; private set; }
 
@@ -362,7 +368,7 @@ internal sealed class SimNode
         {
             var threads = (PumpedThreads?)Running?.Threads;
             int left = (int)_random.Between(1, Pace.WorkAtOnceMax);
-            while (left-- > 0 && (_process!.RunPosted() || threads?.PollOne() == true || threads?.StartOne() == true))
+            while (left-- > 0 && (_process!.RunPosted() || (!LoopsHang && threads?.PollOne() == true) || threads?.StartOne() == true))
             {
                 _didWork = true;
             }
@@ -372,13 +378,13 @@ internal sealed class SimNode
     private void Flush()
     {
         _flush = null;
-        Run(() => _didWork = ((PumpedThreads?)Running?.Threads)?.Flush() == true);
+        Run(() => _didWork = !SyncsHang && ((PumpedThreads?)Running?.Threads)?.Flush() == true);
     }
 
     private void WriteHardStates()
     {
         _store = null;
-        Run(() => _didWork = ((PumpedThreads?)Running?.Threads)?.WriteHardStates() == true);
+        Run(() => _didWork = !SyncsHang && ((PumpedThreads?)Running?.Threads)?.WriteHardStates() == true);
     }
 
     private void Run(Action work)

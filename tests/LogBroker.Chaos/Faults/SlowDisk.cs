@@ -11,9 +11,13 @@ internal sealed class SlowDisk
     private const string Source = """
         #define _GNU_SOURCE
         #include <dlfcn.h>
+        #include <errno.h>
         #include <stdio.h>
         #include <stdlib.h>
+        #include <sys/uio.h>
         #include <unistd.h>
+
+        enum { LIE = -1, SYNCS_HANG = -2, HANGS = -3, FULL = -4 };
 
         static int milliseconds(void) {
             int value = 0;
@@ -26,8 +30,9 @@ internal sealed class SlowDisk
         }
 
         static int call(const char *name, int file) {
-            int wait = milliseconds();
-            if (wait < 0) return 0;
+            int wait;
+            while ((wait = milliseconds()) == SYNCS_HANG || wait == HANGS) usleep(20000);
+            if (wait == LIE) return 0;
             if (wait > 0) usleep(wait * 1000);
             int (*real)(int) = (int (*)(int))dlsym(RTLD_NEXT, name);
             return real(file);
@@ -35,10 +40,32 @@ internal sealed class SlowDisk
 
         int fsync(int file) { return call("fsync", file); }
         int fdatasync(int file) { return call("fdatasync", file); }
+
+        #define WRITE(name, data_type, count_type) \
+            ssize_t name(int file, data_type data, count_type count, off_t at) { \
+                int mode; \
+                while ((mode = milliseconds()) == HANGS) usleep(20000); \
+                if (mode == FULL) { errno = ENOSPC; return -1; } \
+                return ((ssize_t (*)(int, data_type, count_type, off_t))dlsym(RTLD_NEXT, #name))(file, data, count, at); \
+            }
+
+        WRITE(pwrite, const void *, size_t)
+        WRITE(pwrite64, const void *, size_t)
+        WRITE(pwritev, const struct iovec *, int)
+        WRITE(pwritev64, const struct iovec *, int)
         """;
 
     /// <summary>In the place of milliseconds: syncs say yes and do nothing, as a disk with a bad cache does.</summary>
     public const int Lie = -1;
+
+    /// <summary>In the place of milliseconds: syncs do not return.</summary>
+    public const int SyncsHang = -2;
+
+    /// <summary>In the place of milliseconds: neither syncs nor writes to segments return.</summary>
+    public const int Hangs = -3;
+
+    /// <summary>In the place of milliseconds: writes to segments fail with ENOSPC.</summary>
+    public const int Full = -4;
 
     private readonly string _library;
     private readonly string _directory;

@@ -8,7 +8,7 @@ namespace LogBroker.Chaos;
 /// </summary>
 internal sealed class ProxyNetwork : NodeNetwork
 {
-    private readonly HeldPorts _held = new((2 + NodesCount) * NodesCount);
+    private readonly HeldPorts _held = new((3 + NodesCount) * NodesCount);
     private readonly int[] _ports;
     private readonly Dictionary<(int From, int To), TcpProxy> _peers = [];
     private readonly Dictionary<int, TcpProxy> _clients = [];
@@ -30,6 +30,9 @@ internal sealed class ProxyNetwork : NodeNetwork
         }
     }
 
+    /// <summary>True gives Kafka clients a port on each node, without a proxy.</summary>
+    public bool ServesKafka { get; init; }
+
     private IEnumerable<TcpProxy> All => [.. _peers.Values, .. _clients.Values];
 
     public override string PeerListen(int node) => $"127.0.0.1:{_ports[node - 1]}";
@@ -39,6 +42,8 @@ internal sealed class ProxyNetwork : NodeNetwork
     public override string ClientListen(int node) => $"127.0.0.1:{_ports[NodesCount + node - 1]}";
 
     public override string ClientAddress(int node) => _clients[node].Address;
+
+    public override string KafkaAddress(int node) => ServesKafka ? $"127.0.0.1:{_held.Numbers[^node]}" : "";
 
     public override void Closing(int node)
     {

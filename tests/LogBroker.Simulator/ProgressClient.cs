@@ -1,0 +1,99 @@
+using LogBroker.Cluster;
+using LogBroker.Protocol;
+using LogBroker.TestKit;
+
+namespace LogBroker.Simulator;
+
+/// <summary>
+/// Looks up a partition's leader, writes a batch and reads it back, again and again; each round must end in time. Like the SDK, it asks the
+/// next node after a failure. Like Kafka's clients, it can instead stay with one node until that closes the connection. One thread.
+/// </summary>
+internal sealed class ProgressClient(Clients clients, TopicPartition partition, NodeId first, bool isKafka, Func<byte[]> newBatch)
+{
+    private const int RoundMsMax = 10_000;
+    private const int PauseMs = 700;
+    private const int BackoffMs = 100;
+
+    private readonly ClientLink _link = new(clients.Cluster.Nodes.Count);
+    private NodeId _asked = first;
+    private SimEvent? _deadline;
+    private string _lastFailure = "";
+    private bool _isOver;
+
+    public void Begin()
+    {
+        _deadline = clients.Cluster.Scheduler.After(SimScheduler.Ms(RoundMsMax), () => throw new SimViolation(
+            "Progresses", $"{partition}: {(isKafka ? "a Kafka client" : "the SDK")} made no progress for {RoundMsMax} ms: {_lastFailure}"));
+        FindLeader();
+    }
+
+    public void End()
+    {
+        _isOver = true;
+        _deadline?.Cancel();
+    }
+
+    private void FindLeader() => clients.Ask(_link, _asked, broker => ValueTask.FromResult(MetadataOf(broker)), (end, metadata) =>
+    {
+        if (metadata.Leader == NodeId.None)
+        {
+            Retry($"node {_asked} names no leader ({end})", isClosed: end != CallEnd.Answered || metadata.IsOutdated);
+        }
+        else
+        {
+            Write(metadata.Leader);
+        }
+    });
+
+    private (NodeId Leader, bool IsOutdated) MetadataOf(Broker broker)
+    {
+        if (broker.DescribeTopic(partition.Topic).Error is { Code: ErrorCode.UnknownTopicOrPartition })
+        {
+            throw new SimViolation("DeniesNoTopic", $"node {broker.NodeId} says that {partition.Topic} does not exist");
+        }
+
+        NodeId leader = broker.Locate(partition.Topic)?.Partitions[partition.Partition].Leader ?? NodeId.None;
+        bool isNamed = !isKafka || (broker.NotReady is null && broker.Nodes.Any(n => n.Node == leader));
+        return (isNamed ? leader : NodeId.None, (broker.NotReady ?? broker.Health.Outdated) is not null);
+    }
+
+    private void Write(NodeId leader) => clients.Produce(_link, leader, partition, newBatch(), (end, outcome) =>
+    {
+        if (end == CallEnd.Answered && outcome.Error is null)
+        {
+            Read(leader, outcome.BaseOffset);
+        }
+        else
+        {
+            Retry($"a write to node {leader}: {end} {outcome.Error}", isClosed: false);
+        }
+    });
+
+    private void Read(NodeId leader, Offset at) => PartitionReader.Fetch(clients, _link, leader, partition, at, 0, false, (end, item) =>
+    {
+        if (item is { Error: null, Bytes.Length: > 0 })
+        {
+            _deadline!.Cancel();
+            After(PauseMs, Begin);
+        }
+        else
+        {
+            Retry($"a read from node {leader}: {end} {item?.Error}", isClosed: false);
+        }
+    });
+
+    private void Retry(string failure, bool isClosed)
+    {
+        _lastFailure = failure;
+        _asked = isClosed || !isKafka ? new NodeId((_asked.Value % clients.Cluster.Nodes.Count) + 1) : _asked;
+        After(BackoffMs, FindLeader);
+    }
+
+    private void After(int ms, Action next) => clients.Cluster.Scheduler.After(SimScheduler.Ms(ms), () =>
+    {
+        if (!_isOver)
+        {
+            next();
+        }
+    });
+}
