@@ -62,6 +62,18 @@ public sealed class KnownNodesTests
     }
 
     [Fact]
+    public void An_announced_address_is_a_fallback_for_the_configured_one_and_a_logged_one_is_not()
+    {
+        KnownNodes one = Node(1, RosterOf(20, [1, 2, 3]), configured: [1, 2, 3]);
+        Assert.Null(one.Meet(Peer(2), new PeerCard("said-2", null)));
+        one.Applied(RosterOf(21, [1]) with { Members = [.. Ids(1, 2, 3).Select(n => new ClusterNode(n, $"registered-{n}"))] });
+        Assert.Equal([new ClusterNode(new NodeId(2), "said-2")], one.Peers.Moved);
+
+        Assert.Null(one.Meet(Peer(2), new PeerCard("configured-2", null)));
+        Assert.Empty(one.Peers.Moved);
+    }
+
+    [Fact]
     public void An_empty_node_joins_by_a_roster_that_names_it_and_not_by_a_stale_one()
     {
         KnownNodes four = Node(4, null);

@@ -108,7 +108,8 @@ internal sealed class ClusterDescriber(ReplicaEnvironment env, DataDirectory dir
             .. Members(settings).Select(n => new NodeDescription(
                 n.Node,
                 cluster.Nodes.FirstOrDefault(r => r.Node == n.Node),
-                env.Peers.Nodes!.AddressOf(n.Node) is { Length: > 0 } dialed ? dialed : n.PeerAddress,
+                env.Peers.Nodes!.Peers.MovedTo(n.Node)
+                    ?? (env.Peers.Nodes.AddressOf(n.Node) is { Length: > 0 } dialed ? dialed : n.PeerAddress),
                 env.Peers.IsHeard(n.Node),
                 liveness.SilentMs(n.Node),
                 cluster.IsDraining(n.Node))

@@ -114,10 +114,10 @@ internal sealed class ClusterSearch
         }
     }
 
-    /// <summary>A configured address wins, also when its node has moved.</summary>
+    /// <summary>Warns of a node that has moved and has not announced that here.</summary>
     private void SayOutdatedAddresses(Roster roster)
     {
-        foreach (ClusterNode node in Settings.Nodes.Where(n => !_env.Peers.IsHeard(n.Node)))
+        foreach (ClusterNode node in Settings.Nodes.Where(n => !_env.Peers.IsHeard(n.Node) && Nodes.Peers.MovedTo(n.Node) is null))
         {
             string logged = roster.AddressOf(node.Node);
             if (logged.Length > 0 && logged != node.PeerAddress && _saidAddresses.Add(node with { PeerAddress = logged }))

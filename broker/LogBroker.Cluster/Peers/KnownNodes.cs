@@ -246,7 +246,7 @@ internal sealed class KnownNodes
     private void Set(Roster roster)
     {
         roster = WithAddresses(roster);
-        foreach (NodeId node in _said.Keys.Where(n => roster.AddressOf(n) != _roster?.AddressOf(n)).ToArray())
+        foreach (NodeId node in _said.Keys.Where(n => Configured(n) == "" && roster.AddressOf(n) != _roster?.AddressOf(n)).ToArray())
         {
             _said.Remove(node);
         }
@@ -268,7 +268,7 @@ internal sealed class KnownNodes
     private void Publish()
     {
         PeerList peers = PeersNow();
-        if (peers.OwnAddress != _peers.OwnAddress || !peers.Others.SequenceEqual(_peers.Others))
+        if (peers.OwnAddress != _peers.OwnAddress || !peers.Others.SequenceEqual(_peers.Others) || !peers.Moved.SequenceEqual(_peers.Moved))
         {
             _peers = peers;
             _watcher?.Invoke(peers);
@@ -283,7 +283,14 @@ internal sealed class KnownNodes
             [
                 .. nodes.Where(n => n.Node != _self).OrderBy(n => n.Node.Value)
                     .Select(n => n with { PeerAddress = First(Configured(n.Node), _said.GetValueOrDefault(n.Node), n.PeerAddress) }),
-            ]);
+            ])
+        {
+            Moved =
+            [
+                .. nodes.Select(n => n with { PeerAddress = _said.GetValueOrDefault(n.Node, "") })
+                    .Where(n => n.PeerAddress != "" && Configured(n.Node) is { Length: > 0 } configured && configured != n.PeerAddress),
+            ],
+        };
     }
 
     private string Configured(NodeId node) => _settings.Nodes.FirstOrDefault(n => n.Node == node).PeerAddress ?? "";

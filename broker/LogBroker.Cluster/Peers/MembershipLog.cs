@@ -22,7 +22,7 @@ internal static partial class MembershipLog
     public static partial void ConfiguredStranger(ILogger log, int node, int id, string address);
 
     [LoggerMessage(3095, LogLevel.Warning,
-        "Node {Node} is not heard at {Configured}, which --cluster gives, and the cluster knows it at {Logged}: if it has moved, correct "
-            + "or remove its entry and restart this node")]
+        "Node {Node} is not heard at {Configured}, which --cluster gives, and the cluster knows it at {Logged}: if it has moved, start it "
+            + "with a --cluster that has the current addresses of all nodes")]
     public static partial void OtherAddress(ILogger log, int node, string configured, string logged);
 }

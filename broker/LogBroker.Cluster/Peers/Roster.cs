@@ -109,4 +109,14 @@ public sealed record PeerCard(string Address, Roster? Roster)
 /// <summary>With whom a transport keeps links. Immutable.</summary>
 /// <param name="OwnAddress">HOST:PORT at which this node is dialed; "" while that is not known.</param>
 /// <param name="Others">The other nodes, in order of id. One whose address is "" is accepted, and not dialed.</param>
-public sealed record PeerList(string OwnAddress, IReadOnlyList<ClusterNode> Others);
+public sealed record PeerList(string OwnAddress, IReadOnlyList<ClusterNode> Others)
+{
+    /// <summary>
+    /// The peers that have announced another address than the configured one, with that address. It is dialed when the configured one
+    /// fails. An address from the metadata is never such a fallback, because a copy of a cluster would then dial the original.
+    /// </summary>
+    public IReadOnlyList<ClusterNode> Moved { get; init; } = [];
+
+    /// <summary>The address that a node has in <see cref="Moved"/>, or null.</summary>
+    public string? MovedTo(NodeId node) => Moved.FirstOrDefault(n => n.Node == node).PeerAddress;
+}

@@ -63,8 +63,8 @@ internal static class ConfigTable
     public static readonly ConfigKey ClusterPeers = new("Cluster:Peers", ConfigType.Text, "",
         "The nodes that form the cluster, this one included: ID@HOST:PEERPORT, separated by commas; the default port is 7071. Use the same "
         + "list on every node. At most 9, and an odd number: one more survives no further failure. After the forming the list may stay or "
-        + "follow the changes of nodes: it adds and removes nobody, and its addresses win over those that the cluster has. Empty: a "
-        + "single node, or one with Cluster:Join.")
+        + "follow the changes of nodes: it adds and removes nobody, and its addresses are dialed first. A node that has moved "
+        + "announces its own entry to the others. Empty: a single node, or one with Cluster:Join.")
     { AllowsEmpty = true, Max = 2048, ShortFlag = "--cluster", HelpName = "ID@HOST:PEERPORT,…" };
 
     public static readonly ConfigKey ClusterPeerSecretFile = new("Cluster:PeerSecretFile", ConfigType.Path, "",

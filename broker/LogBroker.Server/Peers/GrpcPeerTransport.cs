@@ -30,7 +30,7 @@ internal sealed class GrpcPeerTransport : IPeerTransport
     // Guarded by the lock: nothing begins once the transport stops.
     private readonly Lock _lock = new();
     private readonly List<Task> _running = [];
-    private IReadOnlyList<ClusterNode> _peers;
+    private PeerList _peers;
     private PeerDialer? _dialer;
     private PeerVisits? _visits;
     private bool _isStopped;
@@ -42,7 +42,7 @@ internal sealed class GrpcPeerTransport : IPeerTransport
         _settings = settings;
         _loggers = loggers;
         _log = loggers.CreateLogger("LogBroker.Peers");
-        _peers = [.. settings.Nodes.Where(n => n.Node != settings.Self)];
+        _peers = new PeerList("", [.. settings.Nodes.Where(n => n.Node != settings.Self)]);
         _marshaller = new PeerFrameMarshaller { ItemsUnreadable = SayUnreadable };
         _service = new PeerService(settings, _marshaller, _log);
         _port = new PeerPort(settings, ServerAt, _log);
@@ -67,7 +67,7 @@ internal sealed class GrpcPeerTransport : IPeerTransport
             _visits = new PeerVisits(_dialer, _settings, _log);
             if (BoundEndPoints.Count > 0)
             {
-                string peers = string.Join(", ", _peers.Select(n => $"node {n.Node} at {n.PeerAddress}").DefaultIfEmpty("nobody"));
+                string peers = string.Join(", ", _peers.Others.Select(n => $"node {n.Node} at {n.PeerAddress}").DefaultIfEmpty("nobody"));
                 PeerLog.Started(_log, string.Join(", ", BoundEndPoints), peers);
             }
 
@@ -82,7 +82,7 @@ internal sealed class GrpcPeerTransport : IPeerTransport
     {
         lock (_lock)
         {
-            _peers = peers.Others;
+            _peers = peers;
             _port.MoveTo(peers.OwnAddress);
             if (_board is { } board && !_isStopped)
             {

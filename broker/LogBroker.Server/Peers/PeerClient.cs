@@ -26,7 +26,13 @@ internal sealed class PeerClient(PeerNode node, PeerSwitchboard board, PeerDiale
             {
                 await WaitAsync(accepted, stop);
                 accepted = node.NextAccepted;
-                await LinkAsync(stop);
+                foreach (string address in node.Addresses)
+                {
+                    if (await LinkAsync(address, stop))
+                    {
+                        break;
+                    }
+                }
             }
             catch (OperationCanceledException) when (stop.IsCancellationRequested)
             {
@@ -54,13 +60,12 @@ internal sealed class PeerClient(PeerNode node, PeerSwitchboard board, PeerDiale
         _backoff = doubled < settings.BackoffMin ? settings.BackoffMin : doubled < longest ? doubled : longest;
     }
 
-    /// <summary>One attempt, and the life of the link when it succeeds.</summary>
-    private async Task LinkAsync(CancellationToken stop)
+    /// <summary>One attempt, and the life of the link when it succeeds. Returns false when there was no link.</summary>
+    private async Task<bool> LinkAsync(string address, CancellationToken stop)
     {
-        string address = node.Address;
         if (address.Length == 0 || !MayDial(address))
         {
-            return;
+            return false;
         }
 
         await using var channel = dialer.ChannelTo(node.Node, address);
@@ -72,16 +77,17 @@ internal sealed class PeerClient(PeerNode node, PeerSwitchboard board, PeerDiale
         }
         catch (Exception e) when (e is RpcException or OperationCanceledException && !stop.IsCancellationRequested)
         {
-            SayWhyNot(e);
-            return;
+            SayWhyNot(address, e);
+            return false;
         }
 
+        node.OnReachedAt(address);
         SayUp();
         long upAt = settings.Time.GetTimestamp();
         var end = await link.RunAsync(call.ResponseStream, call.RequestStream);
         if (stop.IsCancellationRequested)
         {
-            return;
+            return true;
         }
 
         if (settings.Time.GetElapsedTime(upAt) >= settings.SteadyTime)
@@ -90,6 +96,7 @@ internal sealed class PeerClient(PeerNode node, PeerSwitchboard board, PeerDiale
         }
 
         await board.LostAsync(node, link, end);
+        return true;
     }
 
     private bool MayDial(string address)
@@ -113,37 +120,37 @@ internal sealed class PeerClient(PeerNode node, PeerSwitchboard board, PeerDiale
         }
     }
 
-    private void SayWhyNot(Exception e)
+    private void SayWhyNot(string address, Exception e)
     {
         if (PeerNonsense.In(e) is { } what)
         {
             if (node.Nonsense.TryTake(out long more))
             {
-                PeerLog.Nonsense(log, node.Node.Value, node.Address, PeerLog.Plain(what), more);
+                PeerLog.Nonsense(log, node.Node.Value, address, PeerLog.Plain(what), more);
             }
         }
         else if (e is RpcException { StatusCode: not (StatusCode.Unavailable or StatusCode.Cancelled) } refused)
         {
             if (node.Refused.TryTake(out long more))
             {
-                PeerLog.DialRefused(log, node.Node.Value, node.Address, PeerLog.Plain(refused.Message), more);
+                PeerLog.DialRefused(log, node.Node.Value, address, PeerLog.Plain(refused.Message), more);
             }
         }
         else if (e.GetBaseException() is AuthenticationException untrusted)
         {
             if (node.Refused.TryTake(out long more))
             {
-                PeerLog.DialRefused(log, node.Node.Value, node.Address, PeerLog.Plain(untrusted.Message), more);
+                PeerLog.DialRefused(log, node.Node.Value, address, PeerLog.Plain(untrusted.Message), more);
             }
         }
         else if (_unreachableAt is null)
         {
             _unreachableAt = settings.Time.GetTimestamp();
-            PeerLog.Unreachable(log, node.Node.Value, node.Address, PeerLog.Plain(dialer.WhyUnreachable(e)));
+            PeerLog.Unreachable(log, node.Node.Value, address, PeerLog.Plain(dialer.WhyUnreachable(e)));
         }
         else
         {
-            PeerLog.StillUnreachable(log, node.Node.Value, node.Address, PeerLog.Plain(dialer.WhyUnreachable(e)));
+            PeerLog.StillUnreachable(log, node.Node.Value, address, PeerLog.Plain(dialer.WhyUnreachable(e)));
         }
     }
 }

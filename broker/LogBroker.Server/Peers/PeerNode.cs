@@ -15,7 +15,8 @@ internal sealed class PeerNode(ClusterNode node, PeerTransportSettings settings)
     private PeerLink? _dialed;
     private PeerLink? _accepted;
     private readonly CancellationTokenSource _stopped = new();
-    private volatile string _address = node.PeerAddress;
+    private volatile string[] _addresses = [node.PeerAddress];
+    private volatile string? _reachedAt;
     private RpcException? _stoppedBecause;
     private TaskCompletionSource _nextAccepted = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
@@ -23,11 +24,16 @@ internal sealed class PeerNode(ClusterNode node, PeerTransportSettings settings)
     public NodeId Node => node.Node;
 
     /// <summary>HOST:PORT where it is dialed; "" while that is not known. Links that are there stay when it changes.</summary>
-    public string Address
-    {
-        get => _address;
-        set => _address = value;
-    }
+    public string Address => Addresses[0];
+
+    /// <summary>The addresses to dial, in order: first the one that worked last, if it is still among them.</summary>
+    public string[] Addresses => _addresses is [var first, var second] && second == _reachedAt ? [second, first] : _addresses;
+
+    /// <summary>Sets its address, followed by the one in <see cref="PeerList.Moved"/> if there is one.</summary>
+    public void SetAddresses(string[] addresses) => _addresses = addresses;
+
+    /// <summary>Records that the node has proven its identity at an address.</summary>
+    public void OnReachedAt(string address) => _reachedAt = address;
 
     /// <summary>Fires when the node is no peer any more, or the transport stops.</summary>
     public CancellationToken Stopped => _stopped.Token;

@@ -61,13 +61,13 @@ internal sealed class PeerSwitchboard
 
     /// <summary>These are the peers from now on, and the links of all others are cut. One caller at a time.</summary>
     /// <returns>The new ones, which nobody dials yet.</returns>
-    public PeerNode[] Follow(IReadOnlyList<ClusterNode> peers)
+    public PeerNode[] Follow(PeerList peers)
     {
         var before = _nodes;
-        var now = peers.ToDictionary(p => p.Node, p => before.GetValueOrDefault(p.Node) ?? new PeerNode(p, _settings));
-        foreach (var peer in peers)
+        var now = peers.Others.ToDictionary(p => p.Node, p => before.GetValueOrDefault(p.Node) ?? new PeerNode(p, _settings));
+        foreach (var peer in peers.Others)
         {
-            now[peer.Node].Address = peer.PeerAddress;
+            now[peer.Node].SetAddresses(peers.MovedTo(peer.Node) is { } moved ? [peer.PeerAddress, moved] : [peer.PeerAddress]);
         }
 
         _nodes = now;

@@ -37,7 +37,8 @@ internal sealed class ProxyNetwork : NodeNetwork
 
     public override string PeerListen(int node) => $"127.0.0.1:{_ports[node - 1]}";
 
-    public override string PeerAddress(int from, int to) => from == to ? PeerListen(to) : _peers[(from, to)].Address;
+    /// <summary>A node announces a port where nobody listens. Given its real one, the others would dial around a cut proxy.</summary>
+    public override string PeerAddress(int from, int to) => from == to ? $"127.0.0.1:{_held.Numbers[^to]}" : _peers[(from, to)].Address;
 
     public override string ClientListen(int node) => $"127.0.0.1:{_ports[NodesCount + node - 1]}";
 

@@ -7,14 +7,21 @@ namespace LogBroker.EndToEnd.Tests;
 /// <summary>Three logbrokerd processes that serve Kafka clients, each on a port of its own.</summary>
 internal sealed class ThreeKafkaNodes : IAsyncDisposable
 {
-    private readonly HeldPorts _ports = new(3);
+    private readonly HeldPorts _ports = new(6);
+    private readonly int[] _peerPorts = [0, 1, 2];
     private readonly TestDirectory _directory = new();
 
     public ServerProcess?[] Nodes { get; } = new ServerProcess?[3];
 
-    public static async Task<ThreeKafkaNodes> StartAsync()
+    /// <summary>More flags for the nodes that start from now on.</summary>
+    public string[] Flags { get; set; } = [];
+
+    /// <summary>The gRPC addresses of the nodes that run.</summary>
+    public string Servers => string.Join(',', Nodes.OfType<ServerProcess>().Select(node => node.GrpcAddress));
+
+    public static async Task<ThreeKafkaNodes> StartAsync(params string[] flags)
     {
-        var cluster = new ThreeKafkaNodes();
+        var cluster = new ThreeKafkaNodes { Flags = flags };
         try
         {
             await Task.WhenAll(cluster.StartAsync(0), cluster.StartAsync(1), cluster.StartAsync(2));
@@ -34,12 +41,18 @@ internal sealed class ThreeKafkaNodes : IAsyncDisposable
     /// <summary>Starts a node, on the disk that it had.</summary>
     public async Task StartAsync(int at)
     {
-        string peers = string.Join(',', _ports.Numbers.Select((port, i) => $"{i + 1}@127.0.0.1:{port}"));
+        string peers = string.Join(',', _peerPorts.Select((port, i) => $"{i + 1}@127.0.0.1:{_ports.Numbers[port]}"));
         Nodes[at] = await ServerProcess.StartAsync(
             _directory.File($"{at}"),
-            ["--cluster", peers, "--node-id", $"{at + 1}"],
+            ["--cluster", peers, "--node-id", $"{at + 1}", .. Flags],
             new Dictionary<string, string> { ["LOGBROKER__Node__Rack"] = $"rack-{at + 1}" });
     }
+
+    /// <summary>Gives a node another peer address in the list of the nodes that start from now on, and returns it.</summary>
+    public string Move(int at) => $"127.0.0.1:{_ports.Numbers[_peerPorts[at] = (_peerPorts[at] + 3) % 6]}";
+
+    /// <summary>Runs the command line against the nodes that run.</summary>
+    public Task<CliRun> RunAsync(string command, string input = "") => CliRun.With([.. command.Split(' '), "-s", Servers], input);
 
     public async Task KillAsync(int at)
     {
