@@ -1,5 +1,6 @@
 using System.Numerics;
 using LogBroker.Protocol;
+using LogBroker.Storage;
 
 namespace LogBroker.Cluster;
 
@@ -22,7 +23,7 @@ public sealed class PinnedBufferPool(long idleBytesMax)
     private long _idleBytes;
 
     /// <summary>The pool of the process; keeps at most 64 MiB idle.</summary>
-    public static PinnedBufferPool Shared { get; } = new(SharedIdleBytesMax);
+    public static PinnedBufferPool Shared { get; } = new(MemoryBudget.Scale(SharedIdleBytesMax));
 
     /// <summary>Bytes that wait to be used again.</summary>
     public long IdleBytes => Interlocked.Read(ref _idleBytes);

@@ -1,5 +1,7 @@
 using System.Collections;
 using LogBroker.Cluster;
+using LogBroker.Protocol;
+using LogBroker.Storage;
 
 namespace LogBroker.Server;
 
@@ -82,7 +84,20 @@ internal static class ConfigLoader
         }
 
         ListenAtHost(values, found);
+        FitToMemory(values);
         return found.Count == 0 ? new EffectiveConfig(values, beaten) : null;
+    }
+
+    /// <summary>Scales the memory budgets that nobody has chosen to the memory limit of the process.</summary>
+    private static void FitToMemory(Dictionary<ConfigKey, ConfigValue> values)
+    {
+        foreach (var key in (ConfigKey[])[ConfigTable.MaxBytesInFlightTotal, ConfigTable.CleanerMemory])
+        {
+            if (values[key] is { Origin: ConfigOrigin.Default } full && MemoryBudget.Scale(full.Number) is var bytes && bytes < full.Number)
+            {
+                values[key] = full with { Number = bytes, Text = HumanUnits.OfBytes(bytes), Place = "the memory limit" };
+            }
+        }
     }
 
     /// <summary>Node:Host takes the place of 127.0.0.1 in the addresses that nobody has chosen.</summary>

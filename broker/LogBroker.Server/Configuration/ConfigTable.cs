@@ -110,7 +110,8 @@ internal static class ConfigTable
     { Min = 1, Max = int.MaxValue };
 
     public static readonly ConfigKey CleanerMemory = new("Storage:CleanerMemory", ConfigType.Bytes, "128MiB",
-        "Memory for the keys of one compaction, 24 bytes per key. A partition with more keys is compacted in several passes.")
+        "Memory for the keys of one compaction, 24 bytes per key. A partition with more keys is compacted in several passes. The "
+        + "default shrinks in a container with less than 2GiB.")
     { Min = 1024, Max = 1L << 34 };
 
     public static readonly ConfigKey CleanerRate = new("Storage:CleanerBytesPerSecond", ConfigType.Bytes, "0",
@@ -242,7 +243,8 @@ internal static class ConfigTable
 
     public static readonly ConfigKey MaxBytesInFlightTotal = new("Limits:MaxBytesInFlightTotal", ConfigType.Bytes, "256MiB",
         "Bytes of batches of all producers that wait to be appended; one batch more is answered with BUSY. With as many bytes of requests "
-        + "of Kafka clients in memory, their next ones are read when there is room.")
+        + "of Kafka clients in memory, their next ones are read when there is room. The default shrinks in a container with less "
+        + "than 2GiB.")
     { Min = Limits.BatchBytesMax };
 
     public static readonly ConfigKey MaxFetchWaiters = new("Limits:MaxFetchWaiters", ConfigType.Integer, "100000",

@@ -55,7 +55,8 @@ internal sealed class RocksDatabase : SafeHandleZeroOrMinusOneIsInvalid
         {
             // The first call gives the memtable a Bloom filter. Its table options are replaced, because they have a later format.
             options.OptimizeForPointLookup(1).SetBlockBasedTableFactory(
-                NewTableOptions(LookupCacheBytes).SetFilterPolicy(BloomFilterPolicy.Create(BloomBitsPerKey, false)));
+                NewTableOptions((ulong)MemoryBudget.Scale(LookupCacheBytes))
+                    .SetFilterPolicy(BloomFilterPolicy.Create(BloomBitsPerKey, false)));
         }
 
         var database = new RocksDatabase(RocksDb.Open(options, directory));
