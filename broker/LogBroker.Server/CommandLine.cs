@@ -36,6 +36,7 @@ internal sealed class CommandLine
         _root.SetAction((parsed, _) => Serve(parsed));
         _root.Subcommands.Add(ConfigCommand());
         _root.Subcommands.Add(ProbeCommand.Create(LoadConfig));
+        _root.Subcommands.Add(PreStopCommand.Create(LoadConfig));
         _root.Options.OfType<VersionOption>().Single().Action = new ShowVersion();
     }
 

@@ -83,6 +83,9 @@ internal sealed class NodeHealth(HealthServiceImpl grpc)
             : new ProbeAnswer(true, "ready");
     }
 
+    /// <summary>Stopping this node would cost no partition its majority.</summary>
+    public ProbeAnswer MayStop() => SafeToStop.Check(_broker);
+
     private void Set(NodePhase phase, ServingStatus status)
     {
         _phase = phase;

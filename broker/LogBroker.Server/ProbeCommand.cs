@@ -18,7 +18,7 @@ internal static class ProbeCommand
     public static Command Create(Func<ParseResult, EffectiveConfig?> load)
     {
         var page = new Argument<string>("PROBE") { Description = "What to ask.", DefaultValueFactory = _ => "ready" };
-        page.AcceptOnlyFromAmong("ready", "live", "startup");
+        page.AcceptOnlyFromAmong("ready", "live", "startup", SafeToStop.Name);
         var command = new Command("probe", "Asks the broker at Listen:Http how it is. Exits with 0 when it is well, else with 1.") { page };
         command.SetAction(async (parsed, _) =>
             load(parsed) is { } config ? await RunAsync(config, parsed.GetRequiredValue(page)) : ServerExit.Failed);
@@ -26,6 +26,14 @@ internal static class ProbeCommand
     }
 
     private static async Task<int> RunAsync(EffectiveConfig config, string page)
+    {
+        var (isOk, text) = await AskAsync(config, page);
+        (isOk is null ? Console.Error : Console.Out).WriteLine(text);
+        return isOk == true ? ServerExit.Ok : ServerExit.Failed;
+    }
+
+    /// <summary>Requests a page once. The verdict is null when the broker does not respond, and the text then says why.</summary>
+    public static async Task<(bool? IsOk, string Text)> AskAsync(EffectiveConfig config, string page)
     {
         HostPort.TryParse(config.Text(ConfigTable.ListenHttp), out var at);
         at = at.IsWildcard ? at with { Host = IPAddress.Loopback.ToString() } : at;
@@ -39,15 +47,13 @@ internal static class ProbeCommand
         try
         {
             using var answer = await client.GetAsync(address);
-            Console.Out.WriteLine((await answer.Content.ReadAsStringAsync()).TrimEnd());
-            return answer.IsSuccessStatusCode ? ServerExit.Ok : ServerExit.Failed;
+            return (answer.IsSuccessStatusCode, (await answer.Content.ReadAsStringAsync()).TrimEnd());
         }
         catch (Exception e) when (e is HttpRequestException or TaskCanceledException)
         {
             string why = e is TaskCanceledException ? $"it took longer than {Patience.TotalSeconds} s" : e.GetBaseException().Message;
-            Console.Error.WriteLine($"logbrokerd: no answer from {address}: {why.TrimEnd('.')}; "
+            return (null, $"logbrokerd: no answer from {address}: {why.TrimEnd('.')}; "
                 + "if the broker runs, give the probe the same Listen:Http and Tls options");
-            return ServerExit.Failed;
         }
     }
 }

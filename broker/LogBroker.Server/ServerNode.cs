@@ -349,6 +349,7 @@ internal static class ServerNode
         http.AddProbe("/healthz/live", health.Live);
         http.AddProbe("/healthz/ready", health.Ready);
         http.AddProbe("/healthz/startup", health.Startup);
+        http.AddProbe("/healthz/" + SafeToStop.Name, health.MayStop);
         http.Add("/metrics", pages.Overview);
         http.Add("/metrics/detail", pages.Detail);
     }

@@ -10,6 +10,7 @@ internal static class ClusterCommands
     {
         Status(),
         Health(),
+        SafeToStopCommand.Create(),
         ClusterListCommands.Nodes(),
         ClusterListCommands.Partitions(),
         ClusterLeaderCommands.TransferLeader(),

@@ -1,0 +1,77 @@
+using System.CommandLine;
+using System.Net;
+using System.Net.Sockets;
+
+namespace LogBroker.Server;
+
+/// <summary><c>logbrokerd pre-stop</c>: Kubernetes' preStop hook, which delays SIGTERM until the node is safe to stop.</summary>
+internal static class PreStopCommand
+{
+    /// <summary>More than one, because a new leader takes a moment to report which replicas lag.</summary>
+    private const int PassesMin = 2;
+
+    /// <summary>Nodes that wait for the same peer must not all stop when it returns, so each then waits longer, by its id.</summary>
+    private const int PassesPerId = 5;
+
+    private const int IdsStaggered = 10;
+    private const int FailuresMax = 6;
+
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
+
+    /// <summary>The command.</summary>
+    /// <param name="load">Reads the configuration; null when it has reported what is wrong with it.</param>
+    public static Command Create(Func<ParseResult, EffectiveConfig?> load)
+    {
+        var command = new Command("pre-stop", "Waits until stopping the broker at Listen:Http would cost no partition its majority.");
+        command.SetAction(async (parsed, _) => load(parsed) is { } config ? await RunAsync(config) : ServerExit.Failed);
+        return command;
+    }
+
+    private static async Task<int> RunAsync(EffectiveConfig config)
+    {
+        string host = config.Text(ConfigTable.NodeHost);
+        long passesAfterWait = PassesMin + (PassesPerId * ((config.Number(ConfigTable.NodeId) - 1) % IdsStaggered));
+        long passesLeft = PassesMin;
+        string shown = "";
+        for (int failures = 0, unresolved = 0; failures < FailuresMax; await Task.Delay(Interval))
+        {
+            var (isSafe, text) = await ProbeCommand.AskAsync(config, SafeToStop.Name);
+            if (text != shown)
+            {
+                Console.Out.WriteLine(shown = text);
+            }
+
+            passesLeft = isSafe == true ? passesLeft - 1 : passesAfterWait;
+            failures = isSafe is null ? failures + 1 : 0;
+            unresolved = isSafe == false && await IsDeletedAsync(host) ? unresolved + 1 : 0;
+            if (passesLeft == 0)
+            {
+                return ServerExit.Ok;
+            }
+
+            if (unresolved == FailuresMax)
+            {
+                Console.Out.WriteLine($"the name {host} no longer exists, as after an uninstall: not waiting for the other nodes");
+                return ServerExit.Ok;
+            }
+        }
+
+        return ServerExit.Failed;
+    }
+
+    /// <summary>
+    /// True when DNS denies that a name exists; an outage of DNS is no denial. The final dot keeps the hosts file from answering, where
+    /// Kubernetes writes the pod's own name.
+    /// </summary>
+    private static async Task<bool> IsDeletedAsync(string host)
+    {
+        try
+        {
+            return host.Contains(".svc.", StringComparison.Ordinal) && await Dns.GetHostAddressesAsync(host.TrimEnd('.') + ".") is [];
+        }
+        catch (SocketException e)
+        {
+            return e.SocketErrorCode == SocketError.HostNotFound;
+        }
+    }
+}

@@ -1,0 +1,36 @@
+using LogBroker.Cluster;
+using LogBroker.Protocol;
+
+namespace LogBroker.Server;
+
+/// <summary>The probe <c>/healthz/safe-to-stop</c>. It needs no identity, so it names no topic.</summary>
+internal static class SafeToStop
+{
+    /// <summary>The name of the probe.</summary>
+    public const string Name = "safe-to-stop";
+
+    /// <summary>Applies <see cref="StopRisk"/> to every partition, with what the leaders have last reported to this node.</summary>
+    /// <param name="broker">Null while the node starts.</param>
+    public static ProbeAnswer Check(IBroker? broker) => broker is not null && RisksOf(broker).FirstOrDefault() is { } risk
+        ? new(false, $"not safe to stop: a partition {risk}; `logbroker cluster safe-to-stop {broker.NodeId}` names it")
+        : new(true, "safe to stop");
+
+    private static IEnumerable<string> RisksOf(IBroker broker)
+    {
+        HashSet<int> running = [.. broker.Nodes.Select(node => node.Node.Value)];
+        foreach (TopicPlaces places in broker.Topics.Topics.Select(topic => broker.Locate(topic.Name)).OfType<TopicPlaces>())
+        {
+            foreach (var (index, place) in places.Partitions.Index())
+            {
+                int[]? inSync = place.Leader == NodeId.None ? null : Ids(place.InSync);
+                var risk = new StopRisk(Ids(place.Replicas), inSync, Ids(places.Topic.WishOf(index)?.Nodes ?? []));
+                if (risk.Of(broker.NodeId.Value, running) is { } reason)
+                {
+                    yield return reason;
+                }
+            }
+        }
+    }
+
+    private static int[] Ids(IEnumerable<NodeId> nodes) => [.. nodes.Select(node => node.Value)];
+}

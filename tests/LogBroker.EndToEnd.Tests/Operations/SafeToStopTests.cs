@@ -1,0 +1,48 @@
+using LogBroker.Protocol;
+
+namespace LogBroker.EndToEnd.Tests;
+
+/// <summary>The check before a node stops: its rule, the command, and the hook for Kubernetes.</summary>
+public sealed class SafeToStopTests
+{
+    [Theory]
+    [InlineData("123", "123", "", "123", true)]
+    [InlineData("123", "23", "", "123", true)]
+    [InlineData("123", "12", "", "123", false)]
+    [InlineData("123", "123", "", "12", false)]
+    [InlineData("123", null, "", "123", false)]
+    [InlineData("123", null, "", "1", true)]
+    [InlineData("12345", "1234", "", "1234", true)]
+    [InlineData("1234", "123", "", "1234", false)]
+    [InlineData("234", "23", "", "123", true)]
+    [InlineData("234", "234", "123", "1234", false)]
+    [InlineData("12", "12", "", "123", true)]
+    public void Node_1_may_stop_unless_waiting_saves_a_majority(string replicas, string? inSync, string target, string running, bool isSafe)
+    {
+        static int[] Ids(string digits) => [.. digits.Select(digit => digit - '0')];
+        var risk = new StopRisk(Ids(replicas), inSync is null ? null : Ids(inSync), Ids(target));
+        Assert.Equal(isSafe, risk.Of(1, Ids(running).ToHashSet()) is null);
+    }
+
+    /// <summary>A StatefulSet with parallel pod management deletes the next pod while another one is down.</summary>
+    [Fact]
+    public async Task The_command_and_the_hook_hold_a_node_until_the_dead_one_is_back()
+    {
+        await using ThreeKafkaNodes cluster = await ThreeKafkaNodes.StartAsync();
+        (await cluster.RunAsync("cluster safe-to-stop 1 --wait")).MustSucceed();
+        Assert.Equal((int)ExitCode.NotFound, (await cluster.RunAsync("cluster safe-to-stop 7")).ExitCode);
+
+        await cluster.KillAsync(2);
+        await cluster.UntilAsync(0, answer => answer.Brokers.Length == 2);
+        CliRun refused = await cluster.RunAsync("cluster safe-to-stop 1 -o json");
+        Assert.Equal((int)ExitCode.CheckWarning, refused.ExitCode);
+        Assert.Contains("__cluster_metadata/0", refused.Output, StringComparison.Ordinal);
+        await using var hook = ProgramRun.Start(ServerProcess.ProgramPath, ["pre-stop", "--http", cluster.Nodes[0]!.HttpAddress], null);
+        await hook.WaitForOutputAsync(line => line.StartsWith("not safe to stop", StringComparison.Ordinal), TestClient.CallTime);
+
+        await cluster.StartAsync(2);
+        Assert.Equal(0, await hook.WaitForExitAsync(TestClient.CallTime));
+        Assert.Equal("safe to stop", hook.OutputLines[^1]);
+        (await cluster.RunAsync("cluster safe-to-stop 1 --wait")).MustSucceed();
+    }
+}
