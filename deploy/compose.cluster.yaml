@@ -3,8 +3,8 @@
 #   packaging/build.sh linux-x64
 #   docker compose -f deploy/compose.cluster.yaml up --wait
 #
-# Each node tells clients one address. So all containers share the network of `cluster`, and localhost:PORT is right both inside and on
-# this machine. A container of your own joins with `network_mode: service:cluster`.
+# Containers of this network connect to cluster:7070 or cluster:9092. Programs on this machine connect to the same ports of localhost,
+# which lead to the listener `host`. The nodes share the network of `cluster`, so they link over loopback and need no peer secret.
 name: logbroker-cluster
 
 x-container: &container
@@ -21,6 +21,7 @@ x-node: &node
 
 x-environment: &environment
   LOGBROKER__Listen__Insecure: "true"
+  LOGBROKER__Node__Host: cluster
   LOGBROKER__Cluster__Peers: 1@127.0.0.1:7071,2@127.0.0.1:7171,3@127.0.0.1:7271
 
 services:
@@ -36,15 +37,15 @@ services:
     healthcheck:
       disable: true
     ports:
-      - 127.0.0.1:7070:7070
+      - 127.0.0.1:7070:17070
       - 127.0.0.1:7080:7080
-      - 127.0.0.1:9092:9092
-      - 127.0.0.1:7170:7170
+      - 127.0.0.1:9092:19092
+      - 127.0.0.1:7170:17170
       - 127.0.0.1:7180:7180
-      - 127.0.0.1:9192:9192
-      - 127.0.0.1:7270:7270
+      - 127.0.0.1:9192:19192
+      - 127.0.0.1:7270:17270
       - 127.0.0.1:7280:7280
-      - 127.0.0.1:9292:9292
+      - 127.0.0.1:9292:19292
 
   node1:
     <<: *node
@@ -54,6 +55,10 @@ services:
       LOGBROKER__Listen__Grpc: 0.0.0.0:7070
       LOGBROKER__Listen__Http: 0.0.0.0:7080
       LOGBROKER__Listen__Kafka: 0.0.0.0:9092
+      LOGBROKER__Listeners__Grpc: host://:17070
+      LOGBROKER__Listeners__Kafka: host://:19092
+      LOGBROKER__Listeners__AdvertisedGrpc: host://localhost:7070
+      LOGBROKER__Listeners__AdvertisedKafka: host://localhost:9092
     volumes:
       - data1:/var/lib/logbroker
 
@@ -65,6 +70,10 @@ services:
       LOGBROKER__Listen__Grpc: 0.0.0.0:7170
       LOGBROKER__Listen__Http: 0.0.0.0:7180
       LOGBROKER__Listen__Kafka: 0.0.0.0:9192
+      LOGBROKER__Listeners__Grpc: host://:17170
+      LOGBROKER__Listeners__Kafka: host://:19192
+      LOGBROKER__Listeners__AdvertisedGrpc: host://localhost:7170
+      LOGBROKER__Listeners__AdvertisedKafka: host://localhost:9192
     volumes:
       - data2:/var/lib/logbroker
 
@@ -76,6 +85,10 @@ services:
       LOGBROKER__Listen__Grpc: 0.0.0.0:7270
       LOGBROKER__Listen__Http: 0.0.0.0:7280
       LOGBROKER__Listen__Kafka: 0.0.0.0:9292
+      LOGBROKER__Listeners__Grpc: host://:17270
+      LOGBROKER__Listeners__Kafka: host://:19292
+      LOGBROKER__Listeners__AdvertisedGrpc: host://localhost:7270
+      LOGBROKER__Listeners__AdvertisedKafka: host://localhost:9292
     volumes:
       - data3:/var/lib/logbroker
 

@@ -3,7 +3,8 @@
 #   packaging/build.sh linux-x64
 #   docker compose -f deploy/compose.yaml up --wait
 #
-# Clients are told to connect to localhost. For clients in other containers of this network, set LOGBROKER_HOST=logbroker.
+# Containers of this network connect to logbroker:7070 or logbroker:9092. Programs on this machine connect to the same ports of localhost,
+# which lead to the listener `host`.
 name: logbroker
 
 services:
@@ -15,11 +16,15 @@ services:
       dockerfile: deploy/Containerfile
     environment:
       LOGBROKER__Listen__Insecure: "true"
-      LOGBROKER__Node__Host: ${LOGBROKER_HOST:-localhost}
+      LOGBROKER__Node__Host: ${LOGBROKER_HOST:-logbroker}
+      LOGBROKER__Listeners__Grpc: host://:17070
+      LOGBROKER__Listeners__Kafka: host://:19092
+      LOGBROKER__Listeners__AdvertisedGrpc: host://localhost:7070
+      LOGBROKER__Listeners__AdvertisedKafka: host://localhost:9092
     ports:
-      - 127.0.0.1:7070:7070
+      - 127.0.0.1:7070:17070
       - 127.0.0.1:7080:7080
-      - 127.0.0.1:9092:9092
+      - 127.0.0.1:9092:19092
     volumes:
       - data:/var/lib/logbroker
     read_only: true

@@ -1,5 +1,7 @@
-# How many nodes: 1, 3, 5, 7 or 9. The chart cannot add or remove nodes after the first install.
+# How many nodes: 1, 3, 5, 7 or 9. An upgrade with another number adds nodes, or moves their replicas away and removes them.
 nodes: 3
+# For tools that cannot look into the cluster, such as Argo CD: the number before such a change. 0: Helm looks it up.
+previousNodes: 0
 
 image:
   # No image is published: build deploy/Containerfile, and push it to a registry of yours.
@@ -15,6 +17,8 @@ tls:
   secret: ""
   # The users whom no access rule limits.
   superUsers: [admin]
+  # The Secret with tls.crt, tls.key and ca.crt of a super user. Needed only to change `nodes`.
+  adminSecret: ""
 
 # No TLS and no users: whoever can connect can read, write and delete everything.
 insecure: false
@@ -31,13 +35,37 @@ config: {}
 # More environment variables, as in a container's `env`.
 env: []
 
-# Further names under which browsers reach the console, such as that of an Ingress.
+# Clients outside Kubernetes. Each node gets a Service, and advertises this host and these ports; {id} stands for its number.
+external:
+  # Such as log-{id}.example.com. Empty: no access from outside.
+  host: ""
+  # LoadBalancer, NodePort, or ClusterIP behind a gateway of yours. NodePort needs a port for each node, such as "3070{id}".
+  type: LoadBalancer
+  grpcPort: 17070
+  kafkaPort: 19092
+  # The networks that may connect to a LoadBalancer. Required with insecure.
+  sourceRanges: []
+  # For each Service; {id} works in the values.
+  annotations: {}
+
+# Further names under which browsers reach the console.
 consoleHosts: []
+# The node behind the Service RELEASE-console. A session lives on one node, and each node's console shows the whole cluster.
+consoleNode: 1
+# An Ingress to that Service.
+ingress:
+  # Empty: none.
+  host: ""
+  className: ""
+  # The Secret with the certificate for browsers. Signing in needs HTTPS.
+  tlsSecret: ""
+  annotations: {}
 
 clusterDomain: cluster.local
 # Listen on IPv6 as well as IPv4.
 ipv6: false
 
+# With limits.memory below 2Gi, the broker makes its caches and queues smaller.
 resources:
   requests:
     cpu: 500m
@@ -64,7 +92,9 @@ podSecurityContext:
 
 # How long a start may take to recover its logs.
 startupSeconds: 1800
-# How long a restarted node is given to catch up before an update stops the next one.
+# How long a pod must be ready to count as available.
 minReadySeconds: 30
-# How long a stop may take: twice Node:StopTimeout, and a minute to flush.
+# How long a pod that is to stop keeps serving while a partition needs it for its majority: a week. 0: it does not wait.
+safeStopSeconds: 604800
+# How long the stop itself may take: twice Node:StopTimeout, and a minute to flush.
 terminationGracePeriodSeconds: 90

@@ -19,6 +19,11 @@ public sealed class ChartTests(PackagesFixture packages)
     [InlineData("insecure=true,nodes=2", "nodes")]
     [InlineData("insecure=true,replicas=5", "replicas")]
     [InlineData("insecure=true,config.node:id=7", "node:id, which the chart sets itself")]
+    [InlineData("tls.secret=log,nodes=5,previousNodes=3", "set tls.adminSecret")]
+    [InlineData("tls.secret=log,external.host=log.example", "external address of its own")]
+    [InlineData("tls.secret=log,external.host=log-{id}.example,external.type=NodePort", "external address of its own")]
+    [InlineData("insecure=true,external.host=log-{id}.example", "set external.sourceRanges")]
+    [InlineData("insecure=true,consoleNode=4", "one of the 3 nodes")]
     public async Task Values_that_cannot_work_are_refused(string values, string reason)
     {
         Command refused = await Release.TemplateAsync(values);
@@ -37,8 +42,90 @@ public sealed class ChartTests(PackagesFixture packages)
         V1PodDisruptionBudget budget = release.Objects.OfType<V1PodDisruptionBudget>().Single();
         Assert.Equal("1", budget.Spec.MaxUnavailable.Value);
         Assert.All(
-            [.. release.Objects.OfType<V1Service>().Select(service => service.Spec.Selector), budget.Spec.Selector.MatchLabels],
+            [names.Spec.Selector, release.Service("log").Spec.Selector, budget.Spec.Selector.MatchLabels],
             selector => Assert.Equal(release.Nodes.Spec.Template.Metadata.Labels, selector));
+        Assert.Empty(release.Objects.OfType<V1Job>());
+        Assert.Equal(604_890, release.Nodes.Spec.Template.Spec.TerminationGracePeriodSeconds);
+        Assert.Equal(90, release.Container.LivenessProbe.TerminationGracePeriodSeconds);
+    }
+
+    [HeavyFact]
+    public async Task The_ingress_and_each_external_service_lead_to_one_node_on_ports_that_a_mesh_understands()
+    {
+        const string Index = "apps.kubernetes.io/pod-index";
+        Release release = await Release.RenderAsync($"{Secured},ingress.host=console.example,ingress.tlsSecret=web,consoleNode=3,"
+            + "external.host=log.example,external.type=NodePort,external.grpcPort=3070{id},external.kafkaPort=3090{id}");
+        V1IngressRule rule = release.Objects.OfType<V1Ingress>().Single().Spec.Rules.Single();
+        Assert.Equal("3", release.Service(rule.Http.Paths.Single().Backend.Service.Name).Spec.Selector[Index]);
+        Assert.Contains(rule.Host, release.EnvironmentOf(3)["LOGBROKER__Console__AllowedHosts"].Split(','));
+
+        V1ServiceSpec second = release.Service("log-2-external").Spec;
+        Assert.Equal("2", second.Selector[Index]);
+        Assert.Equal([30702, 30902], second.Ports.Select(port => port.NodePort));
+        Assert.Equal("external://log.example:30902", release.EnvironmentOf(2)["LOGBROKER__Listeners__AdvertisedKafka"]);
+        Assert.All(release.Objects.OfType<V1Service>().SelectMany(service => service.Spec.Ports), port =>
+        {
+            Assert.Equal(port.Port == 7080 ? "https" : "tcp", port.AppProtocol ?? port.Name.Split('-')[0]);
+            Assert.Contains(port.TargetPort.Value, release.Container.Ports.Select(own => own.Name));
+        });
+    }
+
+    /// <summary>Does what Helm and the StatefulSet would: the job, then the number of pods, then a restart after the hook.</summary>
+    [HeavyTheory]
+    [InlineData(1, 3)]
+    [InlineData(3, 5)]
+    public async Task Changing_nodes_grows_and_shrinks_the_cluster_under_a_client_from_outside(int few, int many)
+    {
+        Assert.SkipWhen(few > 1 && TestEffort.Factor < 3, $"runs only with {TestEffort.Variable}=3 or more");
+        const string Values = Secured + ",tls.adminSecret=admin,external.host=log-{id}.example";
+        Release large = await Release.RenderAsync($"{Values},nodes={many},previousNodes={few}");
+        Release small = await Release.RenderAsync($"{Values},nodes={few},previousNodes={many}");
+        ContainerSpec image = await (await packages.ImageAsync()).SpecAsync(packages.NewDirectory());
+        string certificates = packages.NewDirectory();
+        await CreateCertificatesAsync(large, certificates, image.User);
+        string admin = Path.Combine(certificates, "admin");
+        await using var network = await Network.CreateAsync(packages.NewDirectory());
+        string clientHost = await network.AddHostAsync();
+        ContainerSpec client = image.With("LOGBROKER_SERVERS=log-1.example:17070", "LOGBROKER_TLS_DIR=/admin");
+        async Task<Command> Logbroker(params string[] args) =>
+            (await network.RunAsync(clientHost, client.Client(args) with { Mounts = [(admin, "/admin")] })).MustSucceed();
+
+        var pods = new Dictionary<int, (string Host, ContainerSpec Spec, Container Container)>();
+        string volumes = packages.NewDirectory();
+        async Task StartAsync(Release release, IEnumerable<int> ordinals)
+        {
+            foreach (int id in ordinals)
+            {
+                string host = await network.AddHostAsync();
+                ContainerSpec spec = await release.PodAsync(image, id, Path.Combine(volumes, $"{id}"), SecretsIn(certificates));
+                network.Name(release.HostOf(id), host);
+                network.Name($"log-{id}.example", host);
+                pods[id] = (host, spec, network.Start(host, spec));
+            }
+
+            network.Name(Release.ServiceHost, pods[1].Host);
+            await Logbroker("cluster", "health", "--wait-healthy");
+        }
+
+        await StartAsync(small, small.Ordinals);
+        await MainJob.DoAsync(Logbroker);
+        foreach (Release release in (Release[])[large, small])
+        {
+            foreach (ContainerSpec step in release.JobSteps(image, admin))
+            {
+                (await network.RunAsync(clientHost, step.With("LOGBROKER_TIMEOUT=2m"))).MustSucceed();
+            }
+
+            await StartAsync(release, release.Ordinals[few..]);
+            await Logbroker("cluster", "reassign", "--apply", "--wait");
+            string[] hook = [.. release.Container.Lifecycle.PreStop.Exec.Command];
+            (await network.RunAsync(pods[1].Host, pods[1].Spec with { Command = hook })).MustSucceed();
+            await pods[1].Container.StopAsync();
+            await StartAsync(release, [1]);
+            string nodes = (await Logbroker("cluster", "nodes")).Output;
+            Assert.Equal(release.Ordinals, large.Ordinals.Where(id => nodes.Contains($"log-{id}.example:17070", StringComparison.Ordinal)));
+            await MainJob.ReadAsync(Logbroker);
+        }
     }
 
     [HeavyFact]
@@ -52,7 +139,10 @@ public sealed class ChartTests(PackagesFixture packages)
         Assert.Equal("ssd", release.Nodes.Spec.Template.Spec.NodeSelector["disk"]);
         (string, string?)[] environment = [.. release.EnvironmentOf(1).Select(variable => (variable.Key, (string?)variable.Value))];
         string logbrokerd = Path.Combine(packages.Unpacked, "logbrokerd");
-        (await Command.RunAsync(logbrokerd, ["config", "validate"], packages.Root, Command.Patience, environment)).MustSucceed();
+        string secret = Path.Combine(packages.NewDirectory(), "secret");
+        await File.WriteAllBytesAsync(secret, release.Objects.OfType<V1Secret>().Single().Data["secret"]);
+        string[] validate = ["config", "validate", "--peer-secret-file", secret];
+        (await Command.RunAsync(logbrokerd, validate, packages.Root, Command.Patience, environment)).MustSucceed();
     }
 
     /// <summary>Other clusters kept dialing the old address of a pod, or never met again after all pods had moved.</summary>
@@ -72,7 +162,6 @@ public sealed class ChartTests(PackagesFixture packages)
             client = client.With("LOGBROKER_TLS_DIR=/admin") with { Mounts = [(Path.Combine(certificates, "admin"), "/admin")] };
         }
 
-        byte[] Secret(string name, string key) => File.ReadAllBytes(Path.Combine(certificates, "node-" + name[^1], key));
         await using var network = await Network.CreateAsync(packages.NewDirectory());
         string clientHost = await network.AddHostAsync();
         Task<Command> Logbroker(params string[] args) => network.RunAsync(clientHost, client.Client(args));
@@ -82,7 +171,7 @@ public sealed class ChartTests(PackagesFixture packages)
         foreach (int ordinal in release.Ordinals)
         {
             string host = await network.AddHostAsync();
-            ContainerSpec spec = await release.PodAsync(image, ordinal, packages.NewDirectory(), Secret);
+            ContainerSpec spec = await release.PodAsync(image, ordinal, packages.NewDirectory(), SecretsIn(certificates));
             pods.Add((ordinal, host, spec, network.Start(host, spec)));
         }
 
@@ -118,6 +207,9 @@ public sealed class ChartTests(PackagesFixture packages)
         await MainJob.ReadAsync(Logbroker);
     }
 
+    private static Func<string, string, byte[]> SecretsIn(string certificates) =>
+        (name, key) => File.ReadAllBytes(Path.Combine(certificates, "node-" + name[^1], key));
+
     /// <summary>Like the kubelet, it does not check certificates.</summary>
     private static Task<Command> CurlAsync(Network network, string url, params string[] options) =>
         network.RunAsync(["curl", "--fail", "--location", "--insecure", "--noproxy", "*", .. options, url]);
@@ -125,7 +217,8 @@ public sealed class ChartTests(PackagesFixture packages)
     /// <summary>As docs/containers.md says.</summary>
     private async Task CreateCertificatesAsync(Release release, string directory, string clientUser)
     {
-        string[] aliases = [.. release.Ordinals.SelectMany(ordinal => (string[])["--alias", $"{ordinal}@{Release.ServiceHost}"])];
+        string[] aliases =
+            [.. release.Ordinals.SelectMany(id => (string[])[$"--alias={id}@{Release.ServiceHost}", $"--alias={id}@log-{id}.example"])];
         await Command.OutputAsync(
             Path.Combine(packages.Unpacked, "logbroker"),
             ["certs", "create", "--out", directory, "--nodes", string.Join(',', release.Ordinals.Select(release.HostOf)), .. aliases]);

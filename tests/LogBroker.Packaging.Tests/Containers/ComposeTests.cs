@@ -15,10 +15,13 @@ public sealed class ComposeTests(PackagesFixture packages)
         await using var network = await Network.CreateAsync(packages.NewDirectory());
         string host = await network.AddHostAsync();
 
+        network.Name("logbroker", host);
+        string other = await network.AddHostAsync();
         Container node = network.Start(host, spec);
         await node.ServesAsync();
         await UntilHealthyAsync(image, network, host, spec);
-        await MainJob.DoAsync(args => network.RunAsync(host, spec.Client(args)));
+        await MainJob.DoAsync(args => network.RunAsync(other, spec.Client([.. args, "-s", "logbroker:7070"])));
+        await AssertPublishedAsync(network, host, spec, service);
         await node.StopAsync();
 
         await network.Start(host, spec).ServesAsync();
@@ -32,17 +35,15 @@ public sealed class ComposeTests(PackagesFixture packages)
         JsonObject services = await ServicesOfAsync("compose.cluster.yaml");
         await using var network = await Network.CreateAsync(packages.NewDirectory());
         string host = await network.AddHostAsync();
+        network.Name("cluster", host);
+        string other = await network.AddHostAsync();
         ContainerSpec watcher = await SpecOfAsync(image, services["cluster"]!);
         Container watching = network.Start(host, watcher);
-        string[] published = [.. services["cluster"]!["ports"]!.AsArray().Select(port => (string)port!["published"]!)];
 
         var nodes = new List<(ContainerSpec Spec, Container Container)>();
         foreach (JsonNode service in services.Where(service => service.Key != "cluster").Select(service => service.Value!))
         {
             Assert.Equal("service:cluster", (string?)service["network_mode"]);
-            Assert.All(
-                ["Grpc", "Http", "Kafka"],
-                door => Assert.Contains(((string)service["environment"]!["LOGBROKER__Listen__" + door]!).Split(':')[1], published));
             ContainerSpec spec = await SpecOfAsync(image, service);
             nodes.Add((spec, network.Start(host, spec)));
         }
@@ -50,9 +51,22 @@ public sealed class ComposeTests(PackagesFixture packages)
         await Task.WhenAll(nodes.Select(node => node.Container.ServesAsync()));
         await watching.SaysAsync("healthy");
         await UntilHealthyAsync(image, network, host, nodes[2].Spec);
-        await MainJob.DoAsync(args => network.RunAsync(host, watcher.Client(args)));
+        await MainJob.DoAsync(args => network.RunAsync(other, watcher.Client([.. args, "-s", "cluster:7070"])));
+        await Task.WhenAll(nodes.Select(node => AssertPublishedAsync(network, host, node.Spec, services["cluster"]!)));
         await nodes[0].Container.StopAsync();
         await MainJob.ReadAsync(args => network.RunAsync(host, watcher.Client(args)));
+    }
+
+    /// <summary>Each published port leads to the listener that advertises it.</summary>
+    private static async Task AssertPublishedAsync(Network network, string host, ContainerSpec node, JsonNode publisher)
+    {
+        var targets = publisher["ports"]!.AsArray().ToDictionary(port => $"{port!["published"]}", port => $"{port!["target"]}");
+        string PortOf(string key) =>
+            node.Environment.Last(v => v.StartsWith($"LOGBROKER__{key}=", StringComparison.Ordinal)).Split(':')[^1];
+        Assert.Contains(PortOf("Listen__Http"), targets.Values);
+        Assert.All(["Grpc", "Kafka"], api => Assert.Equal(PortOf("Listeners__" + api), targets[PortOf("Listeners__Advertised" + api)]));
+        Command nodes = await network.RunAsync(host, node.Client(["cluster", "nodes", "-s", $"{host}:{PortOf("Listeners__Grpc")}"]));
+        Assert.Contains("localhost:" + PortOf("Listeners__AdvertisedGrpc"), nodes.MustSucceed().Output, StringComparison.Ordinal);
     }
 
     private static Task UntilHealthyAsync(Image image, Network network, string host, ContainerSpec spec) => Wait.UntilAsync(

@@ -32,6 +32,19 @@ internal sealed class Release
     internal static async Task<Release> RenderAsync(string values) =>
         new(KubernetesYaml.LoadAllFromString((await TemplateAsync(values)).MustSucceed().Output, strict: true));
 
+    internal V1Service Service(string name) => Objects.OfType<V1Service>().Single(service => service.Name() == name);
+
+    /// <summary>The containers of the job in the order in which they run, with a directory in place of its Secret.</summary>
+    internal IEnumerable<ContainerSpec> JobSteps(ContainerSpec image, string secret)
+    {
+        V1PodSpec pod = Objects.OfType<V1Job>().Single().Spec.Template.Spec;
+        return pod.InitContainers.Concat(pod.Containers).Select(step => image.With(step.Env.Select(v => $"{v.Name}={v.Value}")) with
+        {
+            Command = [.. step.Command],
+            Mounts = [(secret, step.VolumeMounts.Single().MountPath)],
+        });
+    }
+
     /// <summary>The name that the cluster's DNS gives a pod.</summary>
     internal string HostOf(int ordinal) => $"{Nodes.Name()}-{ordinal}.{Nodes.Spec.ServiceName}.{Namespace}.svc.cluster.local";
 

@@ -20,10 +20,17 @@
 {{- end }}
 {{- end }}
 {{- end }}
-{{- with lookup "apps/v1" "StatefulSet" .Release.Namespace (include "logbroker.name" .) }}
-{{- $formed := dig "metadata" "annotations" "logbroker/nodes" "" . }}
-{{- if and $formed (ne $formed (toString $.Values.nodes)) }}
-{{- fail (printf "nodes is %v, but the cluster was formed with %s and this chart cannot add or remove nodes: set nodes=%s, or install a new release" $.Values.nodes $formed $formed) }}
+{{- if gt (int .Values.consoleNode) (int .Values.nodes) }}
+{{- fail (printf "consoleNode is %v: choose one of the %v nodes" .Values.consoleNode .Values.nodes) }}
+{{- end }}
+{{- with .Values.external }}
+{{- $portsDiffer := and (contains "{id}" (toString .grpcPort)) (contains "{id}" (toString .kafkaPort)) }}
+{{- $hostsDiffer := and (contains "{id}" .host) (ne .type "NodePort") }}
+{{- if and .host (gt (int $.Values.nodes) 1) (not (or $portsDiffer $hostsDiffer)) }}
+{{- fail "each node needs an external address of its own: put {id} into external.host, or (always for NodePort) into external.grpcPort and external.kafkaPort" }}
+{{- end }}
+{{- if and .host $.Values.insecure (eq .type "LoadBalancer") (not .sourceRanges) }}
+{{- fail "with insecure=true, whoever reaches the load balancer can delete everything: set external.sourceRanges, or use tls.secret" }}
 {{- end }}
 {{- end }}
 {{- end }}

@@ -34,3 +34,8 @@ app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}
 app.kubernetes.io/managed-by: {{ .Release.Service }}
 helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version }}
 {{- end }}
+
+{{/* The HTTP port of a Service. Ingresses and monitors refer to its name; for Istio, appProtocol goes before the name. */}}
+{{- define "logbroker.httpPort" -}}
+{ name: http, port: 7080, targetPort: http, appProtocol: {{ ternary "http" "https" .Values.insecure }} }
+{{- end }}

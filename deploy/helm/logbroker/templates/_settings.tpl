@@ -10,15 +10,20 @@ Node:Host: $(POD_NAME).{{ include "logbroker.domain" . }}
 Listen:Grpc: "{{ $any }}:7070"
 Listen:Http: "{{ $any }}:7080"
 Listen:Kafka: "{{ $any }}:9092"
-Console:AllowedHosts: {{ concat $hosts .Values.consoleHosts | join "," | quote }}
-{{- if gt (int .Values.nodes) 1 }}
+Console:AllowedHosts: {{ concat $hosts .Values.consoleHosts (list .Values.ingress.host) | compact | join "," | quote }}
+{{- /* Also for one node, so that others can join it. */}}
 Listen:Peer: "{{ $any }}:7071"
 Cluster:Peers: {{ include "logbroker.peers" . }}
+{{- with .Values.external }}
+{{- if .host }}
+Listeners:Grpc: "external://{{ $any }}:17070"
+Listeners:Kafka: "external://{{ $any }}:19092"
+Listeners:AdvertisedGrpc: {{ printf "external://%s:%v" .host .grpcPort | replace "{id}" "$(NODE_ID)" | quote }}
+Listeners:AdvertisedKafka: {{ printf "external://%s:%v" .host .kafkaPort | replace "{id}" "$(NODE_ID)" | quote }}
+{{- end }}
+{{- end }}
 {{- if .Values.insecure }}
 Cluster:PeerSecretFile: /etc/logbroker/secrets/secret
-{{- end }}
-{{- end }}
-{{- if .Values.insecure }}
 Listen:Insecure: "true"
 {{- else }}
 Tls:Directory: /etc/logbroker/secrets/node-$(NODE_ID)

@@ -1,4 +1,4 @@
-{{- if and .Values.insecure (gt (int .Values.nodes) 1) (not .Values.peerSecret) }}
+{{- if and .Values.insecure (not .Values.peerSecret) }}
 {{- $name := include "logbroker.peerSecret" . }}
 apiVersion: v1
 kind: Secret

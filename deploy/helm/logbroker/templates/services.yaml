@@ -1,3 +1,5 @@
+# Istio reads the protocol from a port's name. gRPC is tcp to it, because that port also carries TLS and direct connections.
+#
 # Gives each node its name. Nodes must find each other before they are ready, and one with a full disk still serves readers.
 apiVersion: v1
 kind: Service
@@ -12,10 +14,10 @@ spec:
   selector:
     {{- include "logbroker.selector" . | nindent 4 }}
   ports:
-    - { name: grpc, port: 7070, targetPort: grpc }
-    - { name: peer, port: 7071, targetPort: peer }
-    - { name: http, port: 7080, targetPort: http }
-    - { name: kafka, port: 9092, targetPort: kafka }
+    - { name: tcp-grpc, port: 7070, targetPort: grpc }
+    - { name: tcp-peer, port: 7071, targetPort: peer }
+    - {{ include "logbroker.httpPort" . }}
+    - { name: tcp-kafka, port: 9092, targetPort: kafka }
 ---
 # Where clients begin: any node that is ready. It tells them the names of all.
 apiVersion: v1
@@ -29,6 +31,6 @@ spec:
   selector:
     {{- include "logbroker.selector" . | nindent 4 }}
   ports:
-    - { name: grpc, port: 7070, targetPort: grpc }
-    - { name: http, port: 7080, targetPort: http }
-    - { name: kafka, port: 9092, targetPort: kafka }
+    - { name: tcp-grpc, port: 7070, targetPort: grpc }
+    - {{ include "logbroker.httpPort" . }}
+    - { name: tcp-kafka, port: 9092, targetPort: kafka }

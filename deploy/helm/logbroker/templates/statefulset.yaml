@@ -1,5 +1,4 @@
 {{- include "logbroker.check" . }}
-{{- $hasSecrets := or .Values.tls.secret (gt (int .Values.nodes) 1) }}
 {{- $scheme := ternary "HTTP" "HTTPS" .Values.insecure }}
 apiVersion: apps/v1
 kind: StatefulSet
@@ -33,23 +32,20 @@ spec:
         {{- toYaml . | nindent 8 }}
       {{- end }}
     spec:
-      # SIGTERM is the drain: the node hands its leaderships over and finishes what is in flight.
-      terminationGracePeriodSeconds: {{ int .Values.terminationGracePeriodSeconds }}
-      automountServiceAccountToken: false
-      enableServiceLinks: false
-      securityContext:
-        {{- toYaml .Values.podSecurityContext | nindent 8 }}
+      # The time for the preStop hook, and then for SIGTERM: the node hands its leaderships over and finishes what is in flight.
+      terminationGracePeriodSeconds: {{ add .Values.safeStopSeconds .Values.terminationGracePeriodSeconds }}
+      {{- include "logbroker.pod" . | nindent 6 }}
       {{- include "logbroker.placement" . | trim | nindent 6 }}
-      {{- with .Values.image.pullSecrets }}
-      imagePullSecrets:
-        {{- range . }}
-        - name: {{ . | quote }}
-        {{- end }}
-      {{- end }}
       containers:
         - name: logbroker
-          image: "{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
-          imagePullPolicy: {{ .Values.image.pullPolicy }}
+          {{- include "logbroker.container" . | nindent 10 }}
+          {{- if .Values.safeStopSeconds }}
+          # With Parallel, an update deletes a pod even while another one is down or catching up.
+          lifecycle:
+            preStop:
+              exec:
+                command: [logbrokerd, pre-stop]
+          {{- end }}
           env:
             - name: POD_NAME
               valueFrom:
@@ -72,11 +68,16 @@ spec:
             - { name: peer, containerPort: 7071 }
             - { name: http, containerPort: 7080 }
             - { name: kafka, containerPort: 9092 }
+            {{- if .Values.external.host }}
+            - { name: grpc-external, containerPort: 17070 }
+            - { name: kafka-external, containerPort: 19092 }
+            {{- end }}
           startupProbe:
             httpGet: { path: /healthz/startup, port: http, scheme: {{ $scheme }} }
             periodSeconds: 2
             timeoutSeconds: 2
             failureThreshold: {{ div .Values.startupSeconds 2 }}
+            terminationGracePeriodSeconds: {{ int .Values.terminationGracePeriodSeconds }}
           readinessProbe:
             httpGet: { path: /healthz/ready, port: http, scheme: {{ $scheme }} }
             periodSeconds: 5
@@ -86,21 +87,13 @@ spec:
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6
-          # The broker's last line says why it ended.
-          terminationMessagePolicy: FallbackToLogsOnError
+            # A node that hangs is restarted without the long wait.
+            terminationGracePeriodSeconds: {{ int .Values.terminationGracePeriodSeconds }}
           resources:
             {{- toYaml .Values.resources | nindent 12 }}
-          securityContext:
-            readOnlyRootFilesystem: true
-            allowPrivilegeEscalation: false
-            capabilities:
-              drop: [ALL]
           volumeMounts:
             - { name: data, mountPath: /var/lib/logbroker }
-            {{- if $hasSecrets }}
             - { name: secrets, mountPath: /etc/logbroker/secrets, readOnly: true }
-            {{- end }}
-      {{- if $hasSecrets }}
       volumes:
         - name: secrets
           projected:
@@ -122,7 +115,6 @@ spec:
                     {{- end }}
               {{- end }}
               {{- end }}
-      {{- end }}
   volumeClaimTemplates:
     - metadata:
         name: data
