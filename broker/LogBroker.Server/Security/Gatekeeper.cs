@@ -115,7 +115,8 @@ internal sealed class Gatekeeper : IDisposable
 
     private async Task VisitAsync(ConnectionContext connection, Door door, Listener listener, ConnectionDelegate next)
     {
-        using var visit = new Visit(this, door, AccessChecks.Plain(((IPEndPoint)connection.RemoteEndPoint!).Address)) { Listener = listener };
+        IPAddress host = AccessChecks.Plain(((IPEndPoint)connection.RemoteEndPoint!).Address);
+        using var visit = new Visit(this, door, host) { Listener = listener };
         connection.Features.Set(visit);
 
         // A probe that a quota turned away would have the node restarted.

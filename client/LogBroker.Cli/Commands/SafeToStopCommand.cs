@@ -78,13 +78,22 @@ internal static class SafeToStopCommand
             let reason = new StopRisk(partition.ReplicaNodeIds, inSync, target).Of(node, running)
             where reason is not null
             select (partition.Name, reason);
-        return new([.. risks], view.Partitions.Count(p => p.ReplicaNodeIds.Count < StopRisk.ReplicasMin && p.ReplicaNodeIds.Contains(node)));
+        return new Verdict(
+            [.. risks], view.Partitions.Count(p => p.ReplicaNodeIds.Count < StopRisk.ReplicasMin && p.ReplicaNodeIds.Contains(node)));
     }
 
     private static async Task<IReadOnlyList<PartitionMove>> ListMovesAsync(CommandContext context, ClusterView view, CancellationToken ct)
     {
         await using LogBrokerClient client = context.CreateClient();
-        return view.ControllerNodeId == 0 || view.Nodes.Count == 1 ? [] : (await client.Cluster.ListMovesAsync(ct)).Moves;
+        try
+        {
+            return view.ControllerNodeId == 0 || view.Nodes.Count == 1 ? [] : (await client.Cluster.ListMovesAsync(ct)).Moves;
+        }
+        catch (LogBrokerException e) when (e.Reason == ErrorCode.UnsupportedVersion)
+        {
+            // No partition moves while a node is too old to list moves.
+            return [];
+        }
     }
 
     private static void Show(CommandContext context, int node, Verdict verdict)
@@ -97,7 +106,8 @@ internal static class SafeToStopCommand
 
         if (context.HasOutputFormat)
         {
-            OutputRecord[] risks = [.. verdict.Risks.Select(r => new OutputRecord { { "partition", r.Partition }, { "reason", r.Reason } })];
+            OutputRecord[] risks =
+                [.. verdict.Risks.Select(r => new OutputRecord { { "partition", r.Partition }, { "reason", r.Reason } })];
             context.Output.Single(new OutputRecord
             {
                 { "nodeId", node }, { "safe", verdict.IsSafe }, { "unprotectedPartitions", verdict.Unprotected }, { "atRisk", risks },

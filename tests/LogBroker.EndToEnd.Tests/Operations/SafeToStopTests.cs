@@ -1,3 +1,4 @@
+using LogBroker.EndToEnd.Tests.Cli;
 using LogBroker.Protocol;
 
 namespace LogBroker.EndToEnd.Tests;

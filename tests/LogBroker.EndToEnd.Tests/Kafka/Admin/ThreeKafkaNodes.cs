@@ -1,3 +1,4 @@
+using LogBroker.EndToEnd.Tests.Cli;
 using LogBroker.Kafka;
 using LogBroker.KafkaWire;
 using LogBroker.Testing;
