@@ -145,6 +145,7 @@ internal static partial class ReadmeSnippets
     {
         // snippet
         GroupLag lag = await client.Groups.GetLagAsync("billing");
+        IReadOnlyList<GroupWithLag> lagOfAll = await client.Groups.ListWithLagAsync();
         Console.WriteLine($"{lag.Records} records, {lag.Time} behind");
         OffsetPlan plan = await client.Groups.PlanResetAsync("billing", DateTimeOffset.UtcNow.AddHours(-1));
         foreach (OffsetChange change in plan.Changes)
