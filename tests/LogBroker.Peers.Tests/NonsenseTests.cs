@@ -35,7 +35,7 @@ public sealed class NonsenseTests : IAsyncLifetime
 
     // Not one of the theory's: millions of bytes in the name of a test take half a minute.
     [Fact]
-    public Task More_than_2_MiB_cut_the_link() => CutsTheLinkAsync(new byte[(2 * 1024 * 1024) + 1], StatusCode.ResourceExhausted);
+    public Task More_than_16_MiB_cut_the_link() => CutsTheLinkAsync(new byte[(16 * 1024 * 1024) + 1], StatusCode.ResourceExhausted);
 
     [Fact]
     public async Task An_answer_that_goes_up_cuts_the_link_and_its_buffer_is_given_back()

@@ -23,6 +23,7 @@ internal static class PeerSamples
         812)
     {
         Restores = 2,
+        Recovery = new RecoveryMark(new Epoch(10_007), Guid.NewGuid()),
     };
 
     public static PartitionMessage Fetch { get; } = Of(new FetchRequest(
@@ -110,7 +111,14 @@ internal static class PeerSamples
                     $"{o.Partition} {o.Settled.Epoch} {VoterLists.Of(o.Settled.Voters.Nodes)} {o.Settled.Voters.Change}";
                 Assert.Equal(told.Outcomes.Select(Text), Assert.IsType<VotersTold>(actual).Outcomes.Select(Text));
                 break;
-            case RosterTold or LoadsTold:
+            case RosterTold { Roster: var sent }:
+                Roster got = Assert.IsType<RosterTold>(actual).Roster;
+                Assert.Equal(sent, got with { FormedWith = sent.FormedWith, Members = sent.Members, Removed = sent.Removed });
+                Assert.Equal(sent.FormedWith, got.FormedWith);
+                Assert.Equal(sent.Members, got.Members);
+                Assert.Equal(sent.Removed, got.Removed);
+                break;
+            case LoadsTold:
                 Assert.IsType(expected.GetType(), actual);
                 Assert.Equivalent(expected, actual, strict: true);
                 break;

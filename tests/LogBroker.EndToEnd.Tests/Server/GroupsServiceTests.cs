@@ -61,7 +61,7 @@ public sealed class GroupsServiceTests(ServerFixture fixture) : IAsyncDisposable
     public async Task Bad_requests_are_refused_by_name()
     {
         await _client.CreateTopicAsync("refusing", 1);
-        var bad = new FindCoordinatorRequest { Group = "a\u0001b" };
+        var bad = new FindCoordinatorRequest { Group = new string('g', 1_025) };
         Assert.Equal("INVALID_GROUP_ID", (await _client.RefusedAsync(BrokerMethods.FindCoordinator, bad)).Reason);
         await _client.CallAsync(BrokerMethods.FindCoordinator, new FindCoordinatorRequest { Group = "g2" });
         var leave = new LeaveGroupRequest { Group = "g2", MemberId = "nobody", MemberEpoch = 1 };
