@@ -255,23 +255,27 @@ public sealed partial class DataDirectory : IDisposable
         ChangeMeta(meta => meta with { ClusterId = cluster, FormedWith = [.. formedWith] });
     }
 
+    /// <summary>Raises the format version to that of changed voters (R44).</summary>
+    /// <exception cref="DiskException">The file system refused; after a full disk it can be tried again.</exception>
+    public void RaiseFormat() => RaiseFormatTo(MetaFile.MembershipFormatVersion);
+
     /// <summary>
-    /// Sets the format version to 2, so that older programs refuse the directory (R44). Durable when it returns; cheap once it is done.
+    /// Raises the format version, so that older programs refuse the directory. Durable when it returns; cheap once it is done.
     /// </summary>
     /// <exception cref="DiskException">The file system refused; after a full disk it can be tried again.</exception>
-    public void RaiseFormat()
+    public void RaiseFormatTo(int version)
     {
-        if (Meta.FormatVersion >= MetaFile.CurrentFormatVersion)
+        if (Meta.FormatVersion >= version)
         {
             return;
         }
 
         lock (_metaGate)
         {
-            if (Meta.FormatVersion < MetaFile.CurrentFormatVersion)
+            if (Meta.FormatVersion < version)
             {
                 Invariant.Require(!IsNew);
-                ChangeMeta(meta => meta with { FormatVersion = MetaFile.CurrentFormatVersion });
+                ChangeMeta(meta => meta with { FormatVersion = version });
             }
         }
     }
@@ -386,7 +390,7 @@ public sealed partial class DataDirectory : IDisposable
     /// </summary>
     private void BecomeClusterOfOne() => ChangeMeta(meta => meta with
     {
-        FormatVersion = MetaFile.CurrentFormatVersion,
+        FormatVersion = MetaFile.MembershipFormatVersion,
         IsLoneVoter = false,
         FormedWith = [new FormedVoter(meta.NodeId, meta.DirectoryId)],
     });

@@ -36,8 +36,14 @@ public sealed record MetaFile(int FormatVersion, ClusterId ClusterId, NodeId Nod
     /// <summary>The format version of a new directory. Every release reads it.</summary>
     public const int FirstFormatVersion = 1;
 
-    /// <summary>The newest format version that this program reads and writes: that of a cluster whose voters have changed (R44).</summary>
-    public const int CurrentFormatVersion = 2;
+    /// <summary>The format version of a directory whose voters have changed (R44).</summary>
+    public const int MembershipFormatVersion = 2;
+
+    /// <summary>The format version of a directory that a recovery has touched or fenced (R45, R49).</summary>
+    public const int RecoveryFormatVersion = 3;
+
+    /// <summary>The newest format version that this program reads and writes.</summary>
+    public const int CurrentFormatVersion = RecoveryFormatVersion;
 
     /// <summary>Name of the file.</summary>
     public const string FileName = "meta.json";

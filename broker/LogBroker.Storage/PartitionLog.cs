@@ -141,9 +141,7 @@ public sealed class PartitionLog : IDisposable
     public static LogOpening OpenDamaged(
         LogEnvironment env, PartitionId id, string directory, TopicConfig config, LogOpenOptions options, bool wasGivenUp = false)
     {
-        var batch = new StateBatch();
-        RecoveryCheckpoint.Clear(batch, id);
-        env.State.Write(batch, sync: true);
+        ForgetCheckpoint(env, id);
         if (!wasGivenUp && Open(env, id, directory, config, options) is { Damage: null } opening)
         {
             return opening;
@@ -151,6 +149,14 @@ public sealed class PartitionLog : IDisposable
 
         LogRecovery.RemoveAll(env, id, directory);
         return Open(env, id, directory, config, options);
+    }
+
+    /// <summary>Makes the next <see cref="Open"/> read the whole log, and accept a shorter one. The replica must have no vote.</summary>
+    public static void ForgetCheckpoint(LogEnvironment env, PartitionId id)
+    {
+        var batch = new StateBatch();
+        RecoveryCheckpoint.Clear(batch, id);
+        env.State.Write(batch, sync: true);
     }
 
     /// <summary>

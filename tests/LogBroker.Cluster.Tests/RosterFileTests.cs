@@ -41,6 +41,18 @@ public sealed class RosterFileTests : IDisposable
         Assert.Equal(812, read.Version);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_recovery_or_a_fence_makes_older_programs_refuse_the_directory(bool isFenced)
+    {
+        Assert.Equal(1, _directory.Meta.FormatVersion);
+        var epoch = new Epoch(10_004);
+        Roster roster = isFenced ? _roster with { FencedAt = epoch } : _roster with { Recovery = new RecoveryMark(epoch, Guid.NewGuid()) };
+        RosterFile.Write(_disk, _directory, roster);
+        Assert.Equal(3, MetaFile.TryRead(_disk, "/data")!.Value.Value.FormatVersion);
+    }
+
     [Fact]
     public void With_any_byte_changed_it_is_the_same_or_that_of_the_forming()
     {

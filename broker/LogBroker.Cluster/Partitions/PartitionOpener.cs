@@ -177,8 +177,7 @@ internal sealed class PartitionOpener(
             env.StoreState(new StateBatch().Delete(StateKey.Of(id, StateKind.HighWatermark)), "high watermark of what others lost");
         }
 
-        // A node alone has written every row itself: one above the stored epoch says that the store is older than the log.
-        var options = new LogOpenOptions(env.WallClockMs, env.IsAlone ? null : HardStateStore.Load(env.Logs.State, id)?.Epoch);
+        LogOpenOptions options = OptionsOf(id);
         LogOpening? tried = known is null ? PartitionLog.Open(env.Logs, id, path, config, options) : null;
         if (tried is { Damage: null } opening)
         {
@@ -197,14 +196,47 @@ internal sealed class PartitionOpener(
             BrokerLog.Healing(env.Log, name.ToString(), damage.ToString());
         }
 
-        identity = _identities.Anew(identity.MadeFor);
-        var batch = new StateBatch();
-        ReplicaIdentityStore.Put(batch, id, identity);
-        env.StoreState(batch, "new identity of a damaged partition");
+        GiveUpVote(id, ref identity);
         opening = PartitionLog.OpenDamaged(env.Logs, id, path, config, options, damage.IsGivenUp);
         NoteCut(name, opening);
         return opening;
     }
+
+    /// <summary>
+    /// Opens a log that may be the last copy. Healing (R21) deletes what other replicas are taken to have, so a damaged log stays as it
+    /// is, unless it only lacks its last segments or has none. That is how an operator repairs it.
+    /// </summary>
+    public LogOpening OpenLastCopy(TopicConfig config, PartitionId id, string path, TopicPartition name, ref ReplicaIdentity identity)
+    {
+        if (LogTail.SegmentsOf(env.Logs.Disk, path).LastOrDefault() is not { } last)
+        {
+            return OpenLog(config, id, path, name, known: null, ref identity);
+        }
+
+        LogOpening opening = PartitionLog.Open(env.Logs, id, path, config, OptionsOf(id));
+        if (opening.Damage is { IsForRoom: false } damage && string.CompareOrdinal(damage.File, last) > 0
+            && Path.GetExtension(damage.File) == Path.GetExtension(last))
+        {
+            GiveUpVote(id, ref identity);
+            PartitionLog.ForgetCheckpoint(env.Logs, id);
+            opening = PartitionLog.Open(env.Logs, id, path, config, OptionsOf(id));
+        }
+
+        NoteCut(name, opening);
+        return opening;
+    }
+
+    private void GiveUpVote(PartitionId id, ref ReplicaIdentity identity)
+    {
+        identity = _identities.Anew(identity.MadeFor);
+        var batch = new StateBatch();
+        ReplicaIdentityStore.Put(batch, id, identity);
+        env.StoreState(batch, "new identity of a damaged partition");
+    }
+
+    // A node alone has written every row itself: one above the stored epoch says that the store is older than the log.
+    private LogOpenOptions OptionsOf(PartitionId id) =>
+        new(env.WallClockMs, env.IsAlone ? null : HardStateStore.Load(env.Logs.State, id)?.Epoch);
 
     private void NoteCut(TopicPartition name, LogOpening opening)
     {

@@ -45,8 +45,16 @@ internal static class RosterFile
 
     /// <summary>Makes this the roster of a directory; durable when it returns.</summary>
     /// <exception cref="DiskException">The file system refused; the file is as it was, or the new one.</exception>
-    public static void Write(IDisk disk, DataDirectory directory, Roster roster) =>
+    public static void Write(IDisk disk, DataDirectory directory, Roster roster)
+    {
+        if (roster.Recovery != default || roster.FencedAt != Epoch.None)
+        {
+            // An older program would take the file for damaged, and start without the fence.
+            directory.RaiseFormatTo(MetaFile.RecoveryFormatVersion);
+        }
+
         SmallFile.Replace(disk, directory.Path, FileName, Encode(roster, ChecksumOf(roster)));
+    }
 
     public static string PathOf(DataDirectory directory) => directory.Path + "/" + FileName;
 

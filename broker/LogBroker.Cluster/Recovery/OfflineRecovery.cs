@@ -6,7 +6,7 @@ namespace LogBroker.Cluster;
 
 /// <summary>
 /// The operator's side of a recovery, on the directory of a stopped survivor. It needs no state store: it reads the metadata log and the
-/// end of every other log, and writes one file that the next start carries out (R45).
+/// end of every other log, and writes a request that the next start carries out (R45).
 /// </summary>
 /// <param name="disk">Where the files are.</param>
 /// <param name="path">The data directory.</param>
@@ -18,7 +18,7 @@ public sealed class OfflineRecovery(IDisk disk, string path)
     /// <param name="cancellation">Ends the reading.</param>
     public Result<RecoveryPreview> Preview(IReadOnlyList<NodeId> lost, IReadOnlyList<NodeId>? survivors, CancellationToken cancellation)
     {
-        Result<MetaFile> read = MetaFile.TryRead(disk, path) ?? Refusal($"{path} is no data directory: it has no {MetaFile.FileName}");
+        Result<MetaFile> read = ReadMeta();
         if (!read.IsOk)
         {
             return read.Error;
@@ -72,6 +72,14 @@ public sealed class OfflineRecovery(IDisk disk, string path)
             return Refusal($"a broker uses {path}: stop node {preview.Node} first");
         }
 
+        Result<MetaFile> meta = ReadMeta();
+        if (!meta.IsOk)
+        {
+            return meta.Error;
+        }
+
+        // An older program would start in spite of the request, and a later upgrade would carry it out in a healthy cluster.
+        (meta.Value with { FormatVersion = Math.Max(meta.Value.FormatVersion, MetaFile.RecoveryFormatVersion) }).Write(disk, path);
         var files = new RecoveryFiles(disk, path);
         RecoveryRequest? before = files.ReadRequest();
         var request = new RecoveryRequest { Id = id.ToBytes(), Replaced = before?.Replaced + 1 ?? 0 };
@@ -106,6 +114,9 @@ public sealed class OfflineRecovery(IDisk disk, string path)
         new(DataDirectory.NameOf(partition.Topic.Name, partition.Topic.Id), partition.Index);
 
     private static BrokerError Refusal(string message) => new(ErrorCode.InvalidArgument, message);
+
+    private Result<MetaFile> ReadMeta() =>
+        MetaFile.TryRead(disk, path) ?? Refusal($"{path} is no data directory: it has no {MetaFile.FileName}");
 
     /// <summary>Applies the intact beginning of the metadata log.</summary>
     private BrokerError? Replay(MetadataState metadata, string? directory)

@@ -19,7 +19,7 @@ internal sealed class RecoveryWriter(ReplicaEnvironment env, DataDirectory direc
     /// <summary>Writes everything; the roster with which the node continues.</summary>
     public Roster Write(Roster before)
     {
-        directory.RaiseFormat();
+        directory.RaiseFormatTo(MetaFile.RecoveryFormatVersion);
         SetOrphansAside();
         StoreVotes();
         foreach (RecoveryDecision.Types.Partition partition in decision.Partitions.Where(p => p.Source == env.Node.Value))

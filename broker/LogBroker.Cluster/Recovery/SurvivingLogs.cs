@@ -81,21 +81,26 @@ internal sealed class SurvivingLogs
         return report;
     }
 
-    /// <summary>Opens a log as a start would, or makes an empty one. What <paramref name="use"/> appends is durable afterwards.</summary>
+    /// <summary>Opens a log, or makes an empty one. What <paramref name="use"/> appends is durable afterwards.</summary>
     public void Use(PartitionId id, Action<PartitionLog, ReplicaIdentity> use)
     {
         TopicInfo? topic = Metadata.Topic(id.Topic);
         string path = _paths.GetValueOrDefault(id)
             ?? _directory.CreatePartition(topic?.Name ?? throw new RecoveryException($"the files of {id} are gone"), id.Topic, id.Index);
         ReplicaIdentity identity = ReplicaIdentityStore.Load(_env.Logs.State, id, _env.Node, _env.Disk, FormingOf(id));
-        LogOpening opening = _opener.OpenLog(topic?.Config ?? _env.Settings.TopicDefaults, id, path, NameOf(id), known: null, ref identity);
-        using PartitionLog log = opening.Log ?? throw new RecoveryException(opening.Damage!.ToString());
+        LogOpening opening = _opener.OpenLastCopy(topic?.Config ?? _env.Settings.TopicDefaults, id, path, NameOf(id), ref identity);
+        using PartitionLog log = opening.Log ?? throw new RecoveryException(RefusalOf(opening.Damage!, path));
         log.MayUseHeadroom = true;
         use(log, identity);
         log.Close(syncState: false);
     }
 
     public TopicPartition NameOf(PartitionId id) => new(Metadata.Topic(id.Topic)?.Name ?? id.Topic.ToString(), id.Index);
+
+    private static string RefusalOf(LogDamage damage, string path) => damage.IsForRoom
+        ? damage.ToString()
+        : $"{damage}. This may be the last copy, so it was not changed. Stop the node, repair {path} or move it out of the data "
+            + "directory (docs/recovery.md), and start the node again";
 
     private IReadOnlyList<FormedVoter> FormingOf(PartitionId id) => Metadata.Topic(id.Topic)?.VotersOf(id.Index) ?? [];
 

@@ -13,7 +13,7 @@ namespace LogBroker.EndToEnd.Tests;
 /// </summary>
 public sealed class DataDirectoryV2Tests
 {
-    private const string Name = "data-directory-v2";
+    internal const string Name = "data-directory-v2";
     private const int RolledFrom = 90;
 
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(90);
@@ -127,7 +127,7 @@ public sealed class DataDirectoryV2Tests
     }
 
     /// <summary>Waits until node 2 is the controller, no move is open, and it leads every partition.</summary>
-    private static async Task ServesAsync(ServerProcess server)
+    internal static async Task ServesAsync(ServerProcess server)
     {
         await using var admin = new LogBrokerClient(server.GrpcAddress);
         await Wait.UntilAsync(async () => (await admin.Cluster.ListMovesAsync()).IsAtRest, Patience);
