@@ -125,6 +125,17 @@ public sealed class Table<TKey, TValue> : ITable<TKey, TValue>, IAsyncDisposable
         {
             // A tombstone needs only the right to write, and any topic accepts it.
         }
+        catch (LogBrokerException e)
+        {
+            // Any other exception would say that nothing was written.
+            throw new OutcomeUnknownException(
+                $"the key is deleted in partition {receipt.Partition} of {Topic}, but may remain where another partitioner puts it: "
+                + $"{e.Message}. Delete it again, or name the table's partitioner in TableReadOptions.Partitioner",
+                e)
+            {
+                Topic = Topic,
+            };
+        }
 
         return receipt;
     }
