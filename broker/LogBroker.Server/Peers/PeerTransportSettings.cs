@@ -40,7 +40,7 @@ internal sealed record PeerTransportSettings
     /// <summary>The largest frame from a peer that has proven nothing yet, in bytes.</summary>
     public int HandshakeFrameBytesMax { get; init; } = 4 * 1024;
 
-    /// <summary>The largest frame that goes up a dialed stream, in bytes: a recovery report of the most partitions, with a margin.</summary>
+    /// <summary>The largest frame that goes up a dialed stream, in bytes: a recovery report of the most partitions.</summary>
     public int RequestBytesMax { get; init; } = 16 * 1024 * 1024;
 
     /// <summary>The largest answer, in bytes: a largest batch and its envelope.</summary>
