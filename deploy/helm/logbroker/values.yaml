@@ -2,6 +2,8 @@
 nodes: 3
 # For tools that cannot look into the cluster, such as Argo CD: the number before such a change. 0: Helm looks it up.
 previousNodes: 0
+# Runs one node as a cluster that others can join. Needed to change `nodes` from or to 1. It cannot be undone.
+singleNodeCluster: false
 
 image:
   # No image is published: build deploy/Containerfile, and push it to a registry of yours.

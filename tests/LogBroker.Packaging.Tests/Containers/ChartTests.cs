@@ -20,6 +20,8 @@ public sealed class ChartTests(PackagesFixture packages)
     [InlineData("insecure=true,replicas=5", "replicas")]
     [InlineData("insecure=true,config.node:id=7", "node:id, which the chart sets itself")]
     [InlineData("tls.secret=log,nodes=5,previousNodes=3", "set tls.adminSecret")]
+    [InlineData("insecure=true,nodes=3,previousNodes=1", "needs singleNodeCluster=true")]
+    [InlineData("insecure=true,nodes=1,previousNodes=3", "needs singleNodeCluster=true")]
     [InlineData("tls.secret=log,external.host=log.example", "external address of its own")]
     [InlineData("tls.secret=log,external.host=log-{id}.example,external.type=NodePort", "external address of its own")]
     [InlineData("insecure=true,external.host=log-{id}.example", "set external.sourceRanges")]
@@ -77,7 +79,7 @@ public sealed class ChartTests(PackagesFixture packages)
     public async Task Changing_nodes_grows_and_shrinks_the_cluster_under_a_client_from_outside(int few, int many)
     {
         Assert.SkipWhen(few > 1 && TestEffort.Factor < 3, $"runs only with {TestEffort.Variable}=3 or more");
-        const string Values = Secured + ",tls.adminSecret=admin,external.host=log-{id}.example";
+        const string Values = Secured + ",singleNodeCluster=true,tls.adminSecret=admin,external.host=log-{id}.example";
         Release large = await Release.RenderAsync($"{Values},nodes={many},previousNodes={few}");
         Release small = await Release.RenderAsync($"{Values},nodes={few},previousNodes={many}");
         ContainerSpec image = await (await packages.ImageAsync()).SpecAsync(packages.NewDirectory());
@@ -128,13 +130,21 @@ public sealed class ChartTests(PackagesFixture packages)
         }
     }
 
+    /// <summary>An upgrade made a single node a cluster, which a rollback cannot start. Reused values lack the new sections.</summary>
+    [HeavyFact]
+    public async Task A_single_node_with_the_values_of_an_older_chart_stays_alone()
+    {
+        Release release = await Release.RenderAsync("insecure=true,nodes=1,external=null,ingress=null,consoleNode=null");
+        Assert.DoesNotContain(release.EnvironmentOf(1), variable => variable.Key.Contains("__Cluster__", StringComparison.Ordinal));
+    }
+
     [HeavyFact]
     public async Task A_single_node_with_all_further_values_has_a_valid_configuration()
     {
         Release release = await Release.RenderAsync(
             "insecure=true,nodes=1,ipv6=true,antiAffinity=preferred,consoleHosts={log.example},config.Storage:SegmentBytes=1073741824,"
             + "env[0].name=TZ,env[0].value=UTC,nodeSelector.disk=ssd,tolerations[0].key=log,priorityClassName=high,podLabels.team=shop,"
-            + "podAnnotations.note=text,image.pullSecrets={pull},storage.className=fast");
+            + "podAnnotations.note=text,image.pullSecrets={pull},storage.className=fast,singleNodeCluster=true");
         Assert.Empty(release.Objects.OfType<V1PodDisruptionBudget>());
         Assert.Equal("ssd", release.Nodes.Spec.Template.Spec.NodeSelector["disk"]);
         (string, string?)[] environment = [.. release.EnvironmentOf(1).Select(variable => (variable.Key, (string?)variable.Value))];

@@ -10,10 +10,14 @@ Node:Host: $(POD_NAME).{{ include "logbroker.domain" . }}
 Listen:Grpc: "{{ $any }}:7070"
 Listen:Http: "{{ $any }}:7080"
 Listen:Kafka: "{{ $any }}:9092"
-Console:AllowedHosts: {{ concat $hosts .Values.consoleHosts (list .Values.ingress.host) | compact | join "," | quote }}
-{{- /* Also for one node, so that others can join it. */}}
+Console:AllowedHosts: {{ concat $hosts .Values.consoleHosts (list (.Values.ingress).host) | compact | join "," | quote }}
+{{- if or (gt (int .Values.nodes) 1) .Values.singleNodeCluster }}
 Listen:Peer: "{{ $any }}:7071"
 Cluster:Peers: {{ include "logbroker.peers" . }}
+{{- if .Values.insecure }}
+Cluster:PeerSecretFile: /etc/logbroker/secrets/secret
+{{- end }}
+{{- end }}
 {{- with .Values.external }}
 {{- if .host }}
 Listeners:Grpc: "external://{{ $any }}:17070"
@@ -23,7 +27,6 @@ Listeners:AdvertisedKafka: {{ printf "external://%s:%v" .host .kafkaPort | repla
 {{- end }}
 {{- end }}
 {{- if .Values.insecure }}
-Cluster:PeerSecretFile: /etc/logbroker/secrets/secret
 Listen:Insecure: "true"
 {{- else }}
 Tls:Directory: /etc/logbroker/secrets/node-$(NODE_ID)

@@ -11,7 +11,7 @@ spec:
   publishNotReadyAddresses: true
   selector:
     {{- include "logbroker.selector" . | nindent 4 }}
-    apps.kubernetes.io/pod-index: {{ .Values.consoleNode | quote }}
+    apps.kubernetes.io/pod-index: {{ .Values.consoleNode | default 1 | quote }}
   ports:
     - {{ include "logbroker.httpPort" . }}
 {{- with .Values.ingress }}

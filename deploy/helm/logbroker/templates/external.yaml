@@ -1,4 +1,4 @@
-{{- $external := .Values.external }}
+{{- $external := .Values.external | default dict }}
 {{- if $external.host }}
 {{- range $id := splitList " " (include "logbroker.ids" .) }}
 ---

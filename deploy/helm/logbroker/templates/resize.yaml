@@ -6,6 +6,9 @@
 {{- if and .Values.tls.secret (not .Values.tls.adminSecret) }}
 {{- fail (printf "changing nodes from %d to %d needs a super user: set tls.adminSecret to the Secret with that certificate" $before $nodes) }}
 {{- end }}
+{{- if and (eq (min $before $nodes) 1) (not .Values.singleNodeCluster) }}
+{{- fail (printf "changing nodes from %d to %d needs singleNodeCluster=true; with one node, set it in an upgrade of its own first" $before $nodes) }}
+{{- end }}
 {{- $steps := list }}
 {{- range $id := untilStep (add1 $before | int) (add1 $nodes | int) 1 }}
 {{- $steps = append $steps (list "add-node" (toString $id) (printf "%s-%d.%s:7071" $name $id (include "logbroker.domain" $))) }}

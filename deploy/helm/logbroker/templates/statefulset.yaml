@@ -68,7 +68,7 @@ spec:
             - { name: peer, containerPort: 7071 }
             - { name: http, containerPort: 7080 }
             - { name: kafka, containerPort: 9092 }
-            {{- if .Values.external.host }}
+            {{- if (.Values.external).host }}
             - { name: grpc-external, containerPort: 17070 }
             - { name: kafka-external, containerPort: 19092 }
             {{- end }}
