@@ -21,8 +21,15 @@ internal sealed class RecoveryWriter(ReplicaEnvironment env, DataDirectory direc
     {
         directory.RaiseFormatTo(MetaFile.RecoveryFormatVersion);
         SetOrphansAside();
+        RecoveryDecision.Types.Partition[] continued = [.. decision.Partitions.Where(p => p.Source == env.Node.Value)];
+        foreach (RecoveryDecision.Types.Partition empty in continued.Where(p => p.End == 0))
+        {
+            // A log whose files were removed loses its vote when it is first opened, so that must happen before it gets one.
+            logs.Use(empty.Partition(), (_, _) => { });
+        }
+
         StoreVotes();
-        foreach (RecoveryDecision.Types.Partition partition in decision.Partitions.Where(p => p.Source == env.Node.Value))
+        foreach (RecoveryDecision.Types.Partition partition in continued)
         {
             logs.Use(partition.Partition(), (log, _) => Continue(log, partition));
         }
