@@ -3,8 +3,8 @@
 # and one SDK reader reads them twice from the page cache: the first pass includes the broker's check of the checksums. Prints a line for each pass with
 # round, setting, pass, MB/s and the broker's CPU seconds per GB. Needs a Release build.
 set -euo pipefail
-# shellcheck source=tests/smoke/broker.bash
-source "$(dirname "$0")/../tests/smoke/broker.bash"
+# shellcheck source=tests/integration/smoke/broker.bash
+source "$(dirname "$0")/../tests/integration/smoke/broker.bash"
 rounds=${1:-3}
 cd "$work"
 echo '{"Name":"READS","Workload":"READS","Class":"A","Kind":"CatchUp","Partitions":4,"Producers":2,"PreloadBytes":2000000000}' > scenario.json

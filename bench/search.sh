@@ -3,8 +3,8 @@
 # others in five ways. Each way runs three times; the line shows the median run of `logbroker search`, from the start of the program to its end.
 # The log is in the page cache. MB are millions of bytes of the log as it is stored. Needs a Release build, and 2 GB in TMPDIR.
 set -euo pipefail
-# shellcheck source=tests/smoke/broker.bash
-source "$(dirname "$0")/../tests/smoke/broker.bash"
+# shellcheck source=tests/integration/smoke/broker.bash
+source "$(dirname "$0")/../tests/integration/smoke/broker.bash"
 millions=${1:-10}
 codec=${2:-none}
 [[ $millions =~ ^[1-9][0-9]*$ ]] || fail "MILLIONS is '$millions'; it must be a whole number from 1"

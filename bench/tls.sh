@@ -6,8 +6,8 @@ set -euo pipefail
 # A network of its own: the usual ports are free there.
 [ -n "${IN_OWN_NETWORK:-}" ] || IN_OWN_NETWORK=1 exec unshare --net --map-root-user bash "$0" "$@"
 PATH=$PATH:/usr/sbin ip link set lo up
-# shellcheck source=tests/smoke/broker.bash
-source "$(dirname "$0")/../tests/smoke/broker.bash"
+# shellcheck source=tests/integration/smoke/broker.bash
+source "$(dirname "$0")/../tests/integration/smoke/broker.bash"
 rounds=${1:-3}
 records=1000000
 cd "$work"

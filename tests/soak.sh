@@ -38,15 +38,15 @@ search() {
 
 while [ "$SECONDS" -lt "$end" ]; do
   for mixture in '' --groups --tables --compaction --memory --elections --wipes --membership --recovery --sick-node; do
-    search "simulator ${mixture#--}" dotnet run -c Release --no-build --project tests/LogBroker.Simulator -- \
+    search "simulator ${mixture#--}" dotnet run -c Release --no-build --project tests/simulation/LogBroker.Simulator -- \
       --from "$seed" --seeds 500 --quiet ${mixture:+"$mixture"}
   done
-  search "chaos" env NO_BUILD=1 bash tests/chaos/run.sh --seconds 300 --seed "$seed" --report "$kept/chaos.md"
-  search "membership" env NO_BUILD=1 bash tests/chaos/run.sh --membership --clients mixed --seconds 300 --seed "$seed" \
+  search "chaos" env NO_BUILD=1 bash tests/integration/chaos/run.sh --seconds 300 --seed "$seed" --report "$kept/chaos.md"
+  search "membership" env NO_BUILD=1 bash tests/integration/chaos/run.sh --membership --clients mixed --seconds 300 --seed "$seed" \
     --report "$kept/membership.md"
-  search "storm" env NO_BUILD=1 bash tests/chaos/run.sh --storm --nodes 3 --seconds 300 --seed "$seed" --report "$kept/storm.md"
-  search "mixed group" env NO_BUILD=1 bash tests/chaos/run.sh --storm --clients mixed --seconds 300 --seed "$seed" --report "$kept/mixed.md"
-  search "bench" env LOGBROKER_TEST_EFFORT=2 dotnet test tests/LogBroker.Bench.Tests -c Release --no-build
+  search "storm" env NO_BUILD=1 bash tests/integration/chaos/run.sh --storm --nodes 3 --seconds 300 --seed "$seed" --report "$kept/storm.md"
+  search "mixed group" env NO_BUILD=1 bash tests/integration/chaos/run.sh --storm --clients mixed --seconds 300 --seed "$seed" --report "$kept/mixed.md"
+  search "bench" env LOGBROKER_TEST_EFFORT=2 dotnet test tests/unit/LogBroker.Bench.Tests -c Release --no-build
   seed=$((seed + 500))
 done
 echo "$failures failed"

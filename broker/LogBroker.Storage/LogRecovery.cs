@@ -2,7 +2,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Storage;
 
-/// <summary>Recovers the log of one partition after a start: rules R20 and R21 of docs/replication.md.</summary>
+/// <summary>Recovers the log of one partition after a start: rules R20 and R21 of docs/internals/replication.md.</summary>
 /// <remarks>
 /// Owner: made and run once by whoever opens the log. Running it again after a crash at any point gives the same log. Failure policy:
 /// <list type="bullet">

@@ -4,7 +4,7 @@ namespace LogBroker.Storage;
 
 /// <summary>
 /// The log of one partition: record batches and epoch rows in one order, in segment files. Rules R9, R10, R17, R20 and R26 of
-/// docs/replication.md.
+/// docs/internals/replication.md.
 /// </summary>
 /// <remarks>
 /// Owner: one thread at a time, the writer, calls everything but what is said to be for any thread: <see cref="Bounds"/>,

@@ -41,7 +41,7 @@ public enum TopicCleanup
 }
 
 /// <summary>
-/// The effective configuration of one topic, all defaults filled in. Immutable; keys and units as in docs/configuration.md.
+/// The effective configuration of one topic, all defaults filled in. Immutable; keys and units as in docs/reference/configuration.md.
 /// </summary>
 public sealed record TopicConfig
 {

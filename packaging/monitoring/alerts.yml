@@ -1,4 +1,4 @@
-# Alert rules for Prometheus. Each cluster is one job; docs/monitoring.md has the scrape configuration.
+# Alert rules for Prometheus. Each cluster is one job; docs/operations/monitoring.md has the scrape configuration.
 groups:
   - name: logbroker
     rules:
@@ -93,7 +93,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has {{ $value }} damaged partitions that serve nothing."
           description: >-
-            Events 2000 and 3004 in its log name file and byte. Check the disk, then follow "Damaged data" in docs/operations.md.
+            Events 2000 and 3004 in its log name file and byte. Check the disk, then follow "Damaged data" in docs/operations/operations.md.
 
       - alert: LogBrokerDamageFound
         expr: increase(logbroker_corrupt_batches_total[1h]) > 0
@@ -165,7 +165,7 @@ groups:
         annotations:
           summary: "{{ $labels.job }} keeps refusing batches: {{ $labels.reason }}."
           description: >-
-            docs/errors.md says what the reason means. Busy: the disk or the followers are slower than the producers.
+            docs/reference/errors.md says what the reason means. Busy: the disk or the followers are slower than the producers.
 
       - alert: LogBrokerGroupBehind
         expr: >-
@@ -220,4 +220,4 @@ groups:
         annotations:
           summary: "The certificate of {{ $labels.instance }} or of its authority expires within two weeks."
           description: >-
-            Put new files in place of the old ones, as docs/security.md says. The node takes them without a restart.
+            Put new files in place of the old ones, as docs/operations/security.md says. The node takes them without a restart.

@@ -2,7 +2,7 @@ using System.Text;
 
 namespace LogBroker.Server;
 
-/// <summary>Writes docs/configuration.md from <see cref="ConfigTable"/>.</summary>
+/// <summary>Writes docs/reference/configuration.md from <see cref="ConfigTable"/>.</summary>
 internal static class ConfigDocument
 {
     private const string Introduction = """

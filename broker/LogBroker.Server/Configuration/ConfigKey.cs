@@ -39,7 +39,7 @@ internal enum ConfigType
 
 /// <summary>
 /// One configuration key, declared once in <see cref="ConfigTable"/>: help, explanation, validation, ListConfig and
-/// docs/configuration.md all come from here. Immutable.
+/// docs/reference/configuration.md all come from here. Immutable.
 /// </summary>
 /// <param name="Name">Section:Key, in the spelling of the documentation; matched without regard to case.</param>
 /// <param name="Type">How the text is read.</param>

@@ -25,7 +25,7 @@ internal static class KafkaErrors
 
     /// <summary>
     /// The error for a code; those of groups have a table of their own, <see cref="CoordinatorErrors"/>. Clients take some of Kafka's
-    /// errors for fatal that sound harmless, and send others again for ever: docs/kafka.md says why each was chosen.
+    /// errors for fatal that sound harmless, and send others again for ever: docs/guides/kafka.md says why each was chosen.
     /// </summary>
     public static KafkaError Of(ErrorCode code) => code switch
     {

@@ -3,7 +3,7 @@ using LogBroker.Rpc;
 
 namespace LogBroker.Server;
 
-/// <summary>Why a link is refused, as statuses that name both values (inputs 44 and 45 of docs/faults.md). Pure.</summary>
+/// <summary>Why a link is refused, as statuses that name both values (inputs 44 and 45 of docs/internals/faults.md). Pure.</summary>
 internal static class PeerRefusals
 {
     /// <summary>The ends speak different versions.</summary>

@@ -4,7 +4,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Server;
 
-/// <summary>Tests records against one condition, by the rules of docs/search.md. Immutable.</summary>
+/// <summary>Tests records against one condition, by the rules of docs/guides/search.md. Immutable.</summary>
 internal sealed class ConditionMatcher : IRecordMatcher
 {
     private readonly SearchPart _part;

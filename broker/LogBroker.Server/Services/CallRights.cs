@@ -5,7 +5,7 @@ using static LogBroker.Protocol.AccessOperation;
 namespace LogBroker.Server;
 
 /// <summary>
-/// The rights that each gRPC request needs, as docs/rights.md lists them. A request without a row here is served to nobody.
+/// The rights that each gRPC request needs, as docs/reference/permissions.md lists them. A request without a row here is served to nobody.
 /// </summary>
 internal static class CallRights
 {

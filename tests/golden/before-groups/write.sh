@@ -12,6 +12,6 @@ old=$(mktemp -d "${TMPDIR:-/tmp}/logbroker-old-XXXXXX")
 trap 'rm -rf "$old"' EXIT
 git -C "$root" archive "$commit" | tar -x -C "$old"
 dotnet build "$old/broker/LogBroker.Server" -c Release --nologo -v quiet
-cd "$root/tests/LogBroker.EndToEnd.Tests"
+cd "$root/tests/integration/LogBroker.EndToEnd.Tests"
 LOGBROKER_OLD=$old/broker/LogBroker.Server/bin/Release/net10.0/logbrokerd \
   dotnet run -c Release -- -explicit only -method '*DirectoryBeforeGroupsTests.Write_the_directories'

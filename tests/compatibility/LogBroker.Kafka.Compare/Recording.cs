@@ -1,0 +1,84 @@
+using System.Text;
+
+namespace LogBroker.Kafka.Compare;
+
+/// <summary>The answer to one question, or what happened instead, as lines.</summary>
+/// <param name="Title">Level, question, API and version: the same for each broker.</param>
+/// <param name="Lines">The answer.</param>
+internal sealed record RecordedStep(string Title, IReadOnlyList<string> Lines);
+
+/// <summary>
+/// What a broker answered in a scene, in a form that is read by people and by <see cref="Parse"/>: the fields of one element of an array
+/// stand in one line.
+/// </summary>
+/// <param name="Scene">The scene's name.</param>
+/// <param name="Steps">Its questions in order.</param>
+internal sealed record Recording(string Scene, IReadOnlyList<RecordedStep> Steps)
+{
+    private const string Indent = "    ";
+    private const string PlaceEnd = "]: ";
+    private const string Between = "; ";
+
+    /// <summary>The file in which Kafka's answers are kept.</summary>
+    public static string PathOf(string scene) =>
+        Path.Combine(RepositoryRoot.Path, "tests", "compatibility", "LogBroker.Kafka.Compare", "Recorded", $"{scene}.txt");
+
+    /// <summary>Kafka's answers as they were recorded.</summary>
+    public static Recording Load(string scene) => Parse(scene, File.ReadAllLines(PathOf(scene)));
+
+    public static Recording Parse(string scene, IEnumerable<string> lines)
+    {
+        var steps = new List<RecordedStep>();
+        var answer = new List<string>();
+        foreach (string line in lines.Where(l => l.Length > 0))
+        {
+            if (!line.StartsWith(Indent, StringComparison.Ordinal))
+            {
+                answer = [];
+                steps.Add(new RecordedStep(line, answer));
+                continue;
+            }
+
+            int end = line.IndexOf(PlaceEnd, StringComparison.Ordinal);
+            string place = end < 0 ? "" : line[Indent.Length..(end + 1)] + ".";
+            string fields = end < 0 ? line[Indent.Length..] : line[(end + PlaceEnd.Length)..];
+            answer.AddRange(fields.Split(Between).Select(field => place + field));
+        }
+
+        return new Recording(scene, steps);
+    }
+
+    public override string ToString()
+    {
+        var text = new StringBuilder();
+        foreach (var step in Steps)
+        {
+            text.Append(step.Title).Append('\n');
+            string? last = null;
+            foreach (string line in step.Lines)
+            {
+                int end = PlaceOf(line);
+                string place = line[..end];
+                text.Append(place == last ? Between : last is null ? Indent : "\n" + Indent);
+                if (place != last && end > 0)
+                {
+                    text.Append(place).Append(": ");
+                }
+
+                text.Append(end > 0 ? line[(end + 1)..] : line);
+                last = place;
+            }
+
+            text.Append('\n');
+        }
+
+        return text.ToString();
+    }
+
+    /// <summary>The length of what says in which element of which array a field is.</summary>
+    private static int PlaceOf(string line)
+    {
+        int path = line.IndexOf(" = ", StringComparison.Ordinal);
+        return path < 0 ? 0 : line.LastIndexOf("].", path, StringComparison.Ordinal) + 1;
+    }
+}

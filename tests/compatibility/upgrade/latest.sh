@@ -1,0 +1,95 @@
+#!/usr/bin/env bash
+# A rolling upgrade from the latest release, and back. The command lines of both versions produce and consume throughout. On old, mixed, new
+# and again old nodes, each of them also writes and reads a table, and resumes a group from the offset that the other one committed.
+set -euo pipefail
+released=f2ab7338
+# shellcheck source=tests/compatibility/upgrade/released.bash
+source "$(dirname "$0")/released.bash"
+declare -A cli=([old]=$RELEASED_CLI [new]=$logbroker) producer consumer
+checks=0
+
+# Prints numbered records until the file `stop` exists.
+records() {
+  local last=0
+  while [ -d "$work" ] && [ ! -e stop ]; do
+    seq -f "$1-%.0f" $((last + 1)) $((last + 50))
+    last=$((last + 50))
+    sleep 0.1
+  done
+}
+
+start_clients() {
+  local version
+  for version in old new; do
+    records "$version" | tee "$version.sent" | "${cli[$version]}" produce orders > /dev/null 2> "$version-producer.err" &
+    producer[$version]=$!
+    "${cli[$version]}" consume orders --follow > "$version.received" 2> "$version-consumer.err" &
+    consumer[$version]=$!
+    children+=("${producer[$version]}" "${consumer[$version]}")
+  done
+}
+
+# until_received VERSION COUNT
+until_received() {
+  local deadline=$((SECONDS + 120))
+  until [ "$(wc -l < "$1.received")" -ge "$2" ]; do
+    kill -0 "${consumer[$1]}" 2> /dev/null || fail "the $1 consumer ended"
+    [ "$SECONDS" -lt "$deadline" ] || fail "the $1 consumer received $(wc -l < "$1.received") records of $2"
+    sleep 0.1
+  done
+}
+
+check_clients() {
+  local nodes=$1 version got
+  for version in old new; do
+    checks=$((checks + 1))
+    printf 'key-%02d\t%d\n' "$checks" "$checks" | tee -a table | "${cli[$version]}" produce stock -K '\t' -q
+    got=$("${cli[$version]}" table get stock key-01 --linearizable | cut -f 2)
+    [ "$got" = 1 ] || fail "the $version command line got \"$got\" for key-01 from $nodes"
+    "${cli[$version]}" table scan stock --linearizable | cut -f 1,2 | diff table - || fail "the $version scan differs on $nodes"
+    got=$(timeout 120 "${cli[$version]}" consume stock --group audit -n 1 -q)
+    [ "$got" = "$checks" ] || fail "the $version group member resumed at \"$got\" instead of $checks on $nodes"
+    until_received "$version" "$(cat ./*.sent | wc -l)"
+  done
+  pass "both command lines produce, consume, read a table and resume a group on $nodes"
+}
+
+cd "$work"
+runs "$RELEASED_SERVER"
+eval "$("$logbroker" dev up --nodes 3 --dir "$cluster" --server-path "$work/current/logbrokerd" 2> dev.err)"
+[ -n "${LOGBROKER_SERVERS:-}" ] || fail "no cluster: $(cat dev.err)"
+"$RELEASED_CLI" topic create orders --partitions 3
+"$RELEASED_CLI" topic create stock --partitions 1 -c cleanup.policy=compact
+# A reassignment raises the data directories to format 2.
+for voters in 1,2 1,2,3; do
+  "$RELEASED_CLI" cluster reassign --topic orders --partition 0 --to "$voters" --apply --wait > /dev/null
+done
+grep -q '"formatVersion": *2' "$cluster"/node-?/meta.json || fail "no data directory has format 2"
+
+start_clients
+check_clients "released nodes"
+replace_nodes "$logbrokerd" 1 2
+check_clients "nodes of both versions"
+replace_nodes "$logbrokerd" 3
+check_clients "upgraded nodes"
+replace_nodes "$RELEASED_SERVER" 3 2 1
+check_clients "downgraded nodes"
+
+touch stop
+for version in old new; do
+  wait "${producer[$version]}" || fail "the $version producer failed"
+done
+children=("${consumer[@]}")
+sort ./*.sent > expected
+for version in old new; do
+  until_received "$version" "$(wc -l < expected)"
+  sort "$version.received" | cmp - expected || fail "the $version consumer did not receive each record once"
+done
+"$logbroker" consume orders | sort | cmp - expected || fail "the topic does not hold each record once"
+pass "$(wc -l < expected) records, none lost, none twice"
+
+"$logbroker" dev down --dir "$cluster" > dev.out 2>&1 || fail "the nodes did not stop: $(cat dev.out)"
+for directory in "$cluster"/node-?; do
+  ! compgen -G "$directory/state.damaged-*" || fail "a version could not read the state store of $directory"
+  "$logbroker" storage verify "$directory" || fail "damage in $directory"
+done

@@ -1,0 +1,73 @@
+using System.Diagnostics;
+
+namespace LogBroker.EndToEnd.Tests;
+
+/// <summary>Whoever interrupts the tests, or a script that starts brokers, finds none running afterwards.</summary>
+public sealed class LeashTests
+{
+    private const string PlaceVariable = "LEASH_TESTS_PLACE";
+    private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(60);
+    private static readonly string Configuration = new DirectoryInfo(AppContext.BaseDirectory).Parent!.Name;
+
+    [Fact]
+    public Task The_broker_of_a_test_ends_with_a_killed_test_host() => Ends(
+        Path.Combine(AppContext.BaseDirectory, "LogBroker.EndToEnd.Tests"),
+        ["-explicit", "only", "-method", $"{typeof(LeashTests).FullName}.{nameof(Is_left_with_a_broker)}"]);
+
+    [Fact]
+    public Task The_broker_of_a_script_ends_with_a_killed_script() => Ends(
+        "bash",
+        [
+            "-c",
+            $"""
+            source "$0"
+            broker_flags=(--grpc 127.0.0.1:0 --http 127.0.0.1:0)
+            start_broker
+            echo "$broker_pid" > "${PlaceVariable}.new"
+            mv "${PlaceVariable}.new" "${PlaceVariable}"
+            sleep 300
+            """,
+            Path.Combine(RepositoryRoot.Path, "tests/integration/smoke/broker.bash"),
+        ]);
+
+    /// <summary>What the killed host was doing; runs only there.</summary>
+    [Fact(Explicit = true)]
+    public async Task Is_left_with_a_broker()
+    {
+        string place = Environment.GetEnvironmentVariable(PlaceVariable)!;
+        await using ServerProcess server = await ServerProcess.StartAsync(place + ".data");
+        await File.WriteAllTextAsync(place + ".new", $"{server.ProcessId}");
+        File.Move(place + ".new", place);
+        await server.WaitForExitAsync(Timeout.InfiniteTimeSpan);
+    }
+
+    private static async Task Ends(string program, string[] arguments)
+    {
+        using var directory = new TestDirectory();
+        string place = directory.File("pid");
+        var start = new ProcessStartInfo(program, arguments)
+        {
+            RedirectStandardOutput = true,
+            WorkingDirectory = directory.Path,
+            Environment = { [PlaceVariable] = place, ["TMPDIR"] = directory.Path, ["CONFIGURATION"] = Configuration },
+        };
+
+        // As from a terminal, not from within a test.
+        start.Environment.Remove("LOGBROKER_TEST_LEASH");
+        using Process host = Process.Start(start)!;
+        try
+        {
+            using var patience = new CancellationTokenSource(Deadline);
+            await Wait.UntilAsync(() => File.Exists(place) || host.HasExited, Deadline);
+            Assert.True(File.Exists(place), "it ended: " + (host.HasExited ? await host.StandardOutput.ReadToEndAsync() : ""));
+            string broker = "/proc/" + (await File.ReadAllTextAsync(place)).Trim();
+            Assert.True(Directory.Exists(broker));
+            host.Kill();
+            await Wait.UntilAsync(() => !Directory.Exists(broker), Deadline);
+        }
+        finally
+        {
+            host.Kill();
+        }
+    }
+}

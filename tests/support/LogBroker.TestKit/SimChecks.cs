@@ -1,0 +1,279 @@
+using LogBroker.Cluster;
+using LogBroker.Protocol;
+using LogBroker.Raft;
+using LogBroker.Storage;
+
+namespace LogBroker.TestKit;
+
+/// <summary>
+/// The invariants of docs/internals/replication.md, over the insides of all brokers after every step: looks only at what
+/// changed. What is broken is thrown as a <see cref="SimViolation"/> with the invariant's name. One thread.
+/// </summary>
+internal sealed class SimChecks(SimCluster cluster)
+{
+    private readonly Dictionary<PartitionId, SimPartition> _partitions = [];
+    private readonly Dictionary<(NodeId, PartitionId), SimReplica> _replicas = [];
+    private readonly HostedTopics?[] _hosted = new HostedTopics?[cluster.Nodes.Count + 1];
+    private readonly List<SimReplica>[] _live = [.. Enumerable.Range(0, cluster.Nodes.Count + 1).Select(_ => new List<SimReplica>())];
+
+    // Replicas that a node had and has not open: it may be about to delete them.
+    private readonly List<SimReplica>[] _closed = [.. Enumerable.Range(0, cluster.Nodes.Count + 1).Select(_ => new List<SimReplica>())];
+
+    public IEnumerable<SimPartition> Partitions => _partitions.Values;
+
+    /// <summary>Replicas that were deleted while their topics lived on.</summary>
+    public int ReplicasDeleted { get; private set; }
+
+    /// <summary>
+    /// Told when a node has taken a step of a change of voters: it got a vote, asks for the next epoch, has a row with other lists, counted
+    /// that as committed, or closed a replica. Called while the step ends, so it may only plan something.
+    /// </summary>
+    public Action<SimNode>? StepOfChange { get; set; }
+
+    public SimPartition? Find(TopicPartition name) => _partitions.Values.LastOrDefault(p => p.Name == name);
+
+    public SimPartition? Find(PartitionId partition) => _partitions.GetValueOrDefault(partition);
+
+    public SimReplica? Find(NodeId node, PartitionId partition) => _replicas.GetValueOrDefault((node, partition));
+
+    /// <summary>Everybody in the lists of a partition's last committed row; null when nobody hosts it yet.</summary>
+    public IReadOnlyList<NodeId>? VotersOf(PartitionId partition) => _partitions.GetValueOrDefault(partition)?.Voters.InForce.All.ToArray();
+
+    /// <summary>See <see cref="SimElection"/>. Voters that were never changed can always elect the one with the longest log.</summary>
+    public void RequireNotStuck(SimPartition partition)
+    {
+        if (partition.Voters.HasLists)
+        {
+            SimElection.RequireNotStuck(partition, cluster.Nodes.Select(n => Find(n.Id, partition.Id)).OfType<SimReplica>());
+        }
+    }
+
+    /// <summary>A step of a node is over.</summary>
+    public void Observe(SimNode node, bool isWhole)
+    {
+        if (node.Running is not { } broker)
+        {
+            return;
+        }
+
+        HostedTopics hosted = broker.Hosted;
+        if (!ReferenceEquals(hosted, _hosted[node.Id.Value]))
+        {
+            _hosted[node.Id.Value] = hosted;
+            Take(node, hosted);
+        }
+
+        foreach (SimReplica replica in _live[node.Id.Value])
+        {
+            if (replica.Observe(isWhole))
+            {
+                RequireCommittedIsDurable(replica.Partition);
+            }
+        }
+
+        if (isWhole && _closed[node.Id.Value] is { Count: > 0 } closed)
+        {
+            _ = closed.RemoveAll(r => r.Live is not null || r.IsExcused || r.Partition.IsDeleted || TakeDeletion(r, hosted));
+        }
+    }
+
+    /// <summary>The node's process is gone; what its disk keeps is seen at its next start.</summary>
+    public void Died(SimNode node, bool isInStep)
+    {
+        _hosted[node.Id.Value] = null;
+        foreach (SimReplica replica in _live[node.Id.Value])
+        {
+            replica.Died(isInStep);
+        }
+
+        _closed[node.Id.Value].AddRange(_live[node.Id.Value]);
+        _live[node.Id.Value].Clear();
+    }
+
+    /// <summary>The node lost its disk or what it promised on it: until it is readmitted nothing is demanded of it.</summary>
+    public void Excuse(NodeId node)
+    {
+        foreach (((NodeId at, _), SimReplica replica) in _replicas)
+        {
+            if (at == node)
+            {
+                replica.IsExcused = true;
+            }
+        }
+    }
+
+    /// <summary>What is still different between replicas, in one sentence; null when all are at the same end.</summary>
+    public string? WhyNotConverged()
+    {
+        foreach (SimPartition partition in _partitions.Values)
+        {
+            SimReplica[] replicas = [.. cluster.VotersOf(partition.Id).Select(v => Find(v, partition.Id)).OfType<SimReplica>()];
+            SimReplica[] live = [.. replicas.Where(r => r.Live is not null)];
+            bool isKnown = cluster.Nodes.Any(n => n.Broker?.Topics.Find(partition.Name.Topic) is not null);
+            if (partition.IsDeleted || !isKnown)
+            {
+                if (live.Length > 0)
+                {
+                    return $"{partition.Name} was deleted and has {live.Length} replicas";
+                }
+
+                continue;
+            }
+
+            if (live.Length < cluster.VotersOf(partition.Id).Count)
+            {
+                return $"{partition.Name} has {live.Length} replicas";
+            }
+
+            if (!live.Any(r => r.Live!.Core.Role == RaftRole.Leader && r.Live.View.Serves))
+            {
+                return $"{partition.Name} has no leader that serves";
+            }
+
+            if (live.FirstOrDefault(r => !r.Live!.Core.IsReadmitted) is { } wiped)
+            {
+                return $"{partition.Name} has a replica without a vote, at {wiped.Position}";
+            }
+
+            SimReplica? behind = live.FirstOrDefault(
+                r => r.Position != live[0].Position || r.HighWatermark != r.Position.Offset || r.Live!.Log.Damage is not null);
+            if (behind is not null)
+            {
+                string places = string.Join(", ", live.Select(r => $"{r.Position} hw {r.HighWatermark} {r.Live!.Log.Damage}"));
+                return $"{partition.Name} is at {places}";
+            }
+
+            if (partition.IsAtRisk)
+            {
+                return $"{partition.Name} has no leader yet who knows what is left after a power cut";
+            }
+
+            if (live.Any(r => r.LogStart != live[0].LogStart))
+            {
+                return $"{partition.Name} begins at {string.Join(", ", live.Select(r => r.LogStart))}";
+            }
+        }
+
+        return null;
+    }
+
+    private void Take(SimNode node, HostedTopics hosted)
+    {
+        List<SimReplica> live = _live[node.Id.Value];
+        foreach (SimReplica gone in live.Where(r => !hosted.Replicas.Contains(r.Live)).ToArray())
+        {
+            gone.Died(isInStep: false);
+            gone.Partition.IsDeleted |= !hosted.Topics.Any(t => t.Info.Id == gone.Partition.Id.Topic);
+            live.Remove(gone);
+            _closed[node.Id.Value].Add(gone);
+            StepOfChange?.Invoke(node);
+        }
+
+        foreach (PartitionReplica replica in hosted.Replicas)
+        {
+            if (live.Exists(r => r.Live == replica))
+            {
+                continue;
+            }
+
+            if (!_partitions.TryGetValue(replica.Id, out SimPartition? partition))
+            {
+                bool isDurable = replica.Topic.Config.Durability != TopicDurability.Memory;
+                NodeId[] forming = [.. replica.Topic.VotersOf(replica.Index).Select(v => v.Node).DefaultIfEmpty(node.Id)];
+                partition = new SimPartition(replica.Id, replica.Name, isDurable, forming, replica.Topic.Config.IsCompacted);
+                _partitions.Add(replica.Id, partition);
+            }
+
+            if (!_replicas.TryGetValue((node.Id, replica.Id), out SimReplica? known))
+            {
+                known = new SimReplica(cluster, node, partition);
+                _replicas.Add((node.Id, replica.Id), known);
+            }
+
+            _ = TakeDeletion(known, hosted);
+            known.Started(replica);
+            live.Add(known);
+            RequireCommittedIsDurable(partition);
+        }
+    }
+
+    /// <summary>True when a replica was deleted and its topic lives on.</summary>
+    private bool TakeDeletion(SimReplica replica, HostedTopics hosted)
+    {
+        bool isDeleted = hosted.Catalog.Find(replica.Partition.Id.Topic) is not null && replica.TakeDeletion();
+        ReplicasDeleted += isDeleted ? 1 : 0;
+        return isDeleted;
+    }
+
+    /// <summary>The voters of some lists of whose replicas something is true.</summary>
+    private uint Those<T>(SimPartition partition, VoterLists lists, T fact, Func<SimReplica, T, bool> holds)
+    {
+        uint those = 0;
+        for (int i = 0; i < lists.Voters.Count + lists.Next.Count; i++)
+        {
+            NodeId voter = i < lists.Voters.Count ? lists.Voters[i] : lists.Next[i - lists.Voters.Count];
+            those |= Find(voter, partition.Id) is { } replica && holds(replica, fact) ? 1u << voter.Value : 0;
+        }
+
+        return those;
+    }
+
+    /// <summary>
+    /// Whatever was committed is durable on a majority of each list of the last committed row. A replica that lost its disk and has no vote
+    /// yet is excused.
+    /// </summary>
+    private void RequireCommittedIsDurable(SimPartition partition)
+    {
+        if (partition.IsDeleted || partition.Committed.Position == LogPosition.Zero)
+        {
+            return;
+        }
+
+        if (!partition.IsDurable)
+        {
+            RequireCommittedIsHeld(partition);
+        }
+
+        (LogPosition Position, ulong Chain) due = partition.IsDurable ? partition.Committed : partition.Settled;
+        VoterLists lists = partition.Voters.InForce;
+        uint holding = Those(partition, lists, due, static (replica, prefix) => replica.HoldsDurably(prefix));
+        if (!SimVoters.IsMajority(holding, lists))
+        {
+            string nodes = string.Join(',', lists.All.Where(n => (holding & (1u << n.Value)) != 0));
+            throw new SimViolation("CommittedIsDurable", $"{partition.Name}: {due.Position} is durable on {{{nodes}}} of {lists} only");
+        }
+    }
+
+    /// <summary>
+    /// Where durability is memory, whatever was committed is on a majority, in memory at least, unless a power cut took it from there. What
+    /// is then on a minority may get lost, until a majority has it again under one leader.
+    /// </summary>
+    private void RequireCommittedIsHeld(SimPartition partition)
+    {
+        VoterLists lists = partition.Voters.InForce;
+        bool IsOfMajority(Func<SimReplica, bool> holds) =>
+            SimVoters.IsMajority(Those(partition, lists, holds, static (replica, test) => test(replica)), lists);
+        SimShadow?[] LogsOf(IReadOnlyList<NodeId> list) =>
+            [.. list.Select(v => Find(v, partition.Id)).OfType<SimReplica>().Select(r => r.HasNoVote ? null : r.Log)];
+        (LogPosition Position, ulong Chain) due = partition.Demanded;
+        if (!IsOfMajority(r => r.HoldsInMemory(due)))
+        {
+            if (!IsOfMajority(r => r.HoldsInMemory(due) || r.LostWithPower(due)))
+            {
+                throw new SimViolation(
+                    "CommittedIsHeld", $"{partition.Name}: {due.Position} is on a minority, and no power cut took it from the others");
+            }
+
+            partition.Risk(lists.IsJoint ? [LogsOf(lists.Voters), LogsOf(lists.Next)] : [LogsOf(lists.Voters)]);
+            (long was, long left) = (due.Position.Offset.Value, partition.Demanded.Position.Offset.Value);
+            cluster.Trace.Note("at risk", 0, was, left, text: partition.Name.Topic);
+        }
+
+        Epoch epoch = partition.Committed.Position.Epoch;
+        bool HasAll(SimReplica replica) => replica.Epoch == epoch && !replica.HasNoVote && replica.HoldsInMemory(partition.Committed);
+        if (partition.IsAtRisk && IsOfMajority(HasAll))
+        {
+            partition.Regain(epoch);
+        }
+    }
+}

@@ -1,0 +1,90 @@
+using LogBroker.Protocol;
+
+namespace LogBroker.Raft.Tests;
+
+/// <summary>The invariants of docs/internals/replication.md about lists of voters. A set of nodes is a mask with a bit for each id.</summary>
+internal sealed class ListInvariants(World world)
+{
+    private readonly HashSet<(VoterLists Before, VoterLists Next)> _met = [];
+    private int _checkedState;
+
+    /// <summary>Checks them, given the last row that was committed; nothing, while no row, position or vote has changed.</summary>
+    public void Check(EpochRow committed)
+    {
+        var state = new HashCode();
+        state.Add(committed.Epoch);
+        foreach (Replica replica in world.Replicas)
+        {
+            state.Add((replica.Log.Position, replica.IsReadmitted, replica.IsUp && replica.Core.IsLeader));
+        }
+
+        if (state.ToHashCode() == _checkedState)
+        {
+            return;
+        }
+
+        _checkedState = state.ToHashCode();
+        foreach (Replica replica in world.Replicas)
+        {
+            CheckRows(replica, committed);
+            if (replica.IsUp && replica.Core.IsLeader && !world.ListsOf(replica.Log.Rows[^1]).Contains(replica.Id))
+            {
+                throw new InvariantBrokenException("LeaderIsVoter", $"{replica.Name}: {replica.Log}");
+            }
+        }
+
+        CheckNotStuck(committed);
+    }
+
+    /// <summary>True when a set of nodes is a majority of each list.</summary>
+    public static bool IsMajority(int nodes, VoterLists lists) =>
+        IsMajority(nodes, lists.Voters) && (!lists.IsJoint || IsMajority(nodes, lists.Next));
+
+    public static int MaskOf(IEnumerable<NodeId> nodes) => nodes.Sum(n => 1 << n.Value);
+
+    private static bool IsMajority(int nodes, IReadOnlyList<NodeId> list) => 2 * int.PopCount(nodes & MaskOf(list)) > list.Count;
+
+    private static IEnumerable<int> SubsetsOf(int nodes) => Enumerable.Range(0, nodes + 1).Where(s => (s & ~nodes) == 0);
+
+    private void CheckRows(Replica replica, EpochRow committed)
+    {
+        IReadOnlyList<EpochRow> rows = replica.Log.Rows;
+        int changes = 0;
+        for (int i = 1; i < rows.Count; i++)
+        {
+            (VoterLists before, VoterLists next) = (world.ListsOf(rows[i - 1]), world.ListsOf(rows[i]));
+            int all = MaskOf(before.All.Union(next.All));
+            if (_met.Add((before, next)) && SubsetsOf(all).Any(s => IsMajority(s, before) && IsMajority(all & ~s, next)))
+            {
+                throw new InvariantBrokenException("QuorumsMeet", $"{replica.Name}: {replica.Log}");
+            }
+
+            bool isTakenBack = before.IsJoint && !next.IsJoint && VoterSets.AreSame(before.Voters, next.Voters);
+            changes += rows[i].Epoch > committed.Epoch && before != next && !isTakenBack ? 1 : 0;
+        }
+
+        if (changes > 1)
+        {
+            throw new InvariantBrokenException("OneChangeAtATime", $"{replica.Name}: {replica.Log} behind epoch {committed.Epoch}");
+        }
+    }
+
+    /// <summary>Nodes with a vote that are a majority of the committed lists, and of newer ones that they hold, can elect one.</summary>
+    private void CheckNotStuck(EpochRow committed)
+    {
+        var voters = world.Replicas.Where(r => r.IsReadmitted).Select(r => (r.Id, r.Log.Position, r.Log.Rows)).ToList();
+        foreach (int living in SubsetsOf(MaskOf(voters.Select(v => v.Id))).Where(s => IsMajority(s, world.ListsOf(committed))))
+        {
+            var these = voters.FindAll(v => (living & (1 << v.Id.Value)) != 0);
+            bool areEnough = these.SelectMany(v => v.Rows).All(r => r.Epoch <= committed.Epoch || IsMajority(living, world.ListsOf(r)));
+            bool canElect = these.Exists(c => world.ListsOf(c.Rows[^1]) is var lists
+                && lists.Contains(c.Id)
+                && IsMajority(MaskOf(these.Where(v => v.Position <= c.Position).Select(v => v.Id)), lists));
+            if (areEnough && !canElect)
+            {
+                IEnumerable<string> logs = these.Select(v => $"{world[v.Id].Name} {world[v.Id].Log}");
+                throw new InvariantBrokenException("NotStuck", string.Join(", ", logs));
+            }
+        }
+    }
+}
