@@ -3,17 +3,14 @@ using LogBroker.Storage;
 
 namespace LogBroker.Cluster;
 
-/// <summary>
-/// The thread that compacts logs, of low priority, started with the first compaction: partition loops never read or write for one.
-/// Thread-safe.
-/// </summary>
+/// <summary>The low-priority compaction thread, started lazily, so that partition loops do no compaction I/O. Thread-safe.</summary>
 internal sealed class CleanerThread(IFatalFailure fatal) : IDisposable
 {
     private readonly BlockingCollection<Action> _work = [];
     private readonly Lock _lock = new();
     private Thread? _thread;
 
-    /// <summary>Runs an action on the thread, behind those handed in before; false after the disposal.</summary>
+    /// <summary>Queues an action for the thread; returns false after disposal.</summary>
     public bool TryRun(Action work)
     {
         lock (_lock)
@@ -34,7 +31,7 @@ internal sealed class CleanerThread(IFatalFailure fatal) : IDisposable
         }
     }
 
-    /// <summary>Ends the thread when what was handed in is done.</summary>
+    /// <summary>Finishes the queued work, then stops the thread.</summary>
     public void Dispose()
     {
         lock (_lock)

@@ -3,8 +3,8 @@ using LogBroker.Storage;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// Compaction of the logs of one node, one after the other: the dirtiest that is due first. A tick picks a replica, its loop plans, the
-/// cleaner's thread reads and writes, the loop puts the result in place. Thread-safe.
+/// Compacts a node's logs one at a time, starting with the dirtiest that is due. A tick picks a replica, its loop plans, the cleaner thread
+/// reads and writes, and the loop installs the result. Thread-safe.
 /// </summary>
 internal sealed class Cleaning : IDisposable
 {
@@ -27,7 +27,9 @@ internal sealed class Cleaning : IDisposable
         _cleaner = new LogCleaner(logs, settings.CleanerMapBytes);
     }
 
-    /// <summary>Looks which logs are dirty, at intervals, and begins a compaction when one is due and none runs. On the ticker.</summary>
+    /// <summary>
+    /// Periodically checks which logs are dirty, and starts a compaction if one is due and none runs. On the tick thread.
+    /// </summary>
     public void Tick(IEnumerable<PartitionReplica> replicas, long nowMs)
     {
         if (Volatile.Read(ref _isBusy) != 0 || _stopped.IsCancellationRequested)
@@ -68,23 +70,23 @@ internal sealed class Cleaning : IDisposable
         }
     }
 
-    /// <summary>A log has said that it is due. Without that, ticks look at no log.</summary>
+    /// <summary>Signals that a log is due. Without this signal, ticks do not search for the dirtiest log.</summary>
     public void NoteDue() => Volatile.Write(ref _mayBeDue, 1);
 
-    /// <summary>Runs a plan where it disturbs nobody; <paramref name="done"/> gets what it made, or null.</summary>
+    /// <summary>Runs a plan on the cleaner thread; <paramref name="done"/> gets the result, or null.</summary>
     public void Run(CompactionPlan plan, Action<CompactionResult?> done)
     {
         void Work() => done(_cleaner.Run(plan, new CleanerPace(_logs.Time, _settings.CleanerBytesPerSecond, _stopped)));
         if (!_threads.TryStartCleaning(Work))
         {
-            Work(); // which is stopped: it lets go of the segments
+            Work(); // already cancelled, so this only releases the segments
         }
     }
 
     /// <summary>Another compaction may begin.</summary>
     public void End() => Volatile.Write(ref _isBusy, 0);
 
-    /// <summary>Ends a compaction that runs, with nothing changed.</summary>
+    /// <summary>Cancels a running compaction, leaving the log unchanged.</summary>
     public void Stop() => _stop.Cancel();
 
     /// <inheritdoc/>

@@ -4,33 +4,33 @@ using LogBroker.Storage;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// Compaction of one replica's log: planned and put in place on the partition's loop, done on the cleaner's thread. Nothing is compacted
-/// without knowing which batches the producers wrote last, for those stay. Public members may be used on any thread.
+/// Compacts one replica's log: planned and installed on the partition's loop, executed on the cleaner thread. It needs the producer state,
+/// because each producer's last batches must be kept. Public members may be used on any thread.
 /// </summary>
 internal sealed class ReplicaCompaction(
     ReplicaContext replica, ReplicaProducers producers, ReplicaTable table, ReplicaLogStart logStart)
 {
-    /// <summary>How long a log whose compaction came to nothing is left alone, the first time; doubled with each more.</summary>
+    /// <summary>Initial backoff after a compaction that produced no result; doubled for each further one.</summary>
     private const int PauseMsMin = 60_000;
 
     private const int PauseMsMax = 16 * PauseMsMin;
 
     private PublishedDirt _dirt = new(default);
     private int _pauseMs;
-    private long _againMs; // running time
+    private long _againMs; // monotonic time
 
     private sealed record PublishedDirt(LogDirt Dirt);
 
-    /// <summary>What waited for compaction when it was last looked at.</summary>
+    /// <summary>The uncompacted part of the log as of the last check.</summary>
     public LogDirt Dirt => Volatile.Read(ref _dirt).Dirt;
 
-    /// <summary>Looks how much waits for compaction, soon, and tells the cleaner when that is due.</summary>
+    /// <summary>Schedules a check of the uncompacted part, and notifies the cleaner if compaction is due.</summary>
     public void Look(Cleaning cleaning) => replica.Turns.Post(() => PublishDirt(cleaning));
 
-    /// <summary>Compacts the log, and tells the cleaner when that is over.</summary>
+    /// <summary>Compacts the log, and notifies the cleaner when it has finished.</summary>
     public void Begin(Cleaning cleaning) => replica.Turns.Post(() =>
     {
-        Volatile.Write(ref _dirt, new PublishedDirt(default)); // what is not done now is looked at again at the next interval
+        Volatile.Write(ref _dirt, new PublishedDirt(default)); // anything left over is checked again at the next interval
         if (Plan() is not { } plan)
         {
             cleaning.End();
@@ -55,7 +55,7 @@ internal sealed class ReplicaCompaction(
 
         Offset end = Offset.Min(replica.Log.Bounds.HighWatermark, replica.Log.Bounds.Flushed);
 
-        // A view that has not seen a tombstone yet would keep its key for ever.
+        // A materialized table that has not seen a tombstone yet would keep its key forever.
         return replica.Log.PlanCompaction(
             replica.Env.DeletionClockMs, producers.Table.KeptInFrontOf(end), table.ViewIfUsed?.Applied);
     }
@@ -81,7 +81,7 @@ internal sealed class ReplicaCompaction(
         PublishDirt(cleaning);
     }
 
-    /// <summary>Without room, say, each attempt reads and writes much for nothing.</summary>
+    /// <summary>Backs off, because each failed attempt (on a full disk, for example) wastes a lot of I/O.</summary>
     private void Pause()
     {
         if (!IsPossible)
@@ -105,7 +105,7 @@ internal sealed class ReplicaCompaction(
         LogDirt dirt = replica.Log.LookAtDirt(replica.Env.WallClockMs);
         if (replica.Log.SegmentCount > segments)
         {
-            replica.RequestFlush(); // a flush must pass what was closed before it is compacted, and an idle log asks for none
+            replica.RequestFlush(); // a closed segment must be flushed before compaction, and an idle log requests no flush
         }
 
         bool isPaused = replica.Env.RunningMs < _againMs;

@@ -3,8 +3,8 @@ using System.Collections.Concurrent;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// The replicas for which time may matter. The others sleep, and cost a tick nothing: what a replica wants changes only in a poll of it,
-/// and a poll wakes it. Owned by the thread of ticks.
+/// The replicas that need ticks. The others sleep and cost a tick nothing: a replica's needs change only during a poll, and a poll wakes
+/// it. Owned by the tick thread.
 /// </summary>
 internal sealed class AwakeReplicas
 {
@@ -12,10 +12,10 @@ internal sealed class AwakeReplicas
     private readonly List<PartitionReplica> _visiting = [];
     private readonly HashSet<PartitionReplica> _awake = [];
 
-    /// <summary>Has replicas visited next time, because something outside of them has changed.</summary>
+    /// <summary>Includes the replicas in the next visit, because external state has changed.</summary>
     public void Wake(PartitionReplica[] replicas) => _awake.UnionWith(replicas);
 
-    /// <summary>Visits each replica that is awake and not stopped. It falls asleep unless the visit says true.</summary>
+    /// <summary>Visits each replica that is awake and not stopped. A replica goes to sleep unless the callback returns true.</summary>
     public void Visit(Func<PartitionReplica, bool> staysAwake)
     {
         while (_woken.TryDequeue(out PartitionReplica? woken))
@@ -27,7 +27,7 @@ internal sealed class AwakeReplicas
         _awake.Clear();
         foreach (PartitionReplica replica in _visiting)
         {
-            // Before the visit: a poll that it does not see wakes the replica again.
+            // Register before the visit, so that a poll that the visit misses wakes the replica again.
             replica.Turns.AfterNextPoll(() => _woken.Enqueue(replica));
             if (!replica.IsStopped && staysAwake(replica))
             {

@@ -3,8 +3,8 @@ using System.Buffers;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// The bytes of one record batch in a pooled pinned buffer, which a door fills and hands over to the broker for good: the same
-/// buffer is checked, stamped and written. Whoever owns it gives it back exactly once, by <see cref="Return"/>.
+/// One record batch in a pooled pinned buffer. A listener fills it and transfers ownership to the broker, which validates, stamps and
+/// writes the same buffer. The owner calls <see cref="Return"/> exactly once.
 /// </summary>
 public readonly struct BatchBuffer
 {
@@ -20,7 +20,7 @@ public readonly struct BatchBuffer
         Length = length;
     }
 
-    /// <summary>Bytes of the batch.</summary>
+    /// <summary>Size of the batch in bytes.</summary>
     public int Length { get; }
 
     /// <summary>The bytes of the batch.</summary>
@@ -28,7 +28,7 @@ public readonly struct BatchBuffer
 
     internal Memory<byte> Memory => _array.AsMemory(_start, Length);
 
-    /// <summary>A buffer for a batch of so many bytes, with any content; at most 128 MiB.</summary>
+    /// <summary>Rents an uninitialized buffer of the given length, at most 128 MiB.</summary>
     public static BatchBuffer Rent(int length) => new(PinnedBufferPool.Shared.Rent(length), 0, length, null);
 
     /// <summary>A buffer with a copy of these bytes.</summary>
@@ -39,7 +39,7 @@ public readonly struct BatchBuffer
         return buffer;
     }
 
-    /// <summary>Gives the buffer back; nothing of it may be touched any more. Does nothing for a default value.</summary>
+    /// <summary>Returns the buffer to the pool; it must not be used afterwards. Does nothing for a default value.</summary>
     public void Return()
     {
         if (_whole is not null)
@@ -52,6 +52,6 @@ public readonly struct BatchBuffer
         }
     }
 
-    /// <summary>A part of bytes that are held for it already.</summary>
+    /// <summary>Wraps part of a shared buffer. The caller has already taken a reference for it.</summary>
     internal static BatchBuffer PartOf(SharedBuffer whole, ArraySegment<byte> part) => new(part.Array!, part.Offset, part.Count, whole);
 }

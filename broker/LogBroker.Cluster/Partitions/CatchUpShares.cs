@@ -3,21 +3,22 @@ using LogBroker.Protocol;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// How large the answers to replicas are that catch up. Each has one answer on its way at a time, so a few need large ones to keep disk
-/// and network busy. The receiving node holds them all in memory, so many share <see cref="ClusterSettings.PeerBytesMax"/>. Thread-safe.
+/// Limits the size of fetch responses to replicas that are catching up. Each has one response in flight, so a few replicas need large
+/// responses to keep disk and network busy. The receiver holds them all in memory, so many replicas share
+/// <see cref="ClusterSettings.PeerBytesMax"/>. Thread-safe.
 /// </summary>
 internal sealed class CatchUpShares
 {
-    /// <summary>The largest answer, in ordinary ones. Answers for other partitions wait behind it on the same link.</summary>
+    /// <summary>Largest response, as a multiple of the normal size. Responses for other partitions queue after it on the link.</summary>
     private const int AnswersMax = 4;
 
-    /// <summary>A partition that has asked for nothing for twice this long has caught up.</summary>
+    /// <summary>A partition that has not fetched for twice this long counts as caught up.</summary>
     private const int PeriodMs = 1_000;
 
     private readonly Lock _lock = new();
     private readonly Dictionary<NodeId, Sharers> _byNode = [];
 
-    /// <summary>The most bytes of items in the next answer of a partition to a node; at least those of an ordinary one.</summary>
+    /// <summary>Maximum bytes of log entries in a partition's next response to a node; at least the normal fetch size.</summary>
     public int BytesMax(NodeId to, PartitionId partition, ClusterSettings settings, long nowMs)
     {
         int count;
@@ -34,7 +35,7 @@ internal sealed class CatchUpShares
         return (int)Math.Clamp(settings.PeerBytesMax / count, settings.FetchBytesMax, (long)AnswersMax * settings.FetchBytesMax);
     }
 
-    /// <summary>The partitions that send to one node, in the present period or the one before.</summary>
+    /// <summary>The partitions that send to one node in the current or the previous period.</summary>
     private sealed class Sharers
     {
         private readonly HashSet<PartitionId> _present = [];

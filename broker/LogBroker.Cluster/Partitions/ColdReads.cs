@@ -2,10 +2,7 @@ using System.Collections.Concurrent;
 
 namespace LogBroker.Cluster;
 
-/// <summary>
-/// Threads for reads that wait for the disk, so that the threads on which everybody else's calls run do not. They are started with the
-/// first such read. Thread-safe.
-/// </summary>
+/// <summary>Threads for reads that block on the disk, to keep them off the request threads. Started lazily. Thread-safe.</summary>
 internal sealed class ColdReads : IDisposable
 {
     private const int Threads = 4;
@@ -14,7 +11,7 @@ internal sealed class ColdReads : IDisposable
     private readonly Lock _lock = new();
     private Thread[] _threads = [];
 
-    /// <summary>Runs a read on one of the threads. After the disposal it runs on the caller's.</summary>
+    /// <summary>Runs a read on one of the threads, or on the caller's thread after disposal.</summary>
     public Task<T> Run<T>(Func<T> read)
     {
         var done = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -38,7 +35,7 @@ internal sealed class ColdReads : IDisposable
         return done.Task;
     }
 
-    /// <summary>Ends the threads when what was handed in is read.</summary>
+    /// <summary>Finishes the queued reads, then stops the threads.</summary>
     public void Dispose()
     {
         lock (_lock)

@@ -4,16 +4,16 @@ using LogBroker.Raft;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// Says when a replica asks for no more items: while the throttle of a move holds it, or while it catches up faster than its disk syncs.
-/// All partitions of a disk share each flush turn, so a backlog in one turn would delay the acknowledgements of all. One portion is
-/// fetched while the one before is synced. Owned by the partition's loop.
+/// Pauses a replica's fetching while the move throttle applies, or while it catches up faster than its disk syncs. All partitions on a disk
+/// share each group commit, so one backlog would delay the acknowledgements of all. One portion is fetched while the previous one is
+/// synced. Owned by the partition's loop.
 /// </summary>
 internal sealed class FetchPace(ReplicaContext replica, LearnerPace throttle)
 {
-    private LogPosition _portionEnd; // of the portion before
-    private long _portionBytes; // taken since
+    private LogPosition _portionEnd; // of the previous portion
+    private long _portionBytes; // received since then
 
-    /// <summary>So many bytes of items came from a leader with this high watermark.</summary>
+    /// <summary>Records bytes of log entries received from a leader with the given high watermark.</summary>
     public void NoteTaken(int bytes, Offset committed)
     {
         throttle.NoteTaken(bytes);
@@ -21,7 +21,7 @@ internal sealed class FetchPace(ReplicaContext replica, LearnerPace throttle)
         Look();
     }
 
-    /// <summary>Holds the replica back, or lets it fetch again.</summary>
+    /// <summary>Pauses or resumes fetching.</summary>
     public void Look()
     {
         throttle.Look();
@@ -35,7 +35,7 @@ internal sealed class FetchPace(ReplicaContext replica, LearnerPace throttle)
             return false;
         }
 
-        // A cut may have taken the end of the portion before.
+        // A truncation may have removed the end of the previous portion.
         RaftCore core = replica.Core;
         if (core.Durable < _portionEnd && core.Durable < core.AppendedPosition)
         {

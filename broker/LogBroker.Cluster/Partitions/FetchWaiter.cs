@@ -1,8 +1,8 @@
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// One parked fetch: completes when the bytes that it misses became visible in its partitions, when one of them fails, at its
-/// deadline, or when it is cancelled. Woken by high watermarks only; its timer is for the deadline. Thread-safe.
+/// One parked fetch. Completes when enough bytes become visible in its partitions, when a partition fails, at its deadline, or on
+/// cancellation. It never polls: high watermark advances wake it, and the timer is only for the deadline. Thread-safe.
 /// </summary>
 internal sealed class FetchWaiter : IDisposable
 {
@@ -18,12 +18,12 @@ internal sealed class FetchWaiter : IDisposable
             static (w, token) => ((FetchWaiter)w!)._done.TrySetCanceled(token), this);
     }
 
-    /// <summary>Ends when there is a reason to look again; cancelled when the caller is.</summary>
+    /// <summary>Completes when the fetch should be retried; cancelled with the caller's token.</summary>
     public Task Done => _done.Task;
 
     /// <summary>
-    /// Says what is missing, once, by a look that came after the waiter was put into the lists: what arrived meanwhile counts twice,
-    /// which wakes it too early, and never too late.
+    /// Sets the number of missing bytes. Call once, with the result of a read made after the waiter was registered: bytes that arrived in
+    /// between count twice, which can wake it early but never late.
     /// </summary>
     public void Expect(long missingBytes)
     {
@@ -33,7 +33,7 @@ internal sealed class FetchWaiter : IDisposable
         }
     }
 
-    /// <summary>So many bytes became visible in one of its partitions.</summary>
+    /// <summary>Counts bytes that became visible in one of its partitions.</summary>
     public void Arrived(long bytes)
     {
         if (Interlocked.Add(ref _missingBytes, -bytes) <= 0)
@@ -42,7 +42,6 @@ internal sealed class FetchWaiter : IDisposable
         }
     }
 
-    /// <summary>There is a reason to look again at once.</summary>
     public void Wake() => _done.TrySetResult();
 
     public void Dispose()
@@ -52,7 +51,7 @@ internal sealed class FetchWaiter : IDisposable
     }
 }
 
-/// <summary>The parked fetches of one partition. Any thread.</summary>
+/// <summary>The parked fetches of one partition. Thread-safe.</summary>
 internal sealed class FetchWaiters
 {
     private readonly Lock _lock = new();
@@ -74,7 +73,7 @@ internal sealed class FetchWaiters
         }
     }
 
-    /// <summary>The high watermark passed so many bytes.</summary>
+    /// <summary>Counts bytes that the high watermark has passed.</summary>
     public void Arrived(long bytes)
     {
         lock (_lock)
@@ -86,7 +85,7 @@ internal sealed class FetchWaiters
         }
     }
 
-    /// <summary>The partition changed in another way: everybody looks again.</summary>
+    /// <summary>Retries all parked fetches, because the partition's state has changed.</summary>
     public void WakeAll()
     {
         lock (_lock)

@@ -3,18 +3,18 @@ using LogBroker.Storage;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// Lets a caller poll an idle replica on its own thread. For a single small batch, waking the loop and being woken by it costs more than
-/// the append. A poll may wait for the disk, so there is one guest at a time: the other threads of the pool go on serving heartbeats.
-/// An exception out of a partition ends the process, as on a loop. Thread-safe.
+/// Lets a caller poll an idle replica inline, on its own thread. For one small batch, switching to the loop and back costs more than the
+/// append. A poll may block on the disk, so only one inline poll runs at a time and the other pool threads keep serving heartbeats. An
+/// exception from a partition terminates the process, as on a loop. Thread-safe.
 /// </summary>
 internal sealed class GuestPolls(IFatalFailure fatal) : IWorker
 {
     private readonly Lock _guest = new();
 
-    /// <summary>With one core the pool begins with one thread, which must not wait for the disk.</summary>
+    /// <summary>With one core the thread pool starts with one thread, which must not block on the disk.</summary>
     private bool _isClosed = Environment.ProcessorCount == 1;
 
-    /// <summary>Rises when a guest enters and when it leaves.</summary>
+    /// <summary>Incremented when an inline poll starts and when it ends.</summary>
     private long _steps;
 
     /// <inheritdoc/>
@@ -23,7 +23,9 @@ internal sealed class GuestPolls(IFatalFailure fatal) : IWorker
     /// <inheritdoc/>
     public long StepsDone => Volatile.Read(ref _steps);
 
-    /// <summary>Polls a replica once. False when another guest is here, or the replica is busy: then its loop must do it.</summary>
+    /// <summary>
+    /// Polls a replica once. Returns false if another inline poll runs or the replica is busy; its loop must poll it then.
+    /// </summary>
     public bool TryPoll(ReplicaTurns replica)
     {
         if (!_guest.TryEnter())
@@ -48,7 +50,7 @@ internal sealed class GuestPolls(IFatalFailure fatal) : IWorker
         }
     }
 
-    /// <summary>Waits for the guest that is here, and lets no other in.</summary>
+    /// <summary>Waits for the running inline poll and rejects further ones.</summary>
     public void Close()
     {
         lock (_guest)

@@ -3,35 +3,34 @@ using LogBroker.Protocol;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// The hand-over of a leadership (R18): appends stop, a successor gets time to fetch everything, and the leader resigns to it.
-/// Meanwhile batches wait in the produce queue: at the old leader until it is known where to send them or it goes on, at the new one
-/// until it serves. Their producers lose milliseconds instead of a search for the leader.
-/// <see cref="Begin"/> may be called on any thread; the rest belongs to the partition's loop.
+/// Leadership transfer (R18): appends stop, a successor gets time to catch up, and the leader resigns in its favour. Meanwhile batches wait
+/// in the produce queue: at the old leader until the new leader is known or it resumes, at the new leader until it serves. Producers lose
+/// milliseconds instead of having to search for the leader. <see cref="Begin"/> may be called on any thread; the rest runs on the
+/// partition's loop.
 /// </summary>
 internal sealed class HandOver(ReplicaContext replica)
 {
-    /// <summary>How long batches wait for a successor that was asked to lead.</summary>
+    /// <summary>How long batches wait for the successor to take over.</summary>
     private const int HoldMsMax = 500;
 
     private Wish? _wish;
     private long? _holdUntilMs;
 
-    /// <summary>A wish to let another replica lead.</summary>
-    /// <param name="To">The successor, or none for any that has all.</param>
-    /// <param name="UntilMs">When to give up, or to resign all the same.</param>
+    /// <summary>A pending leadership transfer.</summary>
+    /// <param name="To">The successor, or none for any caught-up replica.</param>
+    /// <param name="UntilMs">When to give up, or to resign anyway.</param>
     /// <param name="Must">True when this replica resigns in any case.</param>
-    /// <param name="Done">True when it resigned to a successor that had everything.</param>
+    /// <param name="Done">True when it resigned to a caught-up successor.</param>
     private sealed record Wish(NodeId To, long UntilMs, bool Must, TaskCompletionSource<bool>? Done);
 
-    /// <summary>True while a successor is waited for.</summary>
     public bool IsUnderWay => _wish is not null;
 
-    /// <summary>True while batches may be waiting for a leader, for a time that has an end.</summary>
+    /// <summary>True while batches may be held until a deadline, waiting for a leader.</summary>
     public bool HasDeadline => _holdUntilMs is not null;
 
     /// <summary>
-    /// Stops appends, waits (bounded) until a successor has everything, and resigns to it. With <paramref name="must"/> it resigns in any
-    /// case. Completes with true when it resigned to a successor that had everything.
+    /// Stops appends, waits up to a timeout for a successor to catch up, and resigns in its favour. With <paramref name="must"/> it resigns
+    /// in any case. Returns true if the successor was caught up.
     /// </summary>
     public Task<bool> Begin(NodeId to, int waitMs, bool must)
     {
@@ -49,13 +48,13 @@ internal sealed class HandOver(ReplicaContext replica)
         return done.Task;
     }
 
-    /// <summary>As <see cref="Begin"/>, for a leader that serves, on its loop. It leads on if the successor is too slow.</summary>
+    /// <summary>Like <see cref="Begin"/>, for a serving leader, on its loop. It stays leader if the successor is too slow.</summary>
     public void BeginNow(NodeId to, int waitMs) => Start(new Wish(to, replica.Env.RunningMs + waitMs, Must: false, Done: null));
 
-    /// <summary>This replica was elected and does not serve yet: batches that come now wait for a while.</summary>
+    /// <summary>Holds incoming batches for a short time, because this replica was elected but does not serve yet.</summary>
     public void HoldUntilServing() => _holdUntilMs = replica.Env.RunningMs + HoldMsMax;
 
-    /// <summary>True while batches are to wait in the queue.</summary>
+    /// <summary>True while batches must wait in the queue.</summary>
     public bool IsHolding()
     {
         if (_holdUntilMs is not { } untilMs)
@@ -74,10 +73,10 @@ internal sealed class HandOver(ReplicaContext replica)
     }
 
     /// <summary>
-    /// Resigns when the successor has everything, or when the time is over and this replica must. True when the hand-over has ended: who
-    /// still leads then serves again.
+    /// Resigns when the successor has caught up, or on timeout if the transfer is forced. Returns true when the transfer has ended; a
+    /// replica that is still leader then resumes serving.
     /// </summary>
-    /// <param name="carryOut">Carries out what the core decided; the hand-over is still under way while it does.</param>
+    /// <param name="carryOut">Applies the core's decisions; the transfer is still in progress while it runs.</param>
     public bool TryEnd(Action carryOut)
     {
         if (_wish is not { } wish)
@@ -106,7 +105,7 @@ internal sealed class HandOver(ReplicaContext replica)
         return true;
     }
 
-    /// <summary>Ends what is under way, if anything is.</summary>
+    /// <summary>Ends the transfer in progress, if any.</summary>
     public void End(bool isDone)
     {
         Wish? wish = _wish;

@@ -4,11 +4,10 @@ using LogBroker.Storage;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// Group commit of hard states (R2): one synced batch of the state store for all replicas that asked since the one before, so that the
-/// elections of hundreds of partitions share a sync. Each replica is told of its own states in the order in which it asked. What nodes know
-/// of their disks (<see cref="KnownDisks"/>) goes the same way.
-/// Failure policy: a failed write ends the process; nobody is told anything after it.
-/// Ownership: requests may come from any thread. Turns run on a thread of its own, or without one on whoever calls <see cref="RunTurn"/>.
+/// Group commit of hard states (R2): one synced state store batch covers all requests since the previous one, so the elections of hundreds
+/// of partitions share an fsync. Each replica is notified of its states in request order. <see cref="KnownDisks"/> is written the same way.
+/// Failure policy: a failed write terminates the process, and no notification follows it.
+/// Ownership: requests may come from any thread. Commits run on a dedicated thread or, without one, in <see cref="RunTurn"/>'s caller.
 /// </summary>
 internal sealed class HardStateQueue : IWorker, IDisposable
 {
@@ -54,7 +53,7 @@ internal sealed class HardStateQueue : IWorker, IDisposable
     /// <inheritdoc/>
     public long StepsDone => Volatile.Read(ref _turns);
 
-    /// <summary>Has a state written; the replica is told by <see cref="ReplicaInbox.HardStateWritten"/>.</summary>
+    /// <summary>Queues a hard state for writing; the replica is notified through <see cref="ReplicaInbox.HardStateWritten"/>.</summary>
     public void Request(PartitionReplica replica, HardState state)
     {
         lock (_gate)
@@ -68,10 +67,10 @@ internal sealed class HardStateQueue : IWorker, IDisposable
         }
     }
 
-    /// <summary>Has a value written; <paramref name="written"/> is called when it is durable, on the thread that wrote it.</summary>
+    /// <summary>Queues a value for writing; <paramref name="written"/> is called on the writing thread once it is durable.</summary>
     public void Request(byte[] key, byte[] value, Action written) => Add(key, value, written);
 
-    /// <summary>As the other, for all that was written to the state store before the call.</summary>
+    /// <summary>Calls back once everything written to the state store before this call is durable.</summary>
     public void RequestSync(Action written) => Add(null, [], written);
 
     private void Add(byte[]? key, byte[] value, Action written)
@@ -87,7 +86,7 @@ internal sealed class HardStateQueue : IWorker, IDisposable
         }
     }
 
-    /// <summary>Writes all that was asked for; how many states and values that were.</summary>
+    /// <summary>Writes all queued states and values, and returns their number.</summary>
     public int RunTurn()
     {
         lock (_gate)
@@ -141,12 +140,12 @@ internal sealed class HardStateQueue : IWorker, IDisposable
         return count;
     }
 
-    /// <summary>Writes what was asked for, then ends the thread.</summary>
+    /// <summary>Writes what is queued, then stops the thread.</summary>
     public void Dispose()
     {
         _isStopping = true;
         _wake.Set();
-        _thread?.Join(); // the event stays: a replica on its way out may still ask, and is told nothing
+        _thread?.Join(); // keep the event: a stopping replica may still queue a request, which is never completed
     }
 
     private void Serve()

@@ -11,7 +11,7 @@ namespace LogBroker.Cluster;
 ///   h  u8 version = 1 | i32 epoch | i32 voted for, 0 for none | 16 bytes directory id of the candidate
 ///   w  u8 version = 1 | i64 high watermark
 /// </code>
-/// Failure policy: a value of another version or length is taken for lost, as if the state store had been.
+/// Failure policy: a value with another version or length is treated as missing, as if the state store had been lost.
 /// </summary>
 internal static class HardStateStore
 {

@@ -3,8 +3,8 @@ using LogBroker.Protocol;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// How far a replica is behind its leader, in time: for readers that say how fresh their answers are, and for those that must know that
-/// they miss nothing. Written by the partition's loop, read by any thread.
+/// Tracks how far a replica lags its leader in time, for readers that report staleness or must know that they miss nothing. Written by the
+/// partition's loop, read by any thread.
 /// </summary>
 internal sealed class LeaderDistance(ReplicaContext replica)
 {
@@ -16,19 +16,19 @@ internal sealed class LeaderDistance(ReplicaContext replica)
     /// <summary>The high watermark when this replica first had everything that was ever committed (R29); null until then.</summary>
     public Offset? FirstCommittedEnd => Volatile.Read(ref _firstCommittedEnd) is >= 0 and var end ? new Offset(end) : null;
 
-    /// <summary>True when this replica once had all that a leader knew to be committed, since its log was last emptied.</summary>
+    /// <summary>True if this replica has reached a leader's high watermark at least once since its log was last reset.</summary>
     public bool HasReachedEnd => Volatile.Read(ref _hasReachedEnd);
 
     /// <summary>
-    /// Milliseconds since this replica last knew that it had all that its leader knew to be committed; 0 when it does. A leader may have
-    /// been replaced without knowing it: it counts from when a majority was last known to hear it (R7).
+    /// Milliseconds since this replica last knew that it had reached its leader's high watermark; 0 while it has. A leader may have been
+    /// deposed without knowing it, so it counts from its last confirmed contact with a majority (R7).
     /// </summary>
     public long BehindMs => replica.View.Leader == replica.Env.Node
         ? MajoritySilentMs(replica.Lists, replica.Env.RunningMs)
         : Volatile.Read(ref _isAtEnd) && replica.HasLeader ? 0
         : Math.Max(1, replica.Env.RunningMs - Volatile.Read(ref _atEndMs));
 
-    /// <summary>A leader's answer said how far it knows the log to be committed.</summary>
+    /// <summary>Records the high watermark of a fetch response.</summary>
     public void NoteAnswer(Offset highWatermark)
     {
         if (replica.Core.HasAllCommitted)
@@ -54,7 +54,7 @@ internal sealed class LeaderDistance(ReplicaContext replica)
         }
     }
 
-    /// <summary>Time has passed: a leader that is heard and has nothing new sends no answer.</summary>
+    /// <summary>Records idle time: a reachable leader with no new records sends no response.</summary>
     public void NoteSilence()
     {
         if (_isAtEnd && replica.HasLeader)
@@ -64,7 +64,7 @@ internal sealed class LeaderDistance(ReplicaContext replica)
     }
 
     /// <summary>
-    /// This replica served until now: it has all that it knew to be committed, and has to hear from the next leader whether there is more.
+    /// The former leader has all that it knew to be committed, and must learn from the next leader whether there is more.
     /// </summary>
     public void NoteLeadershipLost()
     {
@@ -73,7 +73,7 @@ internal sealed class LeaderDistance(ReplicaContext replica)
         Volatile.Write(ref _atEndMs, replica.Env.RunningMs);
     }
 
-    /// <summary>The log was emptied.</summary>
+    /// <summary>Called after the log was reset.</summary>
     public void Forget()
     {
         Volatile.Write(ref _isAtEnd, false);

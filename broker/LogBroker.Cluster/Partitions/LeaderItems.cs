@@ -6,9 +6,9 @@ using LogBroker.Storage;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// The log of a follower, as its leader dictates it: items are appended (R16), and what the leader does not have goes, by a cut (R17) or by
-/// beginning anew at its log start (R26). Each change reaches everything that is kept about the records: producers, waiting fetches, the
-/// table. Owned by the partition's loop.
+/// Applies the leader's log to a follower: appends entries (R16), and removes what the leader lacks by truncation (R17) or by a reset to
+/// the leader's log start (R26). Propagates each change to producer state, parked fetches and the materialized table. Owned by the
+/// partition's loop.
 /// </summary>
 internal sealed class LeaderItems(
     ReplicaContext replica,
@@ -24,8 +24,8 @@ internal sealed class LeaderItems(
     private static readonly EpochRow[] NoRows = [];
 
     /// <summary>
-    /// Takes a leader's answer to a fetch. False when the core did not accept it as items: what it decided instead, a cut or a reset, is
-    /// carried out before whatever follows.
+    /// Handles a fetch response. Returns false if the core did not accept it as entries; the caller must then apply the core's decision
+    /// (truncation or reset) before the next message.
     /// </summary>
     public bool TryTake(in RaftSender sender, FetchResult result, BatchBuffer? received, long appendedMs)
     {
@@ -48,7 +48,7 @@ internal sealed class LeaderItems(
         return true;
     }
 
-    /// <summary>Takes away what the leader does not have (R17).</summary>
+    /// <summary>Truncates entries that the leader does not have (R17).</summary>
     public void Cut(LogPosition at)
     {
         LogPosition before = replica.Log.Bounds.Appended;
@@ -75,7 +75,7 @@ internal sealed class LeaderItems(
         replica.Core.Truncated(bounds.Appended, bounds.Durable);
     }
 
-    /// <summary>Empties the log, which begins anew at the leader's log start (R26), with the lists of that epoch (R31).</summary>
+    /// <summary>Empties the log and restarts it at the leader's log start (R26), with the voter sets of that epoch (R31).</summary>
     public void BeginAnew(LogPosition start, VoterLists? lists)
     {
         BrokerLog.Reset(replica.Env.Log, replica.Name.ToString(), replica.Log.Bounds.Appended.ToString(), start.ToString());
@@ -93,8 +93,9 @@ internal sealed class LeaderItems(
     }
 
     /// <summary>
-    /// Others lost what was committed in memory alone. This replica opens again without its high watermark, which is a hint: then a plain
-    /// cut takes what they lost, and it keeps its vote. Where that was not enough, a copy of the leader's log takes the place of this one.
+    /// Handles the loss, by other replicas, of records that were committed only in memory. This replica reopens without its high watermark
+    /// hint, so a normal truncation removes those records and it keeps its vote. If that was not enough, it discards its log and copies the
+    /// leader's.
     /// </summary>
     public void GiveUp(bool isWhole)
     {
@@ -131,13 +132,14 @@ internal sealed class LeaderItems(
 
         if (hasRow || (end > from && !replica.Core.CountsAppended))
         {
-            replica.RequestFlush(); // the row must be durable whatever the topic says (R11)
+            replica.RequestFlush(); // an epoch marker must be durable regardless of the topic's durability (R11)
         }
     }
 
     /// <summary>
-    /// What is cut may have been committed before the power went. False when the rest does not stand for itself: compaction took older
-    /// records for the sake of newer ones that go now, or what trimmed records said of producers is known together with those only.
+    /// Prepares to truncate records that may have been committed before a power loss. Returns false if the remaining log would be
+    /// incomplete: compaction removed older records in favour of the truncated ones, or the producer state of deleted records exists only
+    /// in a snapshot that also covers the truncated ones.
     /// </summary>
     private bool TryForgetCommitted(Offset end) => end >= replica.Log.SupersededUpto && producers.TryForgetCommitted(end);
 }

@@ -4,10 +4,10 @@ using LogBroker.Raft;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// The leaderships of one replica, from a won election to the loss of office: the row that begins the epoch is appended, and when a
-/// majority has it, what earlier leaders committed is known and this replica serves. When it leads no more, another leader may cut what it
-/// appended: its parts forget what may go, and whoever waits is answered. A leader that renews its epoch stays in office and serves
-/// on: only new batches wait, until its next row is in the log (R33). Owned by the partition's loop.
+/// Runs a replica's leadership from election to step-down. It appends the epoch marker and starts serving once a majority has it, because
+/// only then is the high watermark known. After a step-down another leader may truncate its appends, so dependent state is dropped and
+/// pending requests are completed. A leader that renews its epoch keeps serving; only new batches wait until the next marker is in the log
+/// (R33). Owned by the partition's loop.
 /// </summary>
 internal sealed class Leadership(
     ReplicaContext replica,
@@ -23,24 +23,23 @@ internal sealed class Leadership(
     private EpochRow? _rowToAppend; // waits while the disk is full
     private bool _isDeletingFirst; // serves once it has deleted what a majority has deleted
 
-    /// <summary>Completes when the replica serves for the first time, or has said in its view why it does not.</summary>
+    /// <summary>Completes when the replica first serves, or has published why it cannot.</summary>
     public Task Served => _served.Task;
 
     public HandOver HandOver { get; } = new(replica);
 
     public ProgressWatch Progress { get; } = new(replica);
 
-    /// <summary>True when time may change something here.</summary>
     public bool NeedsTick => HandOver.HasDeadline || _isDeletingFirst;
 
-    /// <summary>True while batches are to wait in the queue: for a successor, or for the next epoch of this leader.</summary>
+    /// <summary>True while batches must wait in the queue, for a successor or for this leader's next epoch.</summary>
     public bool IsHolding() => HandOver.IsHolding()
         || (!replica.Core.MayServe && replica.Core.IsInOffice && replica.View.Serves && replica.Life == ReplicaLife.Running);
 
-    /// <summary>The core won an election: a row begins its epoch.</summary>
+    /// <summary>Called when the core has won an election, with the marker that starts its epoch.</summary>
     public void Begin(EpochRow row) => _rowToAppend = row;
 
-    /// <summary>Goes on as far as it can: appends the row, and serves when it is known what is committed.</summary>
+    /// <summary>Appends the pending epoch marker, and starts serving once the high watermark is known.</summary>
     public void GoOn()
     {
         if (_rowToAppend is { } row)
@@ -58,8 +57,8 @@ internal sealed class Leadership(
         }
     }
 
-    /// <summary>Goes on with a hand-over. A leader whose successor did not get everything in time serves again.</summary>
-    /// <param name="carryOut">Carries out what the core decides.</param>
+    /// <summary>Advances a leadership transfer. The leader resumes serving if its successor did not catch up in time.</summary>
+    /// <param name="carryOut">Applies the core's decisions.</param>
     public void GoOnWithHandOver(Action carryOut)
     {
         bool hasEnded = HandOver.TryEnd(carryOut);
@@ -69,13 +68,13 @@ internal sealed class Leadership(
         }
     }
 
-    /// <summary>Says to other threads who leads.</summary>
+    /// <summary>Publishes the current leader to other threads.</summary>
     public void PublishLeader()
     {
         RaftCore core = replica.Core;
         if (core.IsInOffice && replica.HasServed)
         {
-            return; // it renews its epoch, which is shown when its row is there
+            return; // epoch renewal: the new epoch is published once its marker is in the log
         }
 
         if (core.IsLeader && replica.Voters.Count > 1)
@@ -107,7 +106,7 @@ internal sealed class Leadership(
         logStart.NoteLeadershipLost();
     }
 
-    /// <summary>The replica goes: nobody is to wait for it.</summary>
+    /// <summary>Releases all waiters, because the replica is stopping.</summary>
     public void Stop()
     {
         HandOver.End(isDone: false);
@@ -119,7 +118,7 @@ internal sealed class Leadership(
         BrokerError? error = replica.Log.AppendRow(row.Epoch, replica.Env.WallClockMs, row.Lists);
         if (error is not null)
         {
-            SayWhyNot(error); // the row is tried again at the next tick: it was not written, so its epoch is still to begin
+            SayWhyNot(error); // the marker was not written, so the epoch has not started; retried at the next tick
             return;
         }
 
@@ -144,7 +143,7 @@ internal sealed class Leadership(
         _isDeletingFirst = logStart.IsBehindOthers;
         if (_isDeletingFirst)
         {
-            return; // what a majority has deleted is not shown again; that may take a flush, and each poll comes back here
+            return; // never serve records that a majority has deleted; deleting them may need a flush, so each poll retries
         }
 
         replica.HasServed = true;

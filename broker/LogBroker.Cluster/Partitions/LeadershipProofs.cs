@@ -1,14 +1,14 @@
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// Proofs that a replica leads still. Each is a round that begins after the question: when a majority has echoed it, no other leader had
-/// been elected by then (R22). Questions come on any thread; the rest belongs to the partition's loop.
+/// Leadership checks (Raft's ReadIndex). Each check is a round that starts after the request; once a majority has echoed it, no other
+/// leader had been elected by then (R22). Requests may come from any thread; the rest runs on the partition's loop.
 /// </summary>
 internal sealed class LeadershipProofs(ReplicaContext replica)
 {
     private readonly List<(long Round, TaskCompletionSource<bool> Done)> _waiting = [];
 
-    /// <summary>Completes with true when this replica is proven to lead, with false when it does not lead or ceases to.</summary>
+    /// <summary>Returns true once leadership is confirmed, false if this replica is not the leader or steps down.</summary>
     public Task<bool> Ask()
     {
         var done = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -31,7 +31,7 @@ internal sealed class LeadershipProofs(ReplicaContext replica)
         return done.Task;
     }
 
-    /// <summary>Answers what can be answered.</summary>
+    /// <summary>Completes the checks whose result is known.</summary>
     public void Answer()
     {
         for (int i = 0; i < _waiting.Count; i++)

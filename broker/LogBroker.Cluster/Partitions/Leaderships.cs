@@ -3,13 +3,13 @@ using LogBroker.Protocol;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// Decides who leads the partitions of this node: hands leaderships over when somebody asks for it, when the node drains or stops, and back
-/// to preferred leaders. The steps are the same each time: the replica stops its appends, waits (bounded) until the successor has
-/// everything, and resigns to it (R18). Owns only the count of its ticks; the rest may be called by any thread.
+/// Transfers the leadership of this node's partitions: on request, when the node drains or stops, and back to preferred leaders. In each
+/// case the replica stops appends, waits up to a timeout for the successor to catch up, and resigns (R18). Its only state is the tick
+/// count; all but <see cref="Tick"/> may be called on any thread.
 /// </summary>
 internal sealed class Leaderships(ReplicaEnvironment env, ClusterView cluster, Controller controller, TickWatches watches)
 {
-    /// <summary>How long those who need a leader wait for one, in milliseconds.</summary>
+    /// <summary>How long a request waits for a leader to be elected, in milliseconds.</summary>
     public const int LeaderWaitMs = 3_000;
 
     private const int BalanceTicks = 20;
@@ -20,7 +20,7 @@ internal sealed class Leaderships(ReplicaEnvironment env, ClusterView cluster, C
 
     private long _ticks;
 
-    /// <summary>Hands all leaderships over before the node stops; a node alone has nobody to hand over to.</summary>
+    /// <summary>Transfers all leaderships before the node stops. Does nothing in a single-node cluster.</summary>
     public async Task LeaveOffice(CancellationToken cancellation)
     {
         if (env.IsAlone)
@@ -34,7 +34,7 @@ internal sealed class Leaderships(ReplicaEnvironment env, ClusterView cluster, C
         Task<bool>[] leaving = [.. led.Select(r => r.Leave(NodeId.None, LeaveWaitMs, must: true))];
         await Waiting.All(leaving).WaitAsync(cancellation);
 
-        // Who asks here is told where to go, once it is known.
+        // Wait until the new leaders are known, so that clients can be redirected to them.
         await watches.Until(() => led.All(r => r.View.Leader != NodeId.None), SuccessorWaitMs).WaitAsync(cancellation);
         if (leaving.Length > 0)
         {
@@ -74,7 +74,7 @@ internal sealed class Leaderships(ReplicaEnvironment env, ClusterView cluster, C
         if (env.Peers.Liveness?.IsLeaving(target) == true)
         {
             return new BrokerError(
-                ErrorCode.Timeout, $"node {target} is stopping; node {env.Node} leads partition {partition} on");
+                ErrorCode.Timeout, $"node {target} is stopping; node {env.Node} still leads partition {partition}");
         }
 
         if (env.Peers.Liveness?.ConditionOf(target) == NodeCondition.Sick)
@@ -83,13 +83,13 @@ internal sealed class Leaderships(ReplicaEnvironment env, ClusterView cluster, C
                 ErrorCode.Timeout, $"the disk of node {target} is full or hangs; node {env.Node} still leads partition {partition}");
         }
 
-        // Producers are stopped only for a node that is near: one that catches up would keep them waiting in vain.
+        // Pause producers only for a target that is nearly caught up; otherwise they would wait in vain.
         if (!env.Peers.IsHeard(target)
             || !await watches.Until(() => !IsFarBehind(replica, target), LeaveWaitMs).WaitAsync(cancellation)
             || !await replica.Leave(target, LeaveWaitMs, must: false).WaitAsync(cancellation))
         {
             return new BrokerError(
-                ErrorCode.Timeout, $"node {target} did not have all records of partition {partition} in time; node {env.Node} leads on");
+                ErrorCode.Timeout, $"node {target} did not catch up on partition {partition} in time; node {env.Node} still leads it");
         }
 
         NodeId next = NodeId.None;
@@ -97,7 +97,7 @@ internal sealed class Leaderships(ReplicaEnvironment env, ClusterView cluster, C
         if (!await watches.Until(IsLedElsewhere, LeaderWaitMs).WaitAsync(cancellation))
         {
             return new BrokerError(
-                ErrorCode.Timeout, $"node {env.Node} gave up partition {partition} for node {target}, but nobody else led it in time");
+                ErrorCode.Timeout, $"node {env.Node} resigned partition {partition} to node {target}, but no other node took over in time");
         }
 
         return next;
@@ -108,14 +108,14 @@ internal sealed class Leaderships(ReplicaEnvironment env, ClusterView cluster, C
     {
         if (env.IsAlone && !isDraining && node == env.Node)
         {
-            return null; // it never was
+            return null; // a single node is never draining
         }
 
         if (env.IsAlone)
         {
             string why = isDraining
-                ? "a node alone cannot be drained: nobody else could lead"
-                : $"node {node} is not this node, which is alone";
+                ? "a single-node cluster cannot be drained: no other node could lead"
+                : $"node {node} is not part of this single-node cluster";
             return new BrokerError(ErrorCode.InvalidArgument, why);
         }
 
@@ -144,8 +144,8 @@ internal sealed class Leaderships(ReplicaEnvironment env, ClusterView cluster, C
     }
 
     /// <summary>
-    /// Moves leaderships off a draining node, and back to preferred leaders that have been heard for a while; a few at a time. On the
-    /// thread of ticks.
+    /// Moves a few leaderships at a time off a draining node, or back to preferred leaders that have been reachable for a while. Runs on
+    /// the tick thread.
     /// </summary>
     public void Tick()
     {
@@ -173,8 +173,8 @@ internal sealed class Leaderships(ReplicaEnvironment env, ClusterView cluster, C
     }
 
     /// <summary>
-    /// One that keeps the leadership, or none: another that drains would hand it back, and so would one that a move takes away while this
-    /// node stays (R42).
+    /// Picks a successor that will keep the leadership, or none. A draining node would transfer it back, and so would a node that a
+    /// reassignment removes while this node stays (R42).
     /// </summary>
     private NodeId SuccessorOfDraining(PartitionReplica replica)
     {
@@ -185,7 +185,7 @@ internal sealed class Leaderships(ReplicaEnvironment env, ClusterView cluster, C
         return successors.FirstOrDefault(v => !cluster.IsDraining(v) && MayLead(replica, v), NodeId.None);
     }
 
-    /// <summary>The preferred leader when it is to lead again, or none. While a partition moves, the move decides who leads it.</summary>
+    /// <summary>The preferred leader if it should take over now, else none. During a reassignment, the move picks the leader.</summary>
     private NodeId PreferredIfDue(PartitionReplica replica, NodeLiveness liveness)
     {
         NodeId preferred = replica.Voters[0];

@@ -10,7 +10,7 @@ internal static class PartitionErrors
     public static BrokerError NotLeader(TopicPartition partition, ReplicaView view) => Named(
         partition, ErrorCode.NotLeader, $"partition {partition} has no leader on this node: {view.Detail}");
 
-    /// <summary>As the other, and where to go: the leader, its epoch, and its address when it is known.</summary>
+    /// <summary>Adds redirect information: the leader, its epoch, and its address if known.</summary>
     public static BrokerError NotLeader(TopicPartition partition, ReplicaView view, string? address)
     {
         BrokerError error = NotLeader(partition, view);
@@ -27,7 +27,7 @@ internal static class PartitionErrors
         partition, ErrorCode.NotLeader, $"partition {partition} is being opened on this node");
 
     public static BrokerError NotYetServing(TopicPartition partition) => Named(
-        partition, ErrorCode.OffsetNotAvailable, $"the leader of partition {partition} cannot prove yet that it leads still");
+        partition, ErrorCode.OffsetNotAvailable, $"the leader of partition {partition} has not confirmed its leadership yet");
 
     public static BrokerError Quarantined(TopicPartition partition, LogDamage damage) => With(
         Named(partition, ErrorCode.PartitionQuarantined, $"partition {partition} is quarantined: {damage}"),
@@ -56,19 +56,19 @@ internal static class PartitionErrors
 
     public static BrokerError InternalYet(string topic) => new(
         ErrorCode.InternalTopic,
-        $"topic {ShownValue.Of(topic)}: names that begin with \"__\" are the broker's while a node of the cluster runs 0.1.0 (format 1)")
+        $"topic {ShownValue.Of(topic)}: names that begin with \"__\" are reserved while a node of the cluster runs 0.1.0 (format 1)")
     {
         Metadata = new Dictionary<string, string> { ["topic"] = ShownValue.Of(topic)[1..^1] },
     };
 
     public static BrokerError Internal(string topic) => new(
-        ErrorCode.InternalTopic, $"topic {ShownValue.Of(topic)} belongs to the broker, which alone creates, writes and changes it")
+        ErrorCode.InternalTopic, $"topic {ShownValue.Of(topic)} is internal: only the broker can create, write or change it")
     {
         Metadata = new Dictionary<string, string> { ["topic"] = ShownValue.Of(topic)[1..^1] },
     };
 
     public static BrokerError Busy(TopicPartition partition, int bytes) => Named(
-        partition, ErrorCode.Busy, $"the queue of partition {partition} has no room for {bytes} bytes; nothing was written");
+        partition, ErrorCode.Busy, $"the queue of partition {partition} has no capacity for {bytes} bytes; nothing was written");
 
     /// <summary>Busy, because every released SDK retries that code, and Kafka's clients get it as NOT_ENOUGH_REPLICAS.</summary>
     public static BrokerError NotEnoughReplicas(TopicPartition partition, int inSyncMin) => Named(
@@ -78,7 +78,7 @@ internal static class PartitionErrors
             + "start the missing nodes, or lower that setting of the topic");
 
     public static BrokerError BusyTrims(TopicPartition partition, int waitingMax) => Named(
-        partition, ErrorCode.Busy, $"{waitingMax} deletions of records wait at partition {partition} already; nothing was deleted");
+        partition, ErrorCode.Busy, $"{waitingMax} record deletions are already pending on partition {partition}; nothing was deleted");
 
     public static BrokerError TrimUnknown(TopicPartition partition, Offset before, string why) => Named(
         partition,
@@ -88,7 +88,7 @@ internal static class PartitionErrors
     public static BrokerError TrimTimedOut(TopicPartition partition, Offset before) => Named(
         partition,
         ErrorCode.Timeout,
-        $"what is in front of offset {before} of partition {partition} was not durable in time; nothing was deleted");
+        $"timed out waiting for the records of {partition} before offset {before} to be flushed; nothing was deleted");
 
     public static BrokerError BusyFetches(int waitersMax) => new(
         ErrorCode.Busy, $"{waitersMax} fetches are parked already; retry later or with wait 0");
@@ -101,7 +101,7 @@ internal static class PartitionErrors
 
     public static BrokerError CompactedOnly(TopicPartition partition) => Named(
         partition, ErrorCode.InvalidArgument,
-        $"records of partition {partition} are not deleted from the front: its cleanup.policy is compact; "
+        $"records of partition {partition} cannot be deleted by offset: its cleanup.policy is compact; "
         + "send tombstones, or set compact,delete");
 
     public static BrokerError OutcomeUnknown(TopicPartition partition, string why) => Named(
@@ -146,12 +146,12 @@ internal static class PartitionErrors
                 partition,
                 ErrorCode.Busy,
                 $"the table of partition {partition} is at offset {freshness.Applied} of {freshness.HighWatermark}"
-                    + (table.Fault is { } fault ? $": it cannot follow its log: {fault}" : " and is being brought up to it")),
+                    + (table.Fault is { } fault ? $": it cannot apply its log: {fault}" : " and is catching up")),
             ("applied", freshness.Applied.ToString()),
             ("highWatermark", freshness.HighWatermark.ToString()));
     }
 
-    /// <summary>Null when a caller knows the present leadership: by any of the epochs that it has served without a break (R33).</summary>
+    /// <summary>Returns null if the caller's epoch is current, or one that this leader has served without interruption (R33).</summary>
     public static BrokerError? CheckEpoch(TopicPartition partition, Epoch asked, ReplicaView view)
     {
         Epoch current = view.Epoch;
@@ -162,7 +162,7 @@ internal static class PartitionErrors
 
         BrokerError error = asked < current
             ? Named(partition, ErrorCode.FencedEpoch, $"partition {partition} is at leader epoch {current}; the request is for {asked}")
-            : Named(partition, ErrorCode.UnknownEpoch, $"partition {partition} is at leader epoch {current}; the request knows {asked}");
+            : Named(partition, ErrorCode.UnknownEpoch, $"partition {partition} is at leader epoch {current}; the request is for {asked}");
         return With(error, ("leaderEpoch", current.ToString()), ("requestEpoch", asked.ToString()));
     }
 

@@ -2,7 +2,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cluster;
 
-/// <summary>Tells who leads a partition, and waits for those that are being elected. Owns nothing. Any thread.</summary>
+/// <summary>Looks up partition leaders and waits for elections in progress. Stateless and thread-safe.</summary>
 internal sealed class PartitionLookup(ReplicaEnvironment env, ClusterView cluster, TickWatches watches)
 {
     /// <summary>See <see cref="IBroker.Find"/>.</summary>
@@ -30,7 +30,7 @@ internal sealed class PartitionLookup(ReplicaEnvironment env, ClusterView cluste
     private Task<bool> Wait(TopicPartition name, int waitMs, CancellationToken cancellation) =>
         watches.Until(() => !IsInElection(name), waitMs).WaitAsync(cancellation);
 
-    /// <summary>True when the partition belongs here and nobody leads it yet, or it is not known yet who does.</summary>
+    /// <summary>True if the partition belongs on this node and has no leader, or no known leader, yet.</summary>
     private bool IsInElection(TopicPartition name)
     {
         BrokerError? error = cluster.Find(name, out HostedPartition? partition);

@@ -2,19 +2,19 @@ using LogBroker.Storage;
 
 namespace LogBroker.Cluster;
 
-/// <summary>Runs partitions: whoever has work for one says so here. Any thread.</summary>
+/// <summary>Schedules polls of partitions that have work. Thread-safe.</summary>
 internal interface IPartitionScheduler
 {
-    /// <summary>Has <see cref="ReplicaTurns.Poll"/> called soon, after all calls that came before.</summary>
+    /// <summary>Schedules a call of <see cref="ReplicaTurns.Poll"/>, after those scheduled earlier.</summary>
     void Schedule(ReplicaTurns replica);
 
-    /// <summary>Polls on the caller's thread, where that may be done now; see <see cref="GuestPolls"/>.</summary>
+    /// <summary>Polls on the caller's thread, if that is possible now; see <see cref="GuestPolls"/>.</summary>
     bool TryPollHere(ReplicaTurns replica) => false;
 }
 
 /// <summary>
-/// The thread of a share of the partitions, one per core: polls what was scheduled, in order. An exception out of a partition is a
-/// bug or a failed disk and ends the process; nothing goes on after it.
+/// The thread for a share of the partitions, one per core. Polls scheduled replicas in order. An exception from a partition means a bug or
+/// a failed disk and terminates the process.
 /// </summary>
 internal sealed class PartitionLoop : IPartitionScheduler, IWorker, IDisposable
 {
@@ -73,7 +73,7 @@ internal sealed class PartitionLoop : IPartitionScheduler, IWorker, IDisposable
 
     public bool TryPollHere(ReplicaTurns replica) => _guests.TryPoll(replica);
 
-    /// <summary>Ends the thread; what is scheduled is not polled any more.</summary>
+    /// <summary>Stops the thread without polling the replicas that are still scheduled.</summary>
     public void Dispose()
     {
         _isStopping = true;

@@ -4,10 +4,10 @@ using LogBroker.Storage;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// Opens the partitions of this node: recovers the log, finds the replica's directory id and whether it has a vote, and registers it with
-/// <see cref="PeerRouter"/>. Logs are opened side by side on several threads; everything shared is guarded here.
-/// What must hold: a replica that gives up its vote, or is made for a wish, has stored that before it is opened; and it has its companion
-/// before it is polled.
+/// Opens this node's partitions: recovers the log, determines the replica's directory id and whether it may vote, and registers it with
+/// <see cref="PeerRouter"/>. Logs are opened in parallel; all shared state is synchronized here.
+/// Invariants: a replica that gives up its vote, or is created for a reassignment, stores that before it is opened; and its state machine
+/// is attached before its first poll.
 /// </summary>
 internal sealed class PartitionOpener(
     ReplicaEnvironment env, IBrokerThreads threads, DataDirectory directory, NodeCoordinators coordinators)
@@ -15,7 +15,7 @@ internal sealed class PartitionOpener(
     private readonly ReplicaIdentities _identities = new(env, directory);
     private int _opened;
 
-    /// <summary>Recovers one partition. A full disk leaves it for later, damage quarantines it.</summary>
+    /// <summary>Recovers one partition. A full disk postpones it; damage quarantines it.</summary>
     public HostedPartition Open(TopicInfo topic, int index, out long scannedBytes, LogDamage? damage = null)
     {
         scannedBytes = 0;
@@ -45,7 +45,7 @@ internal sealed class PartitionOpener(
         if (opening.Damage is { IsForRoom: true } full)
         {
             BrokerLog.NotHosted(env.Log, name.ToString(), full.ToString());
-            return new HostedPartition(index, null, null, full.ToString()); // tried again while there is none
+            return new HostedPartition(index, null, null, full.ToString()); // retried until there is free space
         }
 
         if (opening.Log is not { } log)
@@ -64,7 +64,7 @@ internal sealed class PartitionOpener(
         return new HostedPartition(index, replica, null, "");
     }
 
-    /// <summary>Recovers partitions, several at once where there are threads for it, and tells how far it is.</summary>
+    /// <summary>Recovers partitions, in parallel if threads are available, and reports progress.</summary>
     public async Task<Dictionary<PartitionId, HostedPartition>> OpenAll(
         List<PartitionInfo> wanted, IProgress<RecoveryProgress>? progress, CancellationToken cancellation)
     {
@@ -74,7 +74,7 @@ internal sealed class PartitionOpener(
         }
         catch (DiskException e) when (e is DiskFullException or DiskBusyException)
         {
-            // Each of them tries again below, and says why it cannot be opened.
+            // Each partition retries below and reports why it cannot be opened.
         }
 
         var opened = new HostedPartition[wanted.Count];
@@ -117,8 +117,8 @@ internal sealed class PartitionOpener(
     }
 
     /// <summary>
-    /// Has new replicas find their leader: a node alone leads them itself, and waits until each serves or says why not; of several the
-    /// preferred one campaigns at once where there never was a leader.
+    /// Starts elections for new replicas. A single-node cluster elects itself and waits until each replica serves or reports why it cannot.
+    /// Otherwise the preferred leader campaigns immediately if the partition has never had a leader.
     /// </summary>
     public async Task Lead(PartitionReplica[] replicas)
     {
@@ -141,8 +141,8 @@ internal sealed class PartitionOpener(
     }
 
     /// <summary>
-    /// True when the metadata gives this node a replica, and for files that a move has left here: the metadata may be older than they are,
-    /// and only <see cref="HostingRule.Deletes"/> ends a replica. Every node has the metadata log (R43).
+    /// True if the metadata assigns this node a replica, or a move has left files here: the metadata may be older than the files, and only
+    /// <see cref="HostingRule.Deletes"/> removes a replica. Every node hosts the metadata log (R43).
     /// </summary>
     private bool IsHere(PartitionInfo partition) => partition.IsMetadata
         || partition.Names(env.Node)
@@ -150,8 +150,8 @@ internal sealed class PartitionOpener(
             && _identities.HasFiles(partition));
 
     /// <summary>
-    /// What is committed in memory alone may be gone with the power: other records may come where it was, and are not committed because
-    /// it was.
+    /// Lowers the stored high watermark to the log end. A power loss can drop records that were committed only in memory, and new records
+    /// at those offsets must not count as committed.
     /// </summary>
     private void LowerHighWatermark(TopicInfo topic, PartitionId id, PartitionLog log)
     {
@@ -165,8 +165,8 @@ internal sealed class PartitionOpener(
     }
 
     /// <summary>
-    /// Opens a log. Where other voters have what is damaged, the replica gives up its vote as a new disk, durably first, keeps the intact
-    /// front, and fetches the rest (R21); a node alone leaves the damage to the operator.
+    /// Opens a log. If it is damaged and other voters exist, the replica first durably gives up its vote under a new directory id, keeps
+    /// the intact prefix and fetches the rest (R21). A single-node cluster leaves the damage to the operator.
     /// </summary>
     public LogOpening OpenLog(
         TopicConfig config, PartitionId id, string path, TopicPartition name, LogDamage? known, ref ReplicaIdentity identity)
@@ -174,7 +174,7 @@ internal sealed class PartitionOpener(
         if (known is { IsGivenUpInPart: true })
         {
             known = null;
-            env.StoreState(new StateBatch().Delete(StateKey.Of(id, StateKind.HighWatermark)), "high watermark of what others lost");
+            env.StoreState(new StateBatch().Delete(StateKey.Of(id, StateKind.HighWatermark)), "high watermark of records that other replicas lost");
         }
 
         LogOpenOptions options = OptionsOf(id);
@@ -203,8 +203,8 @@ internal sealed class PartitionOpener(
     }
 
     /// <summary>
-    /// Opens a log that may be the last copy. Healing (R21) deletes what other replicas are taken to have, so a damaged log stays as it
-    /// is, unless it only lacks its last segments or has none. That is how an operator repairs it.
+    /// Opens a log that may be the last copy. Healing (R21) deletes data that other replicas are assumed to have, so a damaged log is left
+    /// untouched, unless it only lacks its last segments or has none. That is how an operator repairs it.
     /// </summary>
     public LogOpening OpenLastCopy(TopicConfig config, PartitionId id, string path, TopicPartition name, ref ReplicaIdentity identity)
     {
@@ -234,7 +234,7 @@ internal sealed class PartitionOpener(
         env.StoreState(batch, "new identity of a damaged partition");
     }
 
-    // A node alone has written every row itself: one above the stored epoch says that the store is older than the log.
+    // A single node wrote every epoch marker itself: a marker above the stored epoch means that the state store is older than the log.
     private LogOpenOptions OptionsOf(PartitionId id) =>
         new(env.WallClockMs, env.IsAlone ? null : HardStateStore.Load(env.Logs.State, id)?.Epoch);
 

@@ -4,13 +4,13 @@ using LogBroker.Storage;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// Reads partitions for consumers: long polls over several of them, and positions. Owns nothing but the number of fetches that wait.
-/// Everything runs on the caller's thread, or on those of <see cref="ColdReads"/> when it would wait for the disk; never on a partition's
-/// loop. Every slice that was leased reaches the caller or is disposed here.
+/// Serves consumer reads: long polls over several partitions, and offset lookups. Its only state is the number of parked fetches. Runs on
+/// the caller's thread, or on <see cref="ColdReads"/> if it would block on the disk; never on a partition's loop. Every slice is either
+/// returned to the caller or disposed here.
 /// </summary>
 internal sealed class PartitionReader(ReplicaEnvironment env, ChangeLock changes, ClusterView cluster)
 {
-    /// <summary>How long a leader may take to prove that it leads still (R29).</summary>
+    /// <summary>Timeout for a leadership check (R29).</summary>
     public static readonly TimeSpan ConfirmTimeMax = TimeSpan.FromSeconds(1);
 
     private int _fetchesParked;
@@ -67,7 +67,7 @@ internal sealed class PartitionReader(ReplicaEnvironment env, ChangeLock changes
         return look.Answer;
     }
 
-    /// <summary>Leaders that were asked for an offset behind their end and have not proven that they lead still.</summary>
+    /// <summary>Leaders that got a fetch beyond their log end and have not confirmed their leadership.</summary>
     private List<PartitionReplica>? BeyondEnd(FetchCommand command, FetchAnswer answer)
     {
         List<PartitionReplica>? unsure = null;
@@ -84,7 +84,7 @@ internal sealed class PartitionReader(ReplicaEnvironment env, ChangeLock changes
         return unsure;
     }
 
-    /// <summary>Looks once more after a majority has echoed a round that began later (R29).</summary>
+    /// <summary>Reads again after a leadership check that started after the first read (R29).</summary>
     private async Task<FetchLook> Confirm(FetchCommand command, List<PartitionReplica> leaders)
     {
         Task<bool[]> confirmed = Waiting.All([.. leaders.Select(l => l.ConfirmLeadership())]);
@@ -145,7 +145,7 @@ internal sealed class PartitionReader(ReplicaEnvironment env, ChangeLock changes
         return null;
     }
 
-    /// <summary>No more than the broker's limit in sum, and no minimum that the maxima rule out.</summary>
+    /// <summary>Caps the total at the broker's limit, and lowers a minimum that the maxima make unreachable.</summary>
     private static FetchCommand Clamp(FetchCommand command)
     {
         long sum = 0;
@@ -158,11 +158,11 @@ internal sealed class PartitionReader(ReplicaEnvironment env, ChangeLock changes
         return command with { BytesMax = bytesMax, BytesMin = (int)Math.Min(command.BytesMin, Math.Min(bytesMax, sum)) };
     }
 
-    /// <summary>One look, on the caller's thread unless it would wait for the disk.</summary>
+    /// <summary>Reads once, on the caller's thread unless that would block on the disk.</summary>
     private ValueTask<FetchLook> Look(FetchCommand command) =>
         IsProbablyCold(command) ? new ValueTask<FetchLook>(LookElsewhere(command)) : ValueTask.FromResult(FetchNow(command));
 
-    /// <summary>Apart, so that only a cold read pays for what it captures.</summary>
+    /// <summary>A separate method, so that only a cold read allocates the closure.</summary>
     private Task<FetchLook> LookElsewhere(FetchCommand command) => env.Cold!.Run(() => FetchNow(command));
 
     private bool IsProbablyCold(FetchCommand command)
@@ -186,9 +186,9 @@ internal sealed class PartitionReader(ReplicaEnvironment env, ChangeLock changes
     }
 
     /// <summary>
-    /// Looks once at every partition. The first one with data may exceed the limits by one batch; the others stay within what is left.
-    /// The look is final when waiting cannot help: a partition failed, or has more than its slice could take (a slice ends with its
-    /// segment, at an epoch row, and in front of a batch that does not fit).
+    /// Reads every partition once. The first one with data may exceed the limits by one batch; the others stay within the remainder. The
+    /// result is final if waiting cannot help: a partition failed, or has more data than its slice holds (a slice ends at a segment end, at
+    /// an epoch marker, or before a batch that does not fit).
     /// </summary>
     private FetchLook FetchNow(FetchCommand command, bool isConfirmed = false)
     {
@@ -237,10 +237,7 @@ internal sealed class PartitionReader(ReplicaEnvironment env, ChangeLock changes
         return item;
     }
 
-    /// <summary>
-    /// Waits until a partition has something new. What became visible since the look is noticed after the waiter stands in the lists, so
-    /// that nothing is missed.
-    /// </summary>
+    /// <summary>Waits for new data. Reads again after registering the waiter, so that data that arrived in between is not missed.</summary>
     private async Task Park(FetchCommand command, long waitMs, CancellationToken cancellation)
     {
         HostedTopics hosted = cluster.Hosted;
@@ -292,12 +289,12 @@ internal sealed class PartitionReader(ReplicaEnvironment env, ChangeLock changes
         }
     }
 
-    /// <param name="Answer">What is there.</param>
+    /// <param name="Answer">The data that is available.</param>
     /// <param name="Bytes">Its bytes.</param>
     /// <param name="IsFinal">True when waiting would not bring more.</param>
     private readonly record struct FetchLook(FetchAnswer Answer, long Bytes, bool IsFinal);
 
-    /// <summary>A sick or cut-off follower serves what it has, and then sends consumers to the leader: no more records reach it.</summary>
+    /// <summary>A sick or isolated follower gets no more records, so it serves what it has and then redirects to the leader.</summary>
     private BrokerError? RefusalAtEnd(PartitionReplica replica, in FetchItem asked)
     {
         bool getsNoRecords = env.Peers.Liveness?.Condition == NodeCondition.Sick

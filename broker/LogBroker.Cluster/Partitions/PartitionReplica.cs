@@ -5,13 +5,13 @@ using LogBroker.Storage;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// One replica of one partition. Its parts each own a piece of its state; this class runs them. It carries out what
-/// <see cref="RaftCore"/> decides, and takes the replica through its life.
-/// The order of effects in <see cref="CarryOut"/> is part of the protocol: a hard state before what shows it, a cut before what follows it.
-/// Owns no thread: a poll does all work that is there and returns, and whoever has work schedules the next one
-/// (<see cref="ReplicaTurns"/>). Private methods run in a poll, or after the partition's loop has ended.
-/// Failure policy: a full disk is an answer to producers; every other failed write or sync ends the process, and nothing is
-/// acknowledged after it. Damage quarantines this replica alone.
+/// One replica of one partition. Each of its components owns part of the state; this class drives them, applies the decisions of
+/// <see cref="RaftCore"/>, and manages the replica's lifecycle.
+/// The order in <see cref="CarryOut"/> is part of the protocol: a hard state before what reveals it, a truncation before later appends.
+/// Owns no thread: a poll does all pending work and returns, and any thread with new work schedules the next poll
+/// (<see cref="ReplicaTurns"/>). Private methods run in a poll, or after the partition's loop has stopped.
+/// Failure policy: a full disk is reported to producers; any other failed write or sync terminates the process, and nothing is acknowledged
+/// after it. Damage quarantines only this replica.
 /// </summary>
 internal sealed class PartitionReplica
 {
@@ -79,7 +79,7 @@ internal sealed class PartitionReplica
     /// <summary>The partition's index in its topic.</summary>
     public int Index => _replica.Index;
 
-    /// <summary>Counts the replicas of this process in the order in which they were opened.</summary>
+    /// <summary>Sequence number of this replica in the process, in the order of opening.</summary>
     public int Number => _replica.Number;
 
     public TopicInfo Topic => _replica.Topic;
@@ -89,27 +89,29 @@ internal sealed class PartitionReplica
     /// <summary>The label of this topic's metrics.</summary>
     public KeyValuePair<string, object?> TopicTag => _replica.TopicTag;
 
-    /// <summary>Who votes, by the last row of this replica's log (R31). Any thread.</summary>
+    /// <summary>The voter sets of the last epoch marker in this replica's log (R31). Any thread.</summary>
     public VoterLists Lists => _replica.Lists;
 
-    /// <summary>Everybody in <see cref="Lists"/>, the preferred leader first; during a change the new list first. Any thread.</summary>
+    /// <summary>All nodes in <see cref="Lists"/>, preferred leader first; the new set first in a joint configuration. Any thread.</summary>
     public IReadOnlyList<NodeId> Voters => _replica.Voters;
 
-    /// <summary>Set while it leads with a committed row of one list that is as wished: the outcome to tell (R39). Any thread.</summary>
+    /// <summary>
+    /// The assignment to report (R39): set while it leads and its committed marker holds only the target set. Any thread.
+    /// </summary>
     public SettledVoters? Settled => _move.Change.Settled;
 
-    /// <summary>How far the move is, while it leads and a wish is open. Any thread.</summary>
+    /// <summary>Progress of the move, while this replica leads and a reassignment is pending. Any thread.</summary>
     public MoveProgress? Move => _move.Change.Progress;
 
     /// <summary>True when <see cref="Move"/> is not null. Any thread.</summary>
     public bool IsMoving => _move.Change.IsMoving;
 
-    /// <summary>True when it has let go of its log. Any thread.</summary>
+    /// <summary>True once it has released its log. Any thread.</summary>
     public bool IsStopped => _replica.Life == ReplicaLife.Stopped;
 
     public PartitionLog Log => _replica.Log;
 
-    /// <summary>Decides on elections, replication and the high watermark. The loop's; simulations look at it between two steps.</summary>
+    /// <summary>Decides elections, replication and the high watermark. Loop only; simulations inspect it between steps.</summary>
     public RaftCore Core => _replica.Core;
 
     public ReplicaView View => _replica.View;
@@ -117,22 +119,22 @@ internal sealed class PartitionReplica
     /// <summary>Set while the node is stalled and <see cref="View"/> is out of date. Any thread.</summary>
     public ReplicaView? CorrectedView { get => _replica.CorrectedView; set => _replica.CorrectedView = value; }
 
-    /// <summary>The view that clients and peers are told. Any thread.</summary>
+    /// <summary>The leader state that is reported to clients and peers. Any thread.</summary>
     public ReplicaView AdvertisedView => CorrectedView ?? View;
 
-    /// <summary>True when this replica serves, or follows a leader that is heard. Any thread.</summary>
+    /// <summary>True when this replica serves, or follows a reachable leader. Any thread.</summary>
     public bool HasLeader => _replica.HasLeader;
 
-    /// <summary>When it works. Any thread.</summary>
+    /// <summary>Schedules this replica's polls. Any thread.</summary>
     public ReplicaTurns Turns => _replica.Turns;
 
     /// <summary>Runs an action in the next poll. Any thread.</summary>
     public void Post(Action action) => Turns.Post(action);
 
-    /// <summary>Has the loop poll soon. Any thread.</summary>
+    /// <summary>Schedules a poll. Any thread.</summary>
     public void Schedule() => Turns.Schedule();
 
-    /// <summary>For other nodes, and for the threads that make things durable. Any thread.</summary>
+    /// <summary>Receives peer messages and durability notifications. Any thread.</summary>
     public ReplicaInbox Inbox { get; }
 
     /// <summary>For consumers. Any thread.</summary>
@@ -141,7 +143,7 @@ internal sealed class PartitionReplica
     /// <summary>For readers by key. Any thread.</summary>
     public ReplicaTable Table { get; }
 
-    /// <summary>How fresh is what this replica has. Any thread.</summary>
+    /// <summary>How far this replica lags its leader. Any thread.</summary>
     public LeaderDistance Distance { get; }
 
     /// <summary>For deletions of records. Any thread.</summary>
@@ -150,32 +152,32 @@ internal sealed class PartitionReplica
     /// <summary>For the cleaner. Any thread.</summary>
     public ReplicaCompaction Compaction { get; }
 
-    /// <summary>What is sent to other replicas. The loop's.</summary>
+    /// <summary>Sends messages to other replicas. Loop only.</summary>
     public ReplicaOutbox Outbox { get; }
 
-    /// <summary>What was wrong with messages of other replicas. The loop's.</summary>
+    /// <summary>Counts and logs invalid messages from other replicas. Loop only.</summary>
     public PeerFaults Faults { get; }
 
-    /// <summary>What is built on this partition's records; set before the first poll.</summary>
+    /// <summary>The state machine built on this partition's records; set before the first poll.</summary>
     public IReplicaCompanion? Companion
     {
         get => _replica.Companion;
         set => _replica.Companion = value;
     }
 
-    /// <summary>Told each time the high watermark moved; on the loop.</summary>
+    /// <summary>Called on the loop whenever the high watermark advances.</summary>
     public Action? HighWatermarkMoved { get; set; }
 
-    /// <summary>Completes when the replica serves for the first time, or has said in its view why it does not.</summary>
+    /// <summary>Completes when the replica first serves, or has published why it cannot.</summary>
     public Task Served => _leadership.Served;
 
-    /// <summary>True while producers and deletions wait for answers, which have deadlines. Any thread.</summary>
+    /// <summary>True while produce or delete requests are pending; they have deadlines. Any thread.</summary>
     public bool HasPending => _answers.Count > 0 || LogStart.TrimsCount > 0;
 
-    /// <summary>True when the next tick may change something whoever is heard. Any thread.</summary>
+    /// <summary>True if the next tick may change something, regardless of which peers are reachable. Any thread.</summary>
     public bool NeedsTick => _needsTick;
 
-    /// <summary>How far the replicas are, as of the last look; empty unless this one leads. Any thread.</summary>
+    /// <summary>Replication progress as of the last update; empty unless this replica leads. Any thread.</summary>
     public IReadOnlyList<ReplicaProgress> Progress => _leadership.Progress.Replicas;
 
     /// <summary>Which voters are not in sync, when this replica leads; see <see cref="LedPartition.Lagging"/>.</summary>
@@ -184,50 +186,50 @@ internal sealed class PartitionReplica
     /// <summary>False while <see cref="NoteProgress"/> would find nothing new. Any thread.</summary>
     public bool IsProgressDue => _leadership.Progress.IsLookDue;
 
-    /// <summary>Idempotent producers remembered. Any thread.</summary>
+    /// <summary>Number of idempotent producers with state. Any thread.</summary>
     public int ProducersRemembered => _producers.Table.Count;
 
-    /// <summary>Takes a batch in; the answer goes to the sink. Completes when there is room for more. Any thread.</summary>
+    /// <summary>Accepts a batch; the result goes to the callback. Completes when the queue has capacity for more. Any thread.</summary>
     public ValueTask Produce(in ProduceCommand command, BatchBuffer batch, IProduceSink sink, bool isInternal) =>
         _appends.Produce(command, batch, sink, isInternal);
 
     /// <summary>An election tick. Any thread.</summary>
     public void Tick(bool isLeaderHeard) => Inbox.Tick(isLeaderHeard);
 
-    /// <summary>A later wish names this replica: stores its change number, durably (R39). Any thread.</summary>
+    /// <summary>Durably stores the id of a later reassignment that includes this replica (R39). Any thread.</summary>
     public Task KeepFor(long change) => _vote.KeepFor(change);
 
     /// <summary>
-    /// The preferred leader of a partition that never had a leader campaigns soon, without waiting for a time-out. Any thread.
+    /// Lets the preferred leader of a partition that never had a leader campaign before the election timeout. Any thread.
     /// </summary>
     public void BeginWithoutLeader() => Turns.Post(Core.CampaignSoon);
 
-    /// <summary>Sends the present fetch again: what was lost without a sign is made good. Any thread.</summary>
+    /// <summary>Resends the current fetch, to recover from silently lost messages. Any thread.</summary>
     public void Refresh() => Turns.Post(() =>
     {
         Distance.NoteSilence();
         Core.Refresh();
     });
 
-    /// <summary>Completes with true when this replica is proven to lead still, with false when it leads no more. Any thread.</summary>
+    /// <summary>Returns true once leadership is confirmed, false if this replica is no longer the leader. Any thread.</summary>
     public Task<bool> ConfirmLeadership() => _proofs.Ask();
 
     /// <summary>
-    /// Stops appends, waits (bounded) until a successor has everything, and resigns to it (R18). With <paramref name="must"/> it resigns in
-    /// any case. Completes with true when it resigned to a successor that had everything. Any thread.
+    /// Stops appends, waits up to a timeout for a successor to catch up, and resigns in its favour (R18). With <paramref name="must"/> it
+    /// resigns in any case. Returns true if the successor was caught up. Any thread.
     /// </summary>
     public Task<bool> Leave(NodeId to, int waitMs, bool must) => _leadership.HandOver.Begin(to, waitMs, must);
 
-    /// <summary>Looks at how far the replicas are, soon. Any thread.</summary>
+    /// <summary>Schedules an update of <see cref="Progress"/>. Any thread.</summary>
     public void NoteProgress() => Turns.Post(_leadership.Progress.Look);
 
-    /// <summary>Looks at retention, expiry and snapshots, soon. Any thread.</summary>
+    /// <summary>Schedules retention, expiry and snapshot checks. Any thread.</summary>
     public void Maintain() => Turns.Post(_upkeep.Maintain);
 
     /// <summary>Stores the high watermark, a hint for the next start. Any thread.</summary>
     public void StoreHighWatermark() => Turns.Post(_upkeep.StoreHighWatermark);
 
-    /// <summary>Takes another configuration, partition count or wish. Any thread.</summary>
+    /// <summary>Applies a new configuration, partition count or target assignment. Any thread.</summary>
     public void Configure(TopicInfo topic) => Turns.Post(() =>
     {
         if (IsStopped)
@@ -248,10 +250,10 @@ internal sealed class PartitionReplica
         Core.CountAppended(countsAppended);
     });
 
-    /// <summary>True once: its damage is to be healed by whoever asked. Any thread.</summary>
+    /// <summary>Returns true only to the first caller, which must then heal the damage. Any thread.</summary>
     public bool TryBeginHealing() => Interlocked.Exchange(ref _isHealing, 1) == 0;
 
-    /// <summary>Refuses batches from now on; completes when those it has are answered. Any thread.</summary>
+    /// <summary>Rejects new batches; completes when all pending ones have a result. Any thread.</summary>
     public Task Drain()
     {
         Turns.Post(() =>
@@ -266,8 +268,8 @@ internal sealed class PartitionReplica
     }
 
     /// <summary>
-    /// Resigns (R18), stores what makes the next start fast, and closes the log. After <see cref="Drain"/>, when no flush turn can come
-    /// any more; not on the loop, which must have ended.
+    /// Resigns (R18), stores state that speeds up the next start, and closes the log. Call after <see cref="Drain"/>, once the loop has
+    /// stopped and no further group commit can run.
     /// </summary>
     public void Close()
     {
@@ -286,8 +288,8 @@ internal sealed class PartitionReplica
         Turns.Close();
     }
 
-    /// <summary>Lets go of everything at once. Completes when no file is held but by leases. Any thread.</summary>
-    /// <param name="reason">Why, when its topic lives on; null when the topic was deleted.</param>
+    /// <summary>Releases everything immediately. Completes when only outstanding slices still hold files. Any thread.</summary>
+    /// <param name="reason">The reason, if the topic still exists; null when the topic was deleted.</param>
     public Task Retire(string? reason = null)
     {
         var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -311,7 +313,7 @@ internal sealed class PartitionReplica
         return done.Task;
     }
 
-    /// <summary>One poll: first what others have for the replica, then what it appends, then its answers.</summary>
+    /// <summary>One poll: handles incoming events and messages, then appends, then acknowledgements.</summary>
     private void Work()
     {
         if (!IsStopped)
@@ -340,7 +342,7 @@ internal sealed class PartitionReplica
             CarryOut();
             if (LogStart.TryMove())
             {
-                CarryOut(); // the report of it, and resets of those in front of it
+                CarryOut(); // reports the new log start, and resets followers that are before it
             }
 
             if (_move.Change.Step())
@@ -367,7 +369,7 @@ internal sealed class PartitionReplica
         }
     }
 
-    /// <summary>Tells the core what has become durable, and that time has passed.</summary>
+    /// <summary>Passes completed flushes, persisted hard states and ticks to the core.</summary>
     private void TakeEvents()
     {
         TakeFlushed();
@@ -404,7 +406,7 @@ internal sealed class PartitionReplica
                 }
                 else if (!_leaderItems.TryTake(sender, result, received, mail.Message.AppendedMs))
                 {
-                    CarryOut(); // a cut or a reset comes before whatever follows
+                    CarryOut(); // apply a truncation or reset before the next message
                 }
 
                 Faults.NoteMessage(mail.From.Node);
@@ -414,7 +416,7 @@ internal sealed class PartitionReplica
         }
     }
 
-    /// <summary>Carries out what the core has decided, until there is nothing more.</summary>
+    /// <summary>Applies the core's decisions until none are left.</summary>
     private void CarryOut(bool isClosing = false)
     {
         for (RaftReady ready = Core.TakeReady(); !ready.IsEmpty; ready = Core.TakeReady())

@@ -3,8 +3,8 @@ using LogBroker.Protocol;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// Takes batches of producers to their partitions: checks what needs no queue, on the caller's thread, and hands the rest to the replica.
-/// Owns nothing, and allocates nothing for a batch that is taken. What is refused here is noted in <see cref="EarlierRefusals"/>.
+/// Routes produced batches to their partitions: runs the checks that need no queue on the caller's thread, then passes the batch to the
+/// replica. Stateless; allocates nothing for an accepted batch. Records rejections in <see cref="EarlierRefusals"/>.
 /// </summary>
 internal sealed class PartitionWriter(ReplicaEnvironment env, ChangeLock changes, ClusterView cluster, ClusterFeatures features)
 {
@@ -30,7 +30,7 @@ internal sealed class PartitionWriter(ReplicaEnvironment env, ChangeLock changes
             return ValueTask.CompletedTask;
         }
 
-        // What compaction and tables inflate must suit all nodes.
+        // Every node must be able to decompress the batches that compaction and tables read.
         return codec == CompressionCodec.Gzip && partition.Replica!.Topic.Config.IsCompacted && !features.Reads(ClusterFeature.Codecs)
             ? partition.Replica.Produce(command with { IsForFirstRelease = true }, batch, sink, isInternal: false)
             : partition.Replica!.Produce(command, batch, sink, isInternal: false);
@@ -80,8 +80,8 @@ internal sealed class PartitionWriter(ReplicaEnvironment env, ChangeLock changes
     }
 
     /// <summary>
-    /// Notes what was refused in front of a queue: the partition may serve the producer's next batch already. Names that no topic can
-    /// have are not kept.
+    /// Records a rejection made before queueing, because the partition may already accept the producer's next batch. Invalid topic names
+    /// are not recorded.
     /// </summary>
     private void NoteRefusal(TopicPartition partition, ReadOnlySpan<byte> batch, IProduceSink sink)
     {

@@ -3,15 +3,12 @@ using LogBroker.Raft;
 
 namespace LogBroker.Cluster;
 
-/// <summary>
-/// What was wrong with messages of other replicas: counted each time, and written to the broker's log at once when it is new, else once in
-/// a while. Owned by the partition's loop.
-/// </summary>
+/// <summary>Counts invalid messages from other replicas, and logs them with a rate limit. Owned by the partition's loop.</summary>
 internal sealed class PeerFaults(ReplicaContext replica)
 {
     private const int NonsenseQuietMs = 10_000;
 
-    /// <summary>A replica that cannot take items asks for them again every half second: that is said once in this time.</summary>
+    /// <summary>A replica that cannot append entries refetches them every half second; this is logged once per interval.</summary>
     private const int RefusalQuietMs = 60_000;
 
     private long _implausibleEpochs;
@@ -21,10 +18,10 @@ internal sealed class PeerFaults(ReplicaContext replica)
     private long _refusalQuietUntilMs;
     private long _refusalsUnsaid;
 
-    /// <summary>How often items of the leader could not be taken, all of them.</summary>
+    /// <summary>Total number of times that entries from the leader could not be appended.</summary>
     public long ItemsRefused { get; private set; }
 
-    /// <summary>Says what the core refused in a message: an epoch far ahead, or what contradicts what it knows.</summary>
+    /// <summary>Reports a message that the core rejected: an implausibly high epoch, or a protocol violation.</summary>
     public void NoteMessage(NodeId from)
     {
         RaftCore core = replica.Core;
@@ -52,7 +49,7 @@ internal sealed class PeerFaults(ReplicaContext replica)
         }
     }
 
-    /// <summary>The log refused items of the leader.</summary>
+    /// <summary>Reports that the log rejected entries from the leader.</summary>
     public void NoteItemsRefused(NodeId leader, BrokerError error)
     {
         ItemsRefused++;

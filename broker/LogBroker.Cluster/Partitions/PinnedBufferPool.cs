@@ -5,9 +5,8 @@ using LogBroker.Storage;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// Buffers on the pinned heap for batches on their way to the log: written by gather writes without pinning, never moved by the
-/// garbage collector. Sizes are powers of two. Keeps at most a bounded number of idle bytes; the rest goes to the collector.
-/// Thread-safe. A buffer given back is handed out again at once: whoever returns one must not touch it any more.
+/// Pool of pinned-heap buffers for batches in flight to the log, so gather writes need no pinning. Sizes are powers of two. Idle bytes are
+/// bounded; the excess is garbage collected. Thread-safe. A returned buffer is reused immediately and must not be touched.
 /// </summary>
 public sealed class PinnedBufferPool(long idleBytesMax)
 {
@@ -25,10 +24,10 @@ public sealed class PinnedBufferPool(long idleBytesMax)
     /// <summary>The pool of the process; keeps at most 64 MiB idle.</summary>
     public static PinnedBufferPool Shared { get; } = new(MemoryBudget.Scale(SharedIdleBytesMax));
 
-    /// <summary>Bytes that wait to be used again.</summary>
+    /// <summary>Total size of the idle buffers.</summary>
     public long IdleBytes => Interlocked.Read(ref _idleBytes);
 
-    /// <summary>A buffer of at least <paramref name="bytes"/> bytes with any content; at most 128 MiB.</summary>
+    /// <summary>Rents an uninitialized buffer of at least <paramref name="bytes"/> bytes; at most 128 MiB.</summary>
     public byte[] Rent(int bytes)
     {
         int log2 = Math.Max(SizeLog2Min, BitOperations.Log2((uint)Math.Max(bytes, 1) - 1) + 1);
@@ -45,7 +44,7 @@ public sealed class PinnedBufferPool(long idleBytesMax)
         return GC.AllocateUninitializedArray<byte>(1 << log2, pinned: true);
     }
 
-    /// <summary>Gives a buffer back.</summary>
+    /// <summary>Returns a buffer to the pool.</summary>
     public void Return(byte[] buffer)
     {
         Invariant.Require(BitOperations.IsPow2(buffer.Length));

@@ -2,7 +2,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cluster;
 
-/// <summary>One batch, or one refusal that waits for its turn, on the way from a caller to the loop of its partition.</summary>
+/// <summary>A batch, or a rejection that keeps its place in the order, queued for the partition's loop.</summary>
 internal struct ProduceEntry
 {
     public IProduceSink Sink;
@@ -14,7 +14,7 @@ internal struct ProduceEntry
     /// <summary>Why it was refused on arrival, or null.</summary>
     public BrokerError? Error;
 
-    /// <summary>True when it was refused for some of its records, and is a whole batch otherwise.</summary>
+    /// <summary>True if the batch is well-formed but was rejected because of some of its records.</summary>
     public readonly bool IsRefusedForRecords => Error is not null && RefusedRecords.AreNamedBy(Error);
 
     /// <summary>The batch; empty for a refusal.</summary>
@@ -28,11 +28,11 @@ internal struct ProduceEntry
     /// <summary>The version that the key of its only record must have, or null.</summary>
     public long? ExpectedKeyVersion;
 
-    /// <summary>The producer's facts; its id is none when it has no producer.</summary>
+    /// <summary>The batch's producer fields; the id is none if it has no producer.</summary>
     public ProducerBatch Producer;
 }
 
-/// <summary>A batch on the way back: what it waits for and what will be said.</summary>
+/// <summary>A pending acknowledgement: the condition it waits for and the result to send.</summary>
 internal struct PendingAck
 {
     public IProduceSink Sink;
@@ -46,9 +46,9 @@ internal struct PendingAck
     public long AppendTimeMs;
     public bool IsDuplicate;
 
-    /// <summary>The end that it was refused at, with what is in front of it in the group; zero when that had no part in it.</summary>
+    /// <summary>The log end, including earlier batches of the group, on which the rejection was based; zero if irrelevant.</summary>
     public Offset JudgedAt;
 
-    /// <summary>The round that proves that the error is a leader's word (R22); 0 where none is needed.</summary>
+    /// <summary>The leadership check that must succeed before the error is sent (R22); 0 if none is needed.</summary>
     public long Round;
 }

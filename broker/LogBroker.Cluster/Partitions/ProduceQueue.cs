@@ -1,6 +1,6 @@
 namespace LogBroker.Cluster;
 
-/// <summary>Bytes of batches that wait anywhere in the broker, bounded. Thread-safe.</summary>
+/// <summary>Broker-wide limit on the bytes of queued batches. Thread-safe.</summary>
 internal sealed class ProduceBudget(long bytesMax)
 {
     private long _bytes;
@@ -22,9 +22,8 @@ internal sealed class ProduceBudget(long bytesMax)
 }
 
 /// <summary>
-/// Batches of one partition that wait for its loop, in order of arrival, bounded by bytes and count; refusals stand in the same
-/// order, so that a caller hears of its batches in the order it sent them. Any thread puts in, the loop takes out. Nothing is
-/// allocated per batch once the queue has grown to its working size.
+/// Batches waiting for a partition's loop, in arrival order, bounded by bytes and count. Rejections are queued too, so a caller gets
+/// results in send order. Any thread enqueues; the loop dequeues. No allocation per batch once the queue has grown.
 /// </summary>
 internal sealed class ProduceQueue(long bytesMax, int batchesMax, ProduceBudget budget)
 {
@@ -37,9 +36,7 @@ internal sealed class ProduceQueue(long bytesMax, int batchesMax, ProduceBudget 
     /// <summary>Bytes of batches that wait.</summary>
     public long Bytes => Interlocked.Read(ref _bytes);
 
-    /// <summary>
-    /// Takes room for a batch; <see cref="Put"/> must follow with it, or with a refusal after <see cref="GiveBack"/>.
-    /// </summary>
+    /// <summary>Reserves capacity. Follow with <see cref="Put"/> of the batch, or <see cref="GiveBack"/> and a rejection.</summary>
     public bool TryReserve(int bytes)
     {
         if (!budget.TryTake(bytes))
@@ -61,7 +58,7 @@ internal sealed class ProduceQueue(long bytesMax, int batchesMax, ProduceBudget 
         return false;
     }
 
-    /// <summary>Gives back room that was taken for a batch that was then refused.</summary>
+    /// <summary>Releases the capacity reserved for a batch that was then rejected.</summary>
     public void GiveBack(int bytes)
     {
         lock (_lock)
@@ -70,7 +67,7 @@ internal sealed class ProduceQueue(long bytesMax, int batchesMax, ProduceBudget 
         }
     }
 
-    /// <summary>Puts a batch with reserved room, or a refusal, at the end.</summary>
+    /// <summary>Enqueues a batch whose capacity is reserved, or a rejection.</summary>
     public void Put(in ProduceEntry entry)
     {
         lock (_lock)
@@ -109,7 +106,7 @@ internal sealed class ProduceQueue(long bytesMax, int batchesMax, ProduceBudget 
         room?.SetResult();
     }
 
-    /// <summary>Completes when the queue is at most half full: the pace of a caller that waits for it never meets Busy.</summary>
+    /// <summary>Completes when the queue is at most half full, so a caller that waits for this does not get Busy.</summary>
     public ValueTask WhenRoom()
     {
         lock (_lock)

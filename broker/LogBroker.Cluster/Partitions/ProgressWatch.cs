@@ -4,16 +4,16 @@ using LogBroker.Raft;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// How far the replicas of a partition are, for people, metrics and whoever looks for a successor. A leader updates it at
-/// intervals, not for each message, and not while all are in sync and nothing is written. Owned by the partition's loop; the result may be
-/// read by any thread.
+/// Tracks the replication progress of a partition, for operators, metrics and the choice of a successor. The leader updates it
+/// periodically, not per message, and not while all replicas are in sync and idle. Owned by the partition's loop; any thread may read the
+/// result.
 /// </summary>
 internal sealed class ProgressWatch(ReplicaContext replica)
 {
-    /// <summary>Under load a follower is always a little behind: one that misses no more than this is in sync.</summary>
+    /// <summary>A follower always lags a little under load; up to this many records it counts as in sync.</summary>
     public const long InSyncLagRecords = 10_000;
 
-    /// <summary>A follower that misses more than that is in sync for this long.</summary>
+    /// <summary>A follower with a larger lag still counts as in sync for this long.</summary>
     private const long InSyncLagMs = 2_000;
 
     private readonly Dictionary<NodeId, long> _laggingSinceMs = [];
@@ -22,13 +22,13 @@ internal sealed class ProgressWatch(ReplicaContext replica)
     private volatile bool _isLookDue;
     private Epoch _lookedEpoch;
 
-    /// <summary>False while a look would find what the last one found: every voter in sync, and nothing missing.</summary>
+    /// <summary>False while an update would change nothing: every voter is in sync and has all records.</summary>
     public bool IsLookDue => _isLookDue;
 
-    /// <summary>How far the voters are, as of the last look; empty unless this one leads.</summary>
+    /// <summary>Progress of the voters as of the last update; empty unless this replica leads.</summary>
     public IReadOnlyList<ReplicaProgress> Replicas => _replicas;
 
-    /// <summary>The voters that are not in sync, as of the last look; empty unless this one leads.</summary>
+    /// <summary>The voters that are not in sync, as of the last update; empty unless this one leads.</summary>
     public IReadOnlyList<NodeId> Lagging => _lagging;
 
     /// <summary>The leadership was lost.</summary>
@@ -40,7 +40,7 @@ internal sealed class ProgressWatch(ReplicaContext replica)
         _lookedEpoch = Epoch.None;
     }
 
-    /// <summary>A poll ends, in which anything may have changed.</summary>
+    /// <summary>Called at the end of each poll, which may have changed anything.</summary>
     public void NoteChanges()
     {
         if (!_isLookDue && replica.Core.IsInOffice && (replica.Core.Epoch != _lookedEpoch || !HaveAllEverything()))
@@ -76,7 +76,7 @@ internal sealed class ProgressWatch(ReplicaContext replica)
         if (!_lagging.SequenceEqual(lagging))
         {
             _lagging = lagging;
-            replica.Env.Peers.NoteView(); // the others hear of it with the next heartbeat
+            replica.Env.Peers.NoteView(); // sent to the other nodes with the next heartbeat
         }
 
         _lookedEpoch = core.Epoch;
@@ -103,7 +103,7 @@ internal sealed class ProgressWatch(ReplicaContext replica)
     {
         RaftCore core = replica.Core;
 
-        // Of a replica that has not fetched from this leader it is only known that it lacks the records of this epoch.
+        // If a replica has not fetched from this leader, all that is known is that it lacks this epoch's records.
         Offset epochStart = core.Table.LastEpoch == core.Epoch ? core.Table.LastStart : core.End;
         Offset has = peer.Counted ?? (peer.Directory == default ? epochStart : Offset.Min(peer.Position.Offset, core.HighWatermark));
         long lag = Math.Max(0, core.End - has);
@@ -123,7 +123,7 @@ internal sealed class ProgressWatch(ReplicaContext replica)
             && (isLittle || lagMs < InSyncLagMs)
             && !(lags && replica.Env.Peers.Liveness?.ConditionOf(peer.Voter) == NodeCondition.Sick);
 
-        // One that was not heard in this epoch is not known to be wiped.
+        // A replica that has not made contact in this epoch is not known to be wiped.
         bool isWiped = peer.Directory != default && !peer.IsReadmitted;
         return new ReplicaProgress(peer.Voter, isInSync, lag, lagMs, !isWiped);
     }

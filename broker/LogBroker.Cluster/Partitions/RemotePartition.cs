@@ -2,10 +2,10 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cluster;
 
-/// <summary>A partition that this node holds no replica of; who leads it is known from heartbeats. Thread-safe.</summary>
+/// <summary>A partition with no replica on this node; its leader is known from heartbeats. Thread-safe.</summary>
 internal sealed class RemotePartition(PartitionId id, ReplicaEnvironment env)
 {
-    /// <summary>The leader as it says itself.</summary>
+    /// <summary>The leader, as reported in its own heartbeats.</summary>
     public ReplicaView View
     {
         get

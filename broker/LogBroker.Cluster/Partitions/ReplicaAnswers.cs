@@ -3,26 +3,23 @@ using LogBroker.Protocol;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// The answers that one replica owes its producers. They are given in the order in which the batches came, each when what its producer
-/// asked for has been reached (R19): so one that waits holds up those behind it. Owned by the partition's loop.
+/// A replica's pending produce acknowledgements. They are sent in arrival order, each once its requested acks level is reached (R19), so
+/// one that waits delays all later ones. Owned by the partition's loop.
 /// </summary>
 internal sealed class ReplicaAnswers(ReplicaContext replica)
 {
     private readonly Queue<PendingAck> _pending = new();
     private Offset _memoryUntil = Offset.None;
 
-    /// <summary>Answers that wait. Any thread, as of a moment ago.</summary>
+    /// <summary>Number of pending acknowledgements. Any thread; may be slightly stale.</summary>
     public int Count => _pending.Count;
 
-    /// <summary>Takes on an answer, behind all others.</summary>
     public void Add(in PendingAck ack) => _pending.Enqueue(ack);
 
-    /// <summary>
-    /// What the log has now may have been counted in memory only; that stays so when the topic asks for more from here on.
-    /// </summary>
+    /// <summary>Marks the current records as possibly committed only in memory, even though the topic now requires fsync.</summary>
     public void NoteMemoryUntilNow() => _memoryUntil = replica.Core.End;
 
-    /// <summary>Answers from the front of the queue for as long as answers are known.</summary>
+    /// <summary>Completes acknowledgements from the head of the queue until one is undecided.</summary>
     public void Answer()
     {
         long nowMs = -1;
@@ -50,7 +47,7 @@ internal sealed class ReplicaAnswers(ReplicaContext replica)
         }
     }
 
-    /// <summary>Answers everybody who waits for a high watermark that this leader will not bring any more (R18).</summary>
+    /// <summary>Completes all acknowledgements, because this leader will not advance the high watermark any more (R18).</summary>
     public void FailAll(string why)
     {
         while (_pending.TryDequeue(out PendingAck ack))
@@ -89,7 +86,7 @@ internal sealed class ReplicaAnswers(ReplicaContext replica)
         });
     }
 
-    /// <summary>What has been reached, if it is what the producer asked for; else null.</summary>
+    /// <summary>The durability reached, or null if it does not satisfy the requested acks yet.</summary>
     private ReachedDurability? ReachedFor(in PendingAck ack)
     {
         bool isDurable = replica.Core.Durable.Offset >= ack.NextOffset;
@@ -109,21 +106,18 @@ internal sealed class ReplicaAnswers(ReplicaContext replica)
                     return null;
                 }
 
-                // What was counted while the topic was a memory topic is no more than that.
+                // Records committed while the topic was a memory topic are reported as in memory only.
                 bool isMemory = replica.Core.CountsAppended || ack.NextOffset <= _memoryUntil;
-                // What is durable here alone is durable on a majority only where there is no other voter.
+                // Local durability implies majority durability only if there is no other voter.
                 return isMemory && !(isDurable && replica.Voters.Count == 1)
                     ? ReachedDurability.QuorumMemory
                     : ReachedDurability.QuorumFsync;
         }
     }
 
-    /// <summary>
-    /// True for an error that may be given: one that says that a producer's sequence is wrong is a leader's word only when it still led
-    /// after it had judged (R22).
-    /// </summary>
+    /// <summary>True if the error may be sent. A sequence error needs a leadership check that started after the validation (R22).</summary>
     private bool IsLeadersWord(in PendingAck ack) => ack.Round == 0 || replica.Core.ConfirmedRound >= ack.Round;
 
     private BrokerError NotALeadersWord() => PartitionErrors.NotLeader(
-        replica.Name, replica.View with { Detail = "its leader could not show that it still leads; nothing was written" });
+        replica.Name, replica.View with { Detail = "its leader could not confirm its leadership; nothing was written" });
 }

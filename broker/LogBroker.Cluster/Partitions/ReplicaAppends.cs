@@ -6,9 +6,9 @@ using LogBroker.Storage;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// What producers append to one replica, from their bytes to the log. Batches come on any thread and wait in a queue. The partition's
-/// loop takes a group at a time, judges each batch, writes the accepted ones at once, and hands on an answer for every one, in order.
-/// Nothing is allocated per batch: lists and buffers are kept between polls.
+/// The produce path of one replica. Batches arrive on any thread and are queued. The partition's loop takes a group at a time, validates
+/// each batch, appends the accepted ones in one write, and queues an acknowledgement for each, in order. Nothing is allocated per batch:
+/// lists and buffers are reused between polls.
 /// </summary>
 internal sealed class ReplicaAppends(
     ReplicaContext replica, ReplicaProducers producers, AppendConditions conditions, ReplicaReads reads, ReplicaAnswers answers)
@@ -22,10 +22,10 @@ internal sealed class ReplicaAppends(
     // The group that is being appended, owned by the loop.
     private readonly List<ProduceEntry> _taken = [];
     private readonly List<PendingAck> _group = [];
-    private long _groupRound; // begun for what is refused in this group, 0 for none
+    private long _groupRound; // leadership check for this group's rejections, 0 for none
     private Memory<byte>[] _batches = new Memory<byte>[16];
 
-    /// <summary>Takes a batch in: checks it where it stands and queues it. Any thread; the answer goes to the sink.</summary>
+    /// <summary>Validates a batch in place and queues it. Any thread; the result goes to the callback.</summary>
     public ValueTask Produce(in ProduceCommand command, BatchBuffer batch, IProduceSink sink, bool isInternal)
     {
         TopicInfo topic = replica.Topic;
@@ -58,7 +58,7 @@ internal sealed class ReplicaAppends(
         }
         else
         {
-            // A refusal keeps its place in the order. The producer is taken from the header as far as there is one.
+            // A rejection keeps its place in the order. The producer is read from the header, if there is one.
             entry.Producer = ProducerBatch.OfHeader(batch.Span);
             batch.Return();
         }
@@ -76,7 +76,7 @@ internal sealed class ReplicaAppends(
         return _queue.WhenRoom();
     }
 
-    /// <summary>Appends what waits, a group at a time: one write for as many batches as fit. On the loop.</summary>
+    /// <summary>Appends the queued batches in groups, one write per group. On the loop.</summary>
     public void AppendWaiting()
     {
         while (true)
@@ -92,7 +92,7 @@ internal sealed class ReplicaAppends(
         }
     }
 
-    /// <summary>Takes room in the queue before the batch is checked: a broker that is busy already spends nothing on it.</summary>
+    /// <summary>Reserves queue capacity before validating, so that an overloaded broker spends no CPU on the batch.</summary>
     private BrokerError? Admit(BatchBuffer batch, in BatchRules rules, bool isInternal, out BatchFacts facts)
     {
         facts = default;
@@ -307,15 +307,15 @@ internal sealed class ReplicaAppends(
             : verdict.Error;
         if (ack.Error is not null)
         {
-            // A leader that was replaced without knowing it misses what the producer wrote since: only a leader may give it up.
+            // A deposed leader may lack the producer's latest batches, so confirm leadership before failing the producer.
             AskForLeadersWord(ref ack);
         }
     }
 
     /// <summary>
-    /// A batch with records that the topic does not take. It may have been written all the same, when the topic or the clock was another:
-    /// then its producer hears so. Else the leader's word for the refusal tells the producer that no earlier attempt was written either,
-    /// so that it may send the other records again under new sequences.
+    /// Handles a batch with records that the topic rejects. An earlier attempt may have been written under another topic configuration or
+    /// clock; then the producer gets that result. Otherwise the rejection, confirmed by a leadership check, guarantees that no attempt was
+    /// written, so the producer may resend the other records with new sequences.
     /// </summary>
     private void RefuseForRecords(in ProduceEntry entry, bool hasProducer, ref PendingAck ack)
     {
@@ -340,7 +340,7 @@ internal sealed class ReplicaAppends(
         }
     }
 
-    /// <summary>The error is given only when a majority has shown, after it was judged, that this replica leads still (R22).</summary>
+    /// <summary>Delays the error until a majority has confirmed this replica's leadership, after the validation (R22).</summary>
     private void AskForLeadersWord(ref PendingAck ack)
     {
         if (replica.Voters.Count > 1)
@@ -350,16 +350,14 @@ internal sealed class ReplicaAppends(
         }
     }
 
-    /// <summary>
-    /// Writes the group. What the log did not take is refused, and so is every duplicate of it, and what was judged with it in front.
-    /// </summary>
+    /// <summary>Writes the group. Batches that the log rejects fail, as do their duplicates and batches validated against them.</summary>
     private void Write(int batches, int bytes, int records)
     {
         AppendOutcome outcome = replica.Log.Append(_batches.AsSpan(0, batches), replica.Core.Epoch, replica.Env.WallClockMs);
         Array.Clear(_batches, 0, batches);
         if (outcome.Error is not null)
         {
-            conditions.Forget(); // they may have what the log did not take
+            conditions.Forget(); // they may include batches that the log rejected
         }
 
         Offset end = replica.Log.Bounds.End;
@@ -384,7 +382,7 @@ internal sealed class ReplicaAppends(
         }
     }
 
-    /// <summary>Compares the group with what the log took, up to an end; the answer is how many batches of producers that is.</summary>
+    /// <summary>Reconciles the group with the actual log end; returns the number of idempotent batches that were written.</summary>
     private int SettleGroup(Offset end, BrokerError? error)
     {
         int producersInLog = 0;

@@ -5,10 +5,9 @@ using LogBroker.Storage;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// What the parts of one replica share: its log, its consensus, the topic that it belongs to, and what it tells other threads about its
-/// leadership. Each part owns the rest of its state by itself.
-/// Ownership: <see cref="Core"/> and all that changes something here belong to the partition's loop. Any thread may read the topic, the
-/// view, the voters, the life and what the log publishes, and use <see cref="Turns"/>.
+/// State shared by the components of one replica: its log, Raft core, topic and published leader state. Each component owns the rest.
+/// Ownership: <see cref="Core"/> and all mutations belong to the partition's loop. Any thread may read the topic, the leader state, the
+/// voters, the lifecycle stage and what the log publishes, and may use <see cref="Turns"/>.
 /// </summary>
 internal sealed class ReplicaContext(ReplicaEnvironment env, ReplicaTurns turns, PartitionLog log, RaftCore core, ReplicaIdentity identity)
 {
@@ -24,16 +23,16 @@ internal sealed class ReplicaContext(ReplicaEnvironment env, ReplicaTurns turns,
 
     public PartitionLog Log => log;
 
-    /// <summary>Decides on elections, replication and the high watermark; the replica carries out what it says.</summary>
+    /// <summary>Decides elections, replication and the high watermark; the replica applies its decisions.</summary>
     public RaftCore Core => core;
 
-    /// <summary>Whom this replica speaks for, as of when it was opened.</summary>
+    /// <summary>This replica's identity when it was opened.</summary>
     public ReplicaIdentity Identity => identity;
 
-    /// <summary>Who votes, by the last row of the log (R31).</summary>
+    /// <summary>The voter sets of the log's last epoch marker (R31).</summary>
     public VoterLists Lists => _lists;
 
-    /// <summary>Everybody in <see cref="Lists"/>, the preferred leader first. Immutable.</summary>
+    /// <summary>All nodes in <see cref="Lists"/>, the preferred leader first. Immutable.</summary>
     public IReadOnlyList<NodeId> Voters => _voters;
 
     public PartitionId Id => log.Id;
@@ -41,16 +40,16 @@ internal sealed class ReplicaContext(ReplicaEnvironment env, ReplicaTurns turns,
     /// <summary>True for the replica of the metadata partition, whose learners never wait (R43).</summary>
     public bool IsMetadata => log.Id.Topic == MetadataLog.TopicId;
 
-    /// <summary>Bytes that producers have appended since the replica was opened. The loop's.</summary>
+    /// <summary>Bytes that producers have appended since the replica was opened. Loop only.</summary>
     public long AppendedBytes { get; set; }
 
-    /// <summary>Whom receipts name while this replica leads a move away from itself. The loop's.</summary>
+    /// <summary>The expected next leader, sent in acknowledgements while a move removes this leader. Loop only.</summary>
     public NodeId NextLeader { get; set; }
 
     /// <summary>The partition's index in its topic.</summary>
     public required int Index { get; init; }
 
-    /// <summary>Counts the replicas of this process in the order in which they were opened.</summary>
+    /// <summary>Sequence number of this replica in the process, in the order of opening.</summary>
     public required int Number { get; init; }
 
     /// <summary>The topic, as it is configured now.</summary>
@@ -65,37 +64,36 @@ internal sealed class ReplicaContext(ReplicaEnvironment env, ReplicaTurns turns,
     /// <summary>The label of this topic's metrics.</summary>
     public required KeyValuePair<string, object?> TopicTag { get; init; }
 
-    /// <summary>What is built on this partition's records; set before the first poll.</summary>
+    /// <summary>The state machine built on this partition's records; set before the first poll.</summary>
     public IReplicaCompanion? Companion { get; set; }
 
-    /// <summary>What other threads know of the leadership.</summary>
+    /// <summary>The leader state published to other threads.</summary>
     public ReplicaView View => Volatile.Read(ref _view);
 
-    /// <summary>See <see cref="PartitionReplica.CorrectedView"/>; written by the thread of ticks.</summary>
+    /// <summary>See <see cref="PartitionReplica.CorrectedView"/>; written by the tick thread.</summary>
     public ReplicaView? CorrectedView { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
-    /// <summary>How far the replica is on its way out.</summary>
     public ReplicaLife Life
     {
         get => _life;
         set => _life = value;
     }
 
-    /// <summary>True when it goes because its topic was deleted.</summary>
+    /// <summary>True if the replica is stopping because its topic was deleted.</summary>
     public bool IsTopicDeleted { get; set; }
 
     /// <summary>
-    /// True since this leadership began to serve: what it appends is in the producer table before it is committed. The loop's.
+    /// True once this leadership has started serving; its appends enter the producer table before they commit. Loop only.
     /// </summary>
     public bool HasServed { get; set; }
 
-    /// <summary>True when this replica serves, or follows a leader that is heard.</summary>
+    /// <summary>True when this replica serves, or follows a reachable leader.</summary>
     public bool HasLeader => View is var view
         && (view.Serves || (view.Leader != NodeId.None && view.Leader != env.Node && env.Peers.IsHeard(view.Leader)));
 
     /// <summary>
-    /// Shows other threads another view. What this node leads is told to others from it, so every change counts (R28); saying the same
-    /// again wakes nobody, or each poll would cause the next one.
+    /// Publishes a new leader state. Peers learn from it what this node leads, so every change must be published (R28). An unchanged state
+    /// wakes nothing, or each poll would trigger the next.
     /// </summary>
     public void Publish(ReplicaView view)
     {
@@ -112,7 +110,7 @@ internal sealed class ReplicaContext(ReplicaEnvironment env, ReplicaTurns turns,
         }
     }
 
-    /// <summary>Shows other threads the lists of the core, if a row has changed them.</summary>
+    /// <summary>Publishes the core's voter sets if an epoch marker has changed them.</summary>
     public void PublishLists()
     {
         if (!ReferenceEquals(core.Lists, _lists))
@@ -122,7 +120,7 @@ internal sealed class ReplicaContext(ReplicaEnvironment env, ReplicaTurns turns,
         }
     }
 
-    /// <summary>Has the next flush turn make durable what the log has.</summary>
+    /// <summary>Includes the log in the next group commit.</summary>
     public void RequestFlush() => env.Flushes.Request(log);
 
     /// <summary>Writes to the state store. A write that fails ends the process.</summary>
@@ -139,8 +137,8 @@ internal sealed class ReplicaContext(ReplicaEnvironment env, ReplicaTurns turns,
         }
     }
 
-    /// <summary>Why this replica does not answer what only a leader may, or null.</summary>
-    /// <param name="view">The view that the answer is built on.</param>
+    /// <summary>The error for a leader-only request, or null if this replica may serve it.</summary>
+    /// <param name="view">The leader state on which the response is based.</param>
     /// <param name="asked">The leader epoch that the caller expects, or none.</param>
     public BrokerError? RefusalOfLeader(ReplicaView view, Epoch asked)
     {
@@ -153,8 +151,8 @@ internal sealed class ReplicaContext(ReplicaEnvironment env, ReplicaTurns turns,
     }
 
     /// <summary>
-    /// Why this replica serves no records, or null. What lies below the high watermark that it knows is committed wherever it is (R29): a
-    /// new leader serves that at once, and a follower when the caller allows it.
+    /// The error for a read, or null. Records below any replica's high watermark are committed (R29), so a new leader serves them
+    /// immediately, and a follower does if the caller allows it.
     /// </summary>
     public BrokerError? RefusalOfRead(ReplicaView view, Epoch asked, bool allowsFollower)
     {

@@ -4,7 +4,7 @@ using Microsoft.Extensions.Logging;
 
 namespace LogBroker.Cluster;
 
-/// <summary>What all replicas of a broker share. Thread-safe; lives longer than the replicas.</summary>
+/// <summary>Services shared by all replicas of a broker. Thread-safe; outlives the replicas.</summary>
 internal sealed class ReplicaEnvironment(TimeProvider time)
 {
     private readonly long _started = time.GetTimestamp();
@@ -13,7 +13,7 @@ internal sealed class ReplicaEnvironment(TimeProvider time)
 
     public required BrokerSettings Settings { get; init; }
 
-    /// <summary>True for a node without others: it leads everything, and nothing is replicated.</summary>
+    /// <summary>True in a single-node cluster: the node leads everything, and nothing is replicated.</summary>
     public bool IsAlone => Settings.Cluster is null;
 
     public required LogEnvironment Logs { get; init; }
@@ -22,7 +22,7 @@ internal sealed class ReplicaEnvironment(TimeProvider time)
 
     public required HardStateQueue HardStates { get; init; }
 
-    /// <summary>Where reads wait for the disk; null where they are to stay on the caller's thread.</summary>
+    /// <summary>Threads for reads that block on the disk; null if reads must stay on the caller's thread.</summary>
     public required ColdReads? Cold { get; init; }
 
     /// <summary>The other nodes.</summary>
@@ -31,24 +31,24 @@ internal sealed class ReplicaEnvironment(TimeProvider time)
     /// <summary>A topic as this node hosts it, or null.</summary>
     public Func<TopicId, TopicInfo?> TopicOf { get; set; } = static _ => null;
 
-    /// <summary>HOST:PORT that clients are told of a node, or null while it is not known.</summary>
+    /// <summary>The HOST:PORT that a node advertises to clients, or null if not known yet.</summary>
     public Func<NodeId, string?> ClientAddressOf { get; set; } = static _ => null;
 
-    /// <summary>Most bytes a second that this node sends to learners, and that its own learners fetch; 0 for no limit.</summary>
+    /// <summary>Maximum bytes per second that this node sends to learners, and that its own learners fetch; 0 for no limit.</summary>
     public Func<long> MoveBytesPerSecond { get; set; } = static () => 0;
 
-    /// <summary>The throttle and the turns that the moves of this node share.</summary>
+    /// <summary>The throttles and copy slots shared by this node's moves.</summary>
     public LearnerTraffic Learners { get; } = new();
 
-    /// <summary>How large the answers to replicas are that catch up.</summary>
+    /// <summary>Limits the size of fetch responses to replicas that are catching up.</summary>
     public CatchUpShares CatchUps { get; } = new();
 
-    /// <summary>Views of compacted partitions that are read by key.</summary>
+    /// <summary>Materialized tables of the compacted partitions that are read by key.</summary>
     public required TableHome Tables { get; init; }
 
     public required ProduceBudget Budget { get; init; }
 
-    /// <summary>What was refused on which stream, in front of the queues or behind them.</summary>
+    /// <summary>Batches rejected on each stream, before or after queueing.</summary>
     public EarlierRefusals Refusals { get; } = new();
 
     public required ClusterMetrics Metrics { get; init; }
@@ -58,7 +58,7 @@ internal sealed class ReplicaEnvironment(TimeProvider time)
     /// <summary>The data directory, as links and the metadata name it.</summary>
     public required DirectoryId Directory { get; init; }
 
-    /// <summary>The disk that replicas speak for: <see cref="Directory"/>, unless that turned out to be an old copy.</summary>
+    /// <summary>The directory id that replicas use: <see cref="Directory"/>, unless that turned out to be stale.</summary>
     public required DirectoryId Disk { get; set; }
 
     public required ILogger Log { get; init; }
@@ -68,7 +68,7 @@ internal sealed class ReplicaEnvironment(TimeProvider time)
     /// <summary>Milliseconds since 1970-01-01 by the broker's clock: for record times.</summary>
     public long WallClockMs => Time.GetUtcNow().ToUnixTimeMilliseconds();
 
-    /// <summary>The same for deletion by age, which believes no jump forward at once.</summary>
+    /// <summary>The wall clock for time-based deletion; it follows a forward jump only after a delay.</summary>
     public long DeletionClockMs
     {
         get
@@ -81,7 +81,7 @@ internal sealed class ReplicaEnvironment(TimeProvider time)
         }
     }
 
-    /// <summary>Milliseconds of running time: for deadlines and expiry, which no jump of the clock may touch.</summary>
+    /// <summary>Monotonic time in milliseconds, for deadlines and expiry, which clock jumps must not affect.</summary>
     public long RunningMs => Time.GetElapsedTime(_started).Ticks / TimeSpan.TicksPerMillisecond;
 
     /// <summary>Writes to the state store, synced. A failure ends the process with <paramref name="what"/> as the cause.</summary>

@@ -4,24 +4,23 @@ using LogBroker.Storage;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// Writes the identities of replicas that are not open: before one is made for a wish (R37), and before one is deleted (R39). Owns
-/// nothing; callers never name one partition at the same time. Failure policy: a failed write ends the process.
+/// Writes the identities of replicas that are not open: before one is created for a reassignment (R37) or deleted (R39). Stateless; never
+/// called concurrently for the same partition. Failure policy: a failed write terminates the process.
 /// </summary>
 internal sealed class ReplicaIdentities(ReplicaEnvironment env, DataDirectory directory)
 {
-    /// <summary>The identity of this node's replica, as it is stored or as the forming says.</summary>
+    /// <summary>The identity of this node's replica: the stored one, or else the one from the partition's initial voters.</summary>
     public ReplicaIdentity Of(PartitionInfo partition) =>
         ReplicaIdentityStore.Load(env.Logs.State, partition.Id, env.Node, env.Disk, partition.Topic.VotersOf(partition.Index));
 
-    /// <summary>True when the directory of the partition is there.</summary>
     public bool HasFiles(PartitionInfo partition) =>
         env.Logs.Disk.DirectoryExists(directory.PathOf(partition.Topic.Name, partition.Topic.Id, partition.Index));
 
-    /// <summary>The identity of a replica that has promised nothing, and has no vote.</summary>
+    /// <summary>A new identity, for a replica that has promised nothing and has no vote.</summary>
     public ReplicaIdentity Anew(long madeFor) => new(new DirectoryId(env.Settings.NewId()), IsReadmitted: false, madeFor);
 
     /// <summary>
-    /// Stores the change numbers that these replicas are wanted for, synced. One that is new here has no vote, whatever the forming says.
+    /// Durably stores these replicas' reassignment ids. A replica that is new here has no vote, even as an initial voter.
     /// </summary>
     /// <exception cref="DiskException">The disk is full or busy; nothing was stored.</exception>
     public void MakeForWishes(IEnumerable<PartitionInfo> partitions)
@@ -45,8 +44,8 @@ internal sealed class ReplicaIdentities(ReplicaEnvironment env, DataDirectory di
     }
 
     /// <summary>
-    /// Takes the votes of replicas that are about to be deleted, synced. Their change numbers stay: after a crash the same outcome deletes
-    /// what is left.
+    /// Durably revokes the votes of replicas that are about to be deleted. Their reassignment ids stay, so that after a crash the same
+    /// assignment deletes the remains.
     /// </summary>
     public void GiveUp(IEnumerable<PartitionInfo> partitions)
     {
@@ -59,7 +58,7 @@ internal sealed class ReplicaIdentities(ReplicaEnvironment env, DataDirectory di
         env.StoreState(batch, "identity of replicas that have moved away");
     }
 
-    /// <summary>To be called before an identity with a change number is stored (R44).</summary>
+    /// <summary>Call before storing an identity with a reassignment id (R44).</summary>
     /// <exception cref="DiskException">The disk is full or busy.</exception>
     public void RaiseFormat()
     {
@@ -75,8 +74,8 @@ internal sealed class ReplicaIdentities(ReplicaEnvironment env, DataDirectory di
     }
 
     /// <summary>
-    /// True after a lost state store. A stored identity would hide that from an only voter, who must take its vote back (R40); so such a
-    /// replica gets its change number once it is open.
+    /// True if the state store was lost. A stored identity would hide that from a sole voter, which must restore its own vote (R40), so
+    /// such a replica gets its reassignment id after it is opened.
     /// </summary>
     private bool HasOnlyFiles(PartitionInfo partition) => ReplicaIdentityStore.Find(env.Logs.State, partition.Id) is null
         && HardStateStore.Load(env.Logs.State, partition.Id) is null

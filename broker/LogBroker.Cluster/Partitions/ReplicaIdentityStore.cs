@@ -4,38 +4,38 @@ using LogBroker.Storage;
 
 namespace LogBroker.Cluster;
 
-/// <summary>Which disk a replica speaks for, and whether it has a vote there (R22 to R25).</summary>
-/// <param name="Directory">The disk.</param>
+/// <summary>A replica's directory id, and whether it may vote with it (R22 to R25).</summary>
+/// <param name="Directory">The directory id.</param>
 /// <param name="IsReadmitted">True when it has a vote.</param>
-/// <param name="MadeFor">The change number of the wish that it was made for, or that kept it (R37, R39).</param>
+/// <param name="MadeFor">The id of the reassignment that created it, or that kept it (R37, R39).</param>
 internal readonly record struct ReplicaIdentity(DirectoryId Directory, bool IsReadmitted, long MadeFor = VoterLists.NoChange);
 
 /// <summary>
-/// The identity of a replica in the state store, where it differs from what the forming of its partition says: after a readmission,
-/// after damage, when the replica alone counts as a new disk (R21), and where it was made for a wish or deleted (R37, R39).
+/// A replica's identity in the state store, written only if it differs from the partition's initial voters: after a readmission, after
+/// damage gave this replica a new directory id (R21), and when it was created for a reassignment or deleted (R37, R39).
 /// <code>
 ///   d  u8 version = 1 | 16 bytes directory id | u8 1 when readmitted
-///   d  u8 version = 2 | the same | i64 change number that it was made for; only where there is one, and in a directory of format 2
+///   d  u8 version = 2 | the same | i64 id of the reassignment that created it; only if there is one, and in a directory of format 2
 /// </code>
-/// No value means the vote of the forming. So the value of a deleted replica stays for as long as its topic lives.
-/// Failure policy: a value of another version or length is taken for lost; the replica then has no vote.
+/// No value means that the initial vote applies, so a deleted replica's value is kept as long as its topic exists.
+/// Failure policy: a value of another version or length is treated as lost; the replica then has no vote.
 /// </summary>
 internal static class ReplicaIdentityStore
 {
     private const int FirstBytes = 1 + 16 + 1;
     private const int SecondBytes = FirstBytes + 8;
 
-    /// <summary>The identity of a replica whose partition was formed with these voters.</summary>
+    /// <summary>Loads the identity of a replica whose partition was created with these voters.</summary>
     public static ReplicaIdentity Load(
         IStateStore store, PartitionId partition, NodeId node, DirectoryId directory, IReadOnlyList<FormedVoter> formedWith)
     {
         byte[]? value = store.Get(StateKey.Of(partition, StateKind.ReplicaIdentity));
 
-        // R27: who was there at forming has his vote from the start, on the disk he had then.
+        // R27: an initial voter may vote from the start, with the data directory that it had then.
         return Read(value) ?? new ReplicaIdentity(directory, value is null && formedWith.Contains(new FormedVoter(node, directory)));
     }
 
-    /// <summary>What is stored of a replica, or null.</summary>
+    /// <summary>The stored identity, or null.</summary>
     public static ReplicaIdentity? Find(IStateStore store, PartitionId partition) =>
         Read(store.Get(StateKey.Of(partition, StateKind.ReplicaIdentity)));
 
@@ -43,7 +43,7 @@ internal static class ReplicaIdentityStore
     public static void Put(StateBatch batch, PartitionId partition, ReplicaIdentity identity) =>
         batch.Put(StateKey.Of(partition, StateKind.ReplicaIdentity), ValueOf(identity));
 
-    /// <summary>The value, in the oldest version that holds it.</summary>
+    /// <summary>Serializes in the oldest version that can represent the identity.</summary>
     private static byte[] ValueOf(ReplicaIdentity identity)
     {
         bool isForWish = identity.MadeFor != VoterLists.NoChange;

@@ -6,12 +6,12 @@ using LogBroker.Storage;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// What other threads have for the consensus of one replica: messages of other replicas, hard states and log ends that became durable,
-/// ticks, and news of other nodes. Any thread puts in and schedules the replica; its poll takes out. Thread-safe.
+/// Input from other threads for one replica's Raft core: peer messages, persisted hard states, completed flushes, ticks and node events.
+/// Any thread enqueues and schedules the replica; its poll dequeues. Thread-safe.
 /// </summary>
 internal sealed class ReplicaInbox(ReplicaContext replica) : IFlushListener
 {
-    /// <summary>Messages that may wait for the loop; more are dropped, and their senders repeat what matters.</summary>
+    /// <summary>Maximum queued messages. Further ones are dropped; senders retry those that matter.</summary>
     private const int MailMax = 10_000;
 
     private readonly ConcurrentQueue<PeerMail> _mail = new();
@@ -22,7 +22,7 @@ internal sealed class ReplicaInbox(ReplicaContext replica) : IFlushListener
     private int _tickIsDue;
     private bool _isLeaderHeard;
 
-    /// <summary>Takes a message of another replica; a buffer in it is this replica's from here on.</summary>
+    /// <summary>Queues a peer message, and takes ownership of its buffer.</summary>
     public void Deliver(PeerIdentity from, PartitionMessage message)
     {
         if (Interlocked.Increment(ref _mailCount) > MailMax)
@@ -43,7 +43,7 @@ internal sealed class ReplicaInbox(ReplicaContext replica) : IFlushListener
         replica.Turns.Schedule();
     }
 
-    /// <summary>A flush turn made the log durable up to a mark. On the flush thread; a later mark covers an earlier one.</summary>
+    /// <summary>A group commit made the log durable up to a mark. On the flush thread; a later mark supersedes an earlier one.</summary>
     public void Flushed(PartitionLog log, FlushMark mark)
     {
         lock (_flushedLock)
@@ -54,7 +54,7 @@ internal sealed class ReplicaInbox(ReplicaContext replica) : IFlushListener
         replica.Turns.Schedule();
     }
 
-    /// <summary>An election tick. Ticks that the loop has no time for are left out: a starved loop causes no elections.</summary>
+    /// <summary>An election tick. Ticks that the loop misses are dropped, so a starved loop causes no elections.</summary>
     public void Tick(bool isLeaderHeard)
     {
         Volatile.Write(ref _isLeaderHeard, isLeaderHeard);
@@ -62,16 +62,16 @@ internal sealed class ReplicaInbox(ReplicaContext replica) : IFlushListener
         replica.Turns.Schedule();
     }
 
-    /// <summary>A node that may lead the partition is not heard any more.</summary>
+    /// <summary>A node that may lead the partition has become unreachable.</summary>
     public void LeaderGone(NodeId node) => replica.Turns.Post(() => replica.Core.LeaderGone(node));
 
-    /// <summary>A node says that it leads the partition.</summary>
+    /// <summary>A node reports that it leads the partition.</summary>
     public void LeaderHeard(NodeId leader, Epoch epoch) => replica.Turns.Post(() => replica.Core.LeaderHeard(leader, epoch));
 
-    /// <summary>The link to a peer is new: what was on its way there, or from it, may be lost.</summary>
+    /// <summary>The link to a peer was reconnected; messages in flight in either direction may be lost.</summary>
     public void LinkUp(NodeId peer)
     {
-        NodeId leader = replica.View.Leader; // it may be outside the lists that are known here, and it may have learners
+        NodeId leader = replica.View.Leader; // may be outside the voter sets known here, and may have learners
         if (!replica.Voters.Contains(peer) && leader != peer && leader != replica.Env.Node)
         {
             return;

@@ -1,14 +1,14 @@
 namespace LogBroker.Cluster;
 
-/// <summary>The stages of a replica on its way out.</summary>
+/// <summary>The lifecycle stages of a replica.</summary>
 internal enum ReplicaLife
 {
-    /// <summary>Takes batches.</summary>
+    /// <summary>Accepts batches.</summary>
     Running,
 
-    /// <summary>Refuses batches and answers those it has.</summary>
+    /// <summary>Rejects new batches and completes the pending ones.</summary>
     Stopping,
 
-    /// <summary>Has let go of its log.</summary>
+    /// <summary>Has released its log.</summary>
     Stopped,
 }

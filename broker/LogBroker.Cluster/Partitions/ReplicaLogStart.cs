@@ -3,42 +3,42 @@ using LogBroker.Protocol;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// Where the log of one replica begins (R26): moved by retention, by deletions that were asked for, and by what other replicas say.
-/// So that what was deleted stays deleted under every leader, a deletion is answered when a majority has it, a fetch says the follower's
-/// log start, and a leader takes over the greatest that it was told before it serves.
-/// The log start never passes what is committed, durable here, and covered by a stored snapshot of the producers.
-/// <see cref="DeleteRecords"/> may be called on any thread; the rest belongs to the partition's loop.
+/// Manages a replica's log start offset (R26), which retention, delete requests and other replicas advance. Deleted records must stay
+/// deleted under every leader: a deletion is acknowledged once a majority has it, each fetch carries the follower's log start, and a leader
+/// adopts the highest reported one before it serves.
+/// The log start never passes what is committed, locally durable, and covered by a stored producer snapshot.
+/// <see cref="DeleteRecords"/> may be called on any thread; the rest runs on the partition's loop.
 /// </summary>
 internal sealed class ReplicaLogStart(ReplicaContext replica, ReplicaProducers producers)
 {
     /// <summary>Deletions that may wait for a flush and a majority; more are refused as busy.</summary>
     private const int TrimsMax = 1_000;
 
-    /// <summary>How long a deletion waits for a flush and a majority: less than a client waits for its answer.</summary>
+    /// <summary>How long a deletion waits for a flush and a majority: less than the client's timeout.</summary>
     private const int TrimMsMax = 20_000;
 
     private readonly List<TrimRequest> _trims = [];
-    private Offset _leadersStart = Offset.Zero; // the greatest that a leader said
+    private Offset _leadersStart = Offset.Zero; // the highest that a leader has reported
 
-    /// <summary>A deletion that waits.</summary>
+    /// <summary>A pending deletion.</summary>
     /// <param name="Before">The log start wanted.</param>
-    /// <param name="DeadlineMs">When it is given up, on the running clock.</param>
+    /// <param name="DeadlineMs">When it times out, in monotonic time.</param>
     /// <param name="Done">Completes when a majority has it.</param>
     private sealed record TrimRequest(Offset Before, long DeadlineMs, TaskCompletionSource<Result<Offset>> Done);
 
-    /// <summary>Deletions that wait. Any thread, as of a moment ago.</summary>
+    /// <summary>Number of pending deletions. Any thread; may be slightly stale.</summary>
     public int TrimsCount => _trims.Count;
 
-    /// <summary>True while records that others have deleted are still shown here, though they are known to be committed.</summary>
+    /// <summary>True while this replica still exposes committed records that other replicas have deleted.</summary>
     public bool IsBehindOthers => replica.Core.LogStart < Offset.Min(OthersStart, replica.Core.HighWatermark);
 
-    /// <summary>Where the log begins at other replicas, as far as they have said.</summary>
+    /// <summary>The highest log start that other replicas have reported.</summary>
     private Offset OthersStart => Offset.Max(_leadersStart, replica.Core.PeersLogStart);
 
     /// <summary>
-    /// Advances the log start to an offset, -1 meaning the high watermark. Waits for a flush where the records in front of it are not
-    /// durable yet, and until a majority of the replicas have stored it, for 20 seconds at most. A leadership that is lost meanwhile is
-    /// an error, and so is the end of that time: an unknown outcome when it had moved here already, else one that says that it had not.
+    /// Advances the log start to an offset; -1 means the high watermark. Waits up to 20 seconds for the earlier records to be flushed and
+    /// for a majority to store the new start. A timeout or loss of leadership is an error: an unknown outcome if the local log start has
+    /// already moved, otherwise a definite failure.
     /// </summary>
     public Task<Result<Offset>> DeleteRecords(Offset before, bool validateOnly)
     {
@@ -62,10 +62,10 @@ internal sealed class ReplicaLogStart(ReplicaContext replica, ReplicaProducers p
         return done.Task;
     }
 
-    /// <summary>A leader said where its log begins.</summary>
+    /// <summary>Records the log start that a leader reported.</summary>
     public void NoteLeadersStart(Offset start) => _leadersStart = Offset.Max(_leadersStart, start);
 
-    /// <summary>Does what is asked for, as far as it may be done. True when the log start moved, of which the core then tells.</summary>
+    /// <summary>Advances the log start as far as requested and allowed. Returns true if it moved; the core then reports it.</summary>
     public bool TryMove()
     {
         Offset start = replica.Core.LogStart;
@@ -75,8 +75,8 @@ internal sealed class ReplicaLogStart(ReplicaContext replica, ReplicaProducers p
     }
 
     /// <summary>
-    /// A follower's log begins where its leader's does, and a leader's where that of any of its voters does, as far as it is committed and
-    /// durable here.
+    /// Advances a follower's log start to its leader's, and a leader's to the highest among its voters, as far as the log is committed and
+    /// locally durable.
     /// </summary>
     public void Follow()
     {
@@ -94,11 +94,11 @@ internal sealed class ReplicaLogStart(ReplicaContext replica, ReplicaProducers p
 
         if (replica.Core.Durable.Offset < Offset.Min(told, replica.Core.HighWatermark))
         {
-            replica.RequestFlush(); // a memory topic is not flushed by itself
+            replica.RequestFlush(); // a memory topic is not flushed automatically
         }
     }
 
-    /// <summary>Moves it to where retention wants it, if that is further.</summary>
+    /// <summary>Advances the log start as far as retention requires.</summary>
     public void Retain()
     {
         Offset start = replica.Log.RetentionStart(replica.Env.DeletionClockMs);
@@ -108,14 +108,14 @@ internal sealed class ReplicaLogStart(ReplicaContext replica, ReplicaProducers p
         }
     }
 
-    /// <summary>The batch that the log start lies in may be a larger one after a compaction, without records.</summary>
+    /// <summary>Updates the core's log start and its batch start. After a compaction that batch may be a larger, empty one.</summary>
     public void NoteItemStart()
     {
         LogPosition start = replica.Log.Bounds.Start;
         replica.Core.LogStartAdvanced(start, ReplicaRecovery.RowsOf(replica.Log)[0], replica.Log.ItemStartOf(start.Offset));
     }
 
-    /// <summary>Whoever waits for a majority is told that this replica leads no more.</summary>
+    /// <summary>Fails the pending deletions, because this replica is no longer the leader.</summary>
     public void NoteLeadershipLost()
     {
         var view = new ReplicaView(replica.Core.Leader, replica.Core.Epoch, false, "leadership was lost");
@@ -129,7 +129,7 @@ internal sealed class ReplicaLogStart(ReplicaContext replica, ReplicaProducers p
         _trims.Clear();
     }
 
-    /// <summary>Whoever waits is told that the replica goes.</summary>
+    /// <summary>Fails the pending deletions, because the replica is stopping.</summary>
     public void Stop()
     {
         foreach (TrimRequest trim in _trims)
@@ -158,7 +158,7 @@ internal sealed class ReplicaLogStart(ReplicaContext replica, ReplicaProducers p
         return !validateOnly && _trims.Count >= TrimsMax ? PartitionErrors.BusyTrims(replica.Name, TrimsMax) : null;
     }
 
-    /// <summary>Advances the log start for those who asked, as far as the log is durable, and answers whom a majority followed.</summary>
+    /// <summary>Applies pending deletions as far as the log is durable, and completes those that a majority has stored.</summary>
     private void Trim()
     {
         for (int i = 0; i < _trims.Count; i++)
@@ -184,7 +184,7 @@ internal sealed class ReplicaLogStart(ReplicaContext replica, ReplicaProducers p
         }
     }
 
-    /// <summary>False while that is not committed and durable here, or what goes with the records is not stored.</summary>
+    /// <summary>Returns false until the offset is committed, locally durable, and covered by a stored producer snapshot.</summary>
     private bool TryAdvance(Offset to)
     {
         if (replica.Core.LogStartFor(to).Offset < to || !producers.Keeps(to))

@@ -5,29 +5,28 @@ using LogBroker.Storage;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// What one replica sends to the others: the messages of the core, and as leader the items that each follower waits for. A follower that
-/// is far behind catches up: its items are read on threads that may wait for the disk, one read of a partition at a time, in larger
-/// pieces (<see cref="CatchUpShares"/>), and they give way to those at the tail. Learners get what <see cref="LearnerCopies"/> allows.
-/// Owned by the partition's loop.
+/// Sends a replica's messages: those of the core and, as leader, the log entries that each follower waits for. For a follower that is
+/// catching up, entries are read on threads that may block on the disk, one read per partition at a time, in larger pieces
+/// (<see cref="CatchUpShares"/>), and yield to traffic at the log tail. Learners get what <see cref="LearnerCopies"/> allows. Owned by the
+/// partition's loop.
 /// </summary>
 internal sealed class ReplicaOutbox(ReplicaContext replica, SentProducers producers, LearnerCopies copies)
 {
-    /// <summary>A follower further behind than this catches up.</summary>
+    /// <summary>A follower that lags by more records than this is in catch-up mode.</summary>
     private const long CatchUpRecords = 50_000;
 
-    /// <summary>So does one that lacks more bytes than this, if its records are as large as those that were sent last.</summary>
+    /// <summary>So is one that lags by more bytes than this, estimated from the size of the records sent last.</summary>
     private const long CatchUpBytes = 16 * 1024 * 1024;
 
     private bool _isColdReading;
     private long _recordBytes;
 
     /// <summary>
-    /// A read on its way. Items go out under the epoch in which they were asked for: a leader that was deposed and leads again may have
-    /// been cut meanwhile, and its follower may still stand at the same position.
+    /// A read in flight. Entries are sent only in the epoch in which they were requested: a leader that was deposed and re-elected may have
+    /// truncated its log meanwhile, while its follower is still at the same position.
     /// </summary>
     internal readonly record struct ColdRead(NodeId To, LogPosition Position, Epoch Epoch);
 
-    /// <summary>Sends what the core says.</summary>
     public void Send(IReadOnlyList<RaftEnvelope> messages)
     {
         for (int i = 0; i < messages.Count; i++)
@@ -36,7 +35,7 @@ internal sealed class ReplicaOutbox(ReplicaContext replica, SentProducers produc
         }
     }
 
-    /// <summary>As leader, answers each follower that waits and can be answered.</summary>
+    /// <summary>As leader, responds to each waiting follower for which a response is due.</summary>
     public void ServeFollowers()
     {
         copies.IsThrottled = false;
@@ -50,7 +49,7 @@ internal sealed class ReplicaOutbox(ReplicaContext replica, SentProducers produc
         {
             if (replica.Core.IsReadmissionOwed(peers[i]) && producers.MayReadmit())
             {
-                Answer(peers[i], null, readmits: true); // alone: what it brings is no items
+                Answer(peers[i], null, readmits: true); // sent separately: its payload is not log entries
             }
 
             if (replica.Core.IsAnswerDue(peers[i], mayReadmit: false))
@@ -60,7 +59,7 @@ internal sealed class ReplicaOutbox(ReplicaContext replica, SentProducers produc
         }
     }
 
-    /// <summary>Sends what was read, unless it is not what the follower waits for any more.</summary>
+    /// <summary>Sends the entries that were read, unless the follower no longer waits for them.</summary>
     internal void TakeColdRead(in ColdRead asked, Result<LogSlice> read)
     {
         _isColdReading = false;
@@ -103,7 +102,7 @@ internal sealed class ReplicaOutbox(ReplicaContext replica, SentProducers produc
 
         if (isCatchUp && bytesMax == settings.FetchBytesMax)
         {
-            // Only now: one that has to wait takes no share.
+            // Only after the capacity check, so that a follower that must wait takes no share.
             bytesMax = copies.BytesAllowed(peer, replica.Env.CatchUps.BytesMax(peer.Voter, replica.Id, settings, replica.Env.RunningMs));
         }
 
@@ -145,7 +144,7 @@ internal sealed class ReplicaOutbox(ReplicaContext replica, SentProducers produc
         });
     }
 
-    /// <summary>A read that failed for a reason that is not the log's is tried again when the follower asks again.</summary>
+    /// <summary>Handles a read failure that is not caused by the log. The read is retried at the follower's next fetch.</summary>
     private void EndColdRead(in ColdRead asked, Exception why)
     {
         _isColdReading = false;
@@ -157,7 +156,7 @@ internal sealed class ReplicaOutbox(ReplicaContext replica, SentProducers produc
     {
         if (!read.IsOk)
         {
-            return; // damage leaves office in this poll; a start that moved is answered at the next fetch
+            return; // on damage the leader steps down in this poll; a moved log start is reported at the next fetch
         }
 
         if (read.Value.Length == 0)

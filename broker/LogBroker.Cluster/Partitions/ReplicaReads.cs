@@ -4,9 +4,9 @@ using LogBroker.Storage;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// What consumers ask of one replica (R29), and the fetches that wait for new records. Questions come on any thread and are answered
-/// from what the log and the replica publish. <see cref="NoteAppended"/>, <see cref="ShowVisible"/> and <see cref="Cut"/> belong to the
-/// partition's loop.
+/// Serves consumer requests to one replica (R29), and holds its parked fetches. Requests may come from any thread and use the state that
+/// the log and the replica publish. <see cref="NoteAppended"/>, <see cref="ShowVisible"/> and <see cref="Cut"/> run on the partition's
+/// loop.
 /// </summary>
 internal sealed class ReplicaReads(ReplicaContext replica)
 {
@@ -20,15 +20,11 @@ internal sealed class ReplicaReads(ReplicaContext replica)
     /// <summary>The fetches that are parked here.</summary>
     public FetchWaiters Waiters { get; } = new();
 
-    /// <summary>
-    /// One partition of a fetch: a leased slice, empty when there is nothing between the offset and the high watermark, or an error.
-    /// </summary>
-    /// <param name="item">What is asked for.</param>
-    /// <param name="bytesMax">At most, but at least one batch.</param>
+    /// <summary>Reads one partition of a fetch: an error, or a slice, which is empty at or after the high watermark.</summary>
+    /// <param name="item">The partition and offset to read.</param>
+    /// <param name="bytesMax">The size limit; at least one batch is returned.</param>
     /// <param name="command">The whole fetch.</param>
-    /// <param name="isConfirmed">
-    /// True when this replica has proven that it leads still: only then is an offset too far out of range.
-    /// </param>
+    /// <param name="isConfirmed">True if leadership was confirmed; only then is an offset beyond the log end out of range.</param>
     public FetchedItem Fetch(in FetchItem item, int bytesMax, FetchCommand command, bool isConfirmed)
     {
         (ReplicaView view, LogBounds bounds) = OfOneEpoch();
@@ -69,7 +65,7 @@ internal sealed class ReplicaReads(ReplicaContext replica)
         return new FetchedItem(error, slice, replica.Log.Bounds.LogStart, bounds.HighWatermark, view.Epoch);
     }
 
-    /// <summary>Counts what was handed out.</summary>
+    /// <summary>Updates the fetch metrics.</summary>
     public void NoteFetched(in FetchedItem item, Offset from)
     {
         if (item.Slice.Length > 0)
@@ -79,7 +75,7 @@ internal sealed class ReplicaReads(ReplicaContext replica)
         }
     }
 
-    /// <summary>A position of this partition as an offset.</summary>
+    /// <summary>Resolves a position in this partition to an offset.</summary>
     public Result<OffsetAnswer> FindOffset(LogQuery query)
     {
         ReplicaView view = replica.View;
@@ -107,15 +103,15 @@ internal sealed class ReplicaReads(ReplicaContext replica)
             EpochEnd end = EndOf(epoch, epochs, replica.Log.Bounds.End);
             if (replica.View == view)
             {
-                return end; // of one leadership: an end that is too low would be a truncation to a client
+                return end; // read under one leadership; a client would take an end that is too low for a truncation
             }
         }
     }
 
-    /// <summary>So many bytes were appended, up to an offset.</summary>
+    /// <summary>Records bytes appended up to an offset.</summary>
     public void NoteAppended(Offset next, int bytes) => _invisible.Enqueue((next, bytes));
 
-    /// <summary>Tells parked fetches how many bytes the high watermark passed.</summary>
+    /// <summary>Reports to parked fetches how many bytes the high watermark passed.</summary>
     public void ShowVisible(Offset highWatermark)
     {
         long bytes = 0;
@@ -131,10 +127,10 @@ internal sealed class ReplicaReads(ReplicaContext replica)
         }
     }
 
-    /// <summary>A cut took what stood at or behind an end.</summary>
+    /// <summary>Forgets the batches that a truncation to this end removed.</summary>
     public void Cut(Offset end) => _invisible.Keep(g => g.Next <= end);
 
-    /// <summary>A view, and bounds from its time: no record below their high watermark is of a later epoch.</summary>
+    /// <summary>A consistent leader state and log bounds: no record below the high watermark is from a later epoch.</summary>
     private (ReplicaView View, LogBounds Bounds) OfOneEpoch()
     {
         while (true)

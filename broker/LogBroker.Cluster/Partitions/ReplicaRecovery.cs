@@ -5,12 +5,12 @@ using LogBroker.Storage;
 
 namespace LogBroker.Cluster;
 
-/// <summary>Begins the consensus of a replica from what its disk holds: the recovered log, and the state store (R20).</summary>
+/// <summary>Starts a replica's Raft core from the recovered log and the state store (R20).</summary>
 internal static class ReplicaRecovery
 {
     /// <summary>
-    /// R40: the only voter of a partition that lost its state store has nobody to give it a vote, so it takes it, durably. A log that was
-    /// being copied may end at a row of a time when its node was alone: so the metadata must know of no later outcome.
+    /// R40: a sole voter that lost its state store has no leader to readmit it, so it durably restores its own vote. A partly copied log
+    /// may end at a marker from a time when this node was the only voter, so the metadata must show no later assignment.
     /// </summary>
     public static ReplicaIdentity IdentityOf(
         ReplicaEnvironment env, PartitionLog log, ReplicaIdentity identity, IReadOnlyList<NodeId> voters, TopicInfo topic)
@@ -53,7 +53,7 @@ internal static class ReplicaRecovery
         return core;
     }
 
-    /// <summary>The epoch rows of a log as the core wants them: the first one is the row that the files begin with.</summary>
+    /// <summary>The log's epoch markers in the form that the core needs: the first is the one in effect where the files start.</summary>
     public static IReadOnlyList<EpochRow> RowsOf(PartitionLog log)
     {
         ImmutableArray<EpochRow> rows = log.Epochs.Rows;
@@ -80,8 +80,7 @@ internal static class ReplicaRecovery
     }
 
     /// <summary>
-    /// Null for a node alone whose log shows a later epoch: the state store is older than the log, and the node goes on as if it had
-    /// lost it (R30).
+    /// Null on a single node whose log has a later epoch: the state store is older than the log, and counts as lost (R30).
     /// </summary>
     private static HardState? StoredState(ReplicaEnvironment env, PartitionLog log)
     {

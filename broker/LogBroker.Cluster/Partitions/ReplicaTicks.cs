@@ -3,8 +3,8 @@ using LogBroker.Protocol;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// Tells the replicas of this node the time: elections, deadlines of waiting producers, retention, and second tries of what failed. Belongs
-/// to the thread of ticks, which only posts to the replicas' loops; whatever takes longer is started as work of its own.
+/// Drives the timers of this node's replicas: elections, produce deadlines, retention and retries. Runs on the tick thread, which only
+/// posts to the replicas' loops; longer work is started as a separate task.
 /// </summary>
 internal sealed class ReplicaTicks(
     ReplicaEnvironment env, IBrokerThreads threads, ChangeLock changes, ClusterView cluster, TopicHosting hosting, DiskRenewal renewal)
@@ -12,7 +12,7 @@ internal sealed class ReplicaTicks(
     private const int RefreshTicks = 64;
     private const int ProgressTicks = 20;
 
-    /// <summary>Ticks between two glances at all replicas, asleep or not.</summary>
+    /// <summary>Ticks between two sweeps over all replicas, asleep or not.</summary>
     private const int SweepTicks = 8;
 
     private readonly AwakeReplicas _awake = new();
@@ -22,7 +22,7 @@ internal sealed class ReplicaTicks(
     private Task _unmapping = Task.CompletedTask;
     private long _maintainedMs;
 
-    /// <summary>Only those for which a tick can change something: an idle partition with a leader that is heard costs nothing.</summary>
+    /// <summary>Ticks only the replicas that need it: an idle partition with a reachable leader costs nothing.</summary>
     public void Tick()
     {
         _ticks++;
@@ -43,7 +43,7 @@ internal sealed class ReplicaTicks(
         }
     }
 
-    /// <summary>Has all logs look at retention and the age of their segments, at intervals.</summary>
+    /// <summary>Periodically has all logs check retention and the age of their segments.</summary>
     public void Maintain()
     {
         DropExpiredMappings();
@@ -80,7 +80,7 @@ internal sealed class ReplicaTicks(
         }
     }
 
-    /// <summary>False when the next tick has nothing to do with this replica, unless it is polled or other nodes are heard.</summary>
+    /// <summary>Returns false if the replica needs no further ticks until it is polled or the set of reachable nodes changes.</summary>
     private bool Tick(PartitionReplica replica, bool maySpeak, bool areOthersHeard)
     {
         ReplicaView view = replica.View;
@@ -92,7 +92,7 @@ internal sealed class ReplicaTicks(
         }
         else if (hasPending)
         {
-            replica.Schedule(); // who waits is told when the time is over
+            replica.Schedule(); // lets pending requests time out
         }
 
         bool isProgressDue = !env.IsAlone && view.Leader == env.Node && replica.IsProgressDue;
@@ -111,8 +111,8 @@ internal sealed class ReplicaTicks(
     private bool IsLeaderHeard(ReplicaView view) => view.Leader != NodeId.None && env.Peers.IsHeard(view.Leader);
 
     /// <summary>
-    /// For what wakes no replica: damage that a reader has found, and messages that were lost without a sign. All that one leader is told
-    /// again, it is told at one tick: in few frames.
+    /// Handles events that wake no replica: damage found by a reader, and silently lost messages. All fetches to one leader are resent in
+    /// the same tick, so that they share frames.
     /// </summary>
     private void Sweep(PartitionReplica[] all)
     {

@@ -3,14 +3,13 @@ using System.Collections.Concurrent;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// Decides when one replica works. Whoever has work for it schedules it, and the partition's loop polls it; actions that are posted
-/// run in the next poll. One thread works at a time, without a lock and without waiting: a thread that finds another one at work has
-/// that one look again, so that nothing that was handed in before its call is missed.
-/// After <see cref="Close"/> the loop may be gone: then whoever hands something in polls by itself, so that it is answered.
-/// Thread-safe.
+/// Schedules the work of one replica. Any thread with work schedules it, and the partition's loop polls it; posted actions run in the next
+/// poll. One thread polls at a time, without locking or blocking: a thread that finds a poll in progress makes that poll repeat, so no work
+/// submitted before its call is missed.
+/// After <see cref="Close"/> the loop may be gone, so a thread that submits work polls inline to complete it. Thread-safe.
 /// </summary>
 /// <param name="scheduler">The partition's loop.</param>
-/// <param name="work">Does all work that is there, <see cref="RunPosted"/> included.</param>
+/// <param name="work">Does all pending work, <see cref="RunPosted"/> included.</param>
 internal sealed class ReplicaTurns(IPartitionScheduler scheduler, Action work)
 {
     private readonly ConcurrentQueue<Action> _posted = new();
@@ -19,17 +18,16 @@ internal sealed class ReplicaTurns(IPartitionScheduler scheduler, Action work)
     private int _polls;
     private volatile bool _isClosed;
 
-    /// <summary>Has the loop poll soon.</summary>
     public void Schedule() => scheduler.Schedule(this);
 
-    /// <summary>Has the loop poll soon because something was handed in, which is answered even when the loop is gone.</summary>
+    /// <summary>Schedules a poll for submitted work, which is completed even if the loop is gone.</summary>
     public void ScheduleHandedIn()
     {
         scheduler.Schedule(this);
         PollIfClosed();
     }
 
-    /// <summary>As <see cref="ScheduleHandedIn"/>, for a caller with nothing else to do: it polls by itself if it may.</summary>
+    /// <summary>Like <see cref="ScheduleHandedIn"/>, for an otherwise idle caller: polls inline if possible.</summary>
     public void PollOrSchedule()
     {
         if (!scheduler.TryPollHere(this))
@@ -55,21 +53,20 @@ internal sealed class ReplicaTurns(IPartitionScheduler scheduler, Action work)
     }
 
     /// <summary>
-    /// Has an action called once, when the present or the next poll has ended; it takes the place of one that still waits. A full fence:
-    /// the caller either sees what a poll has published, or is told of that poll.
+    /// Registers a one-time callback for the end of the current or next poll, replacing any pending one. A full fence: the caller either
+    /// sees what a poll has published, or is called back for that poll.
     /// </summary>
     public void AfterNextPoll(Action polled) => Interlocked.Exchange(ref _polled, polled);
 
-    /// <summary>For the scheduler: false when the replica stands in its list already.</summary>
+    /// <summary>For the scheduler: returns false if the replica is already scheduled.</summary>
     public bool TryMarkScheduled() => Interlocked.Exchange(ref _isScheduled, 1) == 0;
 
     /// <summary>
-    /// For the scheduler, before it polls. A full fence: what was handed in by a caller that was told "scheduled already" is seen by the
-    /// poll that follows.
+    /// Called by the scheduler before it polls. A full fence: that poll sees the work of callers that found the flag set.
     /// </summary>
     public void ClearScheduled() => Interlocked.Exchange(ref _isScheduled, 0);
 
-    /// <summary>Does all work that is there. The loop's, until it has ended.</summary>
+    /// <summary>Does all pending work. Only the loop calls it, until the loop has stopped.</summary>
     public void Poll()
     {
         if (Interlocked.Increment(ref _polls) != 1)
@@ -89,7 +86,7 @@ internal sealed class ReplicaTurns(IPartitionScheduler scheduler, Action work)
     }
 
     /// <summary>
-    /// One poll, unless one is scheduled or under way. What is handed in meanwhile is left to the loop, so the caller is not kept.
+    /// Polls once, unless a poll is scheduled or running. Work submitted meanwhile is left to the loop, to free the caller.
     /// </summary>
     public bool TryPollOnce()
     {
@@ -108,10 +105,10 @@ internal sealed class ReplicaTurns(IPartitionScheduler scheduler, Action work)
         return true;
     }
 
-    /// <summary>Polls if the loop may be gone, whichever came first: the closing, or what was handed in.</summary>
+    /// <summary>Polls if the loop may be gone, whether the close or the submitted work came first.</summary>
     public void PollIfClosed()
     {
-        Interlocked.MemoryBarrier(); // what was handed in is visible before the flag is looked at
+        Interlocked.MemoryBarrier(); // submitted work must be visible before the flag is read
         if (_isClosed)
         {
             Poll();

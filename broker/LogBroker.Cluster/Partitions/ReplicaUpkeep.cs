@@ -2,10 +2,9 @@ using LogBroker.Storage;
 
 namespace LogBroker.Cluster;
 
-/// <summary>What a replica does at intervals: retention, expiry, snapshots and hints. Owned by the partition's loop.</summary>
+/// <summary>A replica's periodic maintenance: retention, expiry, snapshots and hints. Owned by the partition's loop.</summary>
 internal sealed class ReplicaUpkeep(ReplicaContext replica, ReplicaProducers producers, ReplicaLogStart logStart, ReplicaTable table)
 {
-    /// <summary>Looks at retention, expiry and snapshots.</summary>
     public void Maintain()
     {
         if (replica.Life != ReplicaLife.Running || replica.Log.Damage is not null)

@@ -3,15 +3,15 @@ using LogBroker.Storage;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// Changes the stored identity of a replica while it runs: it gets its vote (R24, R37), or a later wish keeps it (R39). The core hears of
-/// either only when it is durable. Owned by the partition's loop; what other threads may use says so.
+/// Updates the stored identity of a running replica when it gets its vote (R24, R37) or a later reassignment keeps it (R39). The core is
+/// notified only once the change is durable. Owned by the partition's loop, except where noted.
 /// </summary>
 internal sealed class ReplicaVote(ReplicaContext replica, ReplicaProducers producers, SentProducers sentProducers)
 {
     private ReplicaIdentity _written = replica.Identity;
     private long _madeFor = replica.Identity.MadeFor; // as far as it is durable
 
-    /// <summary>The leader gave this replica its vote, and with it what its log cannot say of producers.</summary>
+    /// <summary>Stores the vote that the leader granted, together with any producer state that the local log cannot provide.</summary>
     public void StoreReadmission()
     {
         var batch = new StateBatch();
@@ -28,8 +28,8 @@ internal sealed class ReplicaVote(ReplicaContext replica, ReplicaProducers produ
     }
 
     /// <summary>
-    /// Stores a greater change number. One wish may name thousands of replicas, so they share a sync. Completes when it is durable, or at
-    /// once on a replica that has stopped. Any thread.
+    /// Stores a higher reassignment id. One reassignment may cover thousands of replicas, so they share an fsync. Completes when it is
+    /// durable, or immediately if the replica has stopped. Any thread.
     /// </summary>
     public Task KeepFor(long change)
     {

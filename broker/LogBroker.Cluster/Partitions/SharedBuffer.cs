@@ -3,10 +3,7 @@ using System.Runtime.InteropServices;
 
 namespace LogBroker.Cluster;
 
-/// <summary>
-/// Bytes in a pooled pinned buffer that several hold at the same time; the last one who lets go gives the buffer back. Holding is
-/// thread-safe.
-/// </summary>
+/// <summary>A reference-counted pooled pinned buffer; the last release returns it to the pool. The count is thread-safe.</summary>
 public sealed class SharedBuffer
 {
     private readonly Action<int>? _ended;
@@ -20,20 +17,20 @@ public sealed class SharedBuffer
         Length = length;
     }
 
-    /// <summary>How many bytes there are.</summary>
+    /// <summary>Size in bytes.</summary>
     public int Length { get; }
 
     /// <summary>The bytes.</summary>
     public Memory<byte> Memory => new(_array, 0, Length);
 
-    /// <summary>A buffer with any content, held by the caller.</summary>
+    /// <summary>Rents an uninitialized buffer, with one reference held by the caller.</summary>
     /// <param name="length">How many bytes; at most 128 MiB.</param>
-    /// <param name="ended">Hears the length when the buffer was given back.</param>
+    /// <param name="ended">Called with the length when the buffer returns to the pool.</param>
     public static SharedBuffer Rent(int length, Action<int>? ended = null) => new(length, ended);
 
     /// <summary>
-    /// A batch that is a part of these bytes, without a copy of them: it holds the buffer until it is returned. Bytes from elsewhere are
-    /// copied. Only for whoever holds the buffer.
+    /// Wraps part of this buffer as a batch without copying; the batch holds a reference until it is returned. Bytes from elsewhere are
+    /// copied. The caller must hold a reference.
     /// </summary>
     public BatchBuffer BatchOf(in ReadOnlySequence<byte> bytes)
     {
@@ -46,7 +43,7 @@ public sealed class SharedBuffer
         return BatchBuffer.PartOf(this, part);
     }
 
-    /// <summary>Lets go once.</summary>
+    /// <summary>Releases one reference.</summary>
     public void Release()
     {
         if (Interlocked.Decrement(ref _holders) == 0)

@@ -1,8 +1,8 @@
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// Waiting for several tasks, and for a limited time, by plain awaits: everything goes on where the caller's continuations run. The
-/// framework's own joins complete on threads of the pool, which a simulation must not have.
+/// Waits for several tasks, or with a timeout, using plain awaits, so that continuations stay in the caller's context. The framework's
+/// combinators complete on pool threads, which a simulation must not use.
 /// </summary>
 internal static class Waiting
 {
@@ -27,7 +27,7 @@ internal static class Waiting
         return results;
     }
 
-    /// <summary>True when a task ended in time, well or not: its result is then there.</summary>
+    /// <summary>Returns true if the task completed in time, successfully or not.</summary>
     public static async Task<bool> InTime(Task task, TimeSpan limit, TimeProvider time)
     {
         var ended = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -45,7 +45,7 @@ internal static class Waiting
         }
         catch (Exception)
         {
-            // Whoever asked looks at the task itself.
+            // The caller inspects the task itself.
         }
 
         ended.TrySetResult(true);

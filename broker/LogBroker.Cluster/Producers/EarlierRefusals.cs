@@ -4,11 +4,10 @@ using LogBroker.Protocol;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// Which batches of a producer were refused on which stream and partition, from the first to the last: what follows them there is out
-/// of order because of that and may be resent (<see cref="ErrorCode.EarlierBatchFailed"/>), while a gap without a refusal is fatal to
-/// the producer. Order itself is kept by the sequences: this only tells the two apart. One for all partitions of a broker, because a
-/// batch may be refused where no partition is hosted yet. Thread-safe; forgets a stream with the stream, and is bounded per stream:
-/// the refusal that was noted longest ago makes room.
+/// Tracks the range of a producer's batches that were rejected, per stream and partition. Later batches are out of order because of the
+/// rejection and may be resent (<see cref="ErrorCode.EarlierBatchFailed"/>), whereas a gap without a rejection is fatal to the producer.
+/// Sequences enforce the order; this class only tells the two cases apart. There is one per broker, because a batch may be rejected before
+/// its partition is hosted. Thread-safe. State is dropped with its stream, and is bounded per stream by evicting the oldest rejection.
 /// </summary>
 internal sealed class EarlierRefusals
 {
@@ -18,8 +17,8 @@ internal sealed class EarlierRefusals
     private volatile bool _isUsed;
 
     /// <summary>
-    /// Notes a refusal, beside those of the same producer epoch that stand. Another epoch of the producer is forgotten, and so are
-    /// refusals in front of this batch when the producer has begun again with it: what it does not send again is settled for it.
+    /// Adds a rejection to those of the same producer epoch. Drops those of another epoch, and those before this batch if the producer has
+    /// restarted sending from it: the producer has settled the batches that it does not resend.
     /// </summary>
     public void Note(IProduceSink sink, TopicPartition partition, in ProducerBatch batch)
     {
@@ -47,10 +46,7 @@ internal sealed class EarlierRefusals
         _isUsed = true;
     }
 
-    /// <summary>
-    /// The sequence at which the earliest batch of the producer was refused on the stream; false when that is this batch, a later one,
-    /// or none.
-    /// </summary>
+    /// <summary>Finds the sequence of the producer's earliest rejected batch on the stream; false unless it precedes this batch.</summary>
     public bool TryFind(IProduceSink sink, TopicPartition partition, in ProducerBatch batch, out int sequence)
     {
         sequence = -1;
@@ -74,8 +70,8 @@ internal sealed class EarlierRefusals
     }
 
     /// <summary>
-    /// A batch of the producer was accepted on the stream: up to it, it is in order again. Refusals behind it stand: those batches were
-    /// not resent yet, or were refused while this one waited in the partition's queue.
+    /// Clears the rejections up to an accepted batch. Later rejections remain: those batches have not been resent yet, or were rejected
+    /// while this one was in the partition's queue.
     /// </summary>
     public void Clear(IProduceSink sink, TopicPartition partition, in ProducerBatch batch)
     {

@@ -3,14 +3,14 @@ using LogBroker.Protocol;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// Hands out producer ids, never one twice: takes them in blocks, each a committed record of the metadata log, and forgets the rest
-/// of a block at a restart. The block belongs to <see cref="ChangeLock"/>, under which every call runs.
+/// Allocates unique producer ids in blocks, each committed as a metadata log record. The rest of a block is discarded at a restart. Every
+/// call runs under <see cref="ChangeLock"/>, which guards the block.
 /// </summary>
 internal sealed class ProducerIdAllocator(ClusterView cluster, Controller controller)
 {
     private const int BlockIds = 1000;
 
-    /// <summary>The log that the block was taken from; one that was opened anew gives a new block.</summary>
+    /// <summary>The log that the block came from; a reopened log needs a new block.</summary>
     private MetadataLog? _from;
 
     private long _next;
@@ -43,7 +43,6 @@ internal sealed class ProducerIdAllocator(ClusterView cluster, Controller contro
             return id.IsOk ? new ProducerIdentity(id.Value, 0) : id.Error;
         });
 
-    /// <summary>A producer id that nobody had before.</summary>
     private async Task<Result<ProducerId>> Next()
     {
         if (_next == _end)
@@ -61,7 +60,7 @@ internal sealed class ProducerIdAllocator(ClusterView cluster, Controller contro
         return new ProducerId(_next++);
     }
 
-    /// <summary>True when this id was handed out, in this life or an earlier one.</summary>
+    /// <summary>True if this id was allocated, before or after the last restart.</summary>
     private bool WasTaken(ProducerId id)
     {
         bool isYetToCome = id.Value >= _next && id.Value < _end;

@@ -11,9 +11,9 @@ namespace LogBroker.Cluster;
 ///   i32 base sequence | i32 last sequence | i64 base offset | i64 next offset | i32 leader epoch | i64 append time ms or -1
 ///   | i32 bytes | u8 has CRC | u32 CRC
 /// </code>
-/// It holds only batches in front of the covered offset, which must be flushed before it is stored: a snapshot never knows more than
-/// the log. It is whole only when the covered offset is the end of the log at that moment: a table keeps no more than the last batches
-/// of a producer. One that does not check out is ignored, and the log is read from its start instead. Pure.
+/// It holds only batches before the covered offset, which must be flushed first, so a snapshot is never ahead of the log. It is complete
+/// only if the covered offset was the log end when it was taken, because a table keeps only each producer's last batches. An invalid
+/// snapshot is ignored, and the log is replayed from its start instead. Pure.
 /// </summary>
 public static class ProducerSnapshot
 {
@@ -22,7 +22,7 @@ public static class ProducerSnapshot
     private const int ProducerBytes = 8 + 2 + 8 + 1;
     private const int BatchBytes = 4 + 4 + 8 + 8 + 4 + 8 + 4 + 1 + 4;
 
-    /// <summary>The value for what a table knows of the log in front of <paramref name="upTo"/>.</summary>
+    /// <summary>Serializes a table's state for the log before <paramref name="upTo"/>.</summary>
     public static byte[] Write(ProducerTable table, Offset upTo, long nowMs)
     {
         using var bytes = new MemoryStream();
@@ -67,8 +67,8 @@ public static class ProducerSnapshot
     }
 
     /// <summary>
-    /// Puts a snapshot into an empty table. The answer is the offset from which the log has to be read, or null when the value is
-    /// damaged, of another version, or knows more than a log that ends at <paramref name="logEnd"/>; the table is unchanged then.
+    /// Loads a snapshot into an empty table and returns the offset from which to replay the log. Returns null, leaving the table unchanged,
+    /// if the value is damaged, has another version, or covers more than <paramref name="logEnd"/>.
     /// </summary>
     public static Offset? Read(ReadOnlySpan<byte> value, ProducerTable table, Offset logEnd, long nowMs)
     {
@@ -104,10 +104,7 @@ public static class ProducerSnapshot
         return upTo;
     }
 
-    /// <summary>
-    /// A snapshot of at most so many bytes: those producers are left out that appended nothing for longest. Empty for one that does not
-    /// check out.
-    /// </summary>
+    /// <summary>Shrinks a snapshot to a size limit by dropping the longest-idle producers. Empty if the snapshot is invalid.</summary>
     public static byte[] Shorten(byte[] value, int bytesMax)
     {
         if (!IsIntact(value) || value.Length <= bytesMax)
@@ -121,7 +118,7 @@ public static class ProducerSnapshot
         return Write(table, UpToOf(value), nowMs: 0);
     }
 
-    /// <summary>The offset that a snapshot covers, or none for one that does not check out.</summary>
+    /// <summary>The offset that a snapshot covers, or none if it is invalid.</summary>
     public static Offset UpToOf(ReadOnlySpan<byte> value) => IsIntact(value)
         ? new Offset(BinaryPrimitives.ReadInt64BigEndian(value[HeaderBytes..]))
         : Offset.None;

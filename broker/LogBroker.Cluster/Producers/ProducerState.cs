@@ -33,7 +33,7 @@ internal sealed class ProducerState(ProducerId id)
     /// <summary>Remembered batches of <see cref="Epoch"/>.</summary>
     public int Count { get; private set; }
 
-    /// <summary>Milliseconds of running time at the last append.</summary>
+    /// <summary>Monotonic time of the last append, in milliseconds.</summary>
     public long LastAppendMs { get; set; }
 
     /// <summary>Neighbours in the order of last appends.</summary>
@@ -69,7 +69,7 @@ internal sealed class ProducerState(ProducerId id)
         Count = Math.Min(Count + 1, Limits.ProducerWindowBatches);
     }
 
-    /// <summary>Takes back the last <see cref="Push"/>.</summary>
+    /// <summary>Undoes the last <see cref="Push"/>.</summary>
     public void Restore(short epoch, int next, int count, in ProducerSlot overwritten)
     {
         Epoch = epoch;

@@ -4,11 +4,11 @@ using LogBroker.Storage;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// What one partition remembers of idempotent producers: per producer the epoch and the last five batches, by which a resent batch
-/// is answered with its first offset and a gap is refused. The rules are Kafka's, except that a producer without state may start
-/// at sequence 0 only, that a duplicate older than the window and another batch under a used sequence have errors of their own.
-/// Rebuilt from a snapshot and the batches behind it; expires by running time since the last append, so that a jump of the clock
-/// forgets nobody. Bounded: beyond <c>producersMax</c> the producer that was silent longest is forgotten.
+/// The idempotent producer state of one partition: each producer's epoch and last five batches, used to acknowledge a resent batch with its
+/// original offset and to reject gaps. The rules are Kafka's, except that a producer without state must start at sequence 0, and that a
+/// duplicate older than the window and a different batch with a used sequence have their own errors.
+/// Rebuilt from a snapshot and the batches after it. Expiry uses monotonic time since the last append, so a clock jump expires no producer.
+/// Beyond <c>producersMax</c>, the longest-idle producer is evicted.
 /// Ownership: one partition, one thread at a time. Allocates only for a producer's first batch and for refusals.
 /// </summary>
 public sealed class ProducerTable(int producersMax, long expiryMs)
@@ -20,7 +20,7 @@ public sealed class ProducerTable(int producersMax, long expiryMs)
     private ProducerState? _oldest;
     private ProducerState? _newest;
 
-    /// <summary>Producers remembered; any thread may read it, and may be told an older number.</summary>
+    /// <summary>Number of producers with state. Any thread may read it, and may see a stale value.</summary>
     public int Count => _producers.Count;
 
     /// <summary>Producers in the order of their last appends, for snapshots.</summary>
@@ -35,7 +35,7 @@ public sealed class ProducerTable(int producersMax, long expiryMs)
         }
     }
 
-    /// <summary>Judges a batch; changes nothing.</summary>
+    /// <summary>Validates a batch's sequence without changing any state.</summary>
     public SequenceVerdict Check(in ProducerBatch batch)
     {
         if (!_producers.TryGetValue(batch.Id.Value, out ProducerState? state) || state.Count == 0)
@@ -90,9 +90,7 @@ public sealed class ProducerTable(int producersMax, long expiryMs)
         LinkNewest(state);
     }
 
-    /// <summary>
-    /// Of what was appended since the last call, the first <paramref name="inLog"/> got into the log; the rest did not and is taken back.
-    /// </summary>
+    /// <summary>Keeps the first <paramref name="inLog"/> appends since the last call, which reached the log, and undoes the rest.</summary>
     public void Commit(int inLog)
     {
         for (int i = _undo.Count - 1; i >= inLog; i--)
@@ -111,7 +109,7 @@ public sealed class ProducerTable(int producersMax, long expiryMs)
         _undo.Clear();
     }
 
-    /// <summary>Forgets producers that appended nothing for the time of expiry.</summary>
+    /// <summary>Removes producers that have been idle for the expiry time.</summary>
     public void Expire(long nowMs)
     {
         while (_oldest is { } oldest && nowMs - oldest.LastAppendMs >= expiryMs)
@@ -121,8 +119,8 @@ public sealed class ProducerTable(int producersMax, long expiryMs)
     }
 
     /// <summary>
-    /// The batches that compaction of the log in front of an offset must keep, so that who reads the log anew knows what each producer
-    /// wrote last. A producer of whom only batches behind it are remembered keeps all: which is his last one in front is not known.
+    /// The batches that compaction before an offset must keep, so that a replay finds each producer's last write. If all of a producer's
+    /// remembered batches are after the offset, all its batches are kept, because its last earlier one is unknown.
     /// </summary>
     internal KeptBatches KeptInFrontOf(Offset end)
     {
@@ -146,7 +144,7 @@ public sealed class ProducerTable(int producersMax, long expiryMs)
         return new KeptBatches(offsets, producers);
     }
 
-    /// <summary>Puts a producer of a snapshot in; in the order of last appends.</summary>
+    /// <summary>Adds a producer from a snapshot; call in the order of last appends.</summary>
     internal void Restore(ProducerState state)
     {
         if (_producers.TryGetValue(state.Id.Value, out ProducerState? known))

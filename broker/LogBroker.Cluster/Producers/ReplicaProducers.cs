@@ -4,12 +4,12 @@ using LogBroker.Storage;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// What one replica knows of idempotent producers. Every replica keeps it, so that a new leader has it at once. The table covers exactly
-/// the batches in front of an offset: a leader adds what it appends, a follower what is committed, so a cut never takes anything of it
-/// back. A leader that steps down may have added what another one cuts: then it forgets the table, and reads it anew when it is needed,
-/// from the last snapshot on.
-/// Records may go only when a stored snapshot covers them (<see cref="Keeps"/>): a batch that is sent again must be known after a restart,
-/// too. Owned by the partition's loop.
+/// The idempotent producer state of one replica. Every replica maintains it, so a new leader has it immediately. The table covers exactly
+/// the batches before an offset: a leader adds what it appends, a follower only what is committed, so truncation never affects a follower's
+/// table. A leader that steps down may have added batches that will be truncated; it then drops the table and rebuilds it on demand from
+/// the last snapshot.
+/// Records may be deleted only once a stored snapshot covers them (<see cref="Keeps"/>), because a resent batch must be recognized after a
+/// restart too. Owned by the partition's loop.
 /// </summary>
 internal sealed class ReplicaProducers(ReplicaContext replica)
 {
@@ -19,8 +19,8 @@ internal sealed class ReplicaProducers(ReplicaContext replica)
     private readonly Queue<ReplicatedBatch> _replicated = new();
 
     private ProducerTable _table = NewTable(replica);
-    private Offset? _upTo; // what the table covers; null when it is to be read anew
-    private Offset _replicatedFrom = replica.Log.Bounds.End; // batches behind it are in the table or in the queue
+    private Offset? _upTo; // what the table covers; null when it must be rebuilt
+    private Offset _replicatedFrom = replica.Log.Bounds.End; // batches after it are in the table or in the queue
     private long _bytesSinceSnapshot;
     private byte[]? _snapshot; // waits until the log is committed and durable up to there
     private Offset _snapshotUpTo;
@@ -29,13 +29,13 @@ internal sealed class ReplicaProducers(ReplicaContext replica)
     private readonly record struct ReplicatedBatch(
         ProducerBatch Producer, Offset BaseOffset, Offset NextOffset, Epoch LeaderEpoch, long AppendTimeMs);
 
-    /// <summary>The sequences of the producers. Another one after each call that forgets.</summary>
+    /// <summary>The producers' sequences. The instance is replaced whenever the state is dropped.</summary>
     public ProducerTable Table => _table;
 
-    /// <summary>A leader appended so many bytes; their producers are in the table.</summary>
+    /// <summary>Counts bytes that the leader appended; their producers are already in the table.</summary>
     public void NoteAppended(int bytes) => _bytesSinceSnapshot += bytes;
 
-    /// <summary>Remembers the producers of items that a follower appended up to an end; the answer is how many bytes these are.</summary>
+    /// <summary>Queues the producer batches among the entries that a follower appended up to an end; returns the bytes appended.</summary>
     public int NoteReplicated(ReadOnlySpan<byte> items, Offset end)
     {
         int bytes = 0;
@@ -65,8 +65,8 @@ internal sealed class ReplicaProducers(ReplicaContext replica)
     }
 
     /// <summary>
-    /// Adds what became committed to the table of a follower. A leader's has what it appends, committed or not. A follower that copies
-    /// begins its table as soon as it can: later it would have to read all that it has copied once more, while producers wait.
+    /// Adds newly committed batches to a follower's table; a leader's already has its appends. A follower that is copying the log builds
+    /// its table as early as possible, or it would later have to reread the whole copy while producers wait.
     /// </summary>
     public void Commit(Offset highWatermark)
     {
@@ -97,14 +97,14 @@ internal sealed class ReplicaProducers(ReplicaContext replica)
         }
     }
 
-    /// <summary>A cut took what stood at or behind an end.</summary>
+    /// <summary>Forgets the batches that a truncation to this end removed.</summary>
     public void Cut(Offset end)
     {
         _replicated.Keep(b => b.NextOffset <= end);
         _replicatedFrom = Offset.Min(_replicatedFrom, end);
     }
 
-    /// <summary>The leadership was lost: another leader may cut what the table and the last snapshot have.</summary>
+    /// <summary>Called on loss of leadership: another leader may truncate batches that are in the table and the last snapshot.</summary>
     public void NoteLeadershipLost()
     {
         Offset end = replica.Core.End;
@@ -121,7 +121,7 @@ internal sealed class ReplicaProducers(ReplicaContext replica)
         _snapshot = null;
     }
 
-    /// <summary>The table may hold what will be cut, or its records are gone: it is read anew when it is needed.</summary>
+    /// <summary>Drops the table, whose batches may be truncated or are gone. It is rebuilt on demand.</summary>
     public void Forget(Offset from)
     {
         _table = NewTable(replica);
@@ -132,8 +132,8 @@ internal sealed class ReplicaProducers(ReplicaContext replica)
     }
 
     /// <summary>
-    /// Committed records behind an end are to go: a snapshot that covers them goes first. False when it also covers records that are no
-    /// longer in the log, of which nothing else tells.
+    /// Deletes a snapshot that covers committed records after an end, before they are truncated. Returns false if it also covers records
+    /// that are no longer in the log, because it is their only trace.
     /// </summary>
     public bool TryForgetCommitted(Offset end)
     {
@@ -153,12 +153,12 @@ internal sealed class ReplicaProducers(ReplicaContext replica)
         return true;
     }
 
-    /// <summary>Forgets producers that were silent for long.</summary>
+    /// <summary>Removes producers that have been idle for the expiry time.</summary>
     public void Expire() => _table.Expire(replica.Env.RunningMs);
 
     /// <summary>
-    /// Snapshots the producers as of what the table covers, and stores that once the log is committed and durable up to there. Of an
-    /// offset in the middle there is none: who appended a window of batches behind it has left no trace of those in front of it.
+    /// Snapshots everything that the table covers, and stores it once the log is committed and durable that far. An earlier offset cannot
+    /// be snapshotted: a producer that appended a full window after it has no trace left of its batches before it.
     /// </summary>
     public void SnapshotIfDue()
     {
@@ -171,8 +171,7 @@ internal sealed class ReplicaProducers(ReplicaContext replica)
     }
 
     /// <summary>
-    /// True when what the records in front of an offset say of producers is stored, so that they may go. Otherwise a snapshot is on its
-    /// way.
+    /// True if a stored snapshot covers the records before an offset, so they may be deleted. Otherwise starts a snapshot.
     /// </summary>
     public bool Keeps(Offset before)
     {
@@ -182,20 +181,20 @@ internal sealed class ReplicaProducers(ReplicaContext replica)
             StoreSnapshot();
             if (_snapshot is null && _storedUpTo < before)
             {
-                TakeSnapshot(); // the one that was on its way did not reach as far
+                TakeSnapshot(); // the pending snapshot did not reach far enough
                 StoreSnapshot();
             }
 
             if (_snapshot is not null && replica.Core.Durable.Offset < _snapshotUpTo)
             {
-                replica.RequestFlush(); // what a memory topic appends is not flushed by itself
+                replica.RequestFlush(); // what a memory topic appends is not flushed automatically
             }
         }
 
         return _storedUpTo >= before;
     }
 
-    /// <summary>At the end of the replica: what the table covers is worth storing where that is committed and durable.</summary>
+    /// <summary>Stores a snapshot at close, if everything that the table covers is committed and durable.</summary>
     public void StoreAtClose(bool hasServed)
     {
         LogBounds bounds = replica.Log.Bounds;
@@ -209,7 +208,7 @@ internal sealed class ReplicaProducers(ReplicaContext replica)
     /// <summary>The snapshot in the state store, or null.</summary>
     public byte[]? Stored => replica.Env.Logs.State.Get(StateKey.Of(replica.Id, StateKind.ProducerSnapshot));
 
-    /// <summary>Stores a snapshot of the producers, and the high watermark; unsynced, for both can be found again.</summary>
+    /// <summary>Stores a producer snapshot and the high watermark; unsynced, because both can be rebuilt.</summary>
     public void Store(byte[] snapshot, Offset upTo)
     {
         _storedUpTo = upTo;
@@ -219,7 +218,7 @@ internal sealed class ReplicaProducers(ReplicaContext replica)
         replica.WriteState(batch, sync: false);
     }
 
-    /// <summary>Puts another replica's snapshot into a batch for the state store, in the place of what is known here.</summary>
+    /// <summary>Replaces the local state with another replica's snapshot, which is added to a state store batch.</summary>
     public void Replace(byte[] snapshot, StateBatch batch)
     {
         batch.Put(StateKey.Of(replica.Id, StateKind.ProducerSnapshot), snapshot);
@@ -227,7 +226,7 @@ internal sealed class ReplicaProducers(ReplicaContext replica)
         Forget(replica.Core.End);
     }
 
-    /// <summary>True when records are gone of which a snapshot says nothing.</summary>
+    /// <summary>True if records were deleted that the snapshot does not cover.</summary>
     public bool IsLacking(byte[]? snapshot) =>
         (snapshot is null ? Offset.Zero : ProducerSnapshot.UpToOf(snapshot)) < replica.Core.LogStart;
 
@@ -235,8 +234,7 @@ internal sealed class ReplicaProducers(ReplicaContext replica)
     public bool TryRecover() => Recover() is null && _upTo is not null;
 
     /// <summary>
-    /// Brings the table to the high watermark unless it is there: from the snapshot and the batches behind it. Null, or why the log cannot
-    /// be read.
+    /// Rebuilds the table up to the high watermark if needed, from the snapshot and later batches. Returns any read error.
     /// </summary>
     /// <param name="storesWhatItRead">False to leave the next snapshot to its usual time.</param>
     public BrokerError? Recover(bool storesWhatItRead = true)
@@ -250,12 +248,12 @@ internal sealed class ReplicaProducers(ReplicaContext replica)
         byte[]? snapshot = Stored;
         if (snapshot is not null && !replica.Core.KnowsHighWatermark && ProducerSnapshot.UpToOf(snapshot) > bounds.HighWatermark)
         {
-            return null; // it covers what is committed and not known here to be; it is of use later
+            return null; // it covers records that this replica does not yet know to be committed; usable later
         }
 
         if (!replica.Core.IsReadmitted && IsLacking(snapshot))
         {
-            return null; // it comes with the readmission, and until then this replica does not lead
+            return null; // the snapshot comes with the readmission, and until then this replica does not lead
         }
 
         long nowMs = replica.Env.RunningMs;

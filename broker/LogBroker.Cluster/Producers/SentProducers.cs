@@ -5,23 +5,23 @@ using LogBroker.Storage;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// What replicas tell one another of idempotent producers. Records that are gone say nothing of theirs any more: a replica that begins
-/// anew at a log start, or is readmitted after it lost its state store, gets from its leader the snapshot that the leader stored before
-/// its own log start moved. Without it, once it leads, it would write a batch that is sent again a second time.
-/// The snapshot stands where items stand, in answers that bring none; only what is committed is in it. Owned by the partition's loop.
+/// Transfers producer snapshots between replicas. Deleted records cannot be replayed, so a replica that is reset to a log start, or
+/// readmitted after losing its state store, gets the snapshot that the leader stored before its own log start moved. Without it, the
+/// replica would append a resent batch twice once it leads.
+/// The snapshot replaces the entries in fetch responses that carry none, and holds only committed state. Owned by the partition's loop.
 /// </summary>
 internal sealed class SentProducers(ReplicaContext replica, ReplicaProducers producers)
 {
-    /// <summary>Most bytes of a snapshot that is sent; beyond them the producers that were silent longest are left out.</summary>
+    /// <summary>Size limit of a sent snapshot; beyond it the longest-idle producers are dropped.</summary>
     private const int SentBytesMax = 4 * 1024 * 1024;
 
     private byte[]? _received; // came with a result that may be taken in this poll
 
-    /// <summary>True for answers that have a snapshot in the place of items.</summary>
+    /// <summary>True for responses that carry a snapshot instead of entries.</summary>
     public static bool AreCarriedBy(FetchResult result) => result.Outcome == FetchOutcome.Reset || result.Readmit;
 
     /// <summary>
-    /// True when what this leader has stored of producers reaches the start of its epoch: no replica's log begins behind that but where
+    /// True if this leader's stored snapshot reaches the start of its epoch. No replica's log starts after that, unless it starts where
     /// this leader's does.
     /// </summary>
     public bool MayReadmit() => producers.Keeps(replica.Core.Table.LastStart);
@@ -48,7 +48,7 @@ internal sealed class SentProducers(ReplicaContext replica, ReplicaProducers pro
         }
     }
 
-    /// <summary>The snapshot that came, if it covers all in front of a log start; else null.</summary>
+    /// <summary>The received snapshot if it covers everything before a log start; else null.</summary>
     public byte[]? Take(Offset start)
     {
         byte[]? snapshot = _received;
@@ -56,10 +56,10 @@ internal sealed class SentProducers(ReplicaContext replica, ReplicaProducers pro
         return snapshot is not null && ProducerSnapshot.UpToOf(snapshot) >= start ? snapshot : null;
     }
 
-    /// <summary>All messages of this poll were taken: what was not asked for is of no use.</summary>
+    /// <summary>Discards an unused snapshot after all messages of a poll have been handled.</summary>
     public void Drop() => _received = null;
 
-    /// <summary>A snapshot on its way, in the place of items.</summary>
+    /// <summary>A snapshot that is sent in place of log entries.</summary>
     private sealed class SnapshotSlice(byte[] bytes) : LogSlice
     {
         public override int Length => bytes.Length;

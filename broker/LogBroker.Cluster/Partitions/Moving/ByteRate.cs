@@ -1,6 +1,6 @@
 namespace LogBroker.Cluster;
 
-/// <summary>How fast a count of bytes has grown lately, smoothed over a few seconds. Not thread-safe.</summary>
+/// <summary>The recent growth rate of a byte counter, smoothed over a few seconds. Not thread-safe.</summary>
 /// <param name="bytes">The count at the beginning.</param>
 /// <param name="sinceMs">When that was.</param>
 internal sealed class ByteRate(long bytes, long sinceMs)
@@ -12,10 +12,10 @@ internal sealed class ByteRate(long bytes, long sinceMs)
     private long _atMs = sinceMs;
     private long _coveredMs;
 
-    /// <summary>0 until a moment has passed.</summary>
+    /// <summary>0 until the first sample interval has passed.</summary>
     public long PerSecond { get; private set; }
 
-    /// <summary>Takes the count of now.</summary>
+    /// <summary>Samples the counter's current value.</summary>
     public void Sample(long total, long nowMs)
     {
         long elapsedMs = nowMs - _atMs;

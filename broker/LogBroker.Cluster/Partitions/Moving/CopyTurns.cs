@@ -1,8 +1,8 @@
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// Which of the partitions that a node leads are copied to learners: the few with the lowest change numbers. One that comes later with a
-/// lower number takes the turn of another, which goes on afterwards. Thread-safe.
+/// Grants copy slots to the partitions that a node leads: the few with the lowest reassignment ids are copied to learners. A later request
+/// with a lower id preempts another, which resumes afterwards. Thread-safe.
 /// </summary>
 internal sealed class CopyTurns
 {
@@ -15,13 +15,13 @@ internal sealed class CopyTurns
 
     private CopyTurn[] _granted = [];
 
-    /// <summary>What producers write to the partitions that are being copied, once for each learner.</summary>
+    /// <summary>Produce rate of the partitions that are being copied, counted once per learner.</summary>
     public long WrittenBytesPerSecond => Volatile.Read(ref _granted).Sum(t => t.WrittenBytesPerSecond);
 
-    /// <summary>Asks for a turn. It may be granted on return; else its holder is woken when it is.</summary>
+    /// <summary>Requests a slot. If it is not granted on return, the requester is woken when it is.</summary>
     public void Add(CopyTurn turn) => Change(turn, isWanted: true);
 
-    /// <summary>Gives a turn back, or ceases to wait for it.</summary>
+    /// <summary>Releases a slot, or cancels the request for it.</summary>
     public void Remove(CopyTurn turn) => Change(turn, isWanted: false);
 
     private void Change(CopyTurn turn, bool isWanted)
@@ -47,8 +47,8 @@ internal sealed class CopyTurns
     }
 }
 
-/// <summary>The wish of one partition to be copied. Thread-safe.</summary>
-/// <param name="change">The change number of its move.</param>
+/// <summary>One partition's request for a copy slot. Thread-safe.</summary>
+/// <param name="change">Its reassignment id.</param>
 /// <param name="number">The number of its replica on this node.</param>
 /// <param name="wake">Called when it is granted, on any thread.</param>
 internal sealed class CopyTurn(long change, int number, Action wake)
@@ -66,7 +66,7 @@ internal sealed class CopyTurn(long change, int number, Action wake)
         set => _isGranted = value;
     }
 
-    /// <summary>What producers write to the partition, once for each learner.</summary>
+    /// <summary>Produce rate of the partition, counted once per learner.</summary>
     public long WrittenBytesPerSecond
     {
         get => Volatile.Read(ref _writtenBytesPerSecond);

@@ -4,36 +4,36 @@ using LogBroker.Raft;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// What a leader sends to learners: those that are far behind get items while the partition has its turn, and all within the node's
-/// throttle. Voters, and the learners of the metadata partition, are never held back. Owned by the partition's loop.
+/// Limits what a leader sends to learners: those far behind get entries only while the partition has a copy slot, and all are subject to
+/// the node's throttle. Voters and metadata partition learners are never limited. Owned by the partition's loop.
 /// </summary>
 internal sealed class LearnerCopies(ReplicaContext replica)
 {
-    /// <summary>One answer carries so small a part of a second's bytes that many learners get theirs within an election timeout.</summary>
+    /// <summary>Limits a response to a fraction of a second's bytes, so that many learners get one within an election timeout.</summary>
     private const int AnswersPerSecondMin = 40;
 
-    /// <summary>A learner that takes nothing for this long does not keep other partitions waiting.</summary>
+    /// <summary>A learner that makes no progress for this long stops blocking other partitions.</summary>
     private const int StalledMs = 10_000;
 
     private readonly Dictionary<NodeId, Copy> _copies = [];
     private IReadOnlyList<NodeId> _wanted = [];
     private CopyTurn? _turn;
-    private (ByteRate Sent, ByteRate Written)? _rates; // while it has its turn
+    private (ByteRate Sent, ByteRate Written)? _rates; // while it has a copy slot
     private long _sentBytes;
 
     /// <summary>True while this partition is copied.</summary>
     public bool HasTurn => _turn is { IsGranted: true };
 
-    /// <summary>True when a learner waits for the throttle; cleared by whoever serves the learners again.</summary>
+    /// <summary>True when a learner waits for the throttle; cleared when the learners are next served.</summary>
     public bool IsThrottled { get; set; }
 
-    /// <summary>How fast the learners have copied lately, in sum.</summary>
+    /// <summary>Recent total copy rate of the learners.</summary>
     public long SentBytesPerSecond => _rates?.Sent.PerSecond ?? 0;
 
-    /// <summary>What producers have written lately, once for each learner.</summary>
+    /// <summary>Recent produce rate, counted once per learner.</summary>
     public long WrittenBytesPerSecond => (_rates?.Written.PerSecond ?? 0) * _wanted.Count;
 
-    /// <summary>About how many bytes the wanted learners lack, in sum: their share of the offsets, of the size of the log.</summary>
+    /// <summary>Estimated total bytes that the target learners lack: the missing fraction of offsets times the log size.</summary>
     public long BytesLeft
     {
         get
@@ -45,10 +45,10 @@ internal sealed class LearnerCopies(ReplicaContext replica)
         }
     }
 
-    /// <summary>True when a learner has taken nothing for long, though it could.</summary>
+    /// <summary>True if a learner has made no progress for a long time, although nothing held it back.</summary>
     public bool IsStalled(NodeId node) => _copies.TryGetValue(node, out Copy? copy) && copy.IsStalled;
 
-    /// <summary>Asks for a turn while one of the wanted learners is there and far behind, and gives it back when none is.</summary>
+    /// <summary>Requests a copy slot while a target learner is reachable and far behind, and releases it otherwise.</summary>
     public void Look(IReadOnlyList<NodeId> wanted, long change, long nowMs)
     {
         _wanted = wanted;
@@ -77,7 +77,7 @@ internal sealed class LearnerCopies(ReplicaContext replica)
         Measure(HasTurn || (wantsTurn && replica.IsMetadata), nowMs);
     }
 
-    /// <summary>No learner is wanted, or this replica does not lead.</summary>
+    /// <summary>Resets the state, because no learner is needed or this replica does not lead.</summary>
     public void Rest()
     {
         GiveTurnBack();
@@ -86,7 +86,7 @@ internal sealed class LearnerCopies(ReplicaContext replica)
         _rates = null;
     }
 
-    /// <summary>How many bytes of items a peer may get now, at most <paramref name="bytesMax"/>; 0 when it has to wait.</summary>
+    /// <summary>How many bytes of entries a peer may get now, at most <paramref name="bytesMax"/>; 0 when it has to wait.</summary>
     public int BytesAllowed(Progress peer, int bytesMax)
     {
         if (peer.IsVoter || replica.IsMetadata)
@@ -94,7 +94,7 @@ internal sealed class LearnerCopies(ReplicaContext replica)
             return bytesMax;
         }
 
-        // One that is not wanted is left over from a change, or was made for a wish that this node has not read yet.
+        // A learner outside the target is left over from a reassignment, or belongs to one that this node has not read yet.
         bool isServed = _wanted.Contains(peer.Voter)
             ? HasTurn || peer.IsNear || IsStalled(peer.Voter)
             : peer.MadeFor <= replica.Core.Lists.Change;
@@ -118,7 +118,7 @@ internal sealed class LearnerCopies(ReplicaContext replica)
         return 0;
     }
 
-    /// <summary>So many bytes of items go to a peer.</summary>
+    /// <summary>Records bytes of entries sent to a peer.</summary>
     public void NoteSent(Progress peer, int bytes)
     {
         if (peer.IsVoter)
@@ -133,7 +133,7 @@ internal sealed class LearnerCopies(ReplicaContext replica)
         }
     }
 
-    /// <summary>A batch goes whole, so one answer can use up a minute of a low throttle. The learner asks for nothing meanwhile.</summary>
+    /// <summary>Batches are sent whole, so one response can use a minute of a low throttle. The learner does not fetch meanwhile.</summary>
     private bool OwesThrottle(Copy copy, long nowMs) =>
         copy.Ticket is { } ticket && !replica.Env.Learners.Sent.IsPaid(ticket, replica.Env.MoveBytesPerSecond(), nowMs);
 
@@ -167,15 +167,15 @@ internal sealed class LearnerCopies(ReplicaContext replica)
         return copy;
     }
 
-    /// <summary>The stream of items to one learner.</summary>
+    /// <summary>The state of the copy to one learner.</summary>
     private sealed class Copy
     {
         private LogPosition _position;
 
-        /// <summary>Its place at the throttle.</summary>
+        /// <summary>Its ticket in the throttle's queue.</summary>
         public long? Ticket { get; set; }
 
-        /// <summary>When it last took something, or had no chance to.</summary>
+        /// <summary>When it last made progress, or was held back.</summary>
         public long MovedAtMs { get; set; }
 
         public bool IsStalled { get; private set; }

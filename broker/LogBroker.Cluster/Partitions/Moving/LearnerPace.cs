@@ -3,17 +3,17 @@ using LogBroker.Raft;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// The throttle at a learner: after items it asks for no more until its node's throttle allows it. Several leaders may send to one node,
-/// so their own throttles are not enough. Owned by the partition's loop.
+/// The learner's side of the throttle: after receiving entries it pauses fetching until its node's throttle allows more. Several leaders
+/// may send to one node, so their throttles are not enough. Owned by the partition's loop.
 /// </summary>
 internal sealed class LearnerPace(ReplicaContext replica)
 {
     private long _ticket;
 
-    /// <summary>True while it waits for time to pass.</summary>
+    /// <summary>True while it is throttled.</summary>
     public bool IsWaiting { get; private set; }
 
-    /// <summary>So many bytes of items came from the leader.</summary>
+    /// <summary>Records bytes of entries received from the leader.</summary>
     public void NoteTaken(int bytes)
     {
         long rate = Rate();
@@ -35,8 +35,8 @@ internal sealed class LearnerPace(ReplicaContext replica)
     }
 
     /// <summary>
-    /// The limit that holds for this replica; 0 for a voter. A log that is being copied says nothing of who votes now, so the metadata is
-    /// asked. A learner with a vote that lacks the row of the present epoch may be a voter by that row, and producers would wait for it.
+    /// The rate limit for this replica; 0 for a voter. A partly copied log does not show the current voters, so the metadata is consulted.
+    /// A readmitted learner that lacks the current epoch's marker may be a voter according to that marker, and producers would wait for it.
     /// </summary>
     private long Rate()
     {

@@ -1,14 +1,14 @@
 namespace LogBroker.Cluster;
 
-/// <summary>What the moves of one node share. The metadata partition takes no part in it. Thread-safe.</summary>
+/// <summary>Limits shared by the moves of one node. The metadata partition is exempt. Thread-safe.</summary>
 internal sealed class LearnerTraffic
 {
-    /// <summary>What this node's leaders send to learners.</summary>
+    /// <summary>Throttles what this node's leaders send to learners.</summary>
     public MoveThrottle Sent { get; } = new();
 
-    /// <summary>What this node's learners fetch.</summary>
+    /// <summary>Throttles what this node's learners fetch.</summary>
     public MoveThrottle Fetched { get; } = new();
 
-    /// <summary>Which of the partitions that this node leads are copied now.</summary>
+    /// <summary>The copy slots of the partitions that this node leads.</summary>
     public CopyTurns Turns { get; } = new();
 }

@@ -3,10 +3,10 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cluster;
 
-/// <summary>What a move does, or waits for.</summary>
+/// <summary>The step that a move is in, or the condition that it waits for.</summary>
 internal enum MoveCause
 {
-    /// <summary>The leader's row is not committed, or its voters are not heard.</summary>
+    /// <summary>The leader's epoch marker is not committed, or its voters are unreachable.</summary>
     NoMajority,
     LearnerUnheard,
     LearnerMissing,
@@ -14,10 +14,10 @@ internal enum MoveCause
     NoTurn,
     Copying,
 
-    /// <summary>A learner has the log, but not yet its vote, the newest wish or the last records.</summary>
+    /// <summary>A learner has the log, but not yet its vote, the latest target assignment or the last records.</summary>
     LearnerNotReady,
 
-    /// <summary>The wanted nodes have no majority without a voter that stays.</summary>
+    /// <summary>The target nodes have no majority without a current voter that is unreachable or out of sync.</summary>
     StayerUnfit,
     HandingOver,
     Changing,
@@ -25,8 +25,8 @@ internal enum MoveCause
 }
 
 /// <summary>
-/// How far the move of a partition is, for people. The partition's loop shows it at once when the cause changes, and else at intervals;
-/// any thread reads it.
+/// The progress of a partition's move, for operators. The partition's loop publishes it immediately when the cause changes, otherwise
+/// periodically; any thread may read it.
 /// </summary>
 internal sealed class MoveReport(ReplicaContext replica, LearnerCopies copies)
 {
@@ -44,15 +44,15 @@ internal sealed class MoveReport(ReplicaContext replica, LearnerCopies copies)
     /// <summary>True while there is a move to show. Any thread.</summary>
     public bool IsShown => _shown is not null;
 
-    /// <summary>The throttle that holds for this partition; 0 for none.</summary>
+    /// <summary>The throttle that applies to this partition; 0 for none.</summary>
     private long Throttle => replica.IsMetadata ? 0 : replica.Env.MoveBytesPerSecond();
 
-    /// <summary>A batch goes whole and is paid for afterwards, so for a moment the copy can be faster than the throttle.</summary>
+    /// <summary>Batches are sent whole and charged afterwards, so the measured rate can briefly exceed the throttle.</summary>
     private long LastingRate => Math.Min(copies.SentBytesPerSecond, Throttle > 0 ? Throttle : long.MaxValue);
 
     public void Clear() => _shown = null;
 
-    /// <summary>Shows a cause, and the node that it is about, if any.</summary>
+    /// <summary>Publishes a cause, and the node that it is about, if any.</summary>
     public void Show(MoveCause cause, NodeId node, VoterWish wish, long nowMs)
     {
         Shown? before = _shown;
@@ -80,21 +80,21 @@ internal sealed class MoveReport(ReplicaContext replica, LearnerCopies copies)
     private string ReasonOf(MoveCause cause, NodeId node, VoterWish wish) => cause switch
     {
         MoveCause.NoMajority => $"the leader has no majority of the voters {Listed(replica.Voters)} yet",
-        MoveCause.LearnerUnheard => $"node {node} is not heard; start it, or cancel the move",
-        MoveCause.LearnerMissing => $"node {node} has not begun to copy",
-        MoveCause.LearnerStalled => $"node {node} takes no more records; its disk may be full"
+        MoveCause.LearnerUnheard => $"node {node} is unreachable; start it, or cancel the move",
+        MoveCause.LearnerMissing => $"node {node} has not started copying",
+        MoveCause.LearnerStalled => $"node {node} has stopped accepting records; its disk may be full"
             + (Throttle > 0 ? ", or other moves use up its throttle" : ""),
         MoveCause.NoTurn => $"node {replica.Env.Node} copies {CopyTurns.CopiesMax} other partitions first",
         MoveCause.Copying => ThrottleTooLow() ?? $"the log is being copied to {Learners(wish)}{Throttled()}",
         MoveCause.LearnerNotReady => $"node {node} has the log, and is about to get its vote and the last records",
         MoveCause.StayerUnfit => $"the nodes {Listed(wish.Nodes)} have no majority without node {node}, which is "
-            + (replica.Env.Peers.IsHeard(node) ? "not in sync" : "not heard"),
-        MoveCause.HandingOver => $"the leadership goes to node {node}",
+            + (replica.Env.Peers.IsHeard(node) ? "not in sync" : "unreachable"),
+        MoveCause.HandingOver => $"leadership is being transferred to node {node}",
         MoveCause.Changing => $"the voters are being changed to {Listed(wish.Nodes)}",
-        _ => $"the voters are {Listed(wish.Nodes)}; the controller is being told",
+        _ => $"the voters are {Listed(wish.Nodes)}; the controller is being notified",
     };
 
-    /// <summary>Null, or the sentence with both numbers. All partitions that this node copies share the throttle.</summary>
+    /// <summary>A message with both rates if the throttle is too low, else null. All partitions that this node copies share it.</summary>
     private string? ThrottleTooLow()
     {
         long throttle = Throttle;

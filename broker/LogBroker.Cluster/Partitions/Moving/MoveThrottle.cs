@@ -1,13 +1,13 @@
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// Holds several streams of bytes to one rate. A stream is charged after it has moved bytes, and gets a ticket: the sum of all charges so
-/// far. Time pays them off in order, and the stream goes on when its ticket is paid. So none starves, and another rate holds at once, also
-/// for those that wait. A rate of 0 is no limit. Thread-safe.
+/// Limits several byte streams to one combined rate. A stream is charged after a transfer and gets a ticket: the sum of all charges so far.
+/// Elapsed time pays tickets off in order, and a stream continues once its ticket is paid. So no stream starves, and a rate change applies
+/// immediately, also to waiting streams. A rate of 0 means no limit. Thread-safe.
 /// </summary>
 internal sealed class MoveThrottle
 {
-    /// <summary>How far time pays ahead: a stream that is woken by ticks still reaches the rate.</summary>
+    /// <summary>Burst allowance, so that a stream that is woken only by ticks still reaches the rate.</summary>
     private const int BurstMs = 100;
 
     private readonly Lock _lock = new();
@@ -15,7 +15,7 @@ internal sealed class MoveThrottle
     private double _paid;
     private long _paidAtMs;
 
-    /// <summary>Charges bytes; the answer is the ticket. Charging none takes a place in the line.</summary>
+    /// <summary>Charges bytes and returns the ticket. Charging 0 bytes takes a place in the queue.</summary>
     public long Charge(int bytes, long bytesPerSecond, long nowMs)
     {
         lock (_lock)
@@ -25,7 +25,7 @@ internal sealed class MoveThrottle
         }
     }
 
-    /// <summary>True when the holder of a ticket may go on.</summary>
+    /// <summary>True when the holder of a ticket may continue.</summary>
     public bool IsPaid(long ticket, long bytesPerSecond, long nowMs)
     {
         lock (_lock)

@@ -2,12 +2,12 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cluster;
 
-/// <summary>Guesses who will lead when a move takes a partition from its leader, so that producers can connect to it in time.</summary>
+/// <summary>Predicts the next leader when a move removes the current one, so that producers can connect to it in advance.</summary>
 internal static class NextLeader
 {
     /// <summary>
-    /// The first wanted node that is heard, and before it the first that votes already: the order in which <see cref="VoterChange"/> looks
-    /// for a successor. None when the leader stays.
+    /// The first reachable target node, preferring current voters: the order in which <see cref="VoterChange"/> picks a successor. None if
+    /// the leader stays.
     /// </summary>
     public static NodeId Of(ReplicaContext replica, VoterWish wish)
     {

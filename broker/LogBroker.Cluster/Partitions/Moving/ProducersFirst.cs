@@ -4,20 +4,20 @@ using LogBroker.Raft;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// Holds back the last step of a change until a new leader has answered its producers (R42). They have waited for its election and are on
-/// their way to it. Without an answer between, they would wait for the next election too. Owned by the partition's loop.
+/// Delays the last step of a reassignment until a new leader has acknowledged its producers (R42). They have just waited for its election;
+/// without an acknowledgement in between, they would wait for the next election too. Owned by the partition's loop.
 /// </summary>
 internal sealed class ProducersFirst(ReplicaContext replica)
 {
-    /// <summary>For so long producers are expected. They may have to connect and sign in.</summary>
+    /// <summary>How long to wait for producers, which may have to connect and authenticate.</summary>
     internal const int WaitMsMax = 500;
 
-    /// <summary>A record this young tells of producers. The log knows the time of its last append to a second.</summary>
+    /// <summary>A record this recent indicates active producers. The log knows its last append time to within a second.</summary>
     internal const int LatelyMs = 5_000;
 
     private (Epoch Epoch, long UntilMs) _wait;
 
-    /// <summary>True while the step is held back. A leader with two lists gets every tick, so the end of the wait is seen.</summary>
+    /// <summary>True while the step is delayed. A leader in a joint configuration gets every tick, so it notices the timeout.</summary>
     public bool Holds(long nowMs)
     {
         RaftCore core = replica.Core;

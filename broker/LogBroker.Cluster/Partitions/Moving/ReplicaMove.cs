@@ -1,6 +1,6 @@
 namespace LogBroker.Cluster;
 
-/// <summary>The parts of one replica that a move needs: as its leader, and as its learner. Owned by the partition's loop.</summary>
+/// <summary>The components of one replica that take part in a move, as leader or learner. Owned by the partition's loop.</summary>
 internal sealed class ReplicaMove
 {
     public ReplicaMove(ReplicaContext replica, HandOver handOver)
@@ -16,6 +16,6 @@ internal sealed class ReplicaMove
 
     public LearnerPace Pace { get; }
 
-    /// <summary>True while time counts. A move that waits for its turn or for a node needs no ticks: it is woken.</summary>
+    /// <summary>True while the move depends on time. A move that waits for a copy slot or a node is woken instead.</summary>
     public bool NeedsTick => Copies.HasTurn || Copies.IsThrottled || Pace.IsWaiting;
 }

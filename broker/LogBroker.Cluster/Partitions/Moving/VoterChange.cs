@@ -4,17 +4,17 @@ using LogBroker.Raft;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// Takes a partition to its wanted nodes while this replica leads it (R42). It compares the lists of the leader's row with the newest wish,
-/// and takes one step: waits for learners, hands over, or begins an epoch with other lists. It remembers nothing that another leader would
-/// need. It runs in every poll, so a step follows the commit of the one before at once, except for <see cref="ProducersFirst"/>.
-/// Owned by the partition's loop; what other threads may read says so.
+/// Moves a partition to its target assignment while this replica leads (R42). It compares the voter sets of the leader's epoch marker with
+/// the latest target and takes one step: wait for learners, transfer leadership, or start an epoch with new voter sets. It keeps no state
+/// that another leader would need. It runs in every poll, so each step immediately follows the commit of the previous one, except for
+/// <see cref="ProducersFirst"/>. Owned by the partition's loop, except where noted.
 /// </summary>
 internal sealed class VoterChange
 {
-    /// <summary>How long producers wait for a successor to have everything.</summary>
+    /// <summary>How long producers wait for a successor to catch up.</summary>
     private const int HandOverWaitMs = 500;
 
-    /// <summary>From one hand-over to the next, when the first has failed.</summary>
+    /// <summary>Delay before a failed leadership transfer is retried.</summary>
     private const int HandOverEveryMs = 1_000;
 
     private readonly ReplicaContext _replica;
@@ -37,16 +37,16 @@ internal sealed class VoterChange
         _producersFirst = new ProducersFirst(replica);
     }
 
-    /// <summary>The outcome that this leader may tell (R39), or null. Any thread.</summary>
+    /// <summary>The completed assignment that this leader may report (R39), or null. Any thread.</summary>
     public SettledVoters? Settled => _settled;
 
-    /// <summary>How far the move is; null unless this replica leads one. Any thread.</summary>
+    /// <summary>Progress of the move; null unless this replica leads one. Any thread.</summary>
     public MoveProgress? Progress => _report.Progress;
 
-    /// <summary>True while this replica leads, and a wish is open or its row has two lists. Any thread.</summary>
+    /// <summary>True while this replica leads, and a reassignment is pending or the configuration is joint. Any thread.</summary>
     public bool IsMoving => _report.IsShown;
 
-    /// <summary>Takes the next step, if one is due. True when the core has something to be carried out.</summary>
+    /// <summary>Takes the next step, if one is due. True when the core has decisions to apply.</summary>
     public bool Step()
     {
         RaftCore core = _replica.Core;
@@ -75,7 +75,7 @@ internal sealed class VoterChange
         return wasLeader && !core.IsLeader;
     }
 
-    /// <summary>A hand-over may have ended since the last step: the move is the successor's now.</summary>
+    /// <summary>Resets the move if a leadership transfer has ended since the last step, because the successor continues it.</summary>
     public void NoteOffice()
     {
         if (!_replica.Core.IsInOffice)
@@ -84,7 +84,7 @@ internal sealed class VoterChange
         }
     }
 
-    /// <summary>This replica leads no move, or it goes.</summary>
+    /// <summary>Resets the state, because this replica leads no move or is stopping.</summary>
     public void Rest()
     {
         _settled = null;
@@ -94,15 +94,16 @@ internal sealed class VoterChange
         _report.Clear();
     }
 
-    /// <summary>The wish with the greatest change number counts, the one in a row with two lists included.</summary>
+    /// <summary>The target with the highest reassignment id, including the one in a joint configuration's marker.</summary>
     private VoterWish? NewestWish(TopicInfo topic, VoterLists lists) =>
         topic.WishOf(_replica.Index) is { } wish && wish.Change >= lists.Change ? wish
         : lists.IsJoint ? new VoterWish(lists.Next, lists.Change)
         : null;
 
     /// <summary>
-    /// The row must have the change number of the wish, even where the nodes stay the same. Else a later leader that has not read that wish
-    /// could go for an earlier one, whose learners the outcome deletes. A row that took a change back has its number, but other nodes.
+    /// The epoch marker must carry the target's reassignment id, even if the nodes stay the same. Otherwise a later leader that has not
+    /// read this target could pursue an earlier one, whose learners are deleted when this one is reported. A marker that rolled a
+    /// reassignment back has its id but other nodes.
     /// </summary>
     private SettledVoters? SettledAs(VoterWish? wish)
     {
@@ -142,7 +143,7 @@ internal sealed class VoterChange
             : Begin(lists, wish, nowMs);
     }
 
-    /// <summary>One list, not as wished. A leader that will leave lets a voter that stays make the change, if there is one.</summary>
+    /// <summary>Starts the change from a single voter set. A departing leader first transfers to a voter that stays, if any.</summary>
     private (MoveCause, NodeId) Begin(VoterLists lists, VoterWish wish, long nowMs)
     {
         if (_readiness?.IsAbout(lists, wish) != true)
@@ -161,7 +162,10 @@ internal sealed class VoterChange
         return stayer != NodeId.None ? HandOverTo(stayer, nowMs) : Renew(new VoterLists(lists.Voters, wish.Nodes, wish.Change));
     }
 
-    /// <summary>Two lists: on to the wanted one, or back to the old one if neither is wanted. The leader must be in it (R33).</summary>
+    /// <summary>
+    /// Leaves the joint configuration for the target set, or for the old set if neither is the target. The leader must be in that set
+    /// (R33).
+    /// </summary>
     private (MoveCause, NodeId) Finish(VoterLists lists, VoterWish wish, long nowMs)
     {
         if (VoterSets.AreSame(lists.Next, wish.Nodes) && lists.Next.Contains(_replica.Env.Node) && _producersFirst.Holds(nowMs))
@@ -182,7 +186,7 @@ internal sealed class VoterChange
             return (MoveCause.Changing, NodeId.None);
         }
 
-        // A new node was ready a moment ago, though it may not have the row yet. One that stays may be far behind.
+        // A new node was ready a moment ago, even if it lacks the marker so far. A remaining voter may be far behind.
         NodeId successor = next.Voters
             .Where(n => MayLead(n) && (_replica.Core.FindPeer(n)?.Counted is not null || !lists.Voters.Contains(n)))
             .OrderBy(n => hasFailed && n == _handedOver.To)

@@ -4,19 +4,20 @@ using LogBroker.Raft;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// Whether a change from one list to the nodes of a wish may begin (R38). From its first row on producers wait for a majority of those
-/// nodes: so all new ones are ready, and with those that stay they are a majority. Owned by the partition's loop.
+/// Decides whether the change from a single voter set to a target assignment may start (R38). From its first epoch marker on, producers
+/// wait for a majority of the target nodes, so all new nodes must be ready, and must form a majority with the remaining voters. Owned by
+/// the partition's loop.
 /// </summary>
 /// <param name="replica">The leader.</param>
 /// <param name="copies">What it sends to learners.</param>
-/// <param name="lists">The list in force.</param>
-/// <param name="wish">The wish.</param>
+/// <param name="lists">The current voter set.</param>
+/// <param name="wish">The target assignment.</param>
 internal sealed class WantedReadiness(ReplicaContext replica, LearnerCopies copies, VoterLists lists, VoterWish wish)
 {
-    /// <summary>For so long a change waits for a moment at which its learners lack next to nothing: producers wait for the rest.</summary>
+    /// <summary>How long a change waits for its learners to be almost fully caught up, because producers wait for the remainder.</summary>
     private const int CloseWaitMs = 1_000;
 
-    /// <summary>A voter that stays is fit when it has what was committed at most so long ago.</summary>
+    /// <summary>A remaining voter is in sync if it has reached a high watermark sampled at most this long ago.</summary>
     private const int GoalMs = 500;
 
     private readonly NodeId[] _learners = [.. wish.Nodes.Except(lists.Voters)];
@@ -24,11 +25,11 @@ internal sealed class WantedReadiness(ReplicaContext replica, LearnerCopies copi
     private Offset _goal;
     private long _goalUntilMs;
 
-    /// <summary>True when it was made for these.</summary>
+    /// <summary>True if this instance was created for the given voter set and target.</summary>
     public bool IsAbout(VoterLists otherLists, VoterWish otherWish) =>
         ReferenceEquals(lists, otherLists) && wish.Change == otherWish.Change;
 
-    /// <summary>Has the learners served. Null when the change may begin; else what it waits for, and for which node.</summary>
+    /// <summary>Updates the copies to learners. Returns null if the change may start, else the obstacle and its node.</summary>
     public (MoveCause Cause, NodeId Node)? Look(long nowMs)
     {
         copies.Look(_learners, wish.Change, nowMs);
@@ -45,11 +46,11 @@ internal sealed class WantedReadiness(ReplicaContext replica, LearnerCopies copi
         return obstacle ?? ObstacleOfVoters(nowMs) ?? ObstacleOfLag(nowMs);
     }
 
-    /// <summary>True for a voter that is heard, has its vote and is in sync.</summary>
+    /// <summary>True for a voter that is reachable, has its vote and is in sync.</summary>
     public bool IsFit(NodeId voter) => voter == replica.Env.Node
         || (replica.Env.Peers.IsHeard(voter) && replica.Core.FindPeer(voter) is { IsReadmitted: true } peer && peer.Counted >= _goal);
 
-    /// <summary>A learner of the metadata partition is never deleted, so it does not matter what it was made for.</summary>
+    /// <summary>A learner of the metadata partition is never deleted, so its reassignment id does not matter.</summary>
     private bool IsReady(NodeId learner, int ticksMax) =>
         replica.Core.IsReady(learner, replica.IsMetadata ? VoterLists.NoChange : wish.Change, ticksMax);
 
