@@ -27,9 +27,7 @@ internal sealed class Cleaning : IDisposable
         _cleaner = new LogCleaner(logs, settings.CleanerMapBytes);
     }
 
-    /// <summary>
-    /// Periodically checks which logs are dirty, and starts a compaction if one is due and none runs. On the tick thread.
-    /// </summary>
+    /// <summary>Periodically checks for dirty logs, and starts a compaction if one is due and none runs. On the tick thread.</summary>
     public void Tick(IEnumerable<PartitionReplica> replicas, long nowMs)
     {
         if (Volatile.Read(ref _isBusy) != 0 || _stopped.IsCancellationRequested)

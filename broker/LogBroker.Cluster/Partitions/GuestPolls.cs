@@ -23,9 +23,7 @@ internal sealed class GuestPolls(IFatalFailure fatal) : IWorker
     /// <inheritdoc/>
     public long StepsDone => Volatile.Read(ref _steps);
 
-    /// <summary>
-    /// Polls a replica once. Returns false if another inline poll runs or the replica is busy; its loop must poll it then.
-    /// </summary>
+    /// <summary>Polls a replica once. False if another inline poll runs or the replica is busy; its loop must poll it then.</summary>
     public bool TryPoll(ReplicaTurns replica)
     {
         if (!_guest.TryEnter())

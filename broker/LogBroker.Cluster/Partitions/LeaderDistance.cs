@@ -63,9 +63,7 @@ internal sealed class LeaderDistance(ReplicaContext replica)
         }
     }
 
-    /// <summary>
-    /// The former leader has all that it knew to be committed, and must learn from the next leader whether there is more.
-    /// </summary>
+    /// <summary>A former leader has all that it knew to be committed, and must learn from the next one if there is more.</summary>
     public void NoteLeadershipLost()
     {
         Volatile.Write(ref _isAtEnd, false);

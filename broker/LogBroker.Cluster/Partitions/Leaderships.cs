@@ -143,10 +143,7 @@ internal sealed class Leaderships(ReplicaEnvironment env, ClusterView cluster, C
         return done.IsOk ? null : done.Error;
     }
 
-    /// <summary>
-    /// Moves a few leaderships at a time off a draining node, or back to preferred leaders that have been reachable for a while. Runs on
-    /// the tick thread.
-    /// </summary>
+    /// <summary>Moves a few leaderships off a draining node, or back to stable preferred leaders. On the tick thread.</summary>
     public void Tick()
     {
         if (++_ticks % BalanceTicks != 0 || env.Peers.Liveness is not { } liveness || liveness.IsLeaving(env.Node))

@@ -174,7 +174,7 @@ internal sealed class PartitionOpener(
         if (known is { IsGivenUpInPart: true })
         {
             known = null;
-            env.StoreState(new StateBatch().Delete(StateKey.Of(id, StateKind.HighWatermark)), "high watermark of records that other replicas lost");
+            env.StoreState(new StateBatch().Delete(StateKey.Of(id, StateKind.HighWatermark)), "high watermark of lost records");
         }
 
         LogOpenOptions options = OptionsOf(id);

@@ -95,9 +95,7 @@ internal sealed class PartitionReplica
     /// <summary>All nodes in <see cref="Lists"/>, preferred leader first; the new set first in a joint configuration. Any thread.</summary>
     public IReadOnlyList<NodeId> Voters => _replica.Voters;
 
-    /// <summary>
-    /// The assignment to report (R39): set while it leads and its committed marker holds only the target set. Any thread.
-    /// </summary>
+    /// <summary>The assignment to report (R39): set while it leads and has committed a marker of the target. Any thread.</summary>
     public SettledVoters? Settled => _move.Change.Settled;
 
     /// <summary>Progress of the move, while this replica leads and a reassignment is pending. Any thread.</summary>
@@ -199,9 +197,7 @@ internal sealed class PartitionReplica
     /// <summary>Durably stores the id of a later reassignment that includes this replica (R39). Any thread.</summary>
     public Task KeepFor(long change) => _vote.KeepFor(change);
 
-    /// <summary>
-    /// Lets the preferred leader of a partition that never had a leader campaign before the election timeout. Any thread.
-    /// </summary>
+    /// <summary>If there has never been a leader, lets the preferred one campaign before the election timeout. Any thread.</summary>
     public void BeginWithoutLeader() => Turns.Post(Core.CampaignSoon);
 
     /// <summary>Resends the current fetch, to recover from silently lost messages. Any thread.</summary>

@@ -76,10 +76,7 @@ internal sealed class ProduceQueue(long bytesMax, int batchesMax, ProduceBudget 
         }
     }
 
-    /// <summary>
-    /// Moves entries to the end of <paramref name="into"/>: as many as fit into <paramref name="groupBytesMax"/>, at least one if there
-    /// is one.
-    /// </summary>
+    /// <summary>Appends entries to <paramref name="into"/>, up to <paramref name="groupBytesMax"/> but at least one, if any.</summary>
     public void Take(List<ProduceEntry> into, int groupBytesMax)
     {
         TaskCompletionSource? room = null;

@@ -82,9 +82,7 @@ internal sealed class ReplicaContext(ReplicaEnvironment env, ReplicaTurns turns,
     /// <summary>True if the replica is stopping because its topic was deleted.</summary>
     public bool IsTopicDeleted { get; set; }
 
-    /// <summary>
-    /// True once this leadership has started serving; its appends enter the producer table before they commit. Loop only.
-    /// </summary>
+    /// <summary>True once this leadership has served; its appends enter the producer table before they commit. Loop only.</summary>
     public bool HasServed { get; set; }
 
     /// <summary>True when this replica serves, or follows a reachable leader.</summary>

@@ -19,9 +19,7 @@ internal sealed class ReplicaIdentities(ReplicaEnvironment env, DataDirectory di
     /// <summary>A new identity, for a replica that has promised nothing and has no vote.</summary>
     public ReplicaIdentity Anew(long madeFor) => new(new DirectoryId(env.Settings.NewId()), IsReadmitted: false, madeFor);
 
-    /// <summary>
-    /// Durably stores these replicas' reassignment ids. A replica that is new here has no vote, even as an initial voter.
-    /// </summary>
+    /// <summary>Durably stores these replicas' reassignment ids. A new replica has no vote, even if it was an initial voter.</summary>
     /// <exception cref="DiskException">The disk is full or busy; nothing was stored.</exception>
     public void MakeForWishes(IEnumerable<PartitionInfo> partitions)
     {

@@ -79,9 +79,7 @@ internal static class ReplicaRecovery
         };
     }
 
-    /// <summary>
-    /// Null on a single node whose log has a later epoch: the state store is older than the log, and counts as lost (R30).
-    /// </summary>
+    /// <summary>Null on a single node whose log has a later epoch: the state store is stale and counts as lost (R30).</summary>
     private static HardState? StoredState(ReplicaEnvironment env, PartitionLog log)
     {
         HardState? stored = HardStateStore.Load(env.Logs.State, log.Id);

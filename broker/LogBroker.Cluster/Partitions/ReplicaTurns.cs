@@ -61,9 +61,7 @@ internal sealed class ReplicaTurns(IPartitionScheduler scheduler, Action work)
     /// <summary>For the scheduler: returns false if the replica is already scheduled.</summary>
     public bool TryMarkScheduled() => Interlocked.Exchange(ref _isScheduled, 1) == 0;
 
-    /// <summary>
-    /// Called by the scheduler before it polls. A full fence: that poll sees the work of callers that found the flag set.
-    /// </summary>
+    /// <summary>For the scheduler, before a poll. A full fence: the poll sees the work of callers that found the flag set.</summary>
     public void ClearScheduled() => Interlocked.Exchange(ref _isScheduled, 0);
 
     /// <summary>Does all pending work. Only the loop calls it, until the loop has stopped.</summary>
@@ -85,9 +83,7 @@ internal sealed class ReplicaTurns(IPartitionScheduler scheduler, Action work)
         TellPolled();
     }
 
-    /// <summary>
-    /// Polls once, unless a poll is scheduled or running. Work submitted meanwhile is left to the loop, to free the caller.
-    /// </summary>
+    /// <summary>Polls once, unless a poll is scheduled or running. Work submitted meanwhile is left to the loop.</summary>
     public bool TryPollOnce()
     {
         if (Volatile.Read(ref _isScheduled) != 0 || Interlocked.CompareExchange(ref _polls, 1, 0) != 0)

@@ -170,9 +170,7 @@ internal sealed class ReplicaProducers(ReplicaContext replica)
         StoreSnapshot();
     }
 
-    /// <summary>
-    /// True if a stored snapshot covers the records before an offset, so they may be deleted. Otherwise starts a snapshot.
-    /// </summary>
+    /// <summary>True if a stored snapshot covers the records before an offset, so they may be deleted. Else starts one.</summary>
     public bool Keeps(Offset before)
     {
         if (_storedUpTo < before)
@@ -233,9 +231,7 @@ internal sealed class ReplicaProducers(ReplicaContext replica)
     /// <summary>True when the table covers the log up to the high watermark, after reading what it lacks.</summary>
     public bool TryRecover() => Recover() is null && _upTo is not null;
 
-    /// <summary>
-    /// Rebuilds the table up to the high watermark if needed, from the snapshot and later batches. Returns any read error.
-    /// </summary>
+    /// <summary>Rebuilds the table to the high watermark, if needed, from the snapshot and the log. Returns any read error.</summary>
     /// <param name="storesWhatItRead">False to leave the next snapshot to its usual time.</param>
     public BrokerError? Recover(bool storesWhatItRead = true)
     {

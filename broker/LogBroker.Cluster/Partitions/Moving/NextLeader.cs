@@ -5,10 +5,7 @@ namespace LogBroker.Cluster;
 /// <summary>Predicts the next leader when a move removes the current one, so that producers can connect to it in advance.</summary>
 internal static class NextLeader
 {
-    /// <summary>
-    /// The first reachable target node, preferring current voters: the order in which <see cref="VoterChange"/> picks a successor. None if
-    /// the leader stays.
-    /// </summary>
+    /// <summary>The first reachable target node, voters first, as in <see cref="VoterChange"/>. None if the leader stays.</summary>
     public static NodeId Of(ReplicaContext replica, VoterWish wish)
     {
         if (wish.Nodes.Contains(replica.Env.Node))

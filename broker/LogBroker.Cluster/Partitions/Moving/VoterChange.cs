@@ -162,10 +162,7 @@ internal sealed class VoterChange
         return stayer != NodeId.None ? HandOverTo(stayer, nowMs) : Renew(new VoterLists(lists.Voters, wish.Nodes, wish.Change));
     }
 
-    /// <summary>
-    /// Leaves the joint configuration for the target set, or for the old set if neither is the target. The leader must be in that set
-    /// (R33).
-    /// </summary>
+    /// <summary>Leaves a joint configuration for the target, or else for the old set. The leader must be in that set (R33).</summary>
     private (MoveCause, NodeId) Finish(VoterLists lists, VoterWish wish, long nowMs)
     {
         if (VoterSets.AreSame(lists.Next, wish.Nodes) && lists.Next.Contains(_replica.Env.Node) && _producersFirst.Holds(nowMs))
