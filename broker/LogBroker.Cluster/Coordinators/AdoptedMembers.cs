@@ -4,14 +4,13 @@ using LogBroker.Protocol;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// Classic members of a group in which the coordinator assigns. To the group's machine such a member has a stream on which it is told one
-/// thing, the answer to its join; what it was told stays true until it joins again, which its heartbeat has it do when there is news. A
-/// client that lets go of everything before it joins gets everything by one join; one that only lets go of what it loses needs two. Owned
-/// by the partition's poll.
+/// Serves classic members of a consumer-protocol group. The group machine sees each as a stream that carries one message, the join
+/// response. That assignment holds until the member rejoins, which a heartbeat response triggers when it changes. An eager client (which
+/// revokes everything before it joins) needs one join; a cooperative one needs two. Owned by the partition's poll.
 /// </summary>
 internal sealed class AdoptedMembers(PartitionReplica replica, ServedGroups groups, GroupMembers members)
 {
-    /// <summary>A member joins or rejoins; its generation is its member epoch, and nobody leads.</summary>
+    /// <summary>Handles JoinGroup. The generation is the member epoch, and there is no group leader.</summary>
     public void Join(CoordinatedGroup group, ClassicJoin join, string newId, Action<ClassicAnswer> answer)
     {
         ConsumerProtocolSubscription? subscription = join.ProtocolType == ConsumerProtocol.Type && join.Protocols.Count > 0
@@ -45,7 +44,7 @@ internal sealed class AdoptedMembers(PartitionReplica replica, ServedGroups grou
         members.Open(new MemberStream(replica, members, group.Id, id, new JoinSink(id, join.Protocols[0].Name, answer)), opening);
     }
 
-    /// <summary>A member wants what its join gave it.</summary>
+    /// <summary>Handles SyncGroup: returns the assignment from the member's join.</summary>
     public void Sync(CoordinatedGroup group, ClassicSync sync, Action<ClassicAnswer> answer)
     {
         KafkaError error = group.Judge(sync.Member, sync.Generation, out GroupMember member);
@@ -67,7 +66,7 @@ internal sealed class AdoptedMembers(PartitionReplica replica, ServedGroups grou
         byte[] assignment = ConsumerProtocol.Write(member.Assigned, groups.Topics, protocol.Metadata);
         Hear(group, member);
 
-        // While the log was waited for, others may have been given what this member had.
+        // While waiting for the commit, this member's partitions may have been assigned to others.
         group.Await(failed =>
         {
             KafkaError now = failed is null ? group.Judge(sync.Member, sync.Generation, out _) : CoordinatorErrors.Of(failed);
@@ -77,7 +76,7 @@ internal sealed class AdoptedMembers(PartitionReplica replica, ServedGroups grou
         });
     }
 
-    /// <summary>A member is alive, and is told whether it has to join again.</summary>
+    /// <summary>Handles Heartbeat. The response says whether the member must rejoin.</summary>
     public void Heartbeat(CoordinatedGroup group, ClassicIdentity identity, int generation, Action<ClassicAnswer> answer)
     {
         KafkaError error = group.Judge(identity, generation, out GroupMember member);
@@ -90,7 +89,7 @@ internal sealed class AdoptedMembers(PartitionReplica replica, ServedGroups grou
         Answer(group, new ClassicAnswer.Code(0, error), answer);
     }
 
-    /// <summary>Members leave.</summary>
+    /// <summary>Handles LeaveGroup.</summary>
     public void Leave(CoordinatedGroup group, IReadOnlyList<ClassicIdentity> leaving, Action<ClassicAnswer> answer)
     {
         var codes = new KafkaError[leaving.Count];
@@ -113,7 +112,7 @@ internal sealed class AdoptedMembers(PartitionReplica replica, ServedGroups grou
     private void Hear(CoordinatedGroup group, GroupMember member) =>
         members.Tell(group, new GroupEvent.HeartbeatReceived(member.Stream, member.Id, member.Epoch, 0, null));
 
-    /// <summary>Answers when all that was changed so far is committed, or with what happened to it.</summary>
+    /// <summary>Responds once all changes so far are committed, or with the error if they fail.</summary>
     private static void Answer(CoordinatedGroup group, ClassicAnswer value, Action<ClassicAnswer> answer) =>
         group.Await(error => answer(error is null ? value : new ClassicAnswer.Code(0, CoordinatorErrors.Of(error))));
 
@@ -148,13 +147,13 @@ internal sealed class AdoptedMembers(PartitionReplica replica, ServedGroups grou
                 : KafkaError.None;
         }
 
-        // Whoever holds nothing may begin with the id that it was given first; whoever does was in the group, and is not any more.
+        // An unknown member that owns nothing may join with the id it was given. One that owns partitions was removed from the group.
         GroupMember? member = group.Machine.Find(id);
         bool isKnown = member is null ? ConsumerProtocol.OwnedBy(subscription, groups.Topics).Count == 0 : member.IsClassic;
         return isKnown ? KafkaError.None : KafkaError.UnknownMemberId;
     }
 
-    /// <summary>The stream of one join: the first thing that is said on it is the answer.</summary>
+    /// <summary>The stream of one join: its first message is the response.</summary>
     internal sealed class JoinSink(string id, string protocol, Action<ClassicAnswer> answer) : IMemberSink
     {
         private bool _isAnswered;

@@ -3,7 +3,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cluster;
 
-/// <summary>The way of Kafka's classic protocol to the coordinators of this node. Thread-safe.</summary>
+/// <summary>Routes classic-protocol requests to this node's coordinators. Thread-safe.</summary>
 internal sealed class BrokerClassicGroups(ClusterView cluster, ClusterFeatures features, CoordinatorCalls calls) : IClassicGroups
 {
     /// <inheritdoc/>
@@ -11,7 +11,7 @@ internal sealed class BrokerClassicGroups(ClusterView cluster, ClusterFeatures f
     {
         if (await features.Use(ClusterFeature.ClassicGroups, cancellation) is not null)
         {
-            // Until the last node is upgraded: clients come again.
+            // Clients retry until the last node is upgraded.
             return new ClassicJoined(KafkaError.CoordinatorNotAvailable, join.Member.MemberId);
         }
 
@@ -86,7 +86,7 @@ internal sealed class BrokerClassicGroups(ClusterView cluster, ClusterFeatures f
 
     private static KafkaError CodeOf(ClassicAnswer answer) => ((ClassicAnswer.Code)answer).Error;
 
-    /// <summary>As Kafka: the partition exists, and the text has few enough characters. The offset may be any number.</summary>
+    /// <summary>Checks, like Kafka, that the partition exists and the metadata is short enough. Any offset is accepted.</summary>
     private BrokerError? Check(OffsetToStore offset, out TopicId topic)
     {
         topic = default;

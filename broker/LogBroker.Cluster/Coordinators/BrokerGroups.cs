@@ -3,10 +3,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cluster;
 
-/// <summary>
-/// The way from a door to the coordinators of this node: checks what needs none, finds the one of a group, posts to it, and waits.
-/// Thread-safe.
-/// </summary>
+/// <summary>Validates a listener's group request, posts it to the group's coordinator, and awaits the response. Thread-safe.</summary>
 internal sealed class BrokerGroups(
     ReplicaEnvironment env,
     IBrokerThreads threads,
@@ -17,7 +14,7 @@ internal sealed class BrokerGroups(
     ClusterFeatures features,
     CoordinatorCalls calls) : IGroups
 {
-    /// <summary>Longest text of a commit, in bytes.</summary>
+    /// <summary>Maximum size of an offset's metadata, in bytes.</summary>
     public const int MetadataBytesMax = 4096;
 
     private const int OffsetsPerCommitMax = 10_000;
@@ -65,7 +62,7 @@ internal sealed class BrokerGroups(
             a => coordinator.Heartbeats.Take(heartbeat, a), cancellation);
         return await Waiting.InTime(answer, TimeSpan.FromMilliseconds(env.Settings.Groups.CommitMsMax), env.Time)
             ? await answer
-            : GroupErrors.OutcomeUnknown(heartbeat.Group, "no majority has it yet");
+            : GroupErrors.OutcomeUnknown(heartbeat.Group, "is not yet replicated to a majority");
     }
 
     /// <inheritdoc/>
@@ -119,7 +116,7 @@ internal sealed class BrokerGroups(
             return error;
         }
 
-        // A coordinator that was replaced without knowing it has old offsets: it proves first that it leads.
+        // A coordinator that was replaced without knowing it has stale offsets, so it confirms its leadership first.
         Task<bool> proven = coordinator.ProveLeadership();
         await threads.Until(proven);
         return await proven.WaitAsync(cancellation)
@@ -188,13 +185,13 @@ internal sealed class BrokerGroups(
         return await calls.Ask<BrokerError?>(answer => coordinator.Offsets.Delete(group, validateOnly, answer), cancellation);
     }
 
-    /// <summary>Null, or why a request with so many entries is refused.</summary>
+    /// <summary>Returns an error if a request has too many entries, else null.</summary>
     public static BrokerError? TooMany(string field, int count) => count <= OffsetsPerCommitMax ? null : new BrokerError(
         ErrorCode.LimitExceeded, $"{field} has {count} entries, at most {OffsetsPerCommitMax} are allowed");
 
     /// <summary>
-    /// Null for an offset that can be committed. One beyond the end is refused only on the word of a leader that has proven that it leads
-    /// still: a replica that is behind does not know the end.
+    /// Returns null if the offset can be committed. An offset past the end is rejected only by a leader that has confirmed its leadership,
+    /// because a lagging replica does not know the end.
     /// </summary>
     private ValueTask<BrokerError?> CheckOffset(TopicPartition name, long offset, out TopicId topic)
     {
@@ -226,7 +223,7 @@ internal sealed class BrokerGroups(
             : null;
     }
 
-    /// <summary>The view of a partition of the topic of groups, waited for, bounded, until it has a leader.</summary>
+    /// <summary>Waits, with a timeout, until a partition of the offsets topic has a leader, and returns its leader state.</summary>
     private async Task<ReplicaView> Led(int partition, CancellationToken cancellation)
     {
         ReplicaView Now() => cluster.Hosted.Find(OffsetsTopic.Name)?.Partitions[partition] switch
@@ -244,7 +241,7 @@ internal sealed class BrokerGroups(
         return Now();
     }
 
-    /// <summary>The end of a partition that this node leads; else -1, for a replica that copies may be far behind.</summary>
+    /// <summary>The high watermark of a partition that this node leads; else -1, because a follower may lag far behind.</summary>
     private long KnownEnd(TopicPartition name) =>
         cluster.Hosted.Find(name, out HostedPartition partition) is null && partition.Replica is { View.Serves: true } replica
             ? replica.Log.Bounds.HighWatermark.Value

@@ -4,13 +4,9 @@ using LogBroker.Protocol;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// The members of classic groups: takes their requests to the groups' machines, has the records written, and answers behind that. A request
-/// waits here for as long as the group holds it back. Owned by the partition's poll.
+/// Applies the requests of classic members to their group machines, writes the records, and responds after they commit. A request stays
+/// pending here while the group delays it. Owned by the partition's poll.
 /// </summary>
-/// <param name="env">What all replicas share.</param>
-/// <param name="groups">The groups.</param>
-/// <param name="writer">Writes what changes.</param>
-/// <param name="kinds">Turns groups from one kind to the other.</param>
 internal sealed class ClassicMembers(ReplicaEnvironment env, ServedGroups groups, GroupWriter writer, GroupKinds kinds)
 {
     private static readonly ClassicEvent TimePassed = new ClassicEvent.TimePassed();
@@ -19,7 +15,7 @@ internal sealed class ClassicMembers(ReplicaEnvironment env, ServedGroups groups
     private readonly Dictionary<long, (string Group, Action<ClassicAnswer> Answer)> _asks = [];
     private long _lastAsk;
 
-    /// <summary>Takes a request to a group; it is answered now or when the group lets it.</summary>
+    /// <summary>Submits a request to a group, which responds immediately or later.</summary>
     public void Take(CoordinatedGroup? group, Func<long, ClassicEvent> request, Action<ClassicAnswer> answer)
     {
         if (group?.Classic is null)
@@ -34,9 +30,7 @@ internal sealed class ClassicMembers(ReplicaEnvironment env, ServedGroups groups
         groups.RemoveIfNothing(group);
     }
 
-    /// <summary>
-    /// Gives a group over to a coordinator that assigns: members are told to join again. Null, or why that cannot be; then nothing changes.
-    /// </summary>
+    /// <summary>Converts a group to the consumer protocol and makes its members rejoin. On error, nothing changes.</summary>
     public BrokerError? GiveOver(CoordinatedGroup group)
     {
         if (group.Classic is null)
@@ -53,7 +47,7 @@ internal sealed class ClassicMembers(ReplicaEnvironment env, ServedGroups groups
         return error;
     }
 
-    /// <summary>Sessions begin anew with the coordinator: it has heard nobody yet.</summary>
+    /// <summary>Restarts session timers: a new coordinator has not received any heartbeats yet.</summary>
     public void BeginTimes()
     {
         foreach (CoordinatedGroup group in groups.All.Where(g => g.Classic is { MembersCount: > 0 }).ToArray())
@@ -62,17 +56,17 @@ internal sealed class ClassicMembers(ReplicaEnvironment env, ServedGroups groups
         }
     }
 
-    /// <summary>The time of a classic group has come.</summary>
+    /// <summary>Handles a classic group's expired timer.</summary>
     public void LookAtTime(CoordinatedGroup group)
     {
         Tell(group, TimePassed);
         groups.RemoveIfNothing(group);
     }
 
-    /// <summary>Answers all that waits: the groups are not coordinated here any more.</summary>
+    /// <summary>Fails all pending requests because this node no longer coordinates the groups.</summary>
     public void GiveUp() => AnswerAll(_ => true, id => CoordinatorErrors.Of(groups.WhyNotServed(id)));
 
-    /// <summary>Brings an event to a group's machine and carries out what follows: the record first, and the answers behind it.</summary>
+    /// <summary>Applies an event to a group machine and carries out its effects: first the record, then the responses.</summary>
     private void Tell(CoordinatedGroup group, ClassicEvent happened)
     {
         ClassicGroupMachine machine = group.Classic!;
@@ -108,8 +102,8 @@ internal sealed class ClassicMembers(ReplicaEnvironment env, ServedGroups groups
     }
 
     /// <summary>
-    /// No batch can hold what the leader has assigned. The group goes on from its last record, as after a failover; whoever waits is told
-    /// that it did not work, and joins again or gives up.
+    /// Handles a leader's assignment that is too large for a batch. The group resumes from its last record, as after a failover. Pending
+    /// requests fail, and their members rejoin or give up.
     /// </summary>
     private void BeginAnew(CoordinatedGroup group, BrokerError error)
     {

@@ -1,8 +1,8 @@
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// Requests of Kafka's classic protocol: brings each to whoever has the group, its classic machine or the one in which the coordinator
-/// assigns. Any thread may ask; it is answered in the poll.
+/// Routes each classic-protocol request to its group's classic or consumer-protocol machine. Thread-safe; responses are delivered in the
+/// poll.
 /// </summary>
 internal sealed class ClassicRequests(
     ReplicaEnvironment env,
@@ -13,7 +13,6 @@ internal sealed class ClassicRequests(
     ClassicMembers classic,
     AdoptedMembers adopted)
 {
-    /// <summary>A member joins or rejoins.</summary>
     public void Join(ClassicJoin join, Action<ClassicAnswer> answer) => replica.Post(() =>
     {
         if ((groups.Refusal(join.Group) ?? writer.Crowded(join.Group)) is { } error)
@@ -39,18 +38,15 @@ internal sealed class ClassicRequests(
         classic.Take(group, ask => new ClassicEvent.Joined(ask, join, $"{join.Member.InstanceId ?? join.ClientId}-{id}"), answer);
     });
 
-    /// <summary>A member wants its assignment.</summary>
     public void Sync(ClassicSync sync, Action<ClassicAnswer> answer) =>
         Ask(sync.Group, ask => new ClassicEvent.Synced(ask, sync), group => adopted.Sync(group, sync, answer), answer);
 
-    /// <summary>A member is alive.</summary>
     public void Heartbeat(string id, ClassicIdentity member, int generation, Action<ClassicAnswer> answer) => Ask(
         id,
         ask => new ClassicEvent.Heard(ask, member, generation),
         group => adopted.Heartbeat(group, member, generation, answer),
         answer);
 
-    /// <summary>Members leave.</summary>
     public void Leave(string id, IReadOnlyList<ClassicIdentity> members, Action<ClassicAnswer> answer) =>
         Ask(id, ask => new ClassicEvent.Left(ask, members), group => adopted.Leave(group, members, answer), answer);
 

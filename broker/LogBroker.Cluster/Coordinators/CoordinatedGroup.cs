@@ -3,51 +3,51 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cluster;
 
-/// <summary>One group at its coordinator: its machine, its offsets, the streams of its members, and what is not committed yet.</summary>
+/// <summary>A group's state at its coordinator: machine, offsets, member streams and uncommitted changes.</summary>
 internal sealed class CoordinatedGroup(string id)
 {
     public string Id => id;
 
-    /// <summary>Its members while the coordinator assigns; without any while <see cref="Classic"/> is there.</summary>
+    /// <summary>The consumer-protocol machine. It has no members while <see cref="Classic"/> is set.</summary>
     public required GroupMachine Machine { get; set; }
 
-    /// <summary>Its members of Kafka's classic protocol; null while the coordinator assigns, and for a group of offsets alone.</summary>
+    /// <summary>The classic-protocol machine; null for a consumer-protocol group or one that only stores offsets.</summary>
     public ClassicGroupMachine? Classic { get; set; }
 
-    /// <summary>The record of the classic group that was handed in last, or null.</summary>
+    /// <summary>The classic group record most recently submitted for writing, or null.</summary>
     public GroupMetadataValue? ClassicRecord { get; set; }
 
     public int MembersCount => Classic?.MembersCount ?? Machine.MembersCount;
 
     public long Rebalances => Classic?.Rebalances ?? Machine.Rebalances;
 
-    /// <summary>What Kafka's tools say of it.</summary>
+    /// <summary>The group as Kafka's tools show it.</summary>
     public KafkaGroupFacts Kafka => Classic is not null ? Classic.Kafka
         : Machine.Epoch > 0 ? KafkaGroupFacts.Of(Machine.Phase)
         : new KafkaGroupFacts(GroupKind.Classic, nameof(ClassicGroupState.Empty), "", "");
 
-    /// <summary>What is committed, by name of the topic; whether the topic still is the same is looked at when it is asked for.</summary>
+    /// <summary>Committed offsets by topic name. The topic id is checked on read, in case the topic was recreated.</summary>
     public Dictionary<TopicPartition, CommittedEntry> Offsets { get; } = [];
 
     /// <summary>Time of the last record of the group's epoch: for a group without members, when the last one left. 0 for none.</summary>
     public long EmptySinceMs { get; set; }
 
-    /// <summary>Changes that are written or wait for it, in order.</summary>
+    /// <summary>Uncommitted changes, in flight or queued, in order.</summary>
     public Queue<GroupChange> Pending { get; } = new();
 
-    /// <summary>The newest of them.</summary>
+    /// <summary>The newest pending change.</summary>
     public GroupChange? Newest { get; set; }
 
     /// <summary>Open streams by number.</summary>
     public Dictionary<long, MemberStream> Streams { get; } = [];
 
-    /// <summary>When the machine wants to hear that time has passed, in milliseconds of running time.</summary>
+    /// <summary>The machine's next timer deadline, in milliseconds of monotonic time.</summary>
     public long WakeAtMs { get; set; } = long.MaxValue;
 
-    /// <summary>Null when the group has no members, else who they are.</summary>
+    /// <summary>Returns null if the group is empty, else an error that names its members.</summary>
     public BrokerError? RequireEmpty() => Classic is null ? Machine.RequireEmpty() : Classic.RequireEmpty();
 
-    /// <summary>What forgets the group's own records.</summary>
+    /// <summary>Returns tombstones for the group's metadata records.</summary>
     public IReadOnlyList<RecordToWrite> Forget()
     {
         var effects = new GroupEffects();
@@ -61,8 +61,8 @@ internal sealed class CoordinatedGroup(string id)
     }
 
     /// <summary>
-    /// Whether members subscribe to a topic. What is not known counts as a yes: while a classic group rebalances, and when its members are
-    /// of a type of their own.
+    /// Returns a test for whether any member subscribes to a topic. Unknown counts as subscribed: while a classic group rebalances, or when
+    /// its members use a custom protocol type.
     /// </summary>
     public Func<string, bool> Subscriptions()
     {
@@ -81,7 +81,7 @@ internal sealed class CoordinatedGroup(string id)
         : Machine.Epoch > 0 ? Machine.DescribeAt(nowMs)
         : Machine.DescribeAt(nowMs) with { Kafka = Kafka };
 
-    /// <summary>Whether a commit may be stored by Kafka's rules, which leave it to the members who commits for what.</summary>
+    /// <summary>Validates a commit by Kafka's rules, which let any member commit for any partition.</summary>
     public KafkaError JudgeCommit(ClassicCommit commit, long nowMs)
     {
         if (Classic is not null)
@@ -95,7 +95,7 @@ internal sealed class CoordinatedGroup(string id)
             : Judge(commit.Member, commit.Generation, out _);
     }
 
-    /// <summary>Whether a Kafka client is a member, in the generation or the epoch that it says, while the coordinator assigns.</summary>
+    /// <summary>Checks that a Kafka client belongs to this consumer-protocol group with the given generation or epoch.</summary>
     public KafkaError Judge(ClassicIdentity identity, int generation, out GroupMember member)
     {
         member = null!;
@@ -115,13 +115,13 @@ internal sealed class CoordinatedGroup(string id)
             return generation == found.Epoch ? KafkaError.None : KafkaError.StaleMemberEpoch;
         }
 
-        // While its join waits for an answer it may have moved on, and does not know yet.
+        // While its join is pending, the member's epoch may have advanced without its knowledge.
         return found.IsAsking && (generation == found.Epoch || generation == found.PreviousEpoch) ? KafkaError.RebalanceInProgress
             : generation == found.Epoch ? KafkaError.None
             : KafkaError.IllegalGeneration;
     }
 
-    /// <summary>Says something when all that was changed so far is committed; at once when it is.</summary>
+    /// <summary>Runs an action once all changes so far are committed; immediately if none is pending.</summary>
     public void Say(Action say)
     {
         if (Pending.Count > 0)
@@ -134,7 +134,7 @@ internal sealed class CoordinatedGroup(string id)
         }
     }
 
-    /// <summary>Tells somebody null when all that was changed so far is committed, or why that is not known.</summary>
+    /// <summary>Calls back with null once all changes so far are committed, or with an error if that cannot be confirmed.</summary>
     public void Await(Action<BrokerError?> answer)
     {
         if (Pending.Count > 0)
@@ -147,7 +147,6 @@ internal sealed class CoordinatedGroup(string id)
         }
     }
 
-    /// <summary>Ends all streams.</summary>
     public void CloseStreams(BrokerError error)
     {
         foreach (MemberStream stream in Streams.Values)

@@ -2,10 +2,10 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cluster;
 
-/// <summary>Finds the coordinator of a group on this node, posts questions to it, and waits for the answers. Thread-safe.</summary>
+/// <summary>Finds the coordinator of a group on this node, posts requests to it, and awaits the responses. Thread-safe.</summary>
 internal sealed class CoordinatorCalls(ReplicaEnvironment env, IBrokerThreads threads, ClusterView cluster)
 {
-    /// <summary>The coordinator of a group, or why this node is not that.</summary>
+    /// <summary>Finds a group's coordinator, or returns an error if it is not on this node.</summary>
     public BrokerError? Find(string group, out GroupCoordinator coordinator)
     {
         BrokerError? error = FindAny(group, out coordinator);
@@ -40,7 +40,7 @@ internal sealed class CoordinatorCalls(ReplicaEnvironment env, IBrokerThreads th
         return GroupErrors.NotCoordinator(group, name, view, env.ClientAddressOf(view.Leader));
     }
 
-    /// <summary>Posts a question that is answered as soon as the coordinator comes to it, or a majority has what it changes.</summary>
+    /// <summary>Posts a request that completes once the coordinator has handled it and its changes are committed.</summary>
     public async Task<T> Ask<T>(Action<Action<T>> question, CancellationToken cancellation)
     {
         var answered = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -49,7 +49,7 @@ internal sealed class CoordinatorCalls(ReplicaEnvironment env, IBrokerThreads th
         return await answered.Task.WaitAsync(cancellation);
     }
 
-    /// <summary>Posts a question that may wait for others who have to ask something first.</summary>
+    /// <summary>Posts a request that may have to wait for requests from other members.</summary>
     public async Task<T> AskAndWait<T>(Action<Action<T>> question, CancellationToken cancellation)
     {
         var answered = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -4,12 +4,12 @@ using LogBroker.Protocol;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// What Kafka's clients are told for errors of a coordinator, whatever protocol their group has. What passes by itself gets a code after
-/// which every client comes again; the codes that other requests have for it would end a consumer, or make it give its partitions up. Pure.
+/// Maps coordinator errors to Kafka error codes, for both group protocols. Transient errors get codes that every client retries; the codes
+/// that other requests use for them would stop a consumer or make it revoke its partitions. Pure.
 /// </summary>
 public static class CoordinatorErrors
 {
-    /// <summary>The code for an error, or for none.</summary>
+    /// <summary>Returns the Kafka code for an error, or None for null.</summary>
     public static KafkaError Of(BrokerError? error) => error?.Code switch
     {
         null => KafkaError.None,
@@ -31,7 +31,7 @@ public static class CoordinatorErrors
         _ => KafkaError.CoordinatorNotAvailable,
     };
 
-    /// <summary>The same for a commit, in which a limit is one on the bytes of its offsets.</summary>
+    /// <summary>Like <see cref="Of"/>, for a commit, where an exceeded limit means that the offsets are too large.</summary>
     public static KafkaError OfCommit(BrokerError? error) =>
         error?.Code == ErrorCode.LimitExceeded ? KafkaError.InvalidCommitOffsetSize : Of(error);
 }

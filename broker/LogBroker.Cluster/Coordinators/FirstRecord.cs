@@ -4,17 +4,14 @@ using LogBroker.Storage;
 
 namespace LogBroker.Cluster;
 
-/// <summary>Finds for how long the first record that a group has not read has been in its partition. Thread-safe.</summary>
+/// <summary>Finds the append time of a group's first unread record in a partition. Thread-safe.</summary>
 internal static class FirstRecord
 {
     /// <summary>Bytes of one read.</summary>
     public const int LookAheadBytes = 64 * 1024;
     private const int LookAheadReadsMax = 16;
 
-    /// <summary>
-    /// When the first record at or behind an offset was appended, in milliseconds since 1970-01-01; 0 when there is none in front of the
-    /// end, or none that can be read.
-    /// </summary>
+    /// <summary>Returns the Unix time, in ms, when the first record in [from, end) was appended; 0 if none can be read.</summary>
     public static long AppendedMsOf(PartitionLog log, Offset from, Offset end)
     {
         // Compaction may have left a long run without records.
@@ -78,7 +75,7 @@ internal static class FirstRecord
         }
         catch (IOException)
         {
-            return false; // the disk; whoever reads the records hears of it
+            return false; // disk error; it is reported to consumers that read these records
         }
         finally
         {

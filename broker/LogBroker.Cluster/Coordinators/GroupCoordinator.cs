@@ -3,17 +3,17 @@ using LogBroker.Protocol;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// Coordinates the groups whose records are in one partition of <c>__consumer_offsets</c>, while this node leads it. Taking over, it
-/// brings its view to the high watermark and builds the groups from that; then everything that changes is a record, and nothing is answered
-/// or said to members before a majority has it (<see cref="GroupWriter"/>).
-/// Ownership: everything is touched by the partition's poll only, so no commit takes a lock; other threads post. The few fields that they
+/// Coordinates the groups of one <c>__consumer_offsets</c> partition while this node leads it. On takeover it advances its materialized
+/// view to the high watermark and builds the groups from it. After that, every change is a record, and no response or message is sent
+/// before the record is committed on a majority (<see cref="GroupWriter"/>).
+/// Ownership: only the partition's poll touches the state, so commits take no lock; other threads post commands. The few fields that they
 /// read are listed first.
-/// Failure policy: a refused batch (busy, full disk) is tried again. A coordinator that loses its leadership forgets all groups and closes
-/// their members' streams; members keep their places, for the next coordinator reads the same records.
+/// Failure policy: a rejected batch (busy, disk full) is retried. On losing leadership, the coordinator unloads all groups and closes their
+/// streams. Members stay in their groups, because the next coordinator reads the same records.
 /// </summary>
 internal sealed class GroupCoordinator : IReplicaCompanion
 {
-    // A quiet partition's view is looked at so often, to say that nothing was missed.
+    // Interval at which an idle partition's view is checked, to record that it is still current.
     private const long CareMsMax = 10 * 60_000;
 
     private readonly ReplicaEnvironment _env;
@@ -49,22 +49,22 @@ internal sealed class GroupCoordinator : IReplicaCompanion
         Descriptions = new GroupDescriptions(env, replica, _groups, _writer, Offsets);
     }
 
-    /// <summary>Who is in the groups. Any thread may ask.</summary>
+    /// <summary>Group membership. Thread-safe.</summary>
     public GroupMembers Members { get; }
 
-    /// <summary>The members that ask instead of keeping a stream. Any thread may ask.</summary>
+    /// <summary>Members that send <c>ConsumerGroupHeartbeat</c> requests instead of holding a stream. Thread-safe.</summary>
     public GroupHeartbeats Heartbeats { get; }
 
-    /// <summary>Members that speak Kafka's classic protocol. Any thread may ask.</summary>
+    /// <summary>Members that use Kafka's classic protocol. Thread-safe.</summary>
     public ClassicRequests Classic { get; }
 
-    /// <summary>What the groups have committed. Any thread may ask.</summary>
+    /// <summary>Committed offsets. Thread-safe.</summary>
     public GroupOffsets Offsets { get; }
 
-    /// <summary>What people and metrics are told. Any thread may ask.</summary>
+    /// <summary>Group descriptions for operators and metrics. Thread-safe.</summary>
     public GroupDescriptions Descriptions { get; }
 
-    /// <summary>When a poll has something to do by time, in milliseconds of running time. Any thread.</summary>
+    /// <summary>The next timer deadline, in milliseconds of monotonic time. Any thread.</summary>
     public long WakeAtMs => _groups.WakeAtMs;
 
     /// <summary>True when <see cref="Care"/> has something to do. Any thread.</summary>
@@ -75,16 +75,16 @@ internal sealed class GroupCoordinator : IReplicaCompanion
     /// <summary>True while this node leads the partition. Any thread.</summary>
     public bool MayServe => _replica.AdvertisedView.Serves;
 
-    /// <summary>Proves that this node leads the partition still. Any thread.</summary>
+    /// <summary>Confirms that this node still leads the partition. Any thread.</summary>
     public Task<bool> ProveLeadership() => _replica.ConfirmLeadership();
 
-    /// <summary>Where to go instead, or to wait. Any thread.</summary>
+    /// <summary>Returns the error that redirects the client or makes it wait. Any thread.</summary>
     public BrokerError RefusalNow(string group) => _groups.RefusalBy(_replica.View, group);
 
     /// <summary>Runs something in the next poll. Any thread.</summary>
     public void Post(Action command) => _replica.Post(command);
 
-    /// <summary>Other topics, or other partitions of them. Any thread.</summary>
+    /// <summary>Handles a change of topics or partition counts. Any thread.</summary>
     public void LookAtTopics() => Post(() =>
     {
         if (_groups.IsServing)
@@ -103,8 +103,8 @@ internal sealed class GroupCoordinator : IReplicaCompanion
             Rest();
         }
 
-        _groups.Damage = view.Serves ? _groups.Damage : null; // whoever leads anew tries anew
-        // What is on its way is answered first: until then it is not known what there is to read.
+        _groups.Damage = view.Serves ? _groups.Damage : null; // retry loading in the next leadership
+        // Wait for the in-flight batch first: until it completes, it is unknown what there is to load.
         bool mayLoad = view.Serves && _groups.Damage is null && !_writer.IsWriting && _env.RunningMs >= _loadNotBeforeMs;
         if (_groups.Stage == CoordinatorStage.Resting && mayLoad)
         {
@@ -131,7 +131,7 @@ internal sealed class GroupCoordinator : IReplicaCompanion
     }
 
     /// <summary>
-    /// Brings the view on by a step, wherever this node stands, and publishes figures. Posted about once a second when there is something.
+    /// Advances the view one step, on leaders and followers, and publishes metrics. Posted about once a second if needed.
     /// </summary>
     public void Care()
     {
@@ -154,10 +154,10 @@ internal sealed class GroupCoordinator : IReplicaCompanion
             return;
         }
 
-        _ = _view.Step(isLeading: false); // who takes over says what is wrong
+        _ = _view.Step(isLeading: false); // errors are reported at takeover
         if (_view.StepBytes > GroupView.StepBytesMax / 2)
         {
-            Post(Care); // there is more, in another poll
+            Post(Care); // continue in another poll
         }
     }
 
@@ -172,7 +172,7 @@ internal sealed class GroupCoordinator : IReplicaCompanion
 
         if (error is null && (!_groups.AreTopicsKnown || !_env.Settings.Groups.IsReachable()))
         {
-            _groups.WakeAtMs = 0; // looked at again at the next tick
+            _groups.WakeAtMs = 0; // check again at the next tick
             return;
         }
 
@@ -185,7 +185,7 @@ internal sealed class GroupCoordinator : IReplicaCompanion
         }
     }
 
-    /// <summary>Makes the groups out of their live records; null, or why one cannot be read.</summary>
+    /// <summary>Builds the groups from their live records. Returns an error if a record is unreadable.</summary>
     private BrokerError? Build()
     {
         var records = new Dictionary<CoordinatedGroup, List<GroupRecord>>();
@@ -251,7 +251,7 @@ internal sealed class GroupCoordinator : IReplicaCompanion
         return null;
     }
 
-    /// <summary>Forgets everything: another node coordinates, or this one begins anew.</summary>
+    /// <summary>Unloads all groups, because another node coordinates them or this one will reload them.</summary>
     private void Rest()
     {
         _groups.Stage = CoordinatorStage.Resting;

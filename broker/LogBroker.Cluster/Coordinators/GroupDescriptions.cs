@@ -2,26 +2,26 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cluster;
 
-/// <summary>A group as of a moment ago, for metrics. Immutable.</summary>
+/// <summary>A recent snapshot of a group, for metrics. Immutable.</summary>
 /// <param name="Group">The group.</param>
-/// <param name="Members">Its members.</param>
-/// <param name="Rebalances">Times that its target changed here.</param>
-/// <param name="Partitions">What is held or committed; offset -1 where nothing is committed yet.</param>
+/// <param name="Members">The member count.</param>
+/// <param name="Rebalances">How often the target assignment changed on this coordinator.</param>
+/// <param name="Partitions">Owned or committed partitions; offset -1 where nothing is committed yet.</param>
 internal sealed record GroupFigures(string Group, int Members, long Rebalances, IReadOnlyList<StoredOffset> Partitions);
 
 /// <summary>
-/// What people are told of groups: as it was when they asked, and once that is committed. The machines are ahead of the records, and what a
-/// killed coordinator had not written yet comes to something else under the next one. Any thread may ask; it is answered in the poll.
+/// Lists and describes groups. A response shows the state at request time and is sent once that state is committed: the machines run ahead
+/// of the log, and unwritten state may turn out differently after a failover. Thread-safe; responses are delivered in the poll.
 /// </summary>
 internal sealed class GroupDescriptions(
     ReplicaEnvironment env, PartitionReplica replica, ServedGroups groups, GroupWriter writer, GroupOffsets offsets)
 {
     private IReadOnlyList<GroupFigures> _figures = [];
 
-    /// <summary>Groups as of a moment ago, for metrics. Any thread.</summary>
+    /// <summary>Recent snapshots of the groups, for metrics. Any thread.</summary>
     public IReadOnlyList<GroupFigures> Figures => Volatile.Read(ref _figures);
 
-    /// <summary>The groups coordinated here; none while they are not known.</summary>
+    /// <summary>Lists the groups coordinated here; empty until they are loaded.</summary>
     public void List(Action<IReadOnlyList<GroupListing>> answer) => replica.Post(() =>
     {
         GroupListing[] listed = !groups.IsServing ? [] :
@@ -87,7 +87,7 @@ internal sealed class GroupDescriptions(
             .Select(p => (offsets.StoredOf(group, p), holders.GetValueOrDefault(p, "")));
     }
 
-    /// <summary>Shows metrics the groups as they are now; none while they are not served.</summary>
+    /// <summary>Publishes the current snapshots for metrics; empty while not serving.</summary>
     public void Publish() => Volatile.Write(ref _figures, !groups.IsServing ? [] :
     [
         .. groups.All.Select(g => new GroupFigures(

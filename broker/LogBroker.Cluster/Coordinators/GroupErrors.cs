@@ -6,7 +6,7 @@ namespace LogBroker.Cluster;
 /// <summary>Errors about groups, with the group and every number in their metadata.</summary>
 internal static class GroupErrors
 {
-    /// <summary>Not here: where it is, as far as that is known.</summary>
+    /// <summary>This node is not the coordinator. Names the coordinator if it is known.</summary>
     public static BrokerError NotCoordinator(string group, TopicPartition partition, ReplicaView view, string? address)
     {
         string where = view.Leader == NodeId.None ? view.Detail : $"node {view.Leader} leads it";
@@ -21,15 +21,13 @@ internal static class GroupErrors
             ("coordinatorAddress", address ?? ""));
     }
 
-    /// <summary>The topic of groups does not exist yet.</summary>
+    /// <summary>The offsets topic does not exist yet.</summary>
     public static BrokerError NoCoordinatorYet(string group) => About(
-        ErrorCode.NotCoordinator, group, $"nobody coordinates group {ShownValue.Of(group)} yet: ask for its coordinator first");
+        ErrorCode.NotCoordinator, group, $"group {ShownValue.Of(group)} has no coordinator yet: call FindCoordinator first");
 
-    /// <summary>The records are being read.</summary>
     public static BrokerError Loading(string group, TopicPartition partition) => About(
-        ErrorCode.CoordinatorLoading, group, $"the coordinator of group {ShownValue.Of(group)} is reading partition {partition}");
+        ErrorCode.CoordinatorLoading, group, $"the coordinator of group {ShownValue.Of(group)} is loading partition {partition}");
 
-    /// <summary>There is nothing of that name.</summary>
     public static BrokerError Unknown(string group) =>
         About(ErrorCode.UnknownGroup, group, $"group {ShownValue.Of(group)} does not exist");
 
@@ -37,19 +35,18 @@ internal static class GroupErrors
     public static BrokerError UnreadableClassic(string group) =>
         About(ErrorCode.CorruptBatch, group, $"the record of group {ShownValue.Of(group)} with key version 2 does not parse");
 
-    /// <summary>The group has classic members that cannot go on under a coordinator that assigns.</summary>
+    /// <summary>The group has classic members that cannot be converted to the consumer protocol.</summary>
     public static BrokerError OfAnotherKind(string group, ClassicGroupMachine classic) => About(
         ErrorCode.UnknownGroup,
         group,
-        $"there is no group {ShownValue.Of(group)} that this member can join: the one of that name has {classic.MembersCount} members of "
+        $"this member cannot join group {ShownValue.Of(group)}: it has {classic.MembersCount} members of "
         + $"Kafka's classic protocol and of type {ShownValue.Of(classic.ProtocolType)}; stop them first, or join another group");
 
-    /// <summary>The group has no such member.</summary>
     public static BrokerError UnknownMember(string group, string member) => With(
         About(ErrorCode.UnknownMember, group, $"group {ShownValue.Of(group)} has no member {ShownValue.Of(member)}"),
         ("member", ShownValue.Of(member)[1..^1]));
 
-    /// <summary>A member says an epoch that it cannot have.</summary>
+    /// <summary>A member sent an invalid epoch.</summary>
     public static BrokerError FencedMember(string group, string member, int epoch, int memberEpoch) => With(
         About(
             ErrorCode.FencedMemberEpoch,
@@ -62,17 +59,17 @@ internal static class GroupErrors
     public static BrokerError OutcomeUnknown(string group, string why) => About(
         ErrorCode.OutcomeUnknown, group, $"the change of group {ShownValue.Of(group)} was written but {why}: it may or may not survive");
 
-    /// <summary>Too much waits to be written.</summary>
+    /// <summary>The write queue is full.</summary>
     public static BrokerError Busy(string group, long bytes, long bytesMax) => With(
         About(
             ErrorCode.Busy,
             group,
-            $"{Text(bytes)} bytes of changes wait at the coordinator of group {ShownValue.Of(group)} already, "
-                + $"at most {Text(bytesMax)} may; nothing was stored"),
+            $"{Text(bytes)} bytes of changes are already queued at the coordinator of group {ShownValue.Of(group)}, "
+                + $"the limit is {Text(bytesMax)}; nothing was stored"),
         ("bytes", Text(bytes)),
         ("max", Text(bytesMax)));
 
-    /// <summary>A change that no batch can hold.</summary>
+    /// <summary>A change is too large for a batch.</summary>
     public static BrokerError TooLarge(string group, long bytes, long bytesMax) => With(
         About(
             ErrorCode.LimitExceeded,
@@ -96,7 +93,6 @@ internal static class GroupErrors
             },
         };
 
-    /// <summary>A text that is too long.</summary>
     public static BrokerError MetadataTooLarge(TopicPartition partition, int bytes, int bytesMax) =>
         new(
             ErrorCode.OffsetMetadataTooLarge,

@@ -3,12 +3,12 @@ using LogBroker.Protocol;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// Members that ask by Kafka's ConsumerGroupHeartbeat. To the group's machine each has a stream as any other member has; it lasts from
-/// request to request, and what is said on it is the answer. Any thread may ask; it is answered in the poll.
+/// Serves Kafka's ConsumerGroupHeartbeat. The group machine sees each such member as a stream like any other; the stream lasts across
+/// requests, and its messages become the responses. Thread-safe; responses are delivered in the poll.
 /// </summary>
 internal sealed class GroupHeartbeats(PartitionReplica replica, ServedGroups groups, GroupWriter writer, GroupMembers members)
 {
-    /// <summary>Takes a request; answered when all that it changed is committed.</summary>
+    /// <summary>Handles a request and responds once its changes are committed.</summary>
     public void Take(MemberHeartbeat asked, Action<Result<HeartbeatAnswer>> answer) => replica.Post(() =>
     {
         CoordinatedGroup? group = groups.Find(asked.Group);
@@ -34,7 +34,7 @@ internal sealed class GroupHeartbeats(PartitionReplica replica, ServedGroups gro
     });
 
     /// <summary>
-    /// Stricter than the machine, as Kafka is: a member may be an epoch behind when the answer was lost, and then it says what it holds.
+    /// Stricter than the machine, like Kafka: a member may lag one epoch (lost response) only if it reports what it owns.
     /// </summary>
     private static BrokerError? Judge(MemberHeartbeat asked, GroupMember? member)
     {
@@ -54,7 +54,7 @@ internal sealed class GroupHeartbeats(PartitionReplica replica, ServedGroups gro
             : GroupErrors.FencedMember(asked.Group, asked.Member, asked.MemberEpoch, member.Epoch);
     }
 
-    /// <summary>What the request leaves out is as the records have it.</summary>
+    /// <summary>Fields that the request omits keep their stored values.</summary>
     private static MemberOpening OpeningOf(MemberHeartbeat asked, GroupMember? member)
     {
         GroupMemberFacts? known = asked.MemberEpoch == 0 ? null : member?.Facts;
@@ -76,7 +76,7 @@ internal sealed class GroupHeartbeats(PartitionReplica replica, ServedGroups gro
         };
     }
 
-    /// <summary>Keeps what a member was told, and answers its request with it. In the poll.</summary>
+    /// <summary>Keeps a member's latest assignment and responds to its request with it. Runs in the poll.</summary>
     private sealed class HeartbeatSink : IMemberSink
     {
         private MemberMessage.Assigned? _assignment;
@@ -84,10 +84,10 @@ internal sealed class GroupHeartbeats(PartitionReplica replica, ServedGroups gro
         private Action<Result<HeartbeatAnswer>>? _answer;
         private bool _isFull;
 
-        /// <summary>The next word is for this request. One before it was given up by its client.</summary>
+        /// <summary>Makes the next message respond to this request. An earlier pending request was abandoned by its client.</summary>
         public void Await(Action<Result<HeartbeatAnswer>> answer, bool isFull)
         {
-            _answer?.Invoke(new BrokerError(ErrorCode.Timeout, "a later heartbeat of the member took the place of this one"));
+            _answer?.Invoke(new BrokerError(ErrorCode.Timeout, "this heartbeat was superseded by a later one from the same member"));
             (_answer, _isFull) = (answer, isFull);
         }
 

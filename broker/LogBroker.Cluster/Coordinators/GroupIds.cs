@@ -1,9 +1,9 @@
 namespace LogBroker.Cluster;
 
-/// <summary>Which partition of <c>__consumer_offsets</c> coordinates a group. Pure.</summary>
+/// <summary>Maps a group to its partition of <c>__consumer_offsets</c>. Pure.</summary>
 internal static class GroupIds
 {
-    /// <summary>As Kafka: the absolute value of Java's String.hashCode, where that of the least integer is 0, by the count.</summary>
+    /// <summary>As in Kafka: the absolute value of Java's String.hashCode (0 for int.MinValue), modulo the partition count.</summary>
     public static int PartitionOf(string group, int partitions)
     {
         int hash = 0;

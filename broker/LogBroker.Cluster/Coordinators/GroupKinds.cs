@@ -4,8 +4,8 @@ using LogBroker.Protocol;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// Turns groups from Kafka's classic protocol to the one in which the coordinator assigns, and back. The records of one kind go in the
-/// batch that brings those of the other, and the number of generations goes on: it never means two things. Owned by the partition's poll.
+/// Converts groups between the classic and the consumer protocol. One batch deletes the old records and writes the new ones. The generation
+/// or epoch keeps counting up, so no number is reused. Owned by the partition's poll.
 /// </summary>
 internal sealed class GroupKinds(ReplicaEnvironment env, ServedGroups groups, GroupWriter writer)
 {
@@ -29,10 +29,7 @@ internal sealed class GroupKinds(ReplicaEnvironment env, ServedGroups groups, Gr
         group.Classic = new ClassicGroupMachine(group.Id, groups.Limits, record);
     }
 
-    /// <summary>
-    /// Makes a classic group one in which the coordinator assigns, with the members that it has. Null, or why it cannot become that: then
-    /// it is as it was.
-    /// </summary>
+    /// <summary>Converts a classic group and its members to the consumer protocol. On error, the group is unchanged.</summary>
     public BrokerError? BecomeConsumer(CoordinatedGroup group)
     {
         if (group.Classic is not { } classic)

@@ -6,9 +6,9 @@ using LogBroker.Storage;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// What is measured of the groups that this node coordinates, as of a second ago. How far a partition is, only its leader knows: of those
-/// that are led elsewhere it is what their leaders have said last (<see cref="RemoteEnds"/>), and this node answers the same question of
-/// others. Runs on the threads of a scrape; nothing here waits for another node.
+/// Reports metrics, about a second old, for the groups that this node coordinates. Only a partition's leader knows its end offset, so
+/// remote partitions use the leader's last report (<see cref="RemoteEnds"/>), and this node serves the same request for others. Runs on
+/// scrape threads and never waits for another node.
 /// </summary>
 internal sealed class GroupLags(ReplicaEnvironment env, IBrokerThreads threads, ClusterView cluster, NodeCoordinators coordinators)
 {
@@ -23,29 +23,29 @@ internal sealed class GroupLags(ReplicaEnvironment env, IBrokerThreads threads, 
             "logbroker_consumer_group_members", () => OfEachGroup(g => g.Members), null, "Members of a group.");
         meter.CreateObservableCounter(
             "logbroker_consumer_group_rebalances_total", () => OfEachGroup(g => g.Rebalances), null,
-            "Times that who is to hold what has changed since this node took over.");
+            "Target assignment changes since this node became the coordinator.");
         meter.CreateObservableGauge(
             "logbroker_consumer_group_lag", LagsByTopic, null,
-            "Records between what is committed and the end, of a topic; from the log start where nothing is committed of what is held.");
+            "Records between the committed offset and the end, per topic; counted from the log start for owned partitions with no commit.");
         meter.CreateObservableGauge(
             "logbroker_consumer_group_lag_max", () => OfEachGroup(g => GreatestOf(LagsOf(g, withAge: false), l => l.Records)), null,
-            "Records between what is committed and the end, of the partition that is behind most.");
+            "Records between the committed offset and the end, for the partition with the largest lag.");
         meter.CreateObservableGauge(
             "logbroker_consumer_group_lag_seconds",
             () => OfEachGroup(g => GreatestOf(LagsOf(g, withAge: true), l => l.AgeMs / 1000)), "s",
-            "How long the oldest record that is not committed yet has been in its partition.");
+            "Time since the oldest record that the group has not committed was appended.");
     }
 
     private IEnumerable<GroupFigures> FiguresOfGroups() => coordinators.All.SelectMany(c => c.Descriptions.Figures);
 
-    /// <summary>A series for each group of which there is a value.</summary>
+    /// <summary>Returns one series for each group that has a value.</summary>
     private IEnumerable<Measurement<long>> OfEachGroup(Func<GroupFigures, long?> value) =>
         from g in FiguresOfGroups()
         let known = value(g)
         where known is not null
         select new Measurement<long>(known.Value, new KeyValuePair<string, object?>("group", g.Group));
 
-    /// <summary>A sum without one of its partitions would be too low: such a topic has no series.</summary>
+    /// <summary>A topic with any unknown partition lag has no series, because its sum would be too low.</summary>
     private IEnumerable<Measurement<long>> LagsByTopic() => FiguresOfGroups().SelectMany(g => LagsOf(g, withAge: false)
         .GroupBy(l => l.Topic, StringComparer.Ordinal)
         .Where(t => t.All(l => l.IsKnown))
@@ -55,8 +55,8 @@ internal sealed class GroupLags(ReplicaEnvironment env, IBrokerThreads threads, 
             new KeyValuePair<string, object?>("topic", t.Key))));
 
     /// <summary>
-    /// The greatest of what is known: true of the whole as "at least", which 0 would not be while something is missing. Nor is it true of a
-    /// group without partitions, whose first commit may be on its way.
+    /// Returns the largest known value, which is a lower bound. Returns null instead of a misleading 0 if a value is missing or the group
+    /// has no partitions (its first commit may be in flight).
     /// </summary>
     private static long? GreatestOf(IEnumerable<GroupPartitionLag> lags, Func<GroupPartitionLag, long> value)
     {
@@ -73,7 +73,7 @@ internal sealed class GroupLags(ReplicaEnvironment env, IBrokerThreads threads, 
         return greatest > 0 || (known > 0 && known == places) ? greatest : null;
     }
 
-    /// <summary>Where nothing is committed yet, from the log start: there a group begins that was not told otherwise.</summary>
+    /// <summary>Without a commit, lag counts from the log start, where a group begins by default.</summary>
     private IEnumerable<GroupPartitionLag> LagsOf(GroupFigures group, bool withAge)
     {
         if (!env.IsAlone)
@@ -103,7 +103,7 @@ internal sealed class GroupLags(ReplicaEnvironment env, IBrokerThreads threads, 
         where leader != NodeId.None && leader != env.Node
         select new RemotePlace(leader, g.Group, at.Place);
 
-    /// <summary>Where a group is in the partitions that exist.</summary>
+    /// <summary>Returns the group's positions in the partitions that exist.</summary>
     private IEnumerable<(GroupPlace Place, string Topic, HostedPartition Partition)> PlacesOf(GroupFigures group)
     {
         HostedTopics hosted = cluster.Hosted;
@@ -119,7 +119,7 @@ internal sealed class GroupLags(ReplicaEnvironment env, IBrokerThreads threads, 
         }
     }
 
-    /// <summary>How far a partition is that this node leads.</summary>
+    /// <summary>Returns the offset bounds of a partition that this node leads.</summary>
     private static PartitionEnd EndOf(PartitionReplica replica, Offset next, bool withAge)
     {
         LogBounds bounds = replica.Log.Bounds;
@@ -128,7 +128,7 @@ internal sealed class GroupLags(ReplicaEnvironment env, IBrokerThreads threads, 
             bounds.LogStart, bounds.HighWatermark, withAge ? FirstRecord.AppendedMsOf(replica.Log, from, bounds.HighWatermark) : 0);
     }
 
-    /// <summary>Answers the coordinator of a group; one question of a node at a time, for it asks again.</summary>
+    /// <summary>Responds to another node's coordinator. Serves one request per node at a time and drops others, which are resent.</summary>
     public void Tell(NodeId to, PartitionEndsAsked asked)
     {
         if (!_endsBeingTold.TryAdd(to, true))
@@ -145,7 +145,7 @@ internal sealed class GroupLags(ReplicaEnvironment env, IBrokerThreads threads, 
         });
     }
 
-    /// <summary>Takes what another node has said of the partitions that it leads.</summary>
+    /// <summary>Handles another node's report on the partitions that it leads.</summary>
     public void Take(NodeId from, PartitionEndsTold told) => _remoteEnds.Take(from, told);
 
     private static PartitionEnd EndAt(HostedTopics hosted, GroupPlace place) =>
@@ -155,9 +155,9 @@ internal sealed class GroupLags(ReplicaEnvironment env, IBrokerThreads threads, 
             ? EndOf(replica, place.Next, withAge: true)
             : PartitionEnd.Unknown;
 
-    /// <summary>How far a group is behind in a partition.</summary>
+    /// <summary>A group's lag in one partition.</summary>
     /// <param name="Topic">Its topic.</param>
-    /// <param name="IsKnown">False while its leader has not said it.</param>
+    /// <param name="IsKnown">False until the partition's leader has reported.</param>
     /// <param name="Records">Records that are not committed.</param>
     /// <param name="AgeMs">How long the first of them has been in the partition.</param>
     private readonly record struct GroupPartitionLag(string Topic, bool IsKnown, long Records, long AgeMs);

@@ -3,16 +3,16 @@ using LogBroker.Protocol;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// The members of groups: takes what their streams bring to the groups' machines, has the changes written, and says to members what follows
-/// once that is committed. Any thread may open and leave; everything runs in the partition's poll.
+/// Applies events from member streams to the group machines, writes the changes, and sends the resulting messages after they commit. Any
+/// thread may join and leave; all work runs in the partition's poll.
 /// </summary>
-/// <param name="env">What all replicas share.</param>
+/// <param name="env">Services shared by all replicas.</param>
 /// <param name="replica">The partition's replica.</param>
 /// <param name="groups">The groups.</param>
-/// <param name="view">The records that are committed.</param>
+/// <param name="view">The committed records.</param>
 /// <param name="writer">Writes what changes.</param>
-/// <param name="classic">The members of classic groups, which give their group over when another kind of member joins.</param>
-/// <param name="beginAnew">Ends the service for some milliseconds: a group is ahead of what can be written, and cannot be undone.</param>
+/// <param name="classic">Converts a classic group when a consumer-protocol member joins.</param>
+/// <param name="beginAnew">Unloads the groups and reloads them after some milliseconds, if an unwritable change cannot be undone.</param>
 internal sealed class GroupMembers(
     ReplicaEnvironment env,
     PartitionReplica replica,
@@ -30,7 +30,7 @@ internal sealed class GroupMembers(
     private readonly GroupEffects _effects = new();
     private long _streamsOpened;
 
-    /// <summary>Opens a member's stream. Any thread; what comes of it is said to the sink.</summary>
+    /// <summary>Opens a member's stream. Results go to the sink. Any thread.</summary>
     public IMembership Join(MemberOpening opening, IMemberSink sink)
     {
         var stream = new MemberStream(replica, this, opening.Group, opening.Member, sink);
@@ -38,7 +38,7 @@ internal sealed class GroupMembers(
         return stream;
     }
 
-    /// <summary>Ends a membership; answered when that is committed. Any thread.</summary>
+    /// <summary>Ends a membership; responds after the commit. Any thread.</summary>
     public void Leave(string id, string member, int memberEpoch, bool temporarily, Action<BrokerError?> answer) => replica.Post(() =>
     {
         BrokerError? error = groups.Refusal(id) ?? writer.Crowded(id);
@@ -77,20 +77,20 @@ internal sealed class GroupMembers(
         }
     }
 
-    /// <summary>Other topics, or other partitions of them: groups look at what they are to have.</summary>
+    /// <summary>Notifies all groups that topics or partition counts changed.</summary>
     public void LookAtTopics() => TellAll(TopicsChanged);
 
-    /// <summary>Sessions begin anew with the coordinator: it has heard nobody yet.</summary>
+    /// <summary>Restarts session timers: a new coordinator has not received any heartbeats yet.</summary>
     public void BeginTimes() => TellAll(TimePassed);
 
-    /// <summary>Lets groups whose time has come look.</summary>
+    /// <summary>Fires the group timers that are due.</summary>
     public void LookAtTimes(long nowMs)
     {
         foreach (CoordinatedGroup group in groups.All.ToArray())
         {
             if (!groups.IsServing)
             {
-                return; // a change that fits nowhere has ended it
+                return; // an oversized change unloaded the groups
             }
 
             if (nowMs >= group.WakeAtMs)
@@ -143,7 +143,7 @@ internal sealed class GroupMembers(
         groups.RemoveIfNothing(group);
     }
 
-    /// <summary>Whether the first member of this kind may join a classic group, which it turns into one of its own kind.</summary>
+    /// <summary>Validates the first consumer-protocol member of a classic group, and converts the group.</summary>
     private BrokerError? JudgeFirst(CoordinatedGroup group, GroupEvent.MemberJoined joined) =>
         joined.MemberEpoch > 0
             ? GroupErrors.UnknownMember(group.Id, joined.MemberId)
@@ -174,7 +174,7 @@ internal sealed class GroupMembers(
         stream.End(error);
     };
 
-    /// <summary>What a member says it holds, as ids; what no topic has is not held.</summary>
+    /// <summary>Resolves the partitions that a member reports to ids. Unknown topic names are skipped.</summary>
     private GroupPartitionSet SetOf(IReadOnlyList<HeldPartitions> held)
     {
         GroupTopics topics = groups.Topics;
@@ -183,17 +183,14 @@ internal sealed class GroupMembers(
     }
 
     /// <summary>
-    /// Brings an event to a group's machine and carries out what follows: records first, and what is said when they are committed. When no
-    /// batch can hold them the group is as it was before, and its neighbours hear nothing of it: who would join is refused; anything else
-    /// is taken without the new target that comes with it, which is tried again later, and refused when it is too large by itself.
+    /// Applies an event to a group machine and carries out its effects: first the records, then the messages once they commit. If the
+    /// records exceed a batch, the group is rolled back without affecting other groups, and a join is rejected. Any other event is
+    /// reapplied without the new target assignment (which is retried later), and is rejected if it is still too large.
     /// </summary>
     /// <param name="group">The group.</param>
     /// <param name="happened">The event.</param>
-    /// <param name="refused">Told at once why the machine does not take the event, or why what it says cannot be written.</param>
-    /// <param name="answer">
-    /// Told null when all that the event changed is committed, or why that is not known, or cannot be written; then
-    /// <paramref name="refused"/> is not.
-    /// </param>
+    /// <param name="refused">Called immediately if the machine rejects the event or its records cannot be written.</param>
+    /// <param name="answer">Called with null after the commit, or with a write error (instead of <paramref name="refused"/>).</param>
     public void Tell(
         CoordinatedGroup group, GroupEvent happened, Action<BrokerError>? refused = null, Action<BrokerError?>? answer = null)
     {
@@ -237,7 +234,7 @@ internal sealed class GroupMembers(
         }
     }
 
-    /// <summary>What an event changes, to be written; null when that is nothing. A refusal is said, and nothing after it.</summary>
+    /// <summary>Applies an event and returns the change to write, or null. After a rejection, no callback is called again.</summary>
     private GroupChange? Apply(
         CoordinatedGroup group, GroupEvent happened, ref Action<BrokerError>? refused, ref Action<BrokerError?>? answer)
     {
@@ -289,8 +286,8 @@ internal sealed class GroupMembers(
     }
 
     /// <summary>
-    /// Makes a group's machine anew out of what is committed or on its way, for the present one is ahead of what can be written. Members
-    /// keep their streams. False when the records cannot be read.
+    /// Rebuilds a group's machine from committed and pending records, because its current state cannot be written. Members keep their
+    /// streams. Returns false if the records are unreadable.
     /// </summary>
     private bool TryUndo(CoordinatedGroup group)
     {
@@ -304,7 +301,7 @@ internal sealed class GroupMembers(
         var streams = new Dictionary<string, (long Stream, int Number)>(StringComparer.Ordinal);
         foreach (MemberStream stream in group.Streams.Values.Where(s => s.HearsMore).OrderBy(s => s.Number))
         {
-            streams[stream.Member] = (stream.Number, stream.AssignmentsMade); // of two the newer: the end of the other is on its way
+            streams[stream.Member] = (stream.Number, stream.AssignmentsMade); // the newer stream wins; the older one is being closed
         }
 
         machine.GoOnFrom(group.Machine, streams, nowMs, nowMs + LoadAgainMs);
@@ -314,7 +311,7 @@ internal sealed class GroupMembers(
         return true;
     }
 
-    /// <summary>The records of a group that were handed in so far; null when one cannot be read.</summary>
+    /// <summary>Returns a group's committed and pending records; null if one is unreadable.</summary>
     private List<GroupRecord>? RecordsOf(string group)
     {
         while (!view.IsCaughtUp)
@@ -367,7 +364,7 @@ internal sealed class GroupMembers(
         {
             if (groups.IsServing && group.Machine.MembersCount > 0)
             {
-                Tell(group, happened); // a change that fits nowhere ends the stage
+                Tell(group, happened); // an oversized change may unload the groups
             }
         }
     }

@@ -4,16 +4,16 @@ using LogBroker.Protocol;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// The committed offsets of groups: stores, shows, alters and expires them, and removes groups that have nothing left. Any thread may ask;
-/// everything runs in the partition's poll, and an offset counts when its record is committed.
+/// Stores, fetches, alters and expires committed offsets, and removes groups that have nothing left. Thread-safe: all work runs in the
+/// partition's poll. An offset takes effect when its record is committed.
 /// </summary>
 internal sealed class GroupOffsets(ReplicaEnvironment env, PartitionReplica replica, ServedGroups groups, GroupWriter writer)
 {
-    /// <summary>Stores what has no error yet; those of the partitions are filled in. Any thread; answered in the poll.</summary>
-    /// <param name="commit">The commit, its fields checked.</param>
+    /// <summary>Stores the offsets that have no error, and fills in per-partition errors. Any thread; responds in the poll.</summary>
+    /// <param name="commit">The commit, with validated fields.</param>
     /// <param name="topics">The topic's id per offset.</param>
-    /// <param name="errors">Why an offset is not to be stored, or null.</param>
-    /// <param name="answer">Told null, or what refuses all of them.</param>
+    /// <param name="errors">Per offset, why it must not be stored, or null.</param>
+    /// <param name="answer">Called with null, or with an error for the whole commit.</param>
     public void Commit(OffsetCommit commit, TopicId[] topics, BrokerError?[] errors, Action<BrokerError?> answer) => replica.Post(() =>
     {
         BrokerError? error = groups.Refusal(commit.Group)
@@ -64,7 +64,7 @@ internal sealed class GroupOffsets(ReplicaEnvironment env, PartitionReplica repl
         env.Metrics.OffsetCommits.Add(entries.Count);
     }
 
-    /// <summary>What is committed, for partitions or for all; answered in the poll. Any thread.</summary>
+    /// <summary>Fetches committed offsets of the given partitions, or of all. Any thread; responds in the poll.</summary>
     public void Fetch(
         string id,
         string member,
@@ -93,7 +93,7 @@ internal sealed class GroupOffsets(ReplicaEnvironment env, PartitionReplica repl
         answer(stored.ToArray());
     });
 
-    /// <summary>Sets or forgets offsets of a group without members; answered when that is committed. Any thread.</summary>
+    /// <summary>Sets or deletes offsets of an empty group, and responds after the commit. Any thread.</summary>
     public void Alter(
         string id, IReadOnlyList<OffsetTarget> targets, TopicId[] topics, bool validateOnly,
         Action<Result<OffsetChange[]>> answer) => replica.Post(() =>
@@ -123,14 +123,11 @@ internal sealed class GroupOffsets(ReplicaEnvironment env, PartitionReplica repl
         Store(groups.FindOrAdd(id), entries, e => answer(e is null ? changes : e));
     });
 
-    /// <summary>Forgets a group without members; answered when that is committed. Any thread.</summary>
+    /// <summary>Deletes an empty group, and responds after the commit. Any thread.</summary>
     public void Delete(string id, bool validateOnly, Action<BrokerError?> answer) =>
         replica.Post(() => DeleteNow(id, validateOnly, answer));
 
-    /// <summary>
-    /// Forgets offsets, also of a group with members, of topics to which none of them subscribes; answered when that is committed. Any
-    /// thread.
-    /// </summary>
+    /// <summary>Deletes offsets of topics that no member subscribes to, and responds after the commit. Any thread.</summary>
     public void Forget(
         string id, IReadOnlyList<TopicPartition> partitions, Action<(KafkaError, KafkaError[])> answer) => replica.Post(() =>
     {
@@ -165,7 +162,7 @@ internal sealed class GroupOffsets(ReplicaEnvironment env, PartitionReplica repl
         Store(group, gone, e => answer((CoordinatorErrors.Of(e), e is null ? codes : [])));
     });
 
-    /// <summary>Forgets offsets that nobody has used for long, and groups that have nothing left. Any thread.</summary>
+    /// <summary>Deletes expired offsets, and groups that have nothing left. Any thread.</summary>
     public void Expire() => replica.Post(() =>
     {
         if (groups.IsServing)
@@ -188,7 +185,7 @@ internal sealed class GroupOffsets(ReplicaEnvironment env, PartitionReplica repl
             {
                 if (e is null)
                 {
-                    DeleteNow(id, validateOnly, answer); // what was on its way is deleted with the rest
+                    DeleteNow(id, validateOnly, answer); // also deletes what the pending changes wrote
                 }
                 else
                 {
@@ -203,8 +200,8 @@ internal sealed class GroupOffsets(ReplicaEnvironment env, PartitionReplica repl
     }
 
     /// <summary>
-    /// Takes away all records of a group, of which nothing is on its way. It is gone at once for those who come: what they begin is written
-    /// behind its end.
+    /// Deletes all records of a group that has no pending changes. New requests see it as gone immediately, and their records are written
+    /// after the tombstones.
     /// </summary>
     private void Remove(CoordinatedGroup group, Action<BrokerError?>? answer)
     {
@@ -232,7 +229,7 @@ internal sealed class GroupOffsets(ReplicaEnvironment env, PartitionReplica repl
         groups.IsChanged = true;
     }
 
-    /// <summary>Why a commit is refused as a whole, or null; partitions that the member does not hold get errors of their own.</summary>
+    /// <summary>Returns an error for the whole commit, or null. Partitions that the member does not own get their own errors.</summary>
     private BrokerError? Judge(OffsetCommit commit, TopicId[] topics, BrokerError?[] errors)
     {
         CoordinatedGroup? group = groups.Find(commit.Group);
@@ -260,7 +257,7 @@ internal sealed class GroupOffsets(ReplicaEnvironment env, PartitionReplica repl
         return null;
     }
 
-    /// <summary>Writes offsets, or their ends where there is none; they count when they are committed.</summary>
+    /// <summary>Writes offsets, or tombstones for null entries. They take effect when committed.</summary>
     private void Store(
         CoordinatedGroup group, List<(TopicPartition Partition, CommittedEntry? Entry)> entries, Action<BrokerError?>? answer)
     {
@@ -295,7 +292,7 @@ internal sealed class GroupOffsets(ReplicaEnvironment env, PartitionReplica repl
         }
     }
 
-    /// <summary>A topic that was deleted and made again has no commits.</summary>
+    /// <summary>Returns the committed offset. A topic that was deleted and recreated has none.</summary>
     public StoredOffset StoredOf(CoordinatedGroup? group, TopicPartition partition)
     {
         CommittedEntry? entry = group?.Offsets.GetValueOrDefault(partition);
@@ -308,8 +305,8 @@ internal sealed class GroupOffsets(ReplicaEnvironment env, PartitionReplica repl
     }
 
     /// <summary>
-    /// Ends the commits of deleted topics; and for expiry those of groups without members, by the time when the last one left, and of
-    /// topics that no member subscribes to any more, by the time of the commit. A group that has nothing left goes.
+    /// Deletes the offsets of deleted topics. On expiry, also deletes old offsets of empty groups (aged from when the last member left) and
+    /// of unsubscribed topics (aged from the commit), and removes groups that have nothing left.
     /// </summary>
     public void Forget(bool isExpiry)
     {

@@ -12,11 +12,10 @@ namespace LogBroker.Cluster;
 internal readonly record struct LiveRecord(byte[] Key, byte[] Value, long TimestampMs);
 
 /// <summary>
-/// The live records of one partition of <c>__consumer_offsets</c> in the state store, as of an offset that is written in the same batch: a
-/// start or a take-over reads only what is behind it. Every replica keeps one, so that whoever takes over has little to read. It holds only
-/// what is committed, so nothing of it is ever taken back; after a crash it is what it was at some earlier offset, and reads on.
-/// Owned by the partition's poll.
-/// Failure policy: a failed write ends the process; records that cannot be read are said to whoever takes over.
+/// Materializes the live records of one <c>__consumer_offsets</c> partition in the state store. A checkpoint offset is written in the same
+/// batch, so a restart or takeover reads only the log after it. Every replica keeps a view, so a new leader has little to read. It holds
+/// only committed records and is never rolled back; after a crash it resumes from an earlier offset. Owned by the partition's poll.
+/// Failure policy: a failed write ends the process; unreadable records are reported at takeover.
 /// </summary>
 internal sealed class GroupView(ReplicaEnvironment env, PartitionReplica replica)
 {
@@ -33,19 +32,16 @@ internal sealed class GroupView(ReplicaEnvironment env, PartitionReplica replica
     private Offset? _upTo;
     private long _asOfMs;
 
-    /// <summary>Records in front of this offset are in the view; null before it was looked at.</summary>
+    /// <summary>Records before this offset are in the view; null until the view is opened.</summary>
     public Offset? UpTo => _upTo;
 
-    /// <summary>Bytes of log that the last step took in.</summary>
+    /// <summary>Bytes of log that the last step read.</summary>
     public int StepBytes { get; private set; }
 
-    /// <summary>True when all that is committed is in the view.</summary>
+    /// <summary>True when the view has all committed records.</summary>
     public bool IsCaughtUp => _upTo is { } upTo && upTo >= replica.Log.Bounds.HighWatermark;
 
-    /// <summary>
-    /// Takes one step of at most <see cref="StepBytesMax"/> bytes, or of one batch, towards the high watermark. Null, or why the records
-    /// cannot be read.
-    /// </summary>
+    /// <summary>Reads up to <see cref="StepBytesMax"/> bytes, or one batch, toward the high watermark. Returns any read error.</summary>
     /// <param name="isLeading">True when the high watermark is known to cover everything that was ever committed.</param>
     public BrokerError? Step(bool isLeading)
     {
@@ -85,13 +81,13 @@ internal sealed class GroupView(ReplicaEnvironment env, PartitionReplica replica
     }
 
     /// <summary>
-    /// A view that was not known to have everything for so long may have missed a deletion that the cleaner has let go: it is read anew.
+    /// A view not confirmed current for this long may have missed a tombstone that the cleaner removed, so it is rebuilt.
     /// </summary>
     private long TrustMs => Math.Min(TrustMsMax, replica.Topic.Config.DeleteRetentionMs / 2);
 
     /// <summary>
-    /// Says from time to time that nothing was missed, when that is known: a high watermark of before a start, or of before this node was
-    /// cut off, may be all that the view has. Then its leader is asked. True when it has written that.
+    /// Periodically records that the view is current, and returns true if it did. If the high watermark may be stale (from before a restart
+    /// or a network partition), it queries the leader instead.
     /// </summary>
     public bool Refresh()
     {
@@ -111,7 +107,7 @@ internal sealed class GroupView(ReplicaEnvironment env, PartitionReplica replica
         return true;
     }
 
-    /// <summary>True when nothing was committed at or behind an offset, as far as anybody knows.</summary>
+    /// <summary>True when nothing is known to be committed at or after the offset.</summary>
     private bool HasAll(Offset upTo) => upTo == replica.Log.Bounds.HighWatermark
         && (replica.View.Serves || (replica.View.Leader != env.Node && replica.Distance.BehindMs == 0));
 
@@ -135,7 +131,7 @@ internal sealed class GroupView(ReplicaEnvironment env, PartitionReplica replica
             pair.Value[TimeBytes..],
             BinaryPrimitives.ReadInt64BigEndian(pair.Value)));
 
-    /// <summary>Since when nothing is known; a time in the future says nothing at all.</summary>
+    /// <summary>Time since the view was last confirmed current. A timestamp in the future counts as infinitely old.</summary>
     private long AgeMs => env.WallClockMs - _asOfMs is >= -ClockSlackMs and var ageMs ? ageMs : long.MaxValue;
 
     private void Open(LogBounds bounds, bool isLeading)
@@ -148,7 +144,7 @@ internal sealed class GroupView(ReplicaEnvironment env, PartitionReplica replica
             _asOfMs = isMark ? BinaryPrimitives.ReadInt64BigEndian(mark.AsSpan(8)) : env.WallClockMs;
         }
 
-        bool isOld = _upTo > Offset.Zero && AgeMs > TrustMs; // wherever the high watermark is, which may not be known yet
+        bool isOld = _upTo > Offset.Zero && AgeMs > TrustMs; // regardless of the high watermark, which may not be known yet
         if (isOld || (isLeading && _upTo > bounds.HighWatermark))
         {
             Forget();
@@ -166,7 +162,7 @@ internal sealed class GroupView(ReplicaEnvironment env, PartitionReplica replica
                 LogRecord record = reader.Current;
                 if (record.Offset < from || record.Key is not { } key || OffsetRecord.HeadOf(key.Span) is null)
                 {
-                    continue; // nothing of ours: nobody but the broker writes here
+                    continue; // already applied, or not a group record (only the broker writes here)
                 }
 
                 Put(key.Span, record);
@@ -209,12 +205,12 @@ internal sealed class GroupView(ReplicaEnvironment env, PartitionReplica replica
         Write(Offset.Zero);
     }
 
-    /// <summary>Unsynced: what is lost is read again.</summary>
+    /// <summary>Writes without fsync: lost updates are read from the log again.</summary>
     private void Write(Offset upTo)
     {
         if (upTo == Offset.Zero || HasAll(upTo))
         {
-            _asOfMs = env.WallClockMs; // what was deleted before is not met, or was seen
+            _asOfMs = env.WallClockMs; // earlier tombstones were applied, or their keys will not be read
         }
 
         var mark = new byte[MarkBytes];
@@ -234,7 +230,7 @@ internal sealed class GroupView(ReplicaEnvironment env, PartitionReplica replica
         _upTo = upTo;
     }
 
-    /// <summary>The key with its version behind the group, so that all records of a group are one range.</summary>
+    /// <summary>Moves the key's version after the group id, so that a group's records form one range.</summary>
     private static byte[] SuffixOf(ReadOnlySpan<byte> key)
     {
         int head = 4 + BinaryPrimitives.ReadInt16BigEndian(key[2..]);

@@ -4,14 +4,13 @@ using LogBroker.Protocol;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// Writes the changes of groups, through the replica's own produce path, and tells whoever waits when a majority has them. One batch is on
-/// its way at a time: all that comes meanwhile goes into the next, and a batch that was refused leaves no gap behind it.
-/// Owned by the partition's poll.
+/// Writes group changes through the replica's produce path, and calls back when a majority has them. One batch is in flight at a time:
+/// later changes go into the next batch, so a rejected batch leaves no gap. Owned by the partition's poll.
 /// </summary>
-/// <param name="env">What all replicas share.</param>
+/// <param name="env">Services shared by all replicas.</param>
 /// <param name="replica">The partition's replica.</param>
 /// <param name="groups">The groups.</param>
-/// <param name="lost">Ends the service: what is in memory is ahead of what is known to be committed.</param>
+/// <param name="lost">Unloads the groups when the in-memory state is ahead of what is known to be committed.</param>
 internal sealed class GroupWriter(ReplicaEnvironment env, PartitionReplica replica, ServedGroups groups, Action lost) : IProduceSink
 {
     private const int BatchBytesAim = 1024 * 1024;
@@ -19,16 +18,16 @@ internal sealed class GroupWriter(ReplicaEnvironment env, PartitionReplica repli
 
     private readonly Queue<GroupChange> _waiting = new();
     private readonly List<GroupChange> _inFlight = [];
-    private long _waitingBytes; // of what waits and of what is on its way
+    private long _waitingBytes; // queued and in flight
     private long _retryAtMs;
 
-    /// <summary>True while it is not known what will have been written.</summary>
+    /// <summary>True while a batch is in flight.</summary>
     public bool IsWriting => _inFlight.Count > 0;
 
-    /// <summary>What is on its way or waits for it, in order.</summary>
+    /// <summary>In-flight and queued changes, in order.</summary>
     public IEnumerable<GroupChange> Uncommitted => _inFlight.Concat(_waiting);
 
-    /// <summary>The batch on its way was written, or not; in the partition's poll.</summary>
+    /// <summary>Handles the result of the in-flight batch. Runs in the partition's poll.</summary>
     public void Completed(ulong correlationId, in ProduceOutcome outcome)
     {
         GroupChange[] changes = [.. _inFlight];
@@ -50,7 +49,7 @@ internal sealed class GroupWriter(ReplicaEnvironment env, PartitionReplica repli
         replica.Schedule();
     }
 
-    /// <summary>Has a change written with the next batch; an error when no batch can hold it.</summary>
+    /// <summary>Queues a change for the next batch. Returns an error if it is too large for a batch.</summary>
     public BrokerError? Write(GroupChange change)
     {
         Invariant.Require(groups.IsServing);
@@ -68,12 +67,12 @@ internal sealed class GroupWriter(ReplicaEnvironment env, PartitionReplica repli
         return null;
     }
 
-    /// <summary>Why nothing more is taken from clients for now, or null.</summary>
+    /// <summary>Returns a Busy error while the queue is full, else null.</summary>
     public BrokerError? Crowded(string group) => _waitingBytes >= env.Settings.Groups.WaitingBytesMax
         ? GroupErrors.Busy(group, _waitingBytes, env.Settings.Groups.WaitingBytesMax)
         : null;
 
-    /// <summary>Hands in the next batch, when none is on its way and something waits.</summary>
+    /// <summary>Submits the next batch if changes are queued and none is in flight.</summary>
     public void Append()
     {
         if (_inFlight.Count > 0 || _waiting.Count == 0 || env.RunningMs < _retryAtMs)
@@ -97,7 +96,7 @@ internal sealed class GroupWriter(ReplicaEnvironment env, PartitionReplica repli
             }
         }
 
-        // No deadline of its own: it is answered when it is committed or when the leadership is lost, and only then is it known.
+        // No timeout: the outcome is known only once the batch commits or leadership is lost.
         var command = new ProduceCommand(replica.Name, 0, RequiredAcks.Quorum, int.MaxValue, groups.Epoch);
         var batch = BatchBuffer.CopyOf(new ReadOnlySequence<byte>(builder.Finish()));
         _ = replica.Produce(command, batch, this, isInternal: true);
@@ -125,7 +124,7 @@ internal sealed class GroupWriter(ReplicaEnvironment env, PartitionReplica repli
         groups.IsChanged = true;
     }
 
-    /// <summary>Nothing of it was written; nothing behind it was handed in.</summary>
+    /// <summary>Requeues a rejected batch. None of it was written, and nothing was submitted after it.</summary>
     private void TryAgain(GroupChange[] changes)
     {
         GroupChange[] later = [.. _waiting];
@@ -141,7 +140,7 @@ internal sealed class GroupWriter(ReplicaEnvironment env, PartitionReplica repli
         groups.WakeAt(_retryAtMs);
     }
 
-    /// <summary>The leadership went: the groups are forgotten, and read anew by whoever leads.</summary>
+    /// <summary>Handles lost leadership: the groups are unloaded, and the next leader reloads them.</summary>
     private void Lost(GroupChange[] changes, BrokerError error)
     {
         foreach (GroupChange change in changes)
@@ -158,7 +157,7 @@ internal sealed class GroupWriter(ReplicaEnvironment env, PartitionReplica repli
         }
     }
 
-    /// <summary>Answers all that waits: nothing more is written.</summary>
+    /// <summary>Fails all queued changes; nothing more is written.</summary>
     public void GiveUp()
     {
         foreach (GroupChange change in _waiting)
@@ -170,7 +169,7 @@ internal sealed class GroupWriter(ReplicaEnvironment env, PartitionReplica repli
         _waitingBytes = _inFlight.Sum(c => c.Bytes);
     }
 
-    /// <summary>Tells those who waited too long, and finds out anew when a poll has something to do.</summary>
+    /// <summary>Fails requests that timed out, and recomputes the next wake-up time.</summary>
     public void LookAtTimes(long nowMs)
     {
         groups.WakeAtMs = nowMs < _retryAtMs ? _retryAtMs : long.MaxValue;
@@ -178,7 +177,7 @@ internal sealed class GroupWriter(ReplicaEnvironment env, PartitionReplica repli
         {
             if (change.Answer is not null && nowMs >= change.DeadlineMs)
             {
-                change.AnswerWith(GroupErrors.OutcomeUnknown(change.Group.Id, "no majority has it yet"));
+                change.AnswerWith(GroupErrors.OutcomeUnknown(change.Group.Id, "is not yet replicated to a majority"));
             }
             else if (change.Answer is not null)
             {

@@ -4,51 +4,50 @@ using LogBroker.Protocol;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// Kafka's classic group protocol: members join, one of them, the leader, says who reads what, and all fetch their share. Requests wait
-/// here until the group answers. A group is coordinated where <see cref="IGroups"/> says; other nodes answer
+/// Kafka's classic group protocol: members join, the group leader assigns partitions, and each member fetches its assignment. Calls wait
+/// until the group responds. The coordinator is the same as for <see cref="IGroups"/>; other nodes return
 /// <see cref="KafkaError.NotCoordinator"/>. Thread-safe.
 /// </summary>
 public interface IClassicGroups
 {
-    /// <summary>Joins a group or rejoins it; answers when the members of the next generation are known.</summary>
+    /// <summary>Joins a group or rejoins it; returns when the members of the next generation are known.</summary>
     ValueTask<ClassicJoined> Join(ClassicJoin join, CancellationToken cancellation);
 
-    /// <summary>Brings the assignments, from the leader, or waits for them; answers the member's own.</summary>
+    /// <summary>Submits the assignments (group leader) or waits for them, and returns the member's own.</summary>
     ValueTask<ClassicSynced> Sync(ClassicSync sync, CancellationToken cancellation);
 
     /// <summary>Keeps a member alive, and tells it to rejoin by <see cref="KafkaError.RebalanceInProgress"/>.</summary>
     ValueTask<KafkaError> Heartbeat(string group, ClassicIdentity member, int generation, CancellationToken cancellation);
 
-    /// <summary>Takes members out of a group.</summary>
-    /// <returns>What refuses all of them, and a code for each.</returns>
+    /// <summary>Removes members from a group.</summary>
+    /// <returns>The request-level error, and a code for each.</returns>
     ValueTask<(KafkaError Error, KafkaError[] Members)> Leave(
         string group, IReadOnlyList<ClassicIdentity> members, CancellationToken cancellation);
 
     /// <summary>
-    /// Stores offsets by Kafka's rules, for members of both protocols: whoever is a member may commit for any partition. Durable on a
-    /// majority when it returns.
+    /// Stores offsets by Kafka's rules, for both protocols: any member may commit for any partition. Durable on a majority when it returns.
     /// </summary>
     /// <returns>
-    /// What refuses all of them, and a code for each offset. <see cref="KafkaError.GroupIdNotFound"/> is for requests of version 9 and
-    /// newer; older ones know <see cref="KafkaError.IllegalGeneration"/> instead.
+    /// The request-level error, and a code for each offset. <see cref="KafkaError.GroupIdNotFound"/> is for request version 9 and
+    /// newer; older versions use <see cref="KafkaError.IllegalGeneration"/> instead.
     /// </returns>
     ValueTask<(KafkaError Error, KafkaError[] Offsets)> Commit(ClassicCommit commit, CancellationToken cancellation);
 
-    /// <summary>Forgets committed offsets, also of a group with members, of topics to which none of them subscribes.</summary>
-    /// <returns>What refuses all of them, and a code for each partition.</returns>
+    /// <summary>Deletes committed offsets of topics that no member subscribes to. The group need not be empty.</summary>
+    /// <returns>The request-level error, and a code for each partition.</returns>
     ValueTask<(KafkaError Error, KafkaError[] Partitions)> ForgetOffsets(
         string group, IReadOnlyList<TopicPartition> partitions, CancellationToken cancellation);
 }
 
-/// <summary>Who a member is.</summary>
-/// <param name="MemberId">The id that the coordinator gave it, or "" before.</param>
-/// <param name="InstanceId">Its name over restarts (static membership), or null.</param>
+/// <summary>Identifies a member.</summary>
+/// <param name="MemberId">The id assigned by the coordinator, or "" if it has none yet.</param>
+/// <param name="InstanceId">The static membership id, which survives restarts, or null.</param>
 public readonly record struct ClassicIdentity(string MemberId, string? InstanceId);
 
-/// <summary>A way to share partitions out that a member knows, with what it says for it; opaque but for type "consumer".</summary>
+/// <summary>An assignment protocol that a member supports, with its metadata, which is opaque except for type "consumer".</summary>
 public readonly record struct ClassicProtocol(string Name, byte[] Metadata);
 
-/// <summary>A member that wants to join.</summary>
+/// <summary>A JoinGroup request.</summary>
 public sealed record ClassicJoin(
     string Group,
     ClassicIdentity Member,
@@ -62,11 +61,11 @@ public sealed record ClassicJoin(
     /// <summary>True from version 4 on: a member without an id is given one first, by <see cref="KafkaError.MemberIdRequired"/>.</summary>
     public bool TakesMemberIdFirst { get; init; }
 
-    /// <summary>True from version 9 on: a leader that comes back may be told that nothing has to be assigned.</summary>
+    /// <summary>True from version 9 on: a returning leader may be told to skip the assignment.</summary>
     public bool MaySkipAssignment { get; init; }
 }
 
-/// <summary>The answer to a join. Only the leader is told the members.</summary>
+/// <summary>A JoinGroup response. Only the leader receives the member list.</summary>
 public sealed record ClassicJoined(KafkaError Error, string MemberId)
 {
     /// <summary>The generation, or -1 with an error.</summary>
@@ -88,7 +87,7 @@ public sealed record ClassicJoined(KafkaError Error, string MemberId)
     public IReadOnlyList<(ClassicIdentity Member, byte[] Metadata)> Members { get; init; } = [];
 }
 
-/// <summary>A member that wants its assignment; the leader brings those of all.</summary>
+/// <summary>A SyncGroup request. The leader's carries the assignments of all members.</summary>
 public sealed record ClassicSync(
     string Group,
     ClassicIdentity Member,
@@ -102,7 +101,7 @@ public sealed record ClassicSynced(KafkaError Error, string? ProtocolType, strin
 
 /// <summary>Offsets that a Kafka client commits.</summary>
 /// <param name="Group">The group.</param>
-/// <param name="Member">The member, with the id "" for a commit without membership, which only a group without members takes.</param>
+/// <param name="Member">The member, with the id "" for a commit without membership, which only an empty group accepts.</param>
 /// <param name="Generation">The generation, or the member epoch of a member of the new protocol; -1 without membership.</param>
 /// <param name="Offsets">At most 10,000.</param>
 public sealed record ClassicCommit(string Group, ClassicIdentity Member, int Generation, IReadOnlyList<OffsetToStore> Offsets)

@@ -1,14 +1,14 @@
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// What is built on a partition's records and goes with its leadership. Called by the partition's own poll: it needs no lock and no thread,
-/// and runs in the same order wherever partitions are polled by hand.
+/// A state machine built on a partition's records that follows its leadership. The partition's poll calls it, so it needs no lock or
+/// thread, and it runs deterministically when partitions are polled manually.
 /// </summary>
 internal interface IReplicaCompanion
 {
     /// <summary>
-    /// Looks at the replica's view and does what is to do. In every poll, after posted commands and in front of the appends, so that what
-    /// it hands in is written by the same poll.
+    /// Checks the replica's leader state and does pending work. Called in every poll, after posted commands and before appends, so that the
+    /// same poll writes what it submits.
     /// </summary>
     void Work();
 }

@@ -4,29 +4,29 @@ namespace LogBroker.Cluster;
 
 /// <summary>Partitions of one topic as a member names them.</summary>
 /// <param name="Topic">The topic's name.</param>
-/// <param name="Id">Its id, or null for whatever has the name.</param>
+/// <param name="Id">Its id, or null to look it up by name.</param>
 /// <param name="Partitions">The indexes.</param>
 public sealed record HeldPartitions(string Topic, TopicId? Id, IReadOnlyList<int> Partitions);
 
-/// <summary>How a member opens its stream; the fields are those of the contract. What is wrong in it is said by the sink.</summary>
+/// <summary>The request that opens a member's stream. Its fields match the API; validation errors go to the sink.</summary>
 /// <param name="Group">The group.</param>
 /// <param name="Member">The member's id, chosen by the client.</param>
-/// <param name="MemberEpoch">0 joins; else the epoch it had before its stream broke.</param>
+/// <param name="MemberEpoch">0 to join; else the epoch it had before its stream broke.</param>
 public sealed record MemberOpening(string Group, string Member, int MemberEpoch)
 {
     /// <summary>Counts the streams that the member has opened, from 1; 0 when it does not count them.</summary>
     public int Attempt { get; init; }
 
-    /// <summary>It had a place in the group before, which it may have lost to a newer member with its instance id.</summary>
+    /// <summary>True if it was in the group before; a newer member with its instance id may have replaced it.</summary>
     public bool HadPlace { get; init; }
 
-    /// <summary>How it speaks with the coordinator.</summary>
+    /// <summary>The protocol that the member uses.</summary>
     public MemberProtocol Protocol { get; init; }
 
-    /// <summary>What it says of itself, checked already; null when the fields below say it.</summary>
+    /// <summary>Member metadata that is already validated; null to use the fields below.</summary>
     internal GroupMemberFacts? Facts { get; init; }
 
-    /// <summary>Names the member over restarts, or "".</summary>
+    /// <summary>The static membership id, which survives restarts, or "".</summary>
     public string InstanceId { get; init; } = "";
 
     /// <summary>Its rack, or "".</summary>
@@ -35,16 +35,16 @@ public sealed record MemberOpening(string Group, string Member, int MemberEpoch)
     /// <summary>Its client id, or "".</summary>
     public string ClientId { get; init; } = "";
 
-    /// <summary>Where the stream comes from, for people.</summary>
+    /// <summary>The client's address, for display.</summary>
     public string Address { get; init; } = "";
 
-    /// <summary>The topics that it names.</summary>
+    /// <summary>The topics subscribed to by name.</summary>
     public IReadOnlyList<string> Topics { get; init; } = [];
 
     /// <summary>Topics whose whole name matches are subscribed to as well; "" for none.</summary>
     public string TopicRegex { get; init; } = "";
 
-    /// <summary>The assignor that it wishes for, or "".</summary>
+    /// <summary>The preferred assignor, or "".</summary>
     public string Assignor { get; init; } = "";
 
     /// <summary>In milliseconds; 0 for the default.</summary>
@@ -53,35 +53,35 @@ public sealed record MemberOpening(string Group, string Member, int MemberEpoch)
     /// <summary>In milliseconds; 0 for the default.</summary>
     public int RebalanceTimeoutMs { get; init; }
 
-    /// <summary>What it holds, when it comes back with an epoch.</summary>
+    /// <summary>The partitions that it owns, when it reconnects with an epoch.</summary>
     public IReadOnlyList<HeldPartitions> Held { get; init; } = [];
 }
 
 /// <summary>
-/// Takes what a member is told. Called in the coordinator's poll, in order, never after <see cref="Ended"/>; must not block.
+/// Receives a member's messages. Called in the coordinator's poll, in order, never after <see cref="Ended"/>. Must not block.
 /// </summary>
 public interface IMemberSink
 {
-    /// <summary>All that the member may read now; committed on a majority when it is said.</summary>
+    /// <summary>Delivers the member's full assignment, which is already committed on a majority.</summary>
     void Assigned(MemberMessage.Assigned assignment);
 
-    /// <summary>A heartbeat was taken, and nothing else is new.</summary>
+    /// <summary>Acknowledges a heartbeat when nothing has changed.</summary>
     void Alive(int memberEpoch);
 
-    /// <summary>The stream is at its end: an error, or null when the member left.</summary>
+    /// <summary>Ends the stream with an error, or with null if the member left.</summary>
     void Ended(BrokerError? error);
 }
 
-/// <summary>A member's stream as its door sees it. Thread-safe; every call returns at once.</summary>
+/// <summary>The listener's handle for a member's stream. Thread-safe; every call returns immediately.</summary>
 public interface IMembership
 {
-    /// <summary>A heartbeat came.</summary>
+    /// <summary>Reports a heartbeat.</summary>
     /// <param name="memberEpoch">The epoch of the last assignment that the member has seen.</param>
     /// <param name="seen">Its number on this stream; 0 before the first.</param>
-    /// <param name="held">All that the member holds, or null when it does not say.</param>
+    /// <param name="held">All partitions that the member owns, or null if not reported.</param>
     void Heartbeat(int memberEpoch, int seen, IReadOnlyList<HeldPartitions>? held);
 
-    /// <summary>The stream broke or was closed; the member keeps its place until its session ends.</summary>
+    /// <summary>The stream broke or was closed; the member stays in the group until its session expires.</summary>
     void Close();
 }
 
@@ -99,7 +99,7 @@ internal sealed class RefusedMembership : IMembership
     }
 }
 
-/// <summary>An open stream of a member. Number and end are owned by the partition's poll.</summary>
+/// <summary>An open stream of a member. Its number and ended flag are owned by the partition's poll.</summary>
 internal sealed class MemberStream(PartitionReplica replica, GroupMembers members, string group, string member, IMemberSink sink)
     : IMembership
 {
@@ -111,13 +111,13 @@ internal sealed class MemberStream(PartitionReplica replica, GroupMembers member
 
     public IMemberSink Sink => sink;
 
-    /// <summary>Its number at the coordinator; 0 until it was taken in.</summary>
+    /// <summary>Its number at the coordinator; 0 until it is accepted.</summary>
     public long Number { get; set; }
 
-    /// <summary>The number of the last assignment that was made for it, told or not.</summary>
+    /// <summary>The number of the last assignment that was made for it, sent or not.</summary>
     public int AssignmentsMade { get; set; }
 
-    /// <summary>False when the member has been told the one thing that it hears on this stream.</summary>
+    /// <summary>False once a classic join's stream has its single assignment.</summary>
     public bool HearsMore => AssignmentsMade == 0 || sink is not AdoptedMembers.JoinSink;
 
     public void Heartbeat(int memberEpoch, int seen, IReadOnlyList<HeldPartitions>? held) =>

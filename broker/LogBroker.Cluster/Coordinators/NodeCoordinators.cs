@@ -3,9 +3,9 @@ using LogBroker.Protocol;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// The group coordinators of this node, one beside each of its replicas of <c>__consumer_offsets</c>: gives them to the replicas, and tells
-/// them the time and the topics. The coordinators' own state belongs to their partitions' loops; here they are only posted to.
-/// What the ticks remember belongs to the thread of ticks; <see cref="Topics"/> may be asked by any thread.
+/// Attaches a group coordinator to each local replica of <c>__consumer_offsets</c>, and notifies the coordinators of timers and topic
+/// changes. Their state belongs to their partitions' loops, so this class only posts to them. The tick state belongs to the tick thread;
+/// any thread may call <see cref="Topics"/>.
 /// </summary>
 internal sealed class NodeCoordinators(ReplicaEnvironment env, ClusterView cluster)
 {
@@ -15,19 +15,19 @@ internal sealed class NodeCoordinators(ReplicaEnvironment env, ClusterView clust
     private KnownTopics _topics = new(HostedTopics.None, [], GroupTopics.Empty);
     private bool _areTopicsKnown;
 
-    // Of the thread of ticks.
+    // Owned by the tick thread.
     private GroupTopics _topicsTold = GroupTopics.Empty;
     private long _caredMs;
     private long _expiredMs;
 
-    /// <summary>All of them, also those that rest because another node leads their partition.</summary>
+    /// <summary>All coordinators, including those that are unloaded because another node leads their partition.</summary>
     public IEnumerable<GroupCoordinator> All => In(cluster.Hosted);
 
     /// <summary>The coordinators of these topics.</summary>
     public static IEnumerable<GroupCoordinator> In(HostedTopics hosted) =>
         hosted.Find(OffsetsTopic.Name)?.Partitions.Select(p => p.Replica?.Companion).OfType<GroupCoordinator>() ?? [];
 
-    /// <summary>Gives a replica of the topic of groups its coordinator, before it is polled for the first time.</summary>
+    /// <summary>Attaches a coordinator to a replica of the offsets topic, before its first poll.</summary>
     public void Accompany(PartitionReplica replica)
     {
         if (replica.Topic.Name == OffsetsTopic.Name)
@@ -36,7 +36,7 @@ internal sealed class NodeCoordinators(ReplicaEnvironment env, ClusterView clust
         }
     }
 
-    /// <summary>What is hosted is what the metadata log says: coordinators that waited for that go on.</summary>
+    /// <summary>Signals that the hosted topics match the metadata log, and wakes the coordinators that waited for this.</summary>
     public void KnowTopics()
     {
         if (!_areTopicsKnown)
@@ -49,7 +49,7 @@ internal sealed class NodeCoordinators(ReplicaEnvironment env, ClusterView clust
         }
     }
 
-    /// <summary>What coordinators do by time; on the thread of ticks. Costs nothing where nobody uses groups.</summary>
+    /// <summary>Runs the coordinators' timers on the tick thread. Costs nothing if groups are not used.</summary>
     public void Tick()
     {
         if (cluster.Hosted.Find(OffsetsTopic.Name) is not { } offsets)
@@ -95,8 +95,8 @@ internal sealed class NodeCoordinators(ReplicaEnvironment env, ClusterView clust
     }
 
     /// <summary>
-    /// The topics as groups see them; the same object for as long as nothing changes. Null while they are not known: a topic that a
-    /// starting node has not heard of yet is not gone. Any thread.
+    /// Returns the topics as groups see them, as the same object while nothing changes. Null until they are known, so that a starting node
+    /// does not treat a topic it has not loaded yet as deleted. Any thread.
     /// </summary>
     private GroupTopics? Topics()
     {
@@ -127,6 +127,6 @@ internal sealed class NodeCoordinators(ReplicaEnvironment env, ClusterView clust
             [.. topic.NodesOf(p).Select(n => racks.GetValueOrDefault(n, "")).Where(r => r.Length > 0).Distinct()]),
     ];
 
-    /// <summary>What groups were told last, and of what it was made.</summary>
+    /// <summary>The cached topics and the inputs that they were built from.</summary>
     private sealed record KnownTopics(HostedTopics Hosted, NodeRecord[] Nodes, GroupTopics Topics);
 }

@@ -6,15 +6,15 @@ namespace LogBroker.Cluster;
 
 /// <summary>A committed offset as the coordinator knows it.</summary>
 /// <param name="Offset">The next offset to read.</param>
-/// <param name="LeaderEpoch">Of the record in front of it, or -1.</param>
+/// <param name="LeaderEpoch">The epoch of the preceding record, or -1.</param>
 /// <param name="Metadata">The committer's text.</param>
 /// <param name="CommittedAtMs">Milliseconds since 1970-01-01.</param>
 /// <param name="Topic">The topic that had the name at that time.</param>
 internal sealed record CommittedEntry(long Offset, int LeaderEpoch, string Metadata, long CommittedAtMs, TopicId Topic);
 
 /// <summary>
-/// Records of committed offsets in Kafka's layout: key version 1 (group, topic, partition), value version 4, whose tagged field is the
-/// topic's id: the offset of a topic that was deleted says nothing of another one with its name. Pure.
+/// Encodes committed offsets in Kafka's layout: key version 1 (group, topic, partition), value version 4. The value's tagged field is the
+/// topic id, so a deleted topic's offset does not apply to a new topic of the same name. Pure.
 /// </summary>
 internal static class OffsetRecord
 {
@@ -37,7 +37,7 @@ internal static class OffsetRecord
         return key;
     }
 
-    /// <summary>The version of a key, and its group, with which every key of a group begins; null when it is none.</summary>
+    /// <summary>Parses the version and group id that start every group key; null if the key is malformed.</summary>
     public static (short Version, string Group)? HeadOf(ReadOnlySpan<byte> key)
     {
         if (key.Length < 4)
@@ -89,7 +89,7 @@ internal static class OffsetRecord
         return value;
     }
 
-    /// <summary>What a value says; null when it cannot be read.</summary>
+    /// <summary>Parses a value; null if it is unreadable.</summary>
     public static CommittedEntry? Read(ReadOnlySpan<byte> value)
     {
         if (value.Length < 15 || BinaryPrimitives.ReadInt16BigEndian(value) != ValueVersion)

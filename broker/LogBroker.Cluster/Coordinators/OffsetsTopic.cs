@@ -7,10 +7,10 @@ namespace LogBroker.Cluster;
 /// <summary>The topic that holds groups and their committed offsets.</summary>
 internal static class OffsetsTopic
 {
-    /// <summary>Its name, as Kafka's.</summary>
+    /// <summary>The same name as in Kafka.</summary>
     public const string Name = "__consumer_offsets";
 
-    /// <summary>Replicas of each of its partitions, where there are so many nodes.</summary>
+    /// <summary>The replication factor, if the cluster has enough nodes.</summary>
     public const int ReplicasMax = 3;
 
     private const int SegmentBytes = 100 * 1024 * 1024;
@@ -26,7 +26,7 @@ internal static class OffsetsTopic
         int segmentBytes = settings.Groups.OffsetsSegmentBytes ?? Math.Min(SegmentBytes, settings.TopicDefaults.SegmentBytesMax);
         var overrides = new Dictionary<string, string>(StringComparer.Ordinal)
         {
-            ["delete.retention.ms"] = Text(DeleteRetentionMs), // views trust it
+            ["delete.retention.ms"] = Text(DeleteRetentionMs), // GroupView relies on it
             ["durability"] = "fsync",
             ["max.message.bytes"] = Text(Math.Min(BatchBytesMax, segmentBytes - EpochRow.Bytes)),
             ["message.timestamp.type"] = "CreateTime",

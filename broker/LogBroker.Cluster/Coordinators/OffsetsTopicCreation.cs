@@ -2,10 +2,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cluster;
 
-/// <summary>
-/// Creates <c>__consumer_offsets</c> when a coordinator is asked for the first time, by the controller: other nodes ask that one. Owns
-/// nothing. Thread-safe.
-/// </summary>
+/// <summary>Has the controller create <c>__consumer_offsets</c> on the first coordinator lookup. Stateless and thread-safe.</summary>
 internal sealed class OffsetsTopicCreation(
     ReplicaEnvironment env, ClusterView cluster, Controller controller, TopicCommands topics, TickWatches watches)
 {
@@ -14,7 +11,7 @@ internal sealed class OffsetsTopicCreation(
 
     private bool IsKnown => cluster.Hosted.Find(OffsetsTopic.Name) is not null;
 
-    /// <summary>Has the controller create the topic, and waits, bounded, until this node knows it. Null when it does.</summary>
+    /// <summary>Has the controller create the topic, and waits, with a timeout, until this node knows it. Null on success.</summary>
     public async ValueTask<BrokerError?> Ensure(CancellationToken cancellation)
     {
         for (int attempt = 0; attempt < AskControllerMax && !IsKnown; attempt++)
@@ -42,7 +39,7 @@ internal sealed class OffsetsTopicCreation(
             ErrorCode.NotCoordinator, $"the controller has not created {OffsetsTopic.Name} in time; try again");
     }
 
-    /// <summary>Creates the topic where it is missing. Null when it is there; an error also on a node that is not the controller.</summary>
+    /// <summary>Creates the topic if it is missing. Returns null on success; fails on a node that is not the controller.</summary>
     public async Task<BrokerError?> Create(CancellationToken cancellation)
     {
         TopicInfo planned = OffsetsTopic.Plan(env.Settings, cluster.NodeCount);

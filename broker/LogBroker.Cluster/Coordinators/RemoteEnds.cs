@@ -2,21 +2,18 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cluster;
 
-/// <summary>Where a group is in a partition that another node leads.</summary>
-/// <param name="Leader">That node.</param>
-/// <param name="Group">The group.</param>
-/// <param name="Place">The place.</param>
+/// <summary>A group's position in a partition that another node leads.</summary>
 internal readonly record struct RemotePlace(NodeId Leader, string Group, GroupPlace Place);
 
 /// <summary>
-/// What other nodes have said, for metrics, of partitions that they lead and groups coordinated here read. A scrape asks anew, at most once
-/// a second, and shows what the ones before it have brought; when nobody scrapes, nothing is asked. Thread-safe, and nobody waits in here.
+/// Caches, for lag metrics, the end offsets that other nodes report for partitions they lead. A scrape sends new requests, at most once a
+/// second, and shows the results of earlier ones; without scrapes nothing is sent. Thread-safe and non-blocking.
 /// </summary>
 internal sealed class RemoteEnds(ReplicaEnvironment env)
 {
     private const int AskMsMin = 1_000;
 
-    /// <summary>Longer than the time between two scrapes: what nobody has said since is not known any more.</summary>
+    /// <summary>Entries expire after this time, which is longer than a scrape interval.</summary>
     private const int KnownMsMax = 300_000;
 
     private readonly Lock _lock = new();
@@ -25,8 +22,8 @@ internal sealed class RemoteEnds(ReplicaEnvironment env)
     private long _askedMs = -AskMsMin;
     private long _round;
 
-    /// <summary>Asks the leaders of these places, each with one message; what does not fit is asked for in the next rounds.</summary>
-    /// <param name="places">Walked only when it is time to ask.</param>
+    /// <summary>Sends one request to each leader. Positions that do not fit are requested in later rounds.</summary>
+    /// <param name="places">Enumerated only when a request is due.</param>
     public void Ask(IEnumerable<RemotePlace> places)
     {
         var asked = new List<(NodeId Leader, PartitionEndsAsked Message)>();
@@ -58,7 +55,7 @@ internal sealed class RemoteEnds(ReplicaEnvironment env)
         }
     }
 
-    /// <summary>Takes an answer; what was not asked for, or in an earlier round, counts for nothing.</summary>
+    /// <summary>Handles a response. Unsolicited responses and those of earlier rounds are ignored.</summary>
     public void Take(NodeId from, PartitionEndsTold told)
     {
         lock (_lock)
@@ -80,7 +77,7 @@ internal sealed class RemoteEnds(ReplicaEnvironment env)
         }
     }
 
-    /// <summary>What was said last of a partition, and the place of the group for which it was; null when nothing was lately.</summary>
+    /// <summary>Returns the last report on a partition and the group position it was for; null if there is no recent one.</summary>
     public (Offset Next, PartitionEnd End)? Find(string group, PartitionId partition)
     {
         lock (_lock)

@@ -2,23 +2,20 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cluster;
 
-/// <summary>How far a coordinator is.</summary>
+/// <summary>A coordinator's lifecycle state.</summary>
 internal enum CoordinatorStage
 {
     /// <summary>This node does not lead the partition.</summary>
     Resting,
 
-    /// <summary>It leads it and reads.</summary>
+    /// <summary>It leads the partition and is loading the groups.</summary>
     Loading,
 
-    /// <summary>It leads it and knows all groups.</summary>
+    /// <summary>It leads the partition and has loaded all groups.</summary>
     Serving,
 }
 
-/// <summary>
-/// The groups that a coordinator knows, and whether it serves them: what its parts share. Owned by the partition's poll; what other threads
-/// may read says so.
-/// </summary>
+/// <summary>State shared by a coordinator's parts: its groups and stage. Owned by the partition's poll, except where noted.</summary>
 internal sealed class ServedGroups(
     ReplicaEnvironment env, PartitionReplica replica, Func<GroupTopics?> topicsNow, Func<TopicId, bool> isDeleted)
 {
@@ -40,13 +37,13 @@ internal sealed class ServedGroups(
 
     public bool IsServing => Stage == CoordinatorStage.Serving;
 
-    /// <summary>The epoch since which this node reads or serves; its leader may have renewed it (R33).</summary>
+    /// <summary>The epoch since which this node has been loading or serving; its leader may have renewed it (R33).</summary>
     public Epoch Epoch { get; set; }
 
     /// <summary>Why the groups cannot be read in this epoch, or null.</summary>
     public BrokerError? Damage { get; set; }
 
-    /// <summary>When a poll has something to do by time, in milliseconds of running time. Any thread.</summary>
+    /// <summary>The next timer deadline, in milliseconds of monotonic time. Any thread.</summary>
     public long WakeAtMs
     {
         get => Volatile.Read(ref _wakeAtMs);
@@ -70,7 +67,6 @@ internal sealed class ServedGroups(
 
     public CoordinatedGroup? Find(string id) => _groups.GetValueOrDefault(id);
 
-    /// <summary>The group of an id, made when there is none.</summary>
     public CoordinatedGroup FindOrAdd(string id)
     {
         if (!_groups.TryGetValue(id, out CoordinatedGroup? group))
@@ -84,7 +80,7 @@ internal sealed class ServedGroups(
 
     public void Remove(CoordinatedGroup group) => _groups.Remove(group.Id);
 
-    /// <summary>A group of which nothing was ever written was only asked about.</summary>
+    /// <summary>Removes a placeholder group for which nothing was ever written.</summary>
     public void RemoveIfNothing(CoordinatedGroup group)
     {
         bool isNothing = group.Pending.Count == 0 && group.Offsets.Count == 0 && group.Streams.Count == 0 && group.Machine.Epoch == 0
@@ -97,10 +93,10 @@ internal sealed class ServedGroups(
 
     public void Clear() => _groups.Clear();
 
-    /// <summary>True when the deletion of a topic is committed: only such topics are gone, for others may just not be known yet.</summary>
+    /// <summary>True if the topic's deletion is committed. A topic that is merely missing may not be known yet.</summary>
     public bool IsDeleted(TopicId topic) => isDeleted(topic);
 
-    /// <summary>Has a poll look at the times not later than this.</summary>
+    /// <summary>Schedules a timer check no later than this time.</summary>
     public void WakeAt(long atMs)
     {
         if (atMs < _wakeAtMs)
@@ -109,17 +105,17 @@ internal sealed class ServedGroups(
         }
     }
 
-    /// <summary>Why nothing can be asked for a group, or null when this node coordinates it now.</summary>
+    /// <summary>Returns null if this node is serving the group, else the error for its requests.</summary>
     public BrokerError? Refusal(string group)
     {
         ReplicaView now = replica.View;
         return IsServing && now.Serves && now.ServesSince == Epoch ? null : WhyNotServed(group);
     }
 
-    /// <summary>What is said to whoever waits for something of a group that is not served any more.</summary>
+    /// <summary>Returns the error for pending requests of a group that is no longer served.</summary>
     public BrokerError WhyNotServed(string group) => Damage ?? RefusalBy(replica.View, group);
 
-    /// <summary>Where to go instead by a view, or to wait. Any thread.</summary>
+    /// <summary>Returns the error that redirects the client or makes it wait, given a leader state. Any thread.</summary>
     public BrokerError RefusalBy(ReplicaView view, string group) => view.Leader == env.Node
         ? GroupErrors.Loading(group, replica.Name)
         : GroupErrors.NotCoordinator(group, replica.Name, view, env.ClientAddressOf(view.Leader));

@@ -3,12 +3,12 @@ using Microsoft.Extensions.Logging;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// Says in one line which groups this node has taken over. At a start, or when another node has gone, dozens of coordinators begin within
-/// a moment. Thread-safe.
+/// Logs one summary line for the groups that this node has taken over, because dozens of coordinators start together at startup or after
+/// another node fails. Thread-safe.
 /// </summary>
 internal sealed class TakeoverLine(ILogger log)
 {
-    /// <summary>The line is written when no coordinator has begun for this long.</summary>
+    /// <summary>The line is written when no coordinator has started for this long.</summary>
     public const int QuietMs = 1_000;
 
     private readonly Lock _gate = new();
@@ -16,7 +16,7 @@ internal sealed class TakeoverLine(ILogger log)
     private int _partitions;
     private long _lastMs;
 
-    /// <summary>A coordinator has begun, with so many groups.</summary>
+    /// <summary>Counts a started coordinator and its groups.</summary>
     public void Add(int groups, long nowMs)
     {
         lock (_gate)

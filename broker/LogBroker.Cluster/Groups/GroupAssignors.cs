@@ -2,21 +2,19 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cluster;
 
-/// <summary>The assignors: who gets what. Pure; the same input gives the same answer everywhere.</summary>
+/// <summary>The server-side partition assignors. Pure and deterministic.</summary>
 public static class GroupAssignors
 {
-    /// <summary>
-    /// Balanced over all topics, and sticky: what need not move stays. Prefers members in a rack of a replica. The default.
-    /// </summary>
+    /// <summary>The default. Balanced across all topics and sticky. Prefers members in the same rack as a replica.</summary>
     public const string Uniform = "uniform";
 
     /// <summary>
-    /// Of topics with as many partitions and the same subscribers, partitions of one number meet at one member; each topic is balanced for
-    /// itself. Sticky and with racks like <see cref="Uniform"/>; without both, members get ranges of neighbours.
+    /// Co-partitions topics with the same partition count and subscribers, and balances each topic separately. Sticky and rack-aware like
+    /// <see cref="Uniform"/>; when neither applies, members get contiguous ranges.
     /// </summary>
     public const string Range = "range";
 
-    /// <summary>The assignor that most of the members who name one wish for; uniform when it is a draw or nobody does.</summary>
+    /// <summary>Returns the assignor that most members prefer; uniform on a tie or if none has a preference.</summary>
     internal static string WishedBy(IReadOnlyCollection<GroupMember> members)
     {
         int range = members.Count(m => m.Facts.Assignor == Range);
@@ -33,11 +31,11 @@ public static class GroupAssignors
 /// <param name="OrderKey">Its instance id, or else its member id: the range assignor sorts by it.</param>
 /// <param name="Rack">Its rack, or "".</param>
 /// <param name="Class">Which of <see cref="GroupAssignorInput.Classes"/> it belongs to.</param>
-/// <param name="Previous">What it was to hold before.</param>
+/// <param name="Previous">Its previous target assignment.</param>
 internal sealed record GroupAssignorMember(string OrderKey, string Rack, int Class, GroupPartitionSet Previous);
 
-/// <summary>What an assignor works on. Immutable.</summary>
-/// <param name="Topics">The topics that somebody subscribes to, in order of name.</param>
+/// <summary>An assignor's input. Immutable.</summary>
+/// <param name="Topics">The topics that any member subscribes to, in order of name.</param>
 /// <param name="Classes">For each different subscription, the indexes of its topics, in order.</param>
 /// <param name="Members">The members, in order of id.</param>
 internal sealed record GroupAssignorInput(
@@ -45,7 +43,7 @@ internal sealed record GroupAssignorInput(
     IReadOnlyList<int[]> Classes,
     IReadOnlyList<GroupAssignorMember> Members)
 {
-    /// <summary>The topics as the subscriptions were resolved last.</summary>
+    /// <summary>Builds the input from the subscriptions as last resolved.</summary>
     public static GroupAssignorInput Of(GroupMember[] members, IEnumerable<GroupSubscription> subscriptions)
     {
         GroupSubscription[] classes = [.. subscriptions.OrderBy(s => s.Key, StringComparer.Ordinal)];

@@ -4,7 +4,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cluster;
 
-/// <summary>The rules of what clients send about groups. Pure, thread-safe.</summary>
+/// <summary>Validates the fields of group requests. Pure, thread-safe.</summary>
 public static class GroupChecks
 {
     /// <summary>Null when a group id is neither empty nor too long, else <see cref="ErrorCode.InvalidGroupId"/>.</summary>
@@ -29,13 +29,13 @@ public static class GroupChecks
                 $"is not 1 to {GroupLimits.MemberIdCharsMax} characters of [a-zA-Z0-9_-]");
     }
 
-    /// <summary>Kafka takes any member id: its clients write base64, or their client id and a number.</summary>
+    /// <summary>Kafka accepts any member id: its clients send base64, or their client id and a number.</summary>
     private static BrokerError? KafkaMemberId(string memberId) =>
         (memberId.Length == 0 ? "is empty" : NameProblem(memberId)) is { } problem
             ? Error(ErrorCode.InvalidArgument, "member_id", memberId, problem)
             : null;
 
-    /// <summary>What a member says of itself, checked and with defaults filled in; or the first thing that is wrong with it.</summary>
+    /// <summary>Validates a member's metadata and fills in defaults, or returns the first error.</summary>
     internal static Result<GroupMemberFacts> Facts(GroupEvent.MemberJoined join, GroupLimits limits)
     {
         bool isOurs = join.Protocol == MemberProtocol.LogBroker;
@@ -102,7 +102,7 @@ public static class GroupChecks
         bool isOurs = join.Protocol == MemberProtocol.LogBroker;
         if (isOurs && join.Topics.Count == 0 && join.TopicRegex.Length == 0)
         {
-            return new BrokerError(ErrorCode.InvalidSubscription, "topics and topic_regex are empty: a member subscribes to something");
+            return new BrokerError(ErrorCode.InvalidSubscription, "topics and topic_regex are empty: set at least one of them");
         }
 
         if (join.Topics.Count > limits.TopicsPerMemberMax)

@@ -1,28 +1,28 @@
 namespace LogBroker.Cluster;
 
-/// <summary>Where a group stands.</summary>
+/// <summary>The state of a group.</summary>
 public enum GroupPhase
 {
     /// <summary>It has no members.</summary>
     Empty = 1,
 
-    /// <summary>The target of its epoch is not computed yet.</summary>
+    /// <summary>The target assignment for its epoch is not computed yet.</summary>
     Assigning = 2,
 
-    /// <summary>Some member is not at its target.</summary>
+    /// <summary>Some member has not reached its target assignment.</summary>
     Reconciling = 3,
 
-    /// <summary>Every member holds what it is to hold.</summary>
+    /// <summary>Every member owns its target assignment.</summary>
     Stable = 4,
 }
 
-/// <summary>By which protocol the members of a group share partitions out.</summary>
+/// <summary>The rebalance protocol of a group.</summary>
 public enum GroupKind
 {
-    /// <summary>Kafka's classic one: a member says who reads what. Also a group that has only commits.</summary>
+    /// <summary>Kafka's classic protocol: a member assigns the partitions. Also used for a group that only stores offsets.</summary>
     Classic = 1,
 
-    /// <summary>KIP-848, the SDK's too: the coordinator says it. Such a group may have classic members as well.</summary>
+    /// <summary>KIP-848, also used by the SDK: the coordinator assigns. Such a group may have classic members as well.</summary>
     Consumer = 2,
 }
 
@@ -31,29 +31,29 @@ public enum GroupKind
 /// <param name="State">
 /// Empty, PreparingRebalance, CompletingRebalance or Stable of the classic kind; Empty, Assigning, Reconciling or Stable of the other.
 /// </param>
-/// <param name="ProtocolType">"consumer", or what else classic members say, such as "connect"; "" for a group of commits alone.</param>
-/// <param name="Protocol">What classic members have agreed on, or the coordinator's assignor; "" for nothing.</param>
+/// <param name="ProtocolType">"consumer", or the classic members' type, such as "connect"; "" if the group only stores offsets.</param>
+/// <param name="Protocol">The protocol that classic members agreed on, or the coordinator's assignor; "" for none.</param>
 public sealed record KafkaGroupFacts(GroupKind Kind, string State, string ProtocolType, string Protocol)
 {
-    /// <summary>A group that is assigned by the coordinator.</summary>
+    /// <summary>Describes a consumer-protocol group.</summary>
     public static KafkaGroupFacts Of(GroupPhase phase, string assignor = "") =>
         new(GroupKind.Consumer, phase.ToString(), "consumer", assignor);
 }
 
-/// <summary>What Kafka's classic protocol knows of a member. Immutable.</summary>
-/// <param name="Metadata">What it says for the protocol of the group; empty while a rebalance is under way.</param>
-/// <param name="Assignment">What the leader gave it; empty while a rebalance is under way.</param>
+/// <summary>A member's classic-protocol data. Immutable.</summary>
+/// <param name="Metadata">Its metadata for the group's protocol; empty while a rebalance is under way.</param>
+/// <param name="Assignment">Its assignment from the leader; empty while a rebalance is under way.</param>
 public sealed record ClassicMemberFacts(byte[] Metadata, byte[] Assignment);
 
-/// <summary>A group, and why it is as it is. Immutable.</summary>
+/// <summary>Describes a group and what it is waiting for. Immutable.</summary>
 /// <param name="Group">Its id.</param>
-/// <param name="Phase">Where it stands.</param>
+/// <param name="Phase">Its state.</param>
 /// <param name="Epoch">The group epoch.</param>
 /// <param name="TargetEpoch">The group epoch for which the target was computed.</param>
 /// <param name="Assignor">The assignor in use.</param>
 /// <param name="Members">Its members, in order of id.</param>
 /// <param name="WaitingFor">What is being waited for, in one sentence; "" when nothing is.</param>
-/// <param name="WaitingMs">Milliseconds since it is.</param>
+/// <param name="WaitingMs">How long it has been waiting, in milliseconds.</param>
 /// <param name="Rebalances">Times that the target has changed since this coordinator took over.</param>
 public sealed record GroupDescription(
     string Group,
@@ -66,19 +66,19 @@ public sealed record GroupDescription(
     long WaitingMs,
     long Rebalances)
 {
-    /// <summary>What Kafka's tools say of it.</summary>
+    /// <summary>The group as Kafka's tools show it.</summary>
     public KafkaGroupFacts Kafka { get; init; } = KafkaGroupFacts.Of(Phase, Assignor);
 }
 
 /// <summary>A member of a group. Immutable.</summary>
 /// <param name="MemberId">Its id.</param>
-/// <param name="Facts">What it said of itself.</param>
-/// <param name="Epoch">Its epoch; 0 before its first place, -2 when it left temporarily.</param>
+/// <param name="Facts">The metadata that it sent.</param>
+/// <param name="Epoch">Its epoch; 0 before its first assignment, -2 when it left temporarily.</param>
 /// <param name="PreviousEpoch">The epoch before.</param>
-/// <param name="State">Where it stands.</param>
-/// <param name="Held">What it may hold: with what it is to let go of.</param>
-/// <param name="Target">What it is to hold in the end.</param>
-/// <param name="Revoking">What it is to let go of.</param>
+/// <param name="State">Its reconciliation state.</param>
+/// <param name="Held">The partitions that it may own, including those being revoked.</param>
+/// <param name="Target">Its target assignment.</param>
+/// <param name="Revoking">The partitions that it must revoke.</param>
 /// <param name="IsConnected">True when it has an open stream.</param>
 /// <param name="SilentMs">Milliseconds since its last heartbeat.</param>
 public sealed record GroupMemberDescription(
@@ -93,6 +93,6 @@ public sealed record GroupMemberDescription(
     bool IsConnected,
     long SilentMs)
 {
-    /// <summary>What Kafka's classic protocol knows of it; null for a member of the new one.</summary>
+    /// <summary>Its classic-protocol data; null for a consumer-protocol member.</summary>
     public ClassicMemberFacts? Classic { get; init; }
 }

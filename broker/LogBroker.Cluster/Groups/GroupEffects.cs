@@ -3,9 +3,9 @@ using LogBroker.Protocol;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// What a coordinator has to carry out after an event. The records of one event are appended together, in this order, or not at all;
-/// messages are sent, in order, when the records are committed on a majority, and behind all earlier messages of the group. A
-/// coordinator whose append fails forgets the machine. May be used for several events in a row and for several groups. Not thread-safe.
+/// The actions that a coordinator must carry out after an event. An event's records are appended atomically and in order. Messages are sent
+/// in order, once the records are committed on a majority and after the group's earlier messages. If the append fails, the coordinator
+/// discards the machine. Reusable across events and groups. Not thread-safe.
 /// </summary>
 public sealed class GroupEffects
 {
@@ -15,10 +15,10 @@ public sealed class GroupEffects
     /// <summary>Then send these.</summary>
     public List<MemberMessage> Send { get; } = [];
 
-    /// <summary>The event was refused, and this is why: for the one who caused it. His stream is to be ended with it.</summary>
+    /// <summary>Set if the event was rejected. The sender's stream must be ended with this error.</summary>
     public BrokerError? Refused { get; set; }
 
-    /// <summary>Bring <see cref="GroupEvent.TimePassed"/> at this time, or a little later; null when nothing is waited for.</summary>
+    /// <summary>When to apply <see cref="GroupEvent.TimePassed"/> (slightly later is fine); null if no timer is pending.</summary>
     public long? WakeAtMs { get; set; }
 
     /// <summary>Empties it for the next event.</summary>
@@ -31,12 +31,12 @@ public sealed class GroupEffects
     }
 }
 
-/// <summary>What a member is told on its stream. Immutable.</summary>
+/// <summary>A message to a member on its stream. Immutable.</summary>
 /// <param name="MemberId">The member.</param>
-/// <param name="Stream">The stream; when it is gone, so is the message.</param>
+/// <param name="Stream">The stream; if it is closed, the message is dropped.</param>
 public abstract record MemberMessage(string MemberId, long Stream)
 {
-    /// <summary>All that the member may read from now on.</summary>
+    /// <summary>The member's full assignment from now on.</summary>
     /// <param name="MemberId">The member.</param>
     /// <param name="Stream">The stream.</param>
     /// <param name="Number">Counts the assignments of the stream from 1.</param>
@@ -52,10 +52,10 @@ public abstract record MemberMessage(string MemberId, long Stream)
             GroupPartitionSet.Of(Topics.SelectMany(t => t.Partitions.Select(p => new PartitionId(t.Id, p))));
     }
 
-    /// <summary>A heartbeat was taken, and nothing else is new.</summary>
+    /// <summary>Acknowledges a heartbeat when nothing has changed.</summary>
     public sealed record Alive(string MemberId, long Stream, int Epoch) : MemberMessage(MemberId, Stream);
 
-    /// <summary>The stream ends with this error; the member lets go of everything and joins anew.</summary>
+    /// <summary>The stream ends with this error; the member revokes all partitions and rejoins.</summary>
     public sealed record Fenced(string MemberId, long Stream, BrokerError Error) : MemberMessage(MemberId, Stream);
 
     /// <summary>The stream ends without an error: the member left.</summary>
