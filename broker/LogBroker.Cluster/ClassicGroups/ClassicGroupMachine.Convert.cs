@@ -3,18 +3,18 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cluster;
 
-/// <content>The same group, in which the coordinator assigns.</content>
+/// <content>Conversion to the consumer protocol.</content>
 public sealed partial class ClassicGroupMachine
 {
     /// <summary>
-    /// The records of a group with the same members, each with what it was given last, in which the coordinator assigns from now on. Null
-    /// when that cannot be: members are of another type than "consumer", say something that nobody here can read, or share a partition.
+    /// Returns the records of a consumer-protocol group with the same members and assignments. Returns null if the protocol type is not
+    /// "consumer", a member's metadata or assignment is unreadable, or two members share a partition.
     /// </summary>
     public IReadOnlyList<GroupRecord>? ToConsumerGroup(GroupTopics topics)
     {
         if (_generation == 0)
         {
-            return []; // who has joined has no place yet, and joins again
+            return []; // no member has an assignment yet; they rejoin
         }
 
         var owned = new HashSet<PartitionId>();
@@ -41,7 +41,7 @@ public sealed partial class ClassicGroupMachine
         var records = new List<GroupRecord> { new GroupRecord.EpochSet(_group, _generation, 0) };
         foreach ((ClassicMember member, ConsumerProtocolSubscription says, GroupPartitionSet held) in seats)
         {
-            // What it had and was not given again is not free before it has joined again.
+            // Partitions that it owned but was not assigned again are not released until it rejoins.
             GroupPartitionSet leaving = GroupPartitionSet.Of(ConsumerProtocol.OwnedBy(says, topics).Where(owned.Add));
             GroupMemberState state = leaving.Count > 0 ? GroupMemberState.Revoking : GroupMemberState.Stable;
             records.Add(new GroupRecord.MemberKnown(_group, member.Id, ConsumerProtocol.FactsOf(member, says)));

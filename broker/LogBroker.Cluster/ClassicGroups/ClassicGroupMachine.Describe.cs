@@ -2,11 +2,11 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cluster;
 
-/// <content>Why it is as it is.</content>
+/// <content>Describes the group and what it is waiting for.</content>
 public sealed partial class ClassicGroupMachine
 {
     /// <summary>The group as of now.</summary>
-    /// <param name="nowMs">Of the clock of <see cref="Apply"/>.</param>
+    /// <param name="nowMs">Uses the same clock as <see cref="Apply"/>.</param>
     /// <param name="topics">The topics that exist.</param>
     public GroupDescription DescribeAt(long nowMs, GroupTopics topics)
     {
@@ -26,10 +26,10 @@ public sealed partial class ClassicGroupMachine
         };
     }
 
-    /// <summary>What Kafka's tools say of the group.</summary>
+    /// <summary>The group as Kafka's tools show it.</summary>
     public KafkaGroupFacts Kafka => new(GroupKind.Classic, State.ToString(), _protocolType, _protocol ?? "");
 
-    /// <summary>Where the group stands, in the words of the other kind.</summary>
+    /// <summary>The group's state, mapped to the consumer protocol's phases.</summary>
     public GroupPhase Phase => State switch
     {
         ClassicGroupState.Empty => GroupPhase.Empty,

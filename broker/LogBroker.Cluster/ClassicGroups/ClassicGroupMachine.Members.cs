@@ -2,7 +2,7 @@ using LogBroker.Kafka;
 
 namespace LogBroker.Cluster;
 
-/// <content>Members come, are heard, and go.</content>
+/// <content>Joins, syncs, heartbeats and leaves.</content>
 public sealed partial class ClassicGroupMachine
 {
     private void Join(ClassicEvent.Joined e)
@@ -64,7 +64,7 @@ public sealed partial class ClassicGroupMachine
         }
         else if (join.TakesMemberIdFirst && join.Member.InstanceId is null)
         {
-            // A client whose answer gets lost joins again without it: so only who has seen its id becomes a member.
+            // If the response is lost, the client rejoins without the id. So only a client that has seen its id becomes a member.
             _givenIds[e.NewId] = _nowMs + join.SessionTimeoutMs;
             WakeAt(_nowMs + join.SessionTimeoutMs);
             _effects.Answers.Add(new ClassicAnswer.Joined(e.Ask, new ClassicJoined(KafkaError.MemberIdRequired, e.NewId)));
@@ -86,10 +86,7 @@ public sealed partial class ClassicGroupMachine
         Rebalance();
     }
 
-    /// <summary>
-    /// A member comes again: because it was told to, or because something is new. Whoever just did not hear the answer is told it once
-    /// more, and nobody else is disturbed.
-    /// </summary>
+    /// <summary>Handles a known member's join. If it only missed the last response, that is resent without a rebalance.</summary>
     private void JoinAgain(ClassicEvent.Joined e, ClassicMember member)
     {
         bool hasNews = !member.Says(e.Join.Protocols);
@@ -109,8 +106,8 @@ public sealed partial class ClassicGroupMachine
     }
 
     /// <summary>
-    /// A static member came back after a restart, under another id: it has the assignment of before. Nobody else notices, unless it asks
-    /// for something else now. Whoever still uses the old id is fenced.
+    /// Replaces a static member that restarted under a new id. It keeps its assignment, with no rebalance unless its subscription or the
+    /// protocol changed. The old id is fenced.
     /// </summary>
     private void TakePlaceOf(ClassicMember earlier, ClassicEvent.Joined e)
     {
@@ -135,7 +132,7 @@ public sealed partial class ClassicGroupMachine
         ClassicJoined joined = JoinedOf(member);
         if (wasLeader)
         {
-            // It is not to assign anything: a newer client is told so, an older one that somebody else leads.
+            // It must not assign: a newer client is told to skip that, and an older one that another member leads.
             joined = e.Join.MaySkipAssignment
                 ? joined with { SkipsAssignment = true }
                 : joined with { Leader = earlier.Id, Members = [] };
@@ -146,7 +143,7 @@ public sealed partial class ClassicGroupMachine
 
     private void HoldJoin(ClassicMember member, long ask)
     {
-        Release(member, KafkaError.RebalanceInProgress); // the client has given up on what it asked before
+        Release(member, KafkaError.RebalanceInProgress); // the client has abandoned its earlier request
         member.JoinAsk = ask;
         _joiningCount++;
         Keep(member);
@@ -195,7 +192,7 @@ public sealed partial class ClassicGroupMachine
         }
     }
 
-    /// <summary>The leader has said who reads what; whoever it forgot reads nothing.</summary>
+    /// <summary>Applies the leader's assignments. A member that it omitted gets an empty one.</summary>
     private void Assign(IReadOnlyList<(string MemberId, byte[] Assignment)> assignments)
     {
         Dictionary<string, byte[]> given = new(assignments.Count, StringComparer.Ordinal);
@@ -262,7 +259,7 @@ public sealed partial class ClassicGroupMachine
         }
     }
 
-    /// <summary>The member is alive: its session begins anew.</summary>
+    /// <summary>Renews the member's session.</summary>
     private void Keep(ClassicMember member)
     {
         member.HeardMs = _nowMs;

@@ -2,22 +2,21 @@ using LogBroker.Kafka;
 
 namespace LogBroker.Cluster;
 
-/// <content>Generations follow each other, and deadlines keep them going.</content>
+/// <content>Rebalance phases and their deadlines.</content>
 public sealed partial class ClassicGroupMachine
 {
-    /// <summary>When the times are looked at next: not later than the first of them.</summary>
+    /// <summary>The next timer check, no later than the earliest deadline.</summary>
     private long _wakeAtMs = long.MaxValue;
 
-    /// <summary>Until when all are to have joined, and behind that, until when all are to have asked for their assignments.</summary>
+    /// <summary>The deadline of the current phase: first for all members to join, then for all to sync.</summary>
     private long _phaseEndsMs = long.MaxValue;
 
-    /// <summary>When the present state was begun.</summary>
     private long _phaseBeganMs;
 
-    /// <summary>The first members of an empty group are held back for a moment: those who come with them share a generation.</summary>
+    /// <summary>True during the initial rebalance delay, which lets members that start together share a generation.</summary>
     private bool _isDelayed;
 
-    /// <summary>For how long newcomers may still put off the end of that moment.</summary>
+    /// <summary>How much longer new members may extend the initial delay.</summary>
     private long _delayLeftMs;
 
     private bool _hasNewcomer;
@@ -25,12 +24,12 @@ public sealed partial class ClassicGroupMachine
 
     private int RebalanceTimeoutMs => _members.Count == 0 ? 0 : _members.Values.Max(m => m.RebalanceTimeoutMs);
 
-    /// <summary>The members, or what they ask for, are others: the next generation begins, at once when everybody is here.</summary>
+    /// <summary>Starts a rebalance after members or subscriptions changed. The join phase ends as soon as all have joined.</summary>
     private void Rebalance()
     {
         if (State == ClassicGroupState.Empty && _members.Count == 0)
         {
-            return; // an id that was given is not waited for any more
+            return; // only a pending member id was dropped
         }
 
         if (State != ClassicGroupState.PreparingRebalance)
@@ -63,9 +62,7 @@ public sealed partial class ClassicGroupMachine
         WakeAt(_phaseEndsMs);
     }
 
-    /// <summary>
-    /// The next generation: of those who have joined, and of static members, who keep their places while they restart.
-    /// </summary>
+    /// <summary>Starts the next generation with the members that joined, plus static members, which stay while they restart.</summary>
     private void EndJoin()
     {
         _isDelayed = false;
@@ -76,7 +73,7 @@ public sealed partial class ClassicGroupMachine
 
         if (_members.Count > 0 && _joiningCount == 0)
         {
-            _phaseEndsMs = _nowMs + RebalanceTimeoutMs; // nobody is here to lead: one of them comes back, or their sessions end
+            _phaseEndsMs = _nowMs + RebalanceTimeoutMs; // no leader yet: wait until a member rejoins or sessions expire
             WakeAt(_phaseEndsMs);
             return;
         }
@@ -114,7 +111,7 @@ public sealed partial class ClassicGroupMachine
         _joiningCount = 0;
     }
 
-    /// <summary>Each member votes for what it likes best among the protocols that all know.</summary>
+    /// <summary>Each member votes for its preferred protocol among those that all members support.</summary>
     private string? ChooseProtocol() => _members.Values
         .Select(m => m.Protocols.Select(p => p.Name).FirstOrDefault(name => _knownBy.GetValueOrDefault(name) == _members.Count))
         .OfType<string>()
@@ -135,7 +132,7 @@ public sealed partial class ClassicGroupMachine
         }
     }
 
-    /// <summary>Nobody was heard while there was no coordinator, or while it was not awake.</summary>
+    /// <summary>Restarts all sessions, because no heartbeat could be received while the coordinator was absent or stalled.</summary>
     private void BeginSessionsAnew()
     {
         foreach (ClassicMember member in _members.Values)
@@ -172,7 +169,7 @@ public sealed partial class ClassicGroupMachine
 
         while (_phaseEndsMs <= _nowMs)
         {
-            EndPhase(); // the next one may end at once: nobody is left
+            EndPhase(); // the next one may end immediately if no member is left
         }
 
         WakeForTheNext();

@@ -3,29 +3,29 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cluster;
 
-/// <summary>Where a classic group stands; the names are Kafka's.</summary>
+/// <summary>The state of a classic group; the names are Kafka's.</summary>
 public enum ClassicGroupState
 {
     /// <summary>It has no members.</summary>
     Empty,
 
-    /// <summary>Members are to join; those who have are held back until all are here.</summary>
+    /// <summary>Waiting for all members to join. Join responses are delayed until then.</summary>
     PreparingRebalance,
 
-    /// <summary>The members are known; the leader is to say who reads what.</summary>
+    /// <summary>The members are known; waiting for the leader's assignment.</summary>
     CompletingRebalance,
 
-    /// <summary>Everybody has an assignment, or can ask for it.</summary>
+    /// <summary>Every member has its assignment or can fetch it.</summary>
     Stable,
 }
 
 /// <summary>
-/// One group of Kafka's classic protocol: events in, effects out; no I/O, clock, thread or logger. In each rebalance all members join; when
-/// all are here, or time is up, they are told the new generation; one of them, the leader, says who reads what, and each fetches its share.
+/// The state machine of one classic-protocol group: events in, effects out; no I/O, clock, thread or logger. In a rebalance all members
+/// join. Once all have, or on timeout, they receive the new generation, the leader assigns partitions, and each member syncs.
 /// <para>
-/// The record is written when a generation has its assignments, when a static member takes its place again, and when the last member has
-/// left. After a failover it makes the same machine again, in the same generation, and all sessions begin anew with the first event. Owned
-/// by one coordinator loop.
+/// The record is written when a generation gets its assignments, when a static member is replaced, and when the last member leaves. After a
+/// failover the machine is rebuilt from it in the same generation, and all sessions restart with the first event. Owned by one coordinator
+/// loop.
 /// </para>
 /// </summary>
 public sealed partial class ClassicGroupMachine
@@ -35,7 +35,7 @@ public sealed partial class ClassicGroupMachine
     private readonly SortedDictionary<string, ClassicMember> _members = new(StringComparer.Ordinal);
     private readonly Dictionary<string, ClassicMember> _instances = new(StringComparer.Ordinal);
 
-    /// <summary>How many members know a protocol.</summary>
+    /// <summary>How many members support each protocol.</summary>
     private readonly Dictionary<string, int> _knownBy = new(StringComparer.Ordinal);
 
     private int _generation;
@@ -43,9 +43,9 @@ public sealed partial class ClassicGroupMachine
     private string? _protocol;
     private string? _leaderId;
 
-    // Below: known to this coordinator only.
+    // Below: in-memory state, not persisted.
 
-    /// <summary>Ids that were given to clients which are to join with them, and until when that is waited for.</summary>
+    /// <summary>Member ids issued to clients that have yet to join with them, and their deadlines.</summary>
     private readonly Dictionary<string, long> _givenIds = new(StringComparer.Ordinal);
 
     private ClassicEffects _effects = new();
@@ -53,9 +53,9 @@ public sealed partial class ClassicGroupMachine
     private int _joiningCount;
 
     /// <summary>A group with this record.</summary>
-    /// <param name="groupId">The group's id, checked.</param>
+    /// <param name="groupId">The group's id, already validated.</param>
     /// <param name="limits">The bounds.</param>
-    /// <param name="record">The newest record; one without members for a new group, whose generation goes on from the one in it.</param>
+    /// <param name="record">The newest record; one without members for a new group, whose generation continues from the record's.</param>
     public ClassicGroupMachine(string groupId, GroupLimits limits, GroupMetadataValue record)
     {
         _group = groupId;
@@ -72,13 +72,13 @@ public sealed partial class ClassicGroupMachine
     /// <summary>The group's id.</summary>
     public string GroupId => _group;
 
-    /// <summary>Where the group stands.</summary>
+    /// <summary>The state of the group.</summary>
     public ClassicGroupState State { get; private set; }
 
     /// <summary>Rises with each rebalance.</summary>
     public int Generation => _generation;
 
-    /// <summary>What its members are: "consumer", "connect" and others; "" before the first one.</summary>
+    /// <summary>The protocol type: "consumer", "connect" and others; "" before the first member.</summary>
     public string ProtocolType => _protocolType;
 
     /// <summary>Members that have joined.</summary>
@@ -87,17 +87,15 @@ public sealed partial class ClassicGroupMachine
     /// <summary>The ids of the members, in order.</summary>
     public IReadOnlyCollection<string> MemberIds => _members.Keys;
 
-    /// <summary>True while nobody ever joined, nor is expected to.</summary>
+    /// <summary>True if no member has ever joined and none is pending.</summary>
     public bool IsNothing => _members.Count == 0 && _givenIds.Count == 0 && _generation == 0;
 
     /// <summary>Generations that have begun since this coordinator took over.</summary>
     public long Rebalances { get; private set; }
 
-    /// <summary>
-    /// Takes an event. Appends to <paramref name="effects"/>, and sets its time to wake; does nothing else.
-    /// </summary>
+    /// <summary>Applies an event. Only appends to <paramref name="effects"/> and sets its wake-up time.</summary>
     /// <param name="e">The event.</param>
-    /// <param name="nowMs">Milliseconds of a clock that never goes back while the machine lives.</param>
+    /// <param name="nowMs">Monotonic time in milliseconds.</param>
     /// <param name="effects">Where the effects go.</param>
     public void Apply(ClassicEvent e, long nowMs, ClassicEffects effects)
     {
@@ -126,8 +124,8 @@ public sealed partial class ClassicGroupMachine
     }
 
     /// <summary>
-    /// Whether a commit may be stored, by Kafka's rules: without a member only while there are none; a member in its generation, but not
-    /// while the next one has no assignments yet. A member that commits is alive.
+    /// Validates a commit by Kafka's rules. A non-member may commit only to an empty group. A member may commit in the current generation,
+    /// except while that awaits its assignments. A commit also renews the member's session.
     /// </summary>
     public KafkaError JudgeCommit(ClassicIdentity member, int generation, long nowMs)
     {
@@ -150,7 +148,7 @@ public sealed partial class ClassicGroupMachine
         return State == ClassicGroupState.CompletingRebalance ? KafkaError.RebalanceInProgress : KafkaError.None;
     }
 
-    /// <summary>Null when the group has no members, else <see cref="ErrorCode.GroupNotEmpty"/> with who they are.</summary>
+    /// <summary>Null when the group has no members, else <see cref="ErrorCode.GroupNotEmpty"/> naming them.</summary>
     public BrokerError? RequireEmpty() => _members.Count == 0 ? null : new BrokerError(
         ErrorCode.GroupNotEmpty,
         $"group {ShownValue.Of(_group)} has {_members.Count} members of type {ShownValue.Of(_protocolType)}: {ShowMembers()}")
@@ -158,9 +156,7 @@ public sealed partial class ClassicGroupMachine
         Metadata = new Dictionary<string, string> { ["group"] = ShownValue.Of(_group) },
     };
 
-    /// <summary>
-    /// The topics to which members subscribe, or null when that is not known: their type is another, or one of them says something else.
-    /// </summary>
+    /// <summary>Returns the subscribed topics; null if the protocol type is not "consumer" or a subscription is unreadable.</summary>
     public IReadOnlySet<string>? SubscribedTopics()
     {
         var topics = new HashSet<string>(StringComparer.Ordinal);
@@ -189,7 +185,7 @@ public sealed partial class ClassicGroupMachine
         Members = [.. _members.Values.Select(m => m.ToRecord(_protocol))],
     };
 
-    /// <summary>Who a request comes from; else the member is unknown, or another one has its instance id now.</summary>
+    /// <summary>Finds the member that sent a request. Fails if it is unknown or another member has its instance id.</summary>
     private KafkaError Find(ClassicIdentity identity, out ClassicMember member)
     {
         member = null!;
@@ -213,7 +209,7 @@ public sealed partial class ClassicGroupMachine
         return KafkaError.None;
     }
 
-    /// <summary>A member has its place; what it is waited for is the caller's.</summary>
+    /// <summary>Adds a member to the indexes. The caller handles its timers and pending requests.</summary>
     private void Enter(ClassicMember member)
     {
         _members.Add(member.Id, member);
@@ -225,7 +221,7 @@ public sealed partial class ClassicGroupMachine
         CountProtocols(member, 1);
     }
 
-    /// <summary>Takes a member out, and tells whoever still waits for it.</summary>
+    /// <summary>Removes a member and fails its pending requests.</summary>
     private void Remove(ClassicMember member, KafkaError error)
     {
         Release(member, error);
@@ -239,7 +235,7 @@ public sealed partial class ClassicGroupMachine
         _leaderId = _leaderId == member.Id ? null : _leaderId;
     }
 
-    /// <summary>Answers what a member still waits for.</summary>
+    /// <summary>Fails a member's pending requests.</summary>
     private void Release(ClassicMember member, KafkaError error)
     {
         if (member.JoinAsk != 0)

@@ -2,15 +2,12 @@ using LogBroker.Kafka;
 
 namespace LogBroker.Cluster;
 
-/// <summary>
-/// A member of a classic group. The first block is what the record says; the second is known to this coordinator only. Owned by its
-/// <see cref="ClassicGroupMachine"/>.
-/// </summary>
+/// <summary>A classic group member. Only the first block is persisted. Owned by its <see cref="ClassicGroupMachine"/>.</summary>
 internal sealed class ClassicMember(string id, string? instanceId)
 {
     public string Id => id;
 
-    /// <summary>Its name over restarts, or null.</summary>
+    /// <summary>Its static membership id, or null.</summary>
     public string? InstanceId => instanceId;
 
     public string ClientId { get; private set; } = "";
@@ -21,32 +18,31 @@ internal sealed class ClassicMember(string id, string? instanceId)
 
     public int RebalanceTimeoutMs { get; private set; }
 
-    /// <summary>The protocols that it knows, those that it likes best first; of a recorded member only the one in use.</summary>
+    /// <summary>Its supported protocols in order of preference. A member loaded from a record has only the one in use.</summary>
     public IReadOnlyList<ClassicProtocol> Protocols { get; private set; } = [];
 
-    /// <summary>What the leader gave it.</summary>
     public byte[] Assignment { get; set; } = [];
 
-    // Known to this coordinator only.
+    // In-memory state, not persisted.
 
-    /// <summary>Its join that waits for an answer, or 0.</summary>
+    /// <summary>The id of its pending join request, or 0.</summary>
     public long JoinAsk { get; set; }
 
-    /// <summary>Its request for an assignment that waits for an answer, or 0.</summary>
+    /// <summary>The id of its pending sync request, or 0.</summary>
     public long SyncAsk { get; set; }
 
-    /// <summary>True when it has asked for its assignment in this generation.</summary>
+    /// <summary>True when it has sent SyncGroup in this generation.</summary>
     public bool HasSynced { get; set; } = true;
 
     public long HeardMs { get; set; }
 
-    /// <summary>True while a request of it is held back, so that its silence says nothing.</summary>
+    /// <summary>True while a request is pending. Its session does not expire during that time.</summary>
     public bool IsWaiting => JoinAsk != 0 || SyncAsk != 0;
 
     /// <summary>The names of its protocols, each once.</summary>
     public IEnumerable<string> ProtocolNames => Protocols.Select(p => p.Name).Distinct(StringComparer.Ordinal);
 
-    /// <summary>Takes over what a member says of itself.</summary>
+    /// <summary>Copies the member's metadata from a join request.</summary>
     public void Update(ClassicJoin join)
     {
         (ClientId, Host, Protocols) = (join.ClientId, join.Host, join.Protocols);
@@ -54,10 +50,10 @@ internal sealed class ClassicMember(string id, string? instanceId)
         RebalanceTimeoutMs = join.RebalanceTimeoutMs > 0 ? join.RebalanceTimeoutMs : join.SessionTimeoutMs;
     }
 
-    /// <summary>What it says for a protocol, or nothing.</summary>
+    /// <summary>Returns its metadata for a protocol, or an empty array.</summary>
     public byte[] MetadataFor(string? protocol) => Protocols.FirstOrDefault(p => p.Name == protocol).Metadata ?? [];
 
-    /// <summary>True when it would say just this again.</summary>
+    /// <summary>True if these protocols and their metadata equal the stored ones.</summary>
     public bool Says(IReadOnlyList<ClassicProtocol> protocols) =>
         protocols.Count == Protocols.Count
         && protocols.Zip(Protocols).All(p => p.First.Name == p.Second.Name && p.First.Metadata.AsSpan().SequenceEqual(p.Second.Metadata));

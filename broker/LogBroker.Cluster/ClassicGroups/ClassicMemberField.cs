@@ -2,7 +2,7 @@ namespace LogBroker.Cluster;
 
 /// <summary>
 /// The tagged field by which Kafka marks a classic member in a record of key 5: a 1, i32 session timeout, and an array of name, metadata
-/// and tags. A 0 alone says that the member is none. Pure.
+/// and tags. A 0 alone means that the member is not classic. Pure.
 /// </summary>
 internal static class ClassicMemberField
 {
@@ -23,7 +23,7 @@ internal static class ClassicMemberField
         return to.ToArray();
     }
 
-    /// <summary>False for a member of another protocol, and for bytes that are something else.</summary>
+    /// <summary>False for a member of another protocol, and for malformed bytes.</summary>
     public static bool TryRead(ReadOnlySpan<byte> field, out ClassicProtocol[] protocols)
     {
         protocols = [];

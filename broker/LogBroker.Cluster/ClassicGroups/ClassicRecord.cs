@@ -5,7 +5,7 @@ namespace LogBroker.Cluster;
 
 /// <summary>
 /// The record of a classic group in <c>__consumer_offsets</c>, in Kafka's layout: key version 2 and the group; the value is
-/// <see cref="GroupMetadataValue"/> behind its version. A null value forgets the group. Pure.
+/// <see cref="GroupMetadataValue"/> prefixed with its version. A null value deletes the group. Pure.
 /// </summary>
 internal static class ClassicRecord
 {
@@ -24,12 +24,12 @@ internal static class ClassicRecord
 
     public static byte[] Value(GroupMetadataValue value) => Versioned.Write(value, ValueVersion);
 
-    /// <summary>What a value says; null when it cannot be read.</summary>
+    /// <summary>Parses a value; null if it is unreadable.</summary>
     public static GroupMetadataValue? Read(byte[] value) =>
         Versioned.Read<GroupMetadataValue>(value, GroupMetadataValue.VersionMax);
 }
 
-/// <summary>Structs of Kafka that stand behind their own version: in records, and in what classic members say. Pure.</summary>
+/// <summary>Encodes Kafka structs that are prefixed with their version, in records and classic member metadata. Pure.</summary>
 internal static class Versioned
 {
     public static byte[] Write(IKafkaMessage message, short version)
@@ -42,7 +42,7 @@ internal static class Versioned
     }
 
     /// <summary>
-    /// Null for bytes that are something else. A version above <paramref name="versionMax"/> is read as that one: newer ones only add
+    /// Null for malformed bytes. A version above <paramref name="versionMax"/> is read as that one: newer ones only add
     /// fields at the end.
     /// </summary>
     public static T? Read<T>(byte[] bytes, short versionMax)

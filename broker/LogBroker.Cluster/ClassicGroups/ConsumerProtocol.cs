@@ -3,25 +3,22 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cluster;
 
-/// <summary>
-/// What members of classic groups of the type "consumer" say, and are given. Other types have formats of their own, which nobody here
-/// reads. Pure.
-/// </summary>
+/// <summary>Encodes subscriptions and assignments of classic groups of type "consumer". Other types are opaque. Pure.</summary>
 internal static class ConsumerProtocol
 {
     /// <summary>The type whose members read topics.</summary>
     public const string Type = "consumer";
 
-    /// <summary>What a member subscribes to and holds; null when the bytes are something else.</summary>
+    /// <summary>Parses a member's subscription and owned partitions; null if malformed.</summary>
     public static ConsumerProtocolSubscription? SubscriptionOf(byte[] metadata) =>
         Versioned.Read<ConsumerProtocolSubscription>(metadata, ConsumerProtocolSubscription.VersionMax);
 
-    /// <summary>What a member may read; null when the bytes are something else. No bytes are an empty assignment.</summary>
+    /// <summary>Parses a member's assignment; null if malformed. Zero bytes are an empty assignment.</summary>
     public static ConsumerProtocolAssignment? AssignmentOf(byte[] assignment) => assignment.Length == 0
         ? new ConsumerProtocolAssignment()
         : Versioned.Read<ConsumerProtocolAssignment>(assignment, ConsumerProtocolAssignment.VersionMax);
 
-    /// <summary>What a classic member says of itself, as members of the other protocol say it.</summary>
+    /// <summary>Converts a classic member's metadata to the consumer protocol's form.</summary>
     public static GroupMemberFacts FactsOf(ClassicMember member, ConsumerProtocolSubscription subscription) => new(
         member.InstanceId ?? "",
         subscription.RackId ?? "",
@@ -37,7 +34,7 @@ internal static class ConsumerProtocol
         ClassicProtocols = [.. member.Protocols],
     };
 
-    /// <summary>An assignment in the version in which the member speaks.</summary>
+    /// <summary>Encodes an assignment in the version of the member's metadata.</summary>
     public static byte[] Write(GroupPartitionSet partitions, GroupTopics topics, byte[] metadata)
     {
         short version = metadata.Length < 2 ? (short)0 : Math.Min(GroupRecord.VersionOf(metadata), ConsumerProtocolAssignment.VersionMax);
@@ -57,7 +54,7 @@ internal static class ConsumerProtocol
         return Versioned.Write(assignment, version);
     }
 
-    /// <summary>What a member says it holds, of topics that exist.</summary>
+    /// <summary>The partitions that a member reports as owned, of topics that exist.</summary>
     public static GroupPartitionSet OwnedBy(ConsumerProtocolSubscription subscription, GroupTopics topics) =>
         Of(subscription.OwnedPartitions.Select(t => (t.Topic, t.Partitions)), topics);
 

@@ -4,7 +4,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cluster;
 
-/// <summary>Writes fields of Kafka's flexible messages one behind the other; numbers are big-endian. Not thread-safe.</summary>
+/// <summary>Writes fields of Kafka's flexible messages in sequence; numbers are big-endian. Not thread-safe.</summary>
 internal sealed class GroupFieldWriter
 {
     private readonly MemoryStream _bytes = new();
@@ -85,17 +85,17 @@ internal sealed class GroupFieldWriter
         _bytes.WriteByte((byte)rest);
     }
 
-    /// <summary>Bytes as in values: their length plus 1 in front.</summary>
+    /// <summary>Bytes as in values: prefixed with their length plus 1.</summary>
     public void Bytes(byte[] value)
     {
         Length(value.Length + 1);
         _bytes.Write(value);
     }
 
-    /// <summary>Bytes without anything in front.</summary>
+    /// <summary>Bytes without a length prefix.</summary>
     public void Raw(byte[] value) => _bytes.Write(value);
 
-    /// <summary>The head of a tagged field.</summary>
+    /// <summary>The header of a tagged field.</summary>
     public void Tag(int tag, int bytesCount)
     {
         Length(tag);
@@ -110,7 +110,7 @@ internal ref struct GroupFieldReader(ReadOnlySpan<byte> bytes)
 {
     private ReadOnlySpan<byte> _rest = bytes;
 
-    /// <summary>True when there was less than was asked for, or something impossible.</summary>
+    /// <summary>True if the input was truncated or malformed.</summary>
     public bool IsShort { get; private set; }
 
     /// <summary>True when all was read and nothing was missing.</summary>
@@ -170,7 +170,7 @@ internal ref struct GroupFieldReader(ReadOnlySpan<byte> bytes)
         return 0;
     }
 
-    /// <summary>The head of a tagged field; false, and the field skipped, when it is another one than asked for.</summary>
+    /// <summary>Reads a tagged field's header. Skips the field and returns false unless its tag and size match.</summary>
     public bool Tag(int tag, int bytesCount)
     {
         (int found, int length) = TagHead();
@@ -183,13 +183,13 @@ internal ref struct GroupFieldReader(ReadOnlySpan<byte> bytes)
         return false;
     }
 
-    /// <summary>The head of any tagged field.</summary>
+    /// <summary>The header of any tagged field.</summary>
     public (int Tag, int BytesCount) TagHead() => (Length(), Length());
 
     /// <summary>Bytes of a value; none for null.</summary>
     public byte[] Bytes() => Raw(Math.Max(Length() - 1, 0)).ToArray();
 
-    /// <summary>So many bytes; none when there are fewer.</summary>
+    /// <summary>Reads this many bytes; empty if fewer remain.</summary>
     public ReadOnlySpan<byte> Raw(int bytesCount)
     {
         if (bytesCount <= _rest.Length)
@@ -201,7 +201,6 @@ internal ref struct GroupFieldReader(ReadOnlySpan<byte> bytes)
         return default;
     }
 
-    /// <summary>Passes over bytes.</summary>
     public void Skip(int bytesCount)
     {
         if (bytesCount > _rest.Length)
@@ -214,7 +213,7 @@ internal ref struct GroupFieldReader(ReadOnlySpan<byte> bytes)
         }
     }
 
-    /// <summary>Tagged fields that nothing here knows.</summary>
+    /// <summary>Skips unknown tagged fields.</summary>
     public void SkipTags()
     {
         for (int left = Length(); left > 0 && !IsShort; left--)

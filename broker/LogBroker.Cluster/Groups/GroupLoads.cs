@@ -1,8 +1,8 @@
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// How many partitions each member has, and who has the fewest among the subscribers of a topic. Members with the same subscription
-/// (and rack) are kept in one order, so that finding the least loaded one takes one look-up for each distinct subscription.
+/// Tracks each member's partition count and finds a topic's least loaded subscriber. Members with the same subscription
+/// (and rack) share a sorted set, so that finding the least loaded one takes one look-up for each distinct subscription.
 /// </summary>
 internal sealed class GroupLoads
 {
@@ -60,7 +60,7 @@ internal sealed class GroupLoads
         }
     }
 
-    /// <summary>The subscriber with the fewest partitions; there is one.</summary>
+    /// <summary>The subscriber with the fewest partitions; one must exist.</summary>
     public int Least(int topic)
     {
         (int Load, int Member) least = (int.MaxValue, -1);

@@ -2,15 +2,15 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cluster;
 
-/// <content>Why it is as it is.</content>
+/// <content>Describes the group and what it is waiting for.</content>
 public sealed partial class GroupMachine
 {
-    /// <summary>Since when somebody is not at his target, as far as this coordinator knows.</summary>
+    /// <summary>Since when some member has not been at its target, as far as this coordinator knows.</summary>
     private long _unsettledSinceMs;
 
     private bool _isUnsettled;
 
-    /// <summary>The group as of now; <paramref name="nowMs"/> is of the clock of <see cref="Apply"/>.</summary>
+    /// <summary>Describes the group. <paramref name="nowMs"/> uses the same clock as <see cref="Apply"/>.</summary>
     public GroupDescription DescribeAt(long nowMs)
     {
         (string waitingFor, long sinceMs) = WaitingFor(nowMs);
@@ -38,7 +38,7 @@ public sealed partial class GroupMachine
         member.Stream != 0 || member.IsClassic,
         _isStarted ? Math.Max(nowMs - member.HeardMs, 0) : 0);
 
-    /// <summary>One sentence, about the one who is waited for the longest: who cannot be told, then who does not let go.</summary>
+    /// <summary>Names the member that has blocked the longest: one that has not revoked yet, or else one that is disconnected.</summary>
     private (string Sentence, long SinceMs) WaitingFor(long nowMs)
     {
         if (Phase is GroupPhase.Empty or GroupPhase.Stable)
@@ -55,7 +55,7 @@ public sealed partial class GroupMachine
             ?? _members.Values.Where(m => !IsAtTarget(m) && m.Stream == 0).MinBy(m => m.HeardMs);
         if (blocker is null)
         {
-            return ("members are told of their partitions", _unsettledSinceMs);
+            return ("members to receive their assignments", _unsettledSinceMs);
         }
 
         string ends = $"its session ends in {Math.Max(blocker.HeardMs + blocker.Facts.SessionTimeoutMs - nowMs, 0)} ms";
@@ -65,13 +65,13 @@ public sealed partial class GroupMachine
                 ? ""
                 : $" with {ShowPartitions(blocker.Assigned.Union(blocker.Pending))}";
             return blocker.IsAway
-                ? ($"member {Show(blocker)} to come back: it left for a while{held}; {ends}", blocker.HeardMs)
+                ? ($"member {Show(blocker)} to come back: it left temporarily{held}; {ends}", blocker.HeardMs)
                 : ($"member {Show(blocker)} to come back: it has no connection{held}; {ends}", blocker.HeardMs);
         }
 
         long leftMs = Math.Max(blocker.RevokingSinceMs + blocker.Facts.RebalanceTimeoutMs - nowMs, 0);
         return (
-            $"member {Show(blocker)} at {ShownValue.Of(blocker.Facts.Host)} to let go of {ShowPartitions(blocker.Pending)}; "
+            $"member {Show(blocker)} at {ShownValue.Of(blocker.Facts.Host)} to revoke {ShowPartitions(blocker.Pending)}; "
             + $"it is fenced in {leftMs} ms",
             blocker.RevokingSinceMs);
     }

@@ -3,13 +3,12 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cluster;
 
-/// <content>Members come, are heard, and go.</content>
+/// <content>Joins, heartbeats and leaves.</content>
 public sealed partial class GroupMachine
 {
     /// <summary>
-    /// Opens a stream for a new member, for one that comes back with its epoch, or for one that begins anew with 0. The member's
-    /// record is appended in any case: so whatever it is answered has been proven by a majority, also by a coordinator that does not
-    /// know yet that another one took over.
+    /// Opens a stream for a new member, one that reconnects with its epoch, or one that rejoins with epoch 0. The member's record is always
+    /// appended, so a majority confirms every response, even on a coordinator that does not know it was replaced.
     /// </summary>
     private BrokerError? Join(GroupEvent.MemberJoined join)
     {
@@ -46,8 +45,8 @@ public sealed partial class GroupMachine
     {
         if (_instances.TryGetValue(facts.InstanceId, out GroupMember? holder) && !holder.IsAway)
         {
-            // Who was just started comes back for the one before, which was killed. Who had a place is the one before: to let it fight for
-            // the place would go on for ever.
+            // A newly started member replaces its predecessor, which was presumably killed. A member that was in the group before is itself
+            // the predecessor: letting it reclaim the instance id would make the two fence each other forever.
             return facts.Protocol == MemberProtocol.Consumer && !holder.IsClassic ? InUse(holder)
                 : join.MemberEpoch > 0 || join.HadPlace ? Replaced(join.MemberId, holder.Id, facts.InstanceId)
                 : null;
@@ -65,7 +64,7 @@ public sealed partial class GroupMachine
 
         return _members.Count < _limits.MembersMax
             ? null
-            : Error(ErrorCode.GroupFull, $"has {_members.Count} members and may have {_limits.MembersMax}");
+            : Error(ErrorCode.GroupFull, $"has {_members.Count} members; the limit is {_limits.MembersMax}");
     }
 
     private BrokerError? JudgeReturn(GroupMember member, GroupEvent.MemberJoined join, GroupMemberFacts facts)
@@ -74,13 +73,13 @@ public sealed partial class GroupMachine
         {
             return Error(
                 ErrorCode.InvalidArgument,
-                $"knows member {ShownValue.Of(member.Id)} with instance_id {ShownValue.Of(member.Facts.InstanceId)}, which cannot become "
+                $"has member {ShownValue.Of(member.Id)} with instance_id {ShownValue.Of(member.Facts.InstanceId)}, which cannot become "
                 + ShownValue.Of(facts.InstanceId));
         }
 
         if (join.Attempt > 0 && join.Attempt <= member.Attempt)
         {
-            // What it says it holds is from before the later stream, on which it may have been given more.
+            // Its owned partitions predate the later stream, on which it may have been assigned more.
             return Error(ErrorCode.FencedMemberEpoch, $"has a later stream of member {ShownValue.Of(member.Id)}: {member.Attempt}");
         }
 
@@ -90,13 +89,13 @@ public sealed partial class GroupMachine
         }
 
         return member.IsAway
-            ? Error(ErrorCode.FencedMemberEpoch, $"knows that {ShownValue.Of(member.Id)} left; it comes back with epoch 0")
+            ? Error(ErrorCode.FencedMemberEpoch, $"recorded that {ShownValue.Of(member.Id)} left; it must rejoin with epoch 0")
             : JudgeEpoch(member, join.MemberEpoch) ?? JudgeHeld(member, join.Held);
     }
 
     /// <summary>
-    /// An epoch above the member's was never given. One below is that of a member that has not seen the latest message yet, which is
-    /// harmless as long as all that it holds is its own.
+    /// Rejects an epoch above the member's, which was never issued. A lower one means that the member has not seen the latest message yet,
+    /// which is harmless as long as it owns every partition that it reports.
     /// </summary>
     private BrokerError? JudgeEpoch(GroupMember member, int epoch) =>
         epoch <= member.Epoch
@@ -114,7 +113,7 @@ public sealed partial class GroupMachine
             ? null
             : Error(
                 ErrorCode.FencedMemberEpoch,
-                $"has member {ShownValue.Of(member.Id)} in epoch {member.Epoch} without {ShowPartitions(foreign)}, which it says it holds",
+                $"has member {ShownValue.Of(member.Id)} in epoch {member.Epoch} without {ShowPartitions(foreign)}, which it claims to own",
                 ("memberEpoch", Text(member.Epoch)));
     }
 
@@ -134,20 +133,20 @@ public sealed partial class GroupMachine
         return member;
     }
 
-    /// <summary>As in Kafka, whose clients do not say whether they were just started.</summary>
+    /// <summary>Rejects the newcomer, like Kafka, whose clients do not report whether they were just started.</summary>
     private BrokerError InUse(GroupMember holder) => Error(
         ErrorCode.UnreleasedInstanceId,
-        $"has member {ShownValue.Of(holder.Id)} with instance_id {ShownValue.Of(holder.Facts.InstanceId)}, which is free when that leaves "
-        + $"or has been silent for {holder.Facts.SessionTimeoutMs} ms");
+        $"has member {ShownValue.Of(holder.Id)} with instance_id {ShownValue.Of(holder.Facts.InstanceId)}, which is released when it leaves "
+        + $"or sends no heartbeat for {holder.Facts.SessionTimeoutMs} ms");
 
     private BrokerError Replaced(string memberId, string newerId, string instanceId) => Error(
         ErrorCode.UnreleasedInstanceId,
-        $"has given the place of member {ShownValue.Of(memberId)} to {ShownValue.Of(newerId)}, which was started later with the same "
+        $"has replaced member {ShownValue.Of(memberId)} with {ShownValue.Of(newerId)}, which was started later with the same "
         + $"instance_id {ShownValue.Of(instanceId)}; each live member needs an instance_id of its own");
 
     /// <summary>
-    /// A static member came back under another id: it gets the partitions and the target, and nobody else moves. The one before is fenced
-    /// if it is still there; what it had not let go of yet is free.
+    /// Replaces a static member that returned under a new id. It inherits the assignment and the target, so nothing else moves. The old
+    /// member is fenced if still connected, and its partitions pending revocation are released.
     /// </summary>
     private GroupMember TakePlaceOf(GroupMember earlier, string memberId, GroupMemberFacts facts, GroupSubscription subscription)
     {
@@ -259,7 +258,7 @@ public sealed partial class GroupMachine
 
         if (heartbeat.Held is not null && heartbeat.Seen == member.Number && member.Number > 0)
         {
-            // It has seen the message without these, so that it cannot take them again. Anything older may have crossed with one.
+            // It has seen the assignment without these, so it cannot reacquire them. An older heartbeat may have crossed an assignment.
             LetGo(member, member.Pending.Except(heartbeat.Held));
             TellAgainWhatIsLacking(member, heartbeat.Held);
         }
@@ -267,7 +266,7 @@ public sealed partial class GroupMachine
         return null;
     }
 
-    /// <summary>A classic member hears by its heartbeat that it is to join again, and has its rebalance timeout for that.</summary>
+    /// <summary>Makes a classic member rejoin, through its heartbeat response, within its rebalance timeout.</summary>
     private void Call(GroupMember member)
     {
         if (!member.IsCalled && HasNewsFor(member))
@@ -279,8 +278,8 @@ public sealed partial class GroupMachine
     }
 
     /// <summary>
-    /// A member that twice in a row has seen its assignment and does not hold all of it has lost something on its side: unless it is told
-    /// again, nobody reads that.
+    /// Resends the assignment to a member that has seen it but lacked part of it in two consecutive heartbeats. It lost those partitions
+    /// locally, and otherwise they would stay unread.
     /// </summary>
     private void TellAgainWhatIsLacking(GroupMember member, GroupPartitionSet held)
     {
@@ -327,7 +326,7 @@ public sealed partial class GroupMachine
             return null;
         }
 
-        // It holds nothing any more; what was pending is free, and what is assigned waits for it.
+        // It owns nothing now: partitions pending revocation are released, and assigned ones are reserved for it.
         member.MoveTo(GroupMember.AwayEpoch);
         member.State = GroupMemberState.Stable;
         member.Stream = 0;
@@ -347,7 +346,7 @@ public sealed partial class GroupMachine
         }
     }
 
-    /// <summary>Takes a member out of the group, with all that it held.</summary>
+    /// <summary>Removes a member and releases all its partitions.</summary>
     private void Remove(GroupMember member)
     {
         Drop(member);
@@ -355,7 +354,7 @@ public sealed partial class GroupMachine
         _isChanged = true;
     }
 
-    /// <summary>Takes a member out of the tables and forgets its records; partitions are left to the caller.</summary>
+    /// <summary>Removes a member from the indexes and writes its tombstones. The caller handles its partitions.</summary>
     private void Drop(GroupMember member)
     {
         member.IsGone = true;
@@ -405,7 +404,7 @@ public sealed partial class GroupMachine
         if (patterns.Count > _limits.RegexesPerGroupMax)
         {
             return Error(
-                ErrorCode.InvalidSubscription, $"has {patterns.Count - 1} different regular expressions, and may have "
+                ErrorCode.InvalidSubscription, $"has {patterns.Count - 1} different regular expressions; the limit is "
                 + Text(_limits.RegexesPerGroupMax));
         }
 

@@ -2,14 +2,12 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cluster;
 
-/// <content>Targets are computed, and members move to them.</content>
+/// <content>Computes the target assignment and reconciles members with it.</content>
 public sealed partial class GroupMachine
 {
     private long _assignNotBeforeMs;
 
-    /// <summary>
-    /// Compares the topics that members ask for with those that the target was computed for, and asks for a new target when they differ.
-    /// </summary>
+    /// <summary>Triggers a new target assignment if the subscribed topics differ from those that it was computed for.</summary>
     private void CheckTopics()
     {
         if (!_areTopicsToCheck)
@@ -83,7 +81,7 @@ public sealed partial class GroupMachine
             Enqueue(member);
             if (member is { IsClassic: true, IsAsking: true })
             {
-                Touch(member); // its join was held back for this
+                Touch(member); // its join was waiting for this target
             }
         }
 
@@ -105,12 +103,12 @@ public sealed partial class GroupMachine
         }
     }
 
-    /// <summary>A classic member is told once for each join: if a target is due, with what that gives it.</summary>
+    /// <summary>True if an assignment can be sent now. A classic member gets one per join, so it waits for a pending target.</summary>
     private bool Hears(GroupMember member) => member.Listens && !(member.IsClassic && _epoch > _targetEpoch);
 
     /// <summary>
-    /// True when a classic member is to join again: it has to let go of something, or to show that it has, or gets more. Its partitions
-    /// stay what it was told until then.
+    /// True if a classic member must rejoin: to revoke partitions, to confirm a revocation, or to receive more. Until then it keeps its
+    /// last assignment.
     /// </summary>
     private bool HasNewsFor(GroupMember member) =>
         member.Epoch != _targetEpoch
@@ -121,14 +119,14 @@ public sealed partial class GroupMachine
     {
         if (member.IsAway)
         {
-            // It holds nothing, so that what is not to be its own any more is free at once.
+            // It owns nothing, so partitions outside its target are released immediately.
             LetGo(member, member.Assigned.Except(member.Target));
             return;
         }
 
         if (!Hears(member) || member.Pending.Count > 0)
         {
-            return; // it cannot be told, or has not answered yet
+            return; // it cannot receive an assignment now, or has not revoked yet
         }
 
         GroupPartitionSet leaving = member.Assigned.Except(member.Target);
@@ -168,7 +166,7 @@ public sealed partial class GroupMachine
             : member.Assigned.Union(GroupPartitionSet.Of(free));
     }
 
-    /// <summary>A member has let go of partitions.</summary>
+    /// <summary>Records that a member has released partitions.</summary>
     private void LetGo(GroupMember member, GroupPartitionSet partitions)
     {
         if (partitions.Count == 0)
@@ -182,7 +180,7 @@ public sealed partial class GroupMachine
         Free(partitions);
     }
 
-    /// <summary>Nobody holds these any more: those who are to have them are looked at.</summary>
+    /// <summary>Marks partitions as unowned, and queues their target owners for reconciliation.</summary>
     private void Free(GroupPartitionSet partitions)
     {
         foreach (PartitionId partition in partitions)
@@ -195,7 +193,7 @@ public sealed partial class GroupMachine
         }
     }
 
-    /// <summary>Something about the member may be another: it is reconciled, recorded and told before the event is over.</summary>
+    /// <summary>Marks a member as changed: it is reconciled, persisted and notified before the event ends.</summary>
     private void Touch(GroupMember member)
     {
         if (_touched.TryAdd(member.Id, member))
@@ -241,7 +239,7 @@ public sealed partial class GroupMachine
         member.Sent = (member.Epoch, member.Assigned);
         member.HeldAtOpen = null;
         member.IsAsking = false;
-        // Who hears of its partitions only when it asks is to ask soon while it waits for some.
+        // A polling member learns of partitions only from heartbeat responses, so it polls faster while it waits for some.
         bool asksSoon = member.Facts.Protocol == MemberProtocol.Consumer && !IsAtTarget(member);
         int heartbeatMs = Math.Min(_limits.HeartbeatMsMax, member.Facts.SessionTimeoutMs / 3);
         heartbeatMs = asksSoon ? Math.Min(heartbeatMs, _limits.HeartbeatMsWaiting + _members.Count) : heartbeatMs;

@@ -2,18 +2,18 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cluster;
 
-/// <content>Records make the state again.</content>
+/// <content>Rebuilds the state from records.</content>
 public sealed partial class GroupMachine
 {
     /// <summary>
-    /// Takes the place of a machine whose last event came to nothing; this one has the records from before, and nothing has happened to it
-    /// yet. Sessions and revocations go on, or else nobody would be fenced while no target can be written. Who has an open stream keeps it
-    /// and is told its assignment once more, for what was said last may be lost.
+    /// Takes over from a machine whose last event could not be written. This machine must be freshly built from the earlier records.
+    /// Session and revocation timers continue; otherwise no member would be fenced while no target can be written. Members keep their open
+    /// streams and get their assignment again, because the last message may be lost.
     /// </summary>
     /// <param name="earlier">The machine that is ahead of what was written.</param>
-    /// <param name="streams">By member its open stream, and the highest number of an assignment that was made for it.</param>
+    /// <param name="streams">Each member's open stream and highest assignment number.</param>
     /// <param name="nowMs">As with <see cref="Apply"/>.</param>
-    /// <param name="assignNotBeforeMs">No target is computed before this time, unless nobody is left.</param>
+    /// <param name="assignNotBeforeMs">No target is computed before this time, unless the group is empty.</param>
     public void GoOnFrom(
         GroupMachine earlier, IReadOnlyDictionary<string, (long Stream, int Number)> streams, long nowMs, long assignNotBeforeMs)
     {
@@ -92,7 +92,7 @@ public sealed partial class GroupMachine
 
     private void Restore(string id, GroupMemberFacts facts, GroupPartitionSet? target, GroupRecord.CurrentSet? current)
     {
-        // An expression that this version does not take any more was taken when it was sent: its names are kept, and it finds nothing.
+        // If this version rejects a regex that was accepted earlier, the topic names are kept and the regex matches nothing.
         Result<GroupSubscription> found = SubscriptionOf(facts);
         GroupSubscription subscription = found.IsOk ? found.Value : new GroupSubscription(facts.Topics, facts.TopicRegex, null);
         var member = new GroupMember(_group, id, facts, subscription);

@@ -6,8 +6,8 @@ namespace LogBroker.Cluster;
 public sealed partial class GroupMachine
 {
     /// <summary>
-    /// When members are looked at. A member that is heard is not moved in here: it is looked at too early, and put in again. Entries of
-    /// members that are gone, or that were put in again for an earlier time, are skipped.
+    /// Member deadlines. A heartbeat does not move an entry: the entry fires early and is requeued. Entries of members that are gone, or
+    /// that were requeued for an earlier time, are skipped.
     /// </summary>
     private readonly PriorityQueue<GroupMember, long> _schedule = new();
 
@@ -24,7 +24,7 @@ public sealed partial class GroupMachine
         BeginSessionsAnew();
     }
 
-    /// <summary>Nobody was heard while there was no coordinator, or while it was not awake.</summary>
+    /// <summary>Restarts all sessions, because no heartbeat could be received while the coordinator was absent or stalled.</summary>
     private void BeginSessionsAnew()
     {
         foreach (GroupMember member in _members.Values)
@@ -37,7 +37,7 @@ public sealed partial class GroupMachine
 
     private void Schedule(GroupMember member)
     {
-        long dueMs = Math.Max(member.DeadlineMs, _nowMs); // one in the past would look as if this node had been away
+        long dueMs = Math.Max(member.DeadlineMs, _nowMs); // a past deadline would look like a coordinator stall
         if (dueMs < member.ScheduledMs)
         {
             member.ScheduledMs = dueMs;
@@ -81,8 +81,8 @@ public sealed partial class GroupMachine
                 + "(session_timeout_ms)")
             : Error(
                 ErrorCode.FencedMemberEpoch,
-                $"gave {ShowPartitions(member.IsCalled ? member.Assigned.Union(member.Pending) : member.Pending)} to others: member "
-                + $"{ShownValue.Of(member.Id)} did not {(member.IsCalled ? "join again" : "let go")} within "
+                $"reassigned {ShowPartitions(member.IsCalled ? member.Assigned.Union(member.Pending) : member.Pending)}: member "
+                + $"{ShownValue.Of(member.Id)} did not {(member.IsCalled ? "rejoin" : "revoke them")} within "
                 + $"{member.Facts.RebalanceTimeoutMs} ms (rebalance_timeout_ms)");
         if (member.Stream != 0)
         {

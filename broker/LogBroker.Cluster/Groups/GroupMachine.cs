@@ -3,14 +3,14 @@ using LogBroker.Protocol;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// One consumer group, as in Kafka's KIP-848: events in, effects out; no I/O, clock, thread or logger. Every change of a member or of
-/// the topics makes a new group epoch, for which the target, who is to hold what, is computed. Each member then moves to its target on
-/// its own: it lets go of what it is not to have, keeping its epoch; when its heartbeat shows that it has, it moves to the target's
-/// epoch and gets what nobody holds any more; the rest follows when others let go. So a partition has one owner at any time, and who
-/// keeps his partitions never stops.
+/// The state machine of one consumer group, as in Kafka's KIP-848: events in, effects out; no I/O, clock, thread or logger. Every change of
+/// members or topics bumps the group epoch, and a target assignment is computed for it. Each member then reconciles independently: it
+/// revokes partitions outside its target and keeps its epoch; once a heartbeat confirms that, it moves to the target epoch and gets the
+/// unowned partitions; the rest follow as others revoke them. So a partition has at most one owner, and a member that keeps its partitions
+/// never pauses.
 /// <para>
-/// A member is told only what is in committed records (see <see cref="GroupEffects"/>). After a failover the records make the same
-/// machine again, and all sessions begin anew with the first event. Owned by one coordinator loop.
+/// Members are sent only committed state (see <see cref="GroupEffects"/>). After a failover the same machine is rebuilt from the records,
+/// and all sessions restart with the first event. Owned by one coordinator loop.
 /// </para>
 /// </summary>
 public sealed partial class GroupMachine
@@ -21,10 +21,9 @@ public sealed partial class GroupMachine
     private readonly Dictionary<string, GroupMember> _instances = new(StringComparer.Ordinal);
     private readonly Dictionary<string, GroupSubscription> _subscriptions = new(StringComparer.Ordinal);
 
-    /// <summary>Who holds a partition, or has not let go of it yet.</summary>
+    /// <summary>Each partition's current owner, which may still be revoking it.</summary>
     private readonly Dictionary<PartitionId, GroupMember> _owners = [];
 
-    /// <summary>Who is to hold a partition.</summary>
     private readonly Dictionary<PartitionId, GroupMember> _targetOwners = [];
 
     private int _epoch;
@@ -32,12 +31,12 @@ public sealed partial class GroupMachine
     private long _topicsHash;
     private IReadOnlyList<GroupTopic> _knownTopics = [];
 
-    // Below: known to this coordinator only.
+    // Below: in-memory state, not persisted.
 
-    /// <summary>Topics that were asked for before, of which somebody has not let go yet: so that people are told names.</summary>
+    /// <summary>Formerly subscribed topics with partitions not yet revoked, kept so that their names can be shown.</summary>
     private IReadOnlyList<GroupTopic> _formerTopics = [];
 
-    /// <summary>Members that the last event has taken out: it may come to nothing.</summary>
+    /// <summary>Members that the last event removed, kept in case it is rolled back.</summary>
     private readonly List<GroupMember> _dropped = [];
 
     private readonly Queue<GroupMember> _toReconcile = new();
@@ -50,7 +49,7 @@ public sealed partial class GroupMachine
     private bool _areTopicsToCheck = true;
 
     /// <summary>A group with these records, in the order in which they were appended; none for a new group.</summary>
-    /// <param name="groupId">The group's id, checked.</param>
+    /// <param name="groupId">The group's id, already validated.</param>
     /// <param name="limits">The bounds.</param>
     /// <param name="records">Its own records only.</param>
     public GroupMachine(string groupId, GroupLimits limits, IEnumerable<GroupRecord> records)
@@ -75,27 +74,25 @@ public sealed partial class GroupMachine
     /// <summary>The ids of the members, in order.</summary>
     public IReadOnlyCollection<string> MemberIds => _members.Keys;
 
-    /// <summary>Who has an instance id, or null. To look at.</summary>
+    /// <summary>Returns the member with this instance id, or null. Callers must not modify it.</summary>
     internal GroupMember? FindInstance(string instanceId) => _instances.GetValueOrDefault(instanceId);
 
-    /// <summary>A member, also one that left temporarily, or null. To look at.</summary>
+    /// <summary>Returns a member, even one that left temporarily, or null. Callers must not modify it.</summary>
     internal GroupMember? Find(string memberId) => _members.GetValueOrDefault(memberId);
 
     /// <summary>Times that the target has changed since this coordinator took over.</summary>
     public long Rebalances { get; private set; }
 
-    /// <summary>Where the group stands.</summary>
+    /// <summary>The state of the group.</summary>
     public GroupPhase Phase =>
         _members.Count == 0 ? GroupPhase.Empty
         : _epoch > _targetEpoch ? GroupPhase.Assigning
         : _members.Values.All(IsAtTarget) ? GroupPhase.Stable
         : GroupPhase.Reconciling;
 
-    /// <summary>
-    /// Takes an event. Appends to <paramref name="effects"/>, and sets its refusal and its time to wake; does nothing else.
-    /// </summary>
+    /// <summary>Applies an event. Only appends to <paramref name="effects"/> and sets its error and wake-up time.</summary>
     /// <param name="e">The event.</param>
-    /// <param name="nowMs">Milliseconds of a clock that never goes back while the machine lives.</param>
+    /// <param name="nowMs">Monotonic time in milliseconds.</param>
     /// <param name="topics">The topics that exist. An object that was seen before is taken to be unchanged.</param>
     /// <param name="effects">Where the effects go.</param>
     public void Apply(GroupEvent e, long nowMs, GroupTopics topics, GroupEffects effects)
@@ -142,7 +139,7 @@ public sealed partial class GroupMachine
         Flush();
         if (effects.Append.Count > appended)
         {
-            NoteWhetherSettled(); // a walk over all members, which a heartbeat does not pay for
+            NoteWhetherSettled(); // scans all members, so plain heartbeats skip it
         }
 
         if (e is GroupEvent.HeartbeatReceived { Stream: var stream, MemberId: var id } && effects.Refused is null)
@@ -153,9 +150,9 @@ public sealed partial class GroupMachine
         effects.WakeAtMs = _wakeAtMs = NextWakeMs();
     }
 
-    /// <summary>Whether a commit may be stored at all: asked before <see cref="JudgeCommit(string, PartitionId)"/>.</summary>
+    /// <summary>Validates a commit's member and epoch. Call it before <see cref="JudgeCommit(string, PartitionId)"/>.</summary>
     /// <param name="memberId">The member, or "" for a commit without membership.</param>
-    /// <param name="memberEpoch">The epoch that it says.</param>
+    /// <param name="memberEpoch">The epoch in the request.</param>
     /// <returns>
     /// Null, or <see cref="ErrorCode.GroupNotEmpty"/> without a member id while there are members,
     /// <see cref="ErrorCode.UnknownMember"/>, or <see cref="ErrorCode.StaleMemberEpoch"/> for any epoch but the member's.
@@ -183,7 +180,7 @@ public sealed partial class GroupMachine
                 ("memberEpoch", Text(member.Epoch)));
     }
 
-    /// <summary>Whether a member may commit for a partition: it holds it, or has not let go of it yet.</summary>
+    /// <summary>Checks that a member owns a partition, or is still revoking it, and so may commit for it.</summary>
     /// <returns>Null, or <see cref="ErrorCode.NotAssigned"/>.</returns>
     public BrokerError? JudgeCommit(string memberId, PartitionId partition)
     {
@@ -198,19 +195,19 @@ public sealed partial class GroupMachine
             return null;
         }
 
-        string held = owner is null ? "nobody holds it" : $"{ShownValue.Of(owner.Id)} holds it";
+        string held = owner is null ? "it has no owner" : $"{ShownValue.Of(owner.Id)} owns it";
         return Error(
-            ErrorCode.NotAssigned, $"has not given {NameOf(partition.Topic)}/{partition.Index} to {ShownValue.Of(memberId)}: {held}");
+            ErrorCode.NotAssigned, $"has not assigned {NameOf(partition.Topic)}/{partition.Index} to {ShownValue.Of(memberId)}: {held}");
     }
 
-    /// <summary>True when a member asks for the topic by name or expression, whether it exists or not.</summary>
+    /// <summary>True when a member subscribes to the topic by name or regex, whether it exists or not.</summary>
     public bool IsSubscribedTo(string topic) => _subscriptions.Values.Any(s => s.Wants(topic));
 
-    /// <summary>Null when the group has no members, else <see cref="ErrorCode.GroupNotEmpty"/> with who they are.</summary>
+    /// <summary>Null when the group has no members, else <see cref="ErrorCode.GroupNotEmpty"/> naming them.</summary>
     public BrokerError? RequireEmpty() =>
         _members.Count == 0 ? null : Error(ErrorCode.GroupNotEmpty, $"has {_members.Count} members: {ShowMembers()}");
 
-    /// <summary>Forgets a group without members: appends what forgets its records. The machine is of no use afterwards.</summary>
+    /// <summary>Deletes an empty group by appending its tombstones. The machine must not be used afterwards.</summary>
     public void Forget(GroupEffects effects)
     {
         Invariant.Require(_members.Count == 0);

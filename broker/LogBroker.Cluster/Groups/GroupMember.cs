@@ -1,8 +1,8 @@
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// A member of a group. The first block is what records say; the second is known to this coordinator only and starts anew with the
-/// next one. Owned by its <see cref="GroupMachine"/>.
+/// A member of a group. The first block is persisted in records; the second is in memory only and resets on failover. Owned by its
+/// <see cref="GroupMachine"/>.
 /// </summary>
 internal sealed class GroupMember(string group, string id, GroupMemberFacts facts, GroupSubscription subscription)
 {
@@ -13,30 +13,29 @@ internal sealed class GroupMember(string group, string id, GroupMemberFacts fact
 
     public GroupMemberFacts Facts { get; set; } = facts;
 
-    /// <summary>0 until it has its first place.</summary>
+    /// <summary>0 until it has its first assignment.</summary>
     public int Epoch { get; private set; }
 
     public int PreviousEpoch { get; private set; }
 
     public GroupMemberState State { get; set; }
 
-    /// <summary>What it may read.</summary>
+    /// <summary>The partitions that it may read.</summary>
     public GroupPartitionSet Assigned { get; set; } = GroupPartitionSet.Empty;
 
-    /// <summary>What it is to let go of, and has not yet.</summary>
+    /// <summary>Partitions pending revocation.</summary>
     public GroupPartitionSet Pending { get; set; } = GroupPartitionSet.Empty;
 
-    /// <summary>What it is to hold in the end.</summary>
     public GroupPartitionSet Target { get; set; } = GroupPartitionSet.Empty;
 
-    /// <summary>True when it was there when targets were computed.</summary>
+    /// <summary>True once a target assignment has been computed for it.</summary>
     public bool HasTarget { get; set; }
 
-    /// <summary>What was last recorded of all this; a member without a record is in epoch 0 and holds nothing.</summary>
+    /// <summary>The last persisted state. A member without a record is in epoch 0 and owns nothing.</summary>
     public GroupRecord.CurrentSet Recorded { get; set; } =
         new(group, id, 0, 0, GroupMemberState.Stable, GroupPartitionSet.Empty, GroupPartitionSet.Empty);
 
-    // Known to this coordinator only.
+    // In-memory state, not persisted.
 
     public GroupSubscription Subscription { get; set; } = subscription;
 
@@ -53,12 +52,12 @@ internal sealed class GroupMember(string group, string id, GroupMemberFacts fact
     public (int Epoch, GroupPartitionSet Assigned)? Sent { get; set; }
 
     /// <summary>
-    /// True while a request of it waits for an answer: of a classic member a join. One that only asks cannot be told anything in between,
-    /// so that it moves on only then: else it would commit in an epoch that is over without having heard of it.
+    /// True while a request (for a classic member, a join) awaits its response. A polling member cannot be notified between requests, so it
+    /// advances only during one; otherwise it would unknowingly commit with a stale epoch.
     /// </summary>
     public bool IsAsking { get; set; }
 
-    /// <summary>True when it hears what it is told now.</summary>
+    /// <summary>True if it can receive a message now.</summary>
     public bool Listens => Stream != 0 && (IsAsking || Facts.Protocol == MemberProtocol.LogBroker);
 
     public bool IsClassic => Facts.Protocol == MemberProtocol.Classic;
@@ -66,31 +65,30 @@ internal sealed class GroupMember(string group, string id, GroupMemberFacts fact
     /// <summary>True when a classic member was told to join again, and has not yet.</summary>
     public bool IsCalled { get; set; }
 
-    /// <summary>What it held when it opened the stream, until it is told something on it: so long this is all that it can hold.</summary>
+    /// <summary>The partitions that it reported on opening the stream. Until the first assignment is sent, it can own no others.</summary>
     public GroupPartitionSet? HeldAtOpen { get; set; }
 
-    /// <summary>Heartbeats in a row that lacked something it was told it has.</summary>
+    /// <summary>Consecutive heartbeats that lacked part of its assignment.</summary>
     public int BeatsLacking { get; set; }
 
-    /// <summary>When it was last heard.</summary>
+    /// <summary>Time of its last heartbeat.</summary>
     public long HeardMs { get; set; }
 
-    /// <summary>Since when it is to let go of what is pending, or to join again.</summary>
+    /// <summary>When it was asked to revoke partitions or to rejoin.</summary>
     public long RevokingSinceMs { get; set; }
 
-    /// <summary>When its deadlines are looked at next.</summary>
+    /// <summary>When its deadlines are checked next.</summary>
     public long ScheduledMs { get; set; } = long.MaxValue;
 
     public bool IsGone { get; set; }
 
-    /// <summary>True while it waits for being reconciled.</summary>
     public bool IsQueued { get; set; }
 
     public bool IsAway => Epoch == AwayEpoch;
 
     public bool IsStatic => Facts.InstanceId.Length > 0;
 
-    /// <summary>The moment at which it is fenced unless it is heard, or lets go, before.</summary>
+    /// <summary>When it is fenced, unless it sends a heartbeat or completes its revocation first.</summary>
     public long DeadlineMs => Math.Min(
         HeardMs + Facts.SessionTimeoutMs,
         Pending.Count > 0 || IsCalled ? RevokingSinceMs + Facts.RebalanceTimeoutMs : long.MaxValue);

@@ -24,7 +24,7 @@ public sealed class GroupPartitionSet : IReadOnlyList<PartitionId>, IEquatable<G
     /// <inheritdoc/>
     public PartitionId this[int index] => _sorted[index];
 
-    /// <summary>The set of these partitions, given in any order and number.</summary>
+    /// <summary>The set of these partitions, in any order; duplicates are dropped.</summary>
     public static GroupPartitionSet Of(IEnumerable<PartitionId> partitions)
     {
         PartitionId[] sorted = [.. partitions];
@@ -47,13 +47,13 @@ public sealed class GroupPartitionSet : IReadOnlyList<PartitionId>, IEquatable<G
     /// <summary>True when every partition is in the other set too.</summary>
     public bool IsSubsetOf(GroupPartitionSet other) => ReferenceEquals(this, other) || Except(other).Count == 0;
 
-    /// <summary>What is in both.</summary>
+    /// <summary>Returns the partitions in both sets.</summary>
     public GroupPartitionSet Intersect(GroupPartitionSet other) => Merge(other, onlyHere: false, both: true, onlyThere: false);
 
-    /// <summary>What is here and not in the other.</summary>
+    /// <summary>Returns the partitions in this set but not in the other.</summary>
     public GroupPartitionSet Except(GroupPartitionSet other) => Merge(other, onlyHere: true, both: false, onlyThere: false);
 
-    /// <summary>What is in one of them.</summary>
+    /// <summary>Returns the partitions in either set.</summary>
     public GroupPartitionSet Union(GroupPartitionSet other) => Merge(other, onlyHere: true, both: true, onlyThere: true);
 
     /// <summary>The indexes by topic, both in order.</summary>

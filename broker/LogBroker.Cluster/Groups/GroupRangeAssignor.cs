@@ -3,11 +3,11 @@ using LogBroker.Protocol;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// Keeps what belongs together at one member: of topics with as many partitions and the same subscribers, the partitions of one number
-/// are a unit. Subscribers get as many units each, the first ones in order of instance id or else member id one more when it does not come
-/// out even; but rather those who held more. A member keeps units that it held, in most of their topics, up to its share. Open units go to
-/// members in a rack of their replicas that have room, and the rest in order: where nobody held anything and there are no racks, these are
-/// ranges of neighbours. In O(partitions log members) for each such set of topics. One object is one computation.
+/// Co-partitions topics: among topics with the same partition count and subscribers, the partitions with one index form a unit. Subscribers
+/// get equal shares of units. The remainder goes to those that owned more, then in order of instance id (or member id). A member keeps, up
+/// to its share, the units that it owned in most of their topics. Unassigned units go first to members with capacity in a replica's rack,
+/// then in order, which gives contiguous ranges if there are no racks or previous owners. Takes O(partitions log members) per set of
+/// topics. Each instance performs one computation.
 /// </summary>
 internal sealed class GroupRangeAssignor
 {
@@ -50,7 +50,7 @@ internal sealed class GroupRangeAssignor
         return [.. _assigned.Select(GroupPartitionSet.Of)];
     }
 
-    /// <summary>By topic and partition, who was to hold it before; -1 for nobody.</summary>
+    /// <summary>The previous target owner by topic and partition; -1 for none.</summary>
     private static int[][] HoldersBefore(GroupAssignorInput input)
     {
         int[][] holders = [.. input.Topics.Select(t => new int[t.PartitionCount])];
@@ -75,7 +75,7 @@ internal sealed class GroupRangeAssignor
         return holders;
     }
 
-    /// <summary>Deals the units of one set of topics out to its subscribers.</summary>
+    /// <summary>Distributes the units of one set of topics among its subscribers.</summary>
     private void Deal(int[] topics, int[] members)
     {
         int units = _input.Topics[topics[0]].PartitionCount;
@@ -104,7 +104,7 @@ internal sealed class GroupRangeAssignor
 
         foreach (int member in members)
         {
-            // What is far from the member goes first, then the highest numbers.
+            // Give up units outside the member's rack first, then the highest indexes.
             string rack = _input.Members[member].Rack;
             foreach (int unit in held[member].OrderByDescending(u => NearTo(topics, u, rack)).Take(room[member]).ToArray())
             {
@@ -140,12 +140,10 @@ internal sealed class GroupRangeAssignor
         }
 
         return topics.Select(t => _holders[t][unit]).Where(subscribers.ContainsKey)
-            .GroupBy(m => m).MaxBy(m => m.Count())?.Key; // of two the one in the first topic
+            .GroupBy(m => m).MaxBy(m => m.Count())?.Key; // on a tie, the owner in the first topic
     }
 
-    /// <summary>
-    /// Open units, in order, go to the rack that has most of their replicas and then the most room; there members fill up in order.
-    /// </summary>
+    /// <summary>Gives each unassigned unit to the rack with most of its replicas, then most capacity. Members fill up in order.</summary>
     private void GiveToTheNear(int[] topics, int[] members, bool[] isGiven, Dictionary<int, int> room, Action<int, int> give)
     {
         var queues = members.Where(m => _input.Members[m].Rack.Length > 0 && room[m] > 0)

@@ -2,7 +2,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cluster;
 
-/// <content>The bytes.</content>
+/// <content>Serialization.</content>
 public abstract partial record GroupRecord
 {
     /// <summary>The lowest key version of a group's own records; those below are committed offsets and classic groups.</summary>
@@ -11,13 +11,13 @@ public abstract partial record GroupRecord
     /// <summary>The highest key version of a group's own records.</summary>
     public const short KeyVersionMax = 8;
 
-    /// <summary>The field of a member's value that Kafka does not have: there a session timeout is the group's.</summary>
+    /// <summary>A LogBroker extension to a member's value. In Kafka the session timeout is per group.</summary>
     private const int SessionTimeoutTag = 100;
 
-    /// <summary>Of ours too: in Kafka a member is classic when it has metadata of that protocol, and there is no third way.</summary>
+    /// <summary>Also an extension: Kafka has only two protocols, and tells them apart by the presence of classic metadata.</summary>
     private const int ProtocolTag = 101;
 
-    /// <summary>Kafka's: what a member of the classic protocol says.</summary>
+    /// <summary>Kafka's tag for classic member metadata.</summary>
     private const int ClassicTag = 0;
 
     private const int TopicsHashTag = 0;
@@ -63,7 +63,7 @@ public abstract partial record GroupRecord
         return to.ToArray();
     }
 
-    /// <summary>The value of the record; null forgets the key.</summary>
+    /// <summary>The value of the record; null for a tombstone.</summary>
     public byte[]? WriteValue()
     {
         var to = new GroupFieldWriter();

@@ -3,15 +3,12 @@ using System.Globalization;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// How large a regular expression is when its counts in braces are written out: what .NET's engine without backtracking makes of it grows
-/// with that, so that a few characters could otherwise ask for gigabytes. Pure.
+/// Estimates the size of a regular expression with its repetition counts expanded. .NET's non-backtracking automaton grows with that size,
+/// so a few characters could otherwise need gigabytes. Pure.
 /// </summary>
 internal static class GroupRegexSize
 {
-    /// <summary>
-    /// An upper bound of the characters and classes that the expression has when each count is written out: nested counts multiply, those
-    /// side by side add up.
-    /// </summary>
+    /// <summary>Returns an upper bound on the expanded characters and classes. Nested counts multiply; adjacent ones add up.</summary>
     public static long PartsOf(string pattern)
     {
         if (HasOddSyntax(pattern))
@@ -62,8 +59,8 @@ internal static class GroupRegexSize
     }
 
     /// <summary>
-    /// Comments, classes within classes and control characters can hide a brace from whoever does not know all of the syntax: there every
-    /// count multiplies the whole.
+    /// A conservative bound in which every count multiplies the whole pattern. Used when comments, nested classes or control characters
+    /// could hide a brace from this simple parser.
     /// </summary>
     private static long BoundOf(string pattern) => Math.Min(pattern.Length * ProductOf(pattern), int.MaxValue);
 
@@ -96,7 +93,7 @@ internal static class GroupRegexSize
         return product;
     }
 
-    /// <summary>The larger number of {n}, {n,} or {n,m}, at least 1, and where it ends; an end of 0 where braces mean themselves.</summary>
+    /// <summary>The larger number of {n}, {n,} or {n,m}, at least 1, and where it ends; an end of 0 where braces are literal.</summary>
     private static (long Count, int End) CountAt(string pattern, int open)
     {
         int close = pattern.IndexOf('}', open);
@@ -127,7 +124,7 @@ internal static class GroupRegexSize
     {
         int at = open + 1;
         at += at < pattern.Length && pattern[at] == '^' ? 1 : 0;
-        at += at < pattern.Length && pattern[at] == ']' ? 1 : 0; // at the front it means itself
+        at += at < pattern.Length && pattern[at] == ']' ? 1 : 0; // a leading ] is literal
         while (at < pattern.Length && pattern[at] != ']')
         {
             if (pattern[at] == '[' && (pattern[at - 1] == '-' || pattern.AsSpan(at).StartsWith("[:")))

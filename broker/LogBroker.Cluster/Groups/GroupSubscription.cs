@@ -4,8 +4,8 @@ using LogBroker.Protocol;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// What members ask for: names, and names that match a regular expression. Members who ask for the same share one object, so that
-/// much that would cost a walk over members costs one over these. Owned by one group.
+/// Topic names and an optional regular expression. Members with the same subscription share one instance, so many operations scale with
+/// distinct subscriptions instead of members. Owned by one group.
 /// </summary>
 internal sealed class GroupSubscription
 {
@@ -21,13 +21,12 @@ internal sealed class GroupSubscription
         Key = KeyOf(names, pattern);
     }
 
-    /// <summary>Equal for those that ask for the same.</summary>
+    /// <summary>Equal for identical subscriptions.</summary>
     public string Key { get; }
 
     /// <summary>The regular expression, or "".</summary>
     public string Pattern { get; }
 
-    /// <summary>Members who ask for this.</summary>
     public int MembersCount { get; set; }
 
     /// <summary>The topics as of the last <see cref="Resolve"/>, in order of name.</summary>
@@ -35,9 +34,7 @@ internal sealed class GroupSubscription
 
     public static string KeyOf(IReadOnlyList<string> names, string pattern) => string.Join('\n', names) + '\0' + pattern;
 
-    /// <summary>
-    /// Compiles an expression that matches whole names: without backtracking, so that the time is linear in the name whatever it is.
-    /// </summary>
+    /// <summary>Compiles an expression that matches whole names without backtracking, so matching always takes linear time.</summary>
     /// <returns>The expression, or <see cref="ErrorCode.InvalidSubscription"/> with what is wrong.</returns>
     public static Result<Regex> Compile(string pattern)
     {
@@ -69,7 +66,7 @@ internal sealed class GroupSubscription
         }
     }
 
-    /// <summary>Looks the topics up; does nothing when it has done so in this view. Internal topics are only found by name.</summary>
+    /// <summary>Resolves the topics, unless already done for this snapshot. Internal topics match only by name.</summary>
     public void Resolve(GroupTopics topics)
     {
         if (ReferenceEquals(_resolvedIn, topics))
@@ -87,7 +84,7 @@ internal sealed class GroupSubscription
                 .OrderBy(t => t.Name, StringComparer.Ordinal)];
     }
 
-    /// <summary>True when the topic is among those asked for, whether it exists or not.</summary>
+    /// <summary>True when the topic is subscribed to, whether it exists or not.</summary>
     public bool Wants(string topic) =>
         _names.Contains(topic, StringComparer.Ordinal)
         || (_regex is not null && !TopicName.IsInternal(topic) && _regex.IsMatch(topic));

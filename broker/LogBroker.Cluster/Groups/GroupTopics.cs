@@ -16,16 +16,13 @@ public sealed record GroupTopic(string Name, TopicId Id, int PartitionCount)
     public IReadOnlyList<string> RacksOf(int partition) => partition < Racks.Count ? Racks[partition] : [];
 }
 
-/// <summary>
-/// The topics that exist, as one coordinator loop sees them at a moment. Another object means that something may have changed.
-/// Immutable, thread-safe.
-/// </summary>
+/// <summary>A coordinator's snapshot of the existing topics. A new instance signals a possible change. Immutable, thread-safe.</summary>
 public sealed class GroupTopics
 {
     private readonly FrozenDictionary<string, GroupTopic> _byName;
     private readonly FrozenDictionary<TopicId, GroupTopic> _byId;
 
-    /// <summary>A view of these topics; names and ids are unique.</summary>
+    /// <summary>A snapshot of these topics; names and ids are unique.</summary>
     public GroupTopics(IEnumerable<GroupTopic> topics)
     {
         All = [.. topics.OrderBy(t => t.Name, StringComparer.Ordinal)];
@@ -46,7 +43,7 @@ public sealed class GroupTopics
     public GroupTopic? Find(TopicId id) => _byId.GetValueOrDefault(id);
 }
 
-/// <summary>Partitions of one topic, in order, as members and people are told of them.</summary>
+/// <summary>Partitions of one topic, in order, as shown to members and operators.</summary>
 public sealed record GroupTopicPartitions(string Name, TopicId Id, IReadOnlyList<int> Partitions)
 {
     /// <inheritdoc/>

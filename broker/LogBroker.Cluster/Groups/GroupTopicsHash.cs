@@ -1,6 +1,6 @@
 namespace LogBroker.Cluster;
 
-/// <summary>FNV-1a over topics in order of name: another value means that a target has to be computed anew. 0 without topics.</summary>
+/// <summary>FNV-1a over topics in order of name: a changed value triggers a new target assignment. 0 without topics.</summary>
 internal sealed class GroupTopicsHash
 {
     private const ulong Offset = 0xCBF29CE484222325;
@@ -28,7 +28,7 @@ internal sealed class GroupTopicsHash
                 Mix(rack);
             }
 
-            Mix(0xFFFF); // no character: an end
+            Mix(0xFFFF); // terminator; not a valid character
         }
     }
 

@@ -4,10 +4,10 @@ namespace LogBroker.Cluster;
 
 /// <summary>
 /// Sticky and balanced, in O(partitions log members) when all subscribe to the same. Partitions stay where they were while their
-/// subscription lasts; those without a place go to the member with the fewest, in a rack of a replica first; then, as long as that
+/// subscription lasts; unassigned ones go to the member with the fewest, in a rack of a replica first; then, as long as that
 /// makes the loads more even, the member with the most gives one to the member with the fewest. So with equal subscriptions the
 /// loads differ by at most one, a member that joins gets at most its share and nothing else moves, and of a member that leaves only
-/// its own partitions move. With different subscriptions no single move makes the result more even. One object is one computation.
+/// its own partitions move. With different subscriptions no single move makes the result more even. Single use.
 /// </summary>
 internal sealed class GroupUniformAssignor
 {
@@ -81,7 +81,7 @@ internal sealed class GroupUniformAssignor
         }
     }
 
-    /// <summary>Gives the partitions without a place away; those that few subscribe to first, and topics in turn.</summary>
+    /// <summary>Assigns the unassigned partitions: those with the fewest subscribers first, alternating between topics.</summary>
     private void Place()
     {
         int[] open = [.. Enumerable.Range(0, _owner.Length)
@@ -120,8 +120,7 @@ internal sealed class GroupUniformAssignor
             int[] left = new int[_held.Length];
             for (int member = 0; member < _held.Length; member++)
             {
-                // What is given away first stands last: what has no replica in the member's rack, then the highest numbers, so that
-                // topics take turns.
+                // Sort what moves first to the end: partitions outside the member's rack, then the highest indexes, so topics alternate.
                 _held[member].Sort((one, other) => Rank(one, member).CompareTo(Rank(other, member)));
                 left[member] = _held[member].Count;
                 givers.Add((-left[member], member));

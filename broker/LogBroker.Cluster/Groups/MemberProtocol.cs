@@ -1,14 +1,14 @@
 namespace LogBroker.Cluster;
 
-/// <summary>How a member speaks with its coordinator. The numbers are on disk.</summary>
+/// <summary>The protocol between a member and its coordinator. The numbers are stored on disk.</summary>
 public enum MemberProtocol
 {
-    /// <summary>By a stream of our own API.</summary>
+    /// <summary>A stream of LogBroker's own API.</summary>
     LogBroker = 0,
 
-    /// <summary>By Kafka's ConsumerGroupHeartbeat (KIP-848): it asks what is new, and cannot be told before it does.</summary>
+    /// <summary>Kafka's ConsumerGroupHeartbeat (KIP-848). The member polls for changes; the coordinator cannot push them.</summary>
     Consumer = 1,
 
-    /// <summary>By Kafka's JoinGroup, SyncGroup and Heartbeat.</summary>
+    /// <summary>Kafka's JoinGroup, SyncGroup and Heartbeat.</summary>
     Classic = 2,
 }

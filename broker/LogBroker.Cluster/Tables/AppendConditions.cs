@@ -4,18 +4,16 @@ using LogBroker.Storage;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// The conditions of appends: an expected offset, or an expected version of a key. The leader judges them right before it appends, in
-/// order with what is in front of a batch in the queue, and after the producer's sequence: so a batch whose condition had held, and that
-/// is sent again, is known for what it is.
-/// The newest record of a key is among the keys appended since the first condition, or else in the table's view. Owned by the partition's
-/// loop.
+/// Validates conditional appends: an expected offset or an expected key version. The leader checks them in queue order, just before the
+/// append and after the producer's sequence, so a retry of a batch that succeeded is recognized as a duplicate. A key's newest record is in
+/// the tail (keys appended since the first condition), or else in the table view. Owned by the partition's loop.
 /// </summary>
 internal sealed class AppendConditions(ReplicaContext replica, ReplicaTable table)
 {
     private TailKeys? _tail; // of this leadership, since the first condition on a key
     private bool _judgesKeys;
 
-    /// <summary>Why a batch may not be appended at an offset, or null.</summary>
+    /// <summary>Returns an error if the batch may not be appended at this offset, else null.</summary>
     public BrokerError? Judge(in ProduceEntry entry, Offset next)
     {
         if (entry.ExpectedOffset is { } expected && expected != next.Value)
@@ -26,7 +24,7 @@ internal sealed class AppendConditions(ReplicaContext replica, ReplicaTable tabl
         return entry.ExpectedKeyVersion is { } version ? RefusalOfKey(entry, version, next) : null;
     }
 
-    /// <summary>A batch was accepted: later conditions of the same group are judged with it in front of them.</summary>
+    /// <summary>Tracks an accepted batch, so that later conditions in the same append group see it.</summary>
     public void NoteAccepted(in ProduceEntry entry, in PendingAck ack)
     {
         if (_tail is not { } tail)
@@ -40,18 +38,18 @@ internal sealed class AppendConditions(ReplicaContext replica, ReplicaTable tabl
         }
 
         tail.Note(entry.Buffer.Memory, ack.BaseOffset, ack.AppendTimeMs);
-        _tail = tail.IsFull ? null : tail; // the next condition begins another
+        _tail = tail.IsFull ? null : tail; // the next condition starts a new tail
     }
 
-    /// <summary>A leadership begins to serve: keys are kept from the start on where they were judged before.</summary>
+    /// <summary>Called when a leader starts serving. Tracks keys right away if key conditions were used before.</summary>
     public void Begin() => _tail = _judgesKeys ? new TailKeys(replica.Core.End) : null;
 
-    /// <summary>What was noted may not be in the log.</summary>
+    /// <summary>Drops the tail, because its records may not be in the log.</summary>
     public void Forget() => _tail = null;
 
     /// <summary>
-    /// Until the view has reached the beginning of the tail nobody knows the newest record of a key: that is a matter of the flush that is
-    /// under way, or once of building the view.
+    /// Checks a key version. A key's newest record is unknown until the view reaches the start of the tail, which takes the flush in
+    /// progress or, once, building the view.
     /// </summary>
     private BrokerError? RefusalOfKey(in ProduceEntry entry, long expected, Offset next)
     {
@@ -90,7 +88,7 @@ internal sealed class AppendConditions(ReplicaContext replica, ReplicaTable tabl
         }
     }
 
-    /// <summary>A clock that jumped forward makes no key free: what it would let be written stays when it is set right.</summary>
+    /// <summary>Uses the deletion clock, so a forward clock jump expires no key: a write allowed by that would be permanent.</summary>
     private long VersionOf(TableView view, TailKeys tail, ReadOnlyMemory<byte> key)
     {
         long nowMs = replica.Env.DeletionClockMs;

@@ -3,9 +3,10 @@ using LogBroker.Protocol;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// One compacted partition as a table: its view, made when the partition is first read by key, and whether this replica may answer from
-/// it. A compacted log may lack the older record of a key whose newer record has not come yet; from <see cref="WholeFrom"/> on it does not.
-/// Any thread, but for <see cref="NoteItems"/> and <see cref="NoteWhole"/>, which belong to the partition's loop.
+/// Serves one compacted partition as a table: creates its materialized view on the first read by key, and decides whether this replica may
+/// serve reads from it. A compacted log may lack a key's older record before the newer one has arrived; that cannot happen from
+/// <see cref="WholeFrom"/> on.
+/// Any thread, except <see cref="NoteItems"/> and <see cref="NoteWhole"/>, which belong to the partition's loop.
 /// </summary>
 internal sealed class ReplicaTable(ReplicaContext replica, LeaderDistance distance, LeadershipProofs proofs)
 {
@@ -15,7 +16,7 @@ internal sealed class ReplicaTable(ReplicaContext replica, LeaderDistance distan
     /// <summary>The view, if the partition was read by key since it was opened; else null.</summary>
     public TableView? ViewIfUsed => Volatile.Read(ref _view);
 
-    /// <summary>The view, made now if need be; it may still be behind.</summary>
+    /// <summary>The view, created on demand. It may still be lagging.</summary>
     public TableView View
     {
         get
@@ -37,13 +38,13 @@ internal sealed class ReplicaTable(ReplicaContext replica, LeaderDistance distan
     }
 
     /// <summary>
-    /// From here on the log says what the newest record of a key was; in front of it a newer one may have taken others away that this
-    /// replica does not have, or does not know to be committed. Past every offset until its leader has shown it all that is committed.
+    /// The offset from which a view is consistent. Before it, compaction may have removed records in favor of a newer one that this replica
+    /// lacks or does not know to be committed. Greater than any offset until the replica has all committed records.
     /// </summary>
     public Offset WholeFrom => Offset.Max(
         new Offset(Volatile.Read(ref _wholeFrom)), Offset.Min(replica.Log.SupersededUpto, replica.Log.Bounds.End));
 
-    /// <summary>Why this replica does not answer for the table now, or null.</summary>
+    /// <summary>Returns an error if this replica cannot serve table reads now, else null.</summary>
     public BrokerError? Refusal(bool allowsFollower)
     {
         if (!replica.Topic.Config.IsCompacted)
@@ -63,16 +64,16 @@ internal sealed class ReplicaTable(ReplicaContext replica, LeaderDistance distan
     }
 
     /// <summary>
-    /// Completes when the view has all that was committed when this replica proved that it led: then what it shows is at least as new as
-    /// every answer given before the call. Null, or why it cannot.
+    /// Confirms leadership, then waits until the view has everything committed at that point, so that reads are at least as new as every
+    /// earlier response. Returns null, or an error.
     /// </summary>
-    /// <param name="timeMax">How long a proof, and then the view, may take.</param>
+    /// <param name="timeMax">The timeout for the leadership check, and again for the view.</param>
     public async Task<BrokerError?> CatchUp(TimeSpan timeMax)
     {
         Task<bool> confirmed = proofs.Ask();
         if (!await Waiting.InTime(confirmed, timeMax, replica.Env.Time) || !confirmed.Result)
         {
-            return replica.NotLeader(replica.View with { Detail = "its leader could not show that it still leads" });
+            return replica.NotLeader(replica.View with { Detail = "its leader could not confirm its leadership" });
         }
 
         bool knowsAll = replica.View.Serves;
@@ -87,7 +88,7 @@ internal sealed class ReplicaTable(ReplicaContext replica, LeaderDistance distan
             : PartitionErrors.TableBehind(replica.Name, View);
     }
 
-    /// <summary>Has the leader show what a follower that was not told since its start does not know.</summary>
+    /// <summary>Requests the leader's high watermark if this follower does not know that it has all committed records.</summary>
     public void AskForWhole() => replica.Turns.Post(() =>
     {
         if (replica.Life == ReplicaLife.Running && !replica.Core.IsLeader && _wholeFrom == long.MaxValue)
@@ -96,7 +97,7 @@ internal sealed class ReplicaTable(ReplicaContext replica, LeaderDistance distan
         }
     });
 
-    /// <summary>A leader sent items, or none because this replica has everything. Compacted items may lack what came before them.</summary>
+    /// <summary>Handles entries from the leader (none if caught up). Compacted entries may lack earlier records.</summary>
     public void NoteItems(ReadOnlySpan<byte> items)
     {
         if (!replica.Topic.Config.IsCompacted)
@@ -115,7 +116,7 @@ internal sealed class ReplicaTable(ReplicaContext replica, LeaderDistance distan
         }
     }
 
-    /// <summary>This replica has all that is committed, up to the high watermark that it knows.</summary>
+    /// <summary>Records that this replica has all committed records, up to its known high watermark.</summary>
     public void NoteWhole()
     {
         Volatile.Write(ref _wholeFrom, replica.Core.HighWatermark.Value);

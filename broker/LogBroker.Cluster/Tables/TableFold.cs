@@ -2,14 +2,12 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cluster;
 
-/// <summary>
-/// Folds batches into the newest record of each key; kept between slices so that its buffers are. Not thread-safe.
-/// </summary>
+/// <summary>Reduces batches to the newest record of each key. Reused across slices to keep its buffers. Not thread-safe.</summary>
 internal sealed class TableFold
 {
     private readonly Dictionary<ReadOnlyMemory<byte>, LogRecord> _newest = new(KeyBytes.Instance);
 
-    /// <summary>The newest record of each key of what was added last.</summary>
+    /// <summary>The newest record of each key in the last batches folded.</summary>
     public IReadOnlyDictionary<ReadOnlyMemory<byte>, LogRecord> Newest => _newest;
 
     /// <summary>Epoch of the last batch, or none.</summary>
@@ -18,10 +16,10 @@ internal sealed class TableFold
     /// <summary>Batches that could not be read; they change nothing.</summary>
     public int Unreadable { get; private set; }
 
-    /// <summary>Lets go of the bytes.</summary>
+    /// <summary>Releases the references to the batch bytes.</summary>
     public void Clear() => _newest.Clear();
 
-    /// <summary>Begins anew with whole batches; the bytes must stay as they are until <see cref="Clear"/>.</summary>
+    /// <summary>Resets and folds whole batches; the bytes must stay as they are until <see cref="Clear"/>.</summary>
     public void Fold(ReadOnlyMemory<byte> batches)
     {
         _newest.Clear();

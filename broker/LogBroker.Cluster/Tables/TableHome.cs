@@ -3,16 +3,14 @@ using LogBroker.Storage;
 
 namespace LogBroker.Cluster;
 
-/// <summary>
-/// Where the views of a node live: its store, opened when the first table is used, and who works on them. Thread-safe.
-/// </summary>
+/// <summary>Holds the store for a node's table views, opened on first use, and schedules work on them. Thread-safe.</summary>
 internal sealed class TableHome(Func<ITableStore> open, IBrokerThreads threads) : IDisposable
 {
     private readonly Lock _gate = new();
     private ITableStore? _store;
     private bool _isClosed;
 
-    /// <summary>Tells topics of this node from those that are gone; what is kept of the latter is dropped at the opening.</summary>
+    /// <summary>Returns false for deleted topics, whose data is dropped when the store opens.</summary>
     public Func<TopicId, bool> IsKnown { get; set; } = static _ => true;
 
     /// <summary>The store; null when the node is stopping.</summary>
@@ -26,14 +24,14 @@ internal sealed class TableHome(Func<ITableStore> open, IBrokerThreads threads) 
         }
     }
 
-    /// <summary>Does some work on a view, not on the caller's thread.</summary>
+    /// <summary>Runs work for a view on a background thread.</summary>
     public void Start(Action work) => threads.Start(() =>
     {
         work();
         return Task.CompletedTask;
     });
 
-    /// <summary>Drops what is kept of a topic that was deleted. One that is not open is swept when it is.</summary>
+    /// <summary>Drops a deleted topic's data. If the store is not open, that happens when it opens.</summary>
     public void Forget(TopicId topic, int partitions)
     {
         if (Volatile.Read(ref _store) is not { } store)
@@ -54,7 +52,7 @@ internal sealed class TableHome(Func<ITableStore> open, IBrokerThreads threads) 
         }
     }
 
-    /// <summary>Frees the room of a replica that was deleted. What stays is never taken for the view of one that is made anew.</summary>
+    /// <summary>Drops a deleted replica's data. Leftovers are never mistaken for the view of a recreated replica.</summary>
     public void Forget(PartitionId partition)
     {
         try
@@ -66,11 +64,11 @@ internal sealed class TableHome(Func<ITableStore> open, IBrokerThreads threads) 
         }
         catch (DiskException)
         {
-            // It costs room only, until its topic goes.
+            // This only wastes space, until the topic is deleted.
         }
     }
 
-    /// <summary>Closes the store; whoever still uses it meets <see cref="ObjectDisposedException"/>.</summary>
+    /// <summary>Closes the store; later uses throw <see cref="ObjectDisposedException"/>.</summary>
     public void Dispose()
     {
         lock (_gate)

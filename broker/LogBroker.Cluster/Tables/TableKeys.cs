@@ -4,7 +4,8 @@ using LogBroker.Protocol;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// Keys and values of the table store. A mark is <c>'m'</c>, topic id (16 bytes), partition (int32 big-endian); an entry is <c>'e'</c>,
+/// Keys and values of the table store. A mark (checkpoint) is <c>'m'</c>, topic id (16 bytes), partition (int32 big-endian); an entry is
+/// <c>'e'</c>,
 /// the same, and the key of the record, so that the entries of a partition lie in the order of their keys. Pure.
 /// </summary>
 internal static class TableKeys
@@ -12,7 +13,7 @@ internal static class TableKeys
     private const int PartitionBytes = 1 + 16 + 4;
     private const int EntryHeadBytes = 8 + 8;
     private const int MarkBytes = 1 + 4 + 8 + 8 + 8 + 8;
-    private const int ReplicaBytes = 16; // behind the mark, where it names a replica
+    private const int ReplicaBytes = 16; // after the mark, if it names a replica
     private const byte MarkVersion = 2;
 
     /// <summary>The prefix of all marks.</summary>
@@ -55,11 +56,11 @@ internal static class TableKeys
         BinaryPrimitives.WriteInt64BigEndian(bytes.AsSpan(13), mark.Entries);
         BinaryPrimitives.WriteInt64BigEndian(bytes.AsSpan(21), mark.WrittenAtMs);
         BinaryPrimitives.WriteInt64BigEndian(bytes.AsSpan(29), mark.ClearedBelowMs);
-        _ = mark.Replica.Value.TryWriteBytes(bytes.AsSpan(MarkBytes), bigEndian: true, out _); // there is no room for none
+        _ = mark.Replica.Value.TryWriteBytes(bytes.AsSpan(MarkBytes), bigEndian: true, out _); // writes nothing if there is no replica id
         return bytes;
     }
 
-    /// <summary>The mark in a value; null for one of another version, whose view is made anew.</summary>
+    /// <summary>The mark in a value; null for one of another version, whose view is rebuilt.</summary>
     public static TableMark? MarkOf(byte[]? value)
     {
         if (value is not { Length: MarkBytes or MarkBytes + ReplicaBytes } || value[0] != MarkVersion)
@@ -89,14 +90,12 @@ internal static class TableKeys
     }
 }
 
-/// <summary>How far a view is.</summary>
-/// <param name="Applied">The position behind the last item that it holds: (epoch, offset) names the same items wherever it occurs.</param>
-/// <param name="Entries">Keys in it, those included that are gone and not swept out yet.</param>
-/// <param name="WrittenAtMs">When it was there, by the broker's clock.</param>
-/// <param name="ClearedBelowMs">No record of this time or later was swept out for its age; the smallest number when none was.</param>
-/// <param name="Replica">
-/// The directory id of a replica that was made for a move, else none. Its node may have had the partition before, and the log that it
-/// copied may lack tombstones that the view of that time has not seen.
-/// </param>
+/// <summary>A table view's checkpoint.</summary>
+/// <param name="Applied">The position after the last applied entry. (epoch, offset) identifies the same entries on every replica.</param>
+/// <param name="Entries">The key count, including expired or deleted keys that are not swept yet.</param>
+/// <param name="WrittenAtMs">When it was written, by the broker's clock.</param>
+/// <param name="ClearedBelowMs">No record of this time or later was swept by TTL; long.MinValue if none was swept.</param>
+/// <param name="Replica">The directory id of a replica created by a reassignment, else none. The node may have hosted the partition before,
+/// and the copied log may lack tombstones that the old view never saw.</param>
 internal readonly record struct TableMark(
     LogPosition Applied, long Entries, long WrittenAtMs, long ClearedBelowMs, DirectoryId Replica = default);

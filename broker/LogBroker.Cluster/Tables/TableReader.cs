@@ -4,12 +4,12 @@ using LogBroker.Storage;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// Reads compacted topics by key, from the views that the replicas of this node keep. Owns nothing. Runs on the caller's thread; a view
-/// that is not ready, or a proof of leadership, is waited for at most <see cref="CatchUpMax"/>.
+/// Reads compacted topics by key from the views of this node's replicas. Stateless; runs on the caller's thread. Waits at most
+/// <see cref="CatchUpMax"/> for a view to become ready or for a leadership check.
 /// </summary>
 internal sealed class TableReader(ReplicaEnvironment env, ChangeLock changes, ClusterView cluster)
 {
-    /// <summary>How long a proof of leadership may take, and then the view to catch up.</summary>
+    /// <summary>The timeout for a leadership check, and again for the view to catch up.</summary>
     private static readonly TimeSpan CatchUpMax = TimeSpan.FromSeconds(2);
 
     /// <summary>See <see cref="IBroker.GetTable"/>.</summary>
@@ -110,13 +110,13 @@ internal sealed class TableReader(ReplicaEnvironment env, ChangeLock changes, Cl
                 {
                     return new BrokerError(
                         ErrorCode.LimitExceeded,
-                        $"keys: the first {i + 1} of {entries.Length} have {bytes} bytes, at most {Limits.TableGetBytesMax} in one answer");
+                        $"keys: the first {i + 1} of {entries.Length} have {bytes} bytes, at most {Limits.TableGetBytesMax} per response");
                 }
             }
 
             if (!table.IsReady)
             {
-                return PartitionErrors.TableBehind(ask.Partition, table); // the log began anew while it was read
+                return PartitionErrors.TableBehind(ask.Partition, table); // the log was reset during the read
             }
 
             env.Metrics.TableGets.Add(entries.Length, replica.TopicTag);

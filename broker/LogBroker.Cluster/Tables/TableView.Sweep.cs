@@ -4,19 +4,19 @@ using LogBroker.Storage;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// What readers do not see any more leaves the store: a pass over all entries, a page at a time between slices of the log, begun when the
-/// log start has moved or a TTL lets entries expire, and resting twenty times as long as it took. What a longer TTL brings back is still
-/// in the log, so how far passes have cleared by age is kept in the mark, and the view is made anew when the TTL reaches behind that.
+/// Sweeps entries that readers no longer see out of the store. A pass starts when the log start has moved or a TTL is set, scans one page
+/// between log slices, and then pauses for twenty times its duration. A longer TTL revives records that are still in the log, so the mark
+/// stores the timestamp swept up to, and the view is rebuilt if the TTL reaches back before it.
 /// </summary>
 internal sealed partial class TableView
 {
     private const long SweepRestMsMin = 60_000;
     private const long RestPerWork = 20;
 
-    /// <summary>No record of this time or later was taken out for its age.</summary>
+    /// <summary>No record of this time or later was swept by TTL.</summary>
     private long _clearedBelowMs = long.MinValue;
 
-    /// <summary>The <c>table.ttl.ms</c> that the view was looked at with last.</summary>
+    /// <summary>The <c>table.ttl.ms</c> that the view was last checked against.</summary>
     private long _ttlMs = -1;
 
     private Offset _sweptFrom = Offset.Zero;
@@ -24,7 +24,7 @@ internal sealed partial class TableView
     private long _sweepBeganMs;
     private byte[]? _sweepAfter; // null while no pass is under way
 
-    /// <summary>Begins a pass over the entries if there may be some to take out. Any thread.</summary>
+    /// <summary>Starts a sweep if there may be entries to remove. Any thread.</summary>
     public void SweepIfDue()
     {
         if (IsSweepDue)
@@ -36,7 +36,7 @@ internal sealed partial class TableView
     private bool IsSweepDue => Entries > 0 && env.RunningMs >= Volatile.Read(ref _sweepDueMs)
         && (replica.Topic.Config.TableTtlMs >= 0 || replica.Log.Bounds.LogStart > _sweptFrom);
 
-    /// <summary>Takes out what is gone of the next page; true when there are more pages.</summary>
+    /// <summary>Sweeps the next page. Returns true if there are more pages.</summary>
     private bool Sweep(ITableStore store)
     {
         if (_sweepAfter is null && !TryBeginSweep())
@@ -52,10 +52,10 @@ internal sealed partial class TableView
             return false;
         }
 
-        // What a clock that jumped does not show for a moment is not taken out.
+        // The deletion clock keeps entries that a clock jump hides only temporarily.
         long nowMs = env.DeletionClockMs;
         var changes = new StateBatch();
-        long ttlMs = _ttlMs; // the one that the view was looked at with: another may be set at any moment
+        long ttlMs = _ttlMs; // the TTL that the view was checked against; the config may change at any moment
         long clearedBelowMs = _clearedBelowMs;
         foreach ((byte[] entryKey, byte[] value) in page)
         {
@@ -101,7 +101,7 @@ internal sealed partial class TableView
         Volatile.Write(ref _sweepDueMs, env.RunningMs + Math.Max(SweepRestMsMin, tookMs * RestPerWork));
     }
 
-    /// <summary>Another TTL may show records again that were taken out for their age: then the log has to say what there is.</summary>
+    /// <summary>True if this TTL makes swept records visible again, so that the view must be rebuilt from the log.</summary>
     private bool HasClearedWhatIsShown(long ttlMs, long clearedBelowMs) =>
         clearedBelowMs > long.MinValue && (ttlMs < 0 || env.WallClockMs - ttlMs < clearedBelowMs);
 

@@ -4,14 +4,14 @@ using LogBroker.Storage;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// The newest record of each key of one compacted partition: a fold of its log up to an offset that is stored with it, in one batch with
-/// the changes. Holds only what is committed, so no cut ever takes anything of it back.
-/// Made when the partition is first read by key on this node, leader or not, and followed from then on for as long as the process runs: a
-/// compacted topic that nobody reads by key costs nothing, and a leader that takes over goes on from what it had, or builds it once.
-/// Made anew when the stored position does not name the same items as the log (another disk, a log that lost its tail or began anew), and
-/// when it is so old that compaction may have dropped tombstones behind it.
-/// Ownership: one run at a time works on it (<see cref="Advance"/>), on no particular thread; readers use the store and what is published.
-/// Failure policy: a disk that refuses leaves it where it is; it is tried again with the next reason to.
+/// Materializes the newest record of each key of one compacted partition, up to an offset that is stored in the same batch as the changes.
+/// It holds only committed records, so log truncation never rolls it back.
+/// It is created on this node's first read by key, on a leader or follower, and kept current until the process exits. A compacted topic
+/// that is never read by key costs nothing, and a new leader continues from its view or builds it once.
+/// It is rebuilt if the stored position does not match the log (another data directory, a lost tail, a reset), or if it is so old that
+/// compaction may have dropped tombstones after it.
+/// Ownership: one run at a time updates it (<see cref="Advance"/>), on any thread; readers use the store and the published fields.
+/// Failure policy: after a disk error the view stays where it is, and the next trigger retries.
 /// </summary>
 internal sealed partial class TableView(
     ReplicaEnvironment env, ReplicaContext replica, ReplicaTable table, LeaderDistance distance)
@@ -27,20 +27,20 @@ internal sealed partial class TableView(
     private long _applied = -1;
     private long _entries;
     private long _behindSinceMs;
-    private Offset _tombstonesDropped = Offset.Zero; // as far as it is known that none of them was missed
+    private Offset _tombstonesDropped = Offset.Zero; // no tombstone before this offset was missed
     private int _wanted;
     private volatile bool _isReady;
     private volatile bool _mustBeginAnew;
     private volatile bool _isSuspended;
     private volatile string? _fault;
 
-    /// <summary>Everything in front of it is in the view; none before the view was looked at.</summary>
+    /// <summary>Everything before this offset is in the view; none until the view is loaded.</summary>
     public Offset Applied => new(Volatile.Read(ref _applied));
 
     /// <summary>
-    /// False until it has held everything that was known to be committed once, and while it may lack a key whose older record is
-    /// compacted away and whose newer one has not come yet, or a record that another TTL brings back. Looks in the order opposite to that
-    /// in which <see cref="BeginAnew"/> writes.
+    /// False until the view has first caught up with the committed records. Also false while it may lack a key whose older record was
+    /// compacted away before the newer one arrived, or a record that a changed TTL revives. Reads the flags in the opposite order to the
+    /// writes in <see cref="BeginAnew"/>.
     /// </summary>
     public bool IsReady => !_isSuspended && _isReady && IsWhole && Volatile.Read(ref _ttlMs) == replica.Topic.Config.TableTtlMs;
 
@@ -48,10 +48,9 @@ internal sealed partial class TableView(
 
     private bool IsLogEmpty => replica.Log.Bounds is var bounds && bounds.End <= bounds.LogStart;
 
-    /// <summary>Why the last work on it failed, or null.</summary>
+    /// <summary>Why the last update failed, or null.</summary>
     public string? Fault => _fault;
 
-    /// <summary>Keys in it.</summary>
     public long Entries => Volatile.Read(ref _entries);
 
     public TableFreshness Freshness
@@ -66,7 +65,7 @@ internal sealed partial class TableView(
         }
     }
 
-    /// <summary>There is more that is committed, or another reason to look. Any thread.</summary>
+    /// <summary>Schedules an update, for example because more records are committed. Any thread.</summary>
     public void Advance()
     {
         NoteBehind();
@@ -76,10 +75,10 @@ internal sealed partial class TableView(
         }
     }
 
-    /// <summary>The log is about to be emptied: nobody is answered until it was, and the view with it. Any thread.</summary>
+    /// <summary>Stops serving reads because the log is about to be reset; they resume once the view is reset too. Any thread.</summary>
     public void Suspend() => _isSuspended = true;
 
-    /// <summary>The log was emptied and begins elsewhere. Any thread.</summary>
+    /// <summary>Rebuilds the view after the log was reset to a new start offset. Any thread.</summary>
     public void BeginAnew()
     {
         lock (_waiters)
@@ -92,9 +91,7 @@ internal sealed partial class TableView(
         Advance();
     }
 
-    /// <summary>
-    /// Completes when everything in front of an offset is in the view; false when the work on it failed first, see <see cref="Fault"/>.
-    /// </summary>
+    /// <summary>Completes when everything before the offset is in the view; false if an update failed (<see cref="Fault"/>).</summary>
     public Task<bool> Reached(Offset at)
     {
         lock (_waiters)
@@ -117,11 +114,11 @@ internal sealed partial class TableView(
         }
     }
 
-    /// <summary>The newest record of a key, as far as the view is. Any thread.</summary>
+    /// <summary>The newest record of a key, as of the applied offset. Any thread.</summary>
     /// <exception cref="DiskException">The disk could not be read.</exception>
     public TableRecord Find(ITableStore store, ReadOnlyMemory<byte> key) => Find(store, key, env.WallClockMs);
 
-    /// <summary>The same by a clock given, which decides what has expired.</summary>
+    /// <summary>The same, with the given time deciding what has expired.</summary>
     public TableRecord Find(ITableStore store, ReadOnlyMemory<byte> key, long nowMs)
     {
         byte[] entryKey = TableKeys.Entry(replica.Id, key.Span);
@@ -163,11 +160,11 @@ internal sealed partial class TableView(
         return new TablePage(entries, next, freshness);
     }
 
-    /// <summary>False for what lies in front of the log start, or is older than <c>table.ttl.ms</c>.</summary>
+    /// <summary>False for a record before the log start or older than <c>table.ttl.ms</c>.</summary>
     public bool IsThere(long offset, long timestampMs, long nowMs) =>
         !IsExpired(timestampMs, nowMs, replica.Topic.Config.TableTtlMs) && !IsInFront(offset);
 
-    /// <summary>One step; who comes meanwhile has it looked at again.</summary>
+    /// <summary>Runs one step, and reschedules itself if there is more work or another update was requested meanwhile.</summary>
     private void Run()
     {
         int seen = Volatile.Read(ref _wanted);
@@ -178,7 +175,7 @@ internal sealed partial class TableView(
         }
     }
 
-    /// <summary>True when there is more to do at once.</summary>
+    /// <summary>True when there is more to do right away.</summary>
     private bool Step()
     {
         try
@@ -204,7 +201,7 @@ internal sealed partial class TableView(
         }
     }
 
-    /// <summary>Who waits is told: it may be long until the next reason to try it again, and whoever asks then waits anew.</summary>
+    /// <summary>Records a fault and fails all waiters, because the next retry may be far off. Later callers wait again.</summary>
     private void NoteFault(string? fault)
     {
         if (fault is not null && _fault is null)
@@ -229,7 +226,7 @@ internal sealed partial class TableView(
         }
     }
 
-    /// <summary>Goes on from the stored position if it names the same items as the log, else begins anew.</summary>
+    /// <summary>Resumes from the stored position if it matches the log; otherwise rebuilds the view.</summary>
     private void Load(ITableStore store)
     {
         long ttlMs = replica.Topic.Config.TableTtlMs;
@@ -266,7 +263,7 @@ internal sealed partial class TableView(
             _sweepAfter = null;
             _clearedBelowMs = long.MinValue;
 
-            // First the mark: a view without entries must not say that it holds something.
+            // Delete the mark first: a view without entries must not claim an applied offset.
             store.Write(new StateBatch().Delete(TableKeys.Mark(replica.Id)));
             store.Clear(TableKeys.Entry(replica.Id, []));
             _epoch = bounds.Start.Epoch;
@@ -294,13 +291,13 @@ internal sealed partial class TableView(
     }
 
     /// <summary>
-    /// Compaction drops a tombstone <c>delete.retention.ms</c> after it met it: a view that was away for longer would keep the key. The log
-    /// knows how far it dropped any; of what other replicas dropped in front of this one the age of the view has to tell.
+    /// Compaction drops a tombstone <c>delete.retention.ms</c> after first seeing it, so a view that was offline longer would keep the key.
+    /// The log tracks its own dropped tombstones; for those that other replicas dropped earlier, the view's age decides.
     /// </summary>
     private bool HasMissedNoDeletion(in TableMark mark, LogBounds bounds) => mark.Applied.Offset >= _tombstonesDropped
         && (mark.Applied.Offset >= bounds.End || env.WallClockMs - mark.WrittenAtMs < replica.Topic.Config.DeleteRetentionMs);
 
-    /// <summary>True when a compaction that was planned before there was this view took out a tombstone that it is not behind.</summary>
+    /// <summary>True if a compaction planned before this view existed removed a tombstone that the view has not applied.</summary>
     private bool HasJustMissedADeletion(Offset applied)
     {
         Offset dropped = replica.Log.TombstonesDroppedUpTo;
@@ -309,7 +306,7 @@ internal sealed partial class TableView(
         return isMissed;
     }
 
-    /// <summary>Takes in one slice of the log; true when there is more.</summary>
+    /// <summary>Applies one slice of the log; true when there is more.</summary>
     private bool ApplySlice(ITableStore store, out string? fault)
     {
         fault = null;
@@ -317,7 +314,7 @@ internal sealed partial class TableView(
         Offset applied = Applied;
         if (applied < bounds.LogStart)
         {
-            // What lies in between was deleted, and what the view has of before is not shown any more.
+            // The records in between were deleted, and the view's older entries are hidden from readers.
             (applied, _epoch) = (bounds.LogStart, bounds.Start.Epoch);
             Volatile.Write(ref _applied, applied.Value);
         }
@@ -407,7 +404,7 @@ internal sealed partial class TableView(
             TableKeys.Mark(replica.Id),
             TableKeys.MarkValue(new TableMark(applied, entries, env.WallClockMs, clearedBelowMs, MarkedReplica)));
 
-    /// <summary>Answers who waited for what the view has now.</summary>
+    /// <summary>Completes the waiters whose offset the view has reached.</summary>
     private void NoteReached()
     {
         lock (_waiters)
@@ -430,7 +427,7 @@ internal sealed partial class TableView(
         }
     }
 
-    /// <summary>Remembers since when the view misses something.</summary>
+    /// <summary>Records when the view started lagging.</summary>
     private void NoteBehind()
     {
         if (Applied < replica.Log.Bounds.HighWatermark)

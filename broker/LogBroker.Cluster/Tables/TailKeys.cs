@@ -3,15 +3,15 @@ using LogBroker.Protocol;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// The keys of what a leader has appended since some offset and its table view does not hold yet: together they know the newest record of
-/// every key at the end of the log, committed or not. Owned by the loop; forgotten when anything of it may be cut.
+/// Tracks the keys that a leader has appended but its table view does not hold yet. Together they give each key's newest record at the log
+/// end, committed or not. Owned by the loop; discarded when any of it may be truncated.
 /// </summary>
 internal sealed class TailKeys(Offset from)
 {
-    /// <summary>More is not kept: whoever asks then waits until the view has come nearer.</summary>
+    /// <summary>Size limit. Beyond it, conditional appends must wait for the view to catch up.</summary>
     private const long BytesMax = 16 * 1024 * 1024;
 
-    /// <summary>What a key costs beside its bytes, about.</summary>
+    /// <summary>Approximate memory overhead per key.</summary>
     private const int KeyOverheadBytes = 48;
 
     private readonly Dictionary<ReadOnlyMemory<byte>, TailKey> _newest = new(KeyBytes.Instance);
@@ -23,13 +23,13 @@ internal sealed class TailKeys(Offset from)
 
     public bool IsFull => _bytes >= BytesMax;
 
-    /// <summary>Takes in a batch that gets a base offset, and an append time unless that is -1.</summary>
+    /// <summary>Adds a batch with its base offset, and its append time unless that is -1.</summary>
     public void Note(ReadOnlyMemory<byte> batch, Offset baseOffset, long appendTimeMs)
     {
         using var memory = new RecordMemory();
         if (RecordReader.TryOpen(batch, InflationBounds.BytesMax, memory, out RecordReader reader) is not null || reader.IsControl)
         {
-            return; // the view passes it over, too
+            return; // the view skips it, too
         }
 
         while (reader.MoveNext())
@@ -46,7 +46,7 @@ internal sealed class TailKeys(Offset from)
         }
     }
 
-    /// <summary>Drops what the view holds.</summary>
+    /// <summary>Drops the keys that the view has applied.</summary>
     public void Forget(Offset applied)
     {
         while (_order.TryPeek(out (long Offset, ReadOnlyMemory<byte> Key) oldest) && oldest.Offset < applied.Value)
