@@ -136,7 +136,7 @@ public sealed partial class GroupMachine
     /// <summary>Rejects the newcomer, like Kafka, whose clients do not report whether they were just started.</summary>
     private BrokerError InUse(GroupMember holder) => Error(
         ErrorCode.UnreleasedInstanceId,
-        $"has member {ShownValue.Of(holder.Id)} with instance_id {ShownValue.Of(holder.Facts.InstanceId)}, which is released when it leaves "
+        $"has member {ShownValue.Of(holder.Id)} with instance_id {ShownValue.Of(holder.Facts.InstanceId)}, which is freed when it leaves "
         + $"or sends no heartbeat for {holder.Facts.SessionTimeoutMs} ms");
 
     private BrokerError Replaced(string memberId, string newerId, string instanceId) => Error(
