@@ -3,20 +3,20 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cluster;
 
-/// <summary>One change of users, access rules or quotas. Its text is for the audit log, and has no secret. Immutable.</summary>
+/// <summary>One change to users, ACLs or quotas. Its text is for the audit log and contains no secret. Immutable.</summary>
 public abstract record AccessChange
 {
-    /// <summary>A rule holds from here on, or no longer.</summary>
+    /// <summary>Adds or deletes an ACL.</summary>
     public sealed record OfRule(AccessRule Rule, bool Holds) : AccessChange
     {
         /// <summary>True for a Kafka client, which may add harmless rules that match nothing here. Not stored.</summary>
         public bool IsFromKafka { get; init; }
     }
 
-    /// <summary>A user's credential for one mechanism is this from here on; null deletes it.</summary>
+    /// <summary>Sets a user's credential for one mechanism; null deletes it.</summary>
     public sealed record OfUser(string User, ScramMechanism Mechanism, ScramCredential? Credential) : AccessChange;
 
-    /// <summary>A quota is this from here on; null deletes it.</summary>
+    /// <summary>Sets a quota; null deletes it.</summary>
     public sealed record OfQuota(QuotaEntity Entity, string Key, double? Value) : AccessChange;
 
     /// <summary>Sets <see cref="AccessState.DecoyKey"/>; part of the first change of a cluster.</summary>

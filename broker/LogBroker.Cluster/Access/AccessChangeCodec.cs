@@ -4,7 +4,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cluster;
 
-/// <summary>Changes of users, access rules and quotas as the body of a metadata record; docs/format.md has the layout. Pure.</summary>
+/// <summary>Encodes changes to users, ACLs and quotas as a metadata record body; see docs/format.md for the layout. Pure.</summary>
 internal static class AccessChangeCodec
 {
     private const sbyte Rule = 1;
@@ -37,7 +37,7 @@ internal static class AccessChangeCodec
         }
         catch (KafkaFormatException e)
         {
-            return new BrokerError(ErrorCode.CorruptBatch, $"a change of users, access rules or quotas cannot be read: {e.Message}");
+            return new BrokerError(ErrorCode.CorruptBatch, $"a change to users, ACLs or quotas cannot be read: {e.Message}");
         }
 
         return new MetadataRecord.AccessChanged(changes);

@@ -4,13 +4,13 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cluster;
 
-/// <summary>What users, access rules and quotas must be like. Pure.</summary>
+/// <summary>Validates users, ACLs and quotas. Pure.</summary>
 public static class AccessChecks
 {
     /// <summary>The longest name of a user, resource or client id.</summary>
     public const int NameBytesMax = 255;
 
-    /// <summary>The most rules, the most credentials, and the most quotas of a cluster.</summary>
+    /// <summary>The maximum number of ACLs, of credentials and of quotas in a cluster (each).</summary>
     public const int EntriesMax = 100_000;
 
     private const int PasswordBytesMin = 8;
@@ -23,7 +23,7 @@ public static class AccessChecks
     private const AccessOperation CreateTokens = (AccessOperation)13;
     private const AccessOperation TwoPhaseCommit = (AccessOperation)15;
 
-    /// <summary>Why a change cannot be made, or null.</summary>
+    /// <summary>Validates a change; null if it is valid.</summary>
     public static BrokerError? Check(AccessChange change) => Invalid(change switch
     {
         AccessChange.OfRule(var rule, true) { IsFromKafka: true } => ProblemOfKafkaRule(rule),
@@ -33,21 +33,21 @@ public static class AccessChecks
         _ => null,
     });
 
-    /// <summary>Why a password is not taken, or null. The error does not show it.</summary>
+    /// <summary>Validates a password; null if it is valid. The error never contains the password.</summary>
     public static BrokerError? CheckPassword(string password) => Invalid(
         Encoding.UTF8.GetByteCount(password) is < PasswordBytesMin or > PasswordBytesMax
             ? $"password must have {PasswordBytesMin} to {PasswordBytesMax} bytes"
             : password.Any(char.IsControl) ? "password has a control character, such as a line end" : null);
 
-    /// <summary>What is wrong with the name of a user, whichever credential brings it; or null.</summary>
+    /// <summary>Validates a user name from any kind of credential. Returns the problem, or null.</summary>
     public static string? ProblemOfUser(string user) =>
         user == AccessRule.Any ? "user \"*\" stands for everybody, and cannot be a name" : ProblemOfName("user", user);
 
-    /// <summary>An address as callers are known by it: IPv4 also when it came over IPv6, and without a zone.</summary>
+    /// <summary>Normalizes a client address: unwraps IPv4-mapped IPv6 addresses and drops the zone.</summary>
     public static IPAddress Plain(IPAddress address) =>
         address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : new IPAddress(address.GetAddressBytes());
 
-    /// <summary>The address in a rule or quota, or null. Short and octal forms such as 10.1 mean what nobody expects: none.</summary>
+    /// <summary>Parses the address in an ACL or quota; null if invalid. Rejects misleading short and octal forms such as 10.1.</summary>
     public static IPAddress? AddressOf(string text) =>
         IPAddress.TryParse(text, out IPAddress? address) && (text.Contains(':') || address.ToString() == text) ? Plain(address) : null;
 
@@ -120,7 +120,7 @@ public static class AccessChecks
         (var user, var clientId, null) => (user is { Length: > 0 } ? ProblemOfUser(user) : null)
             ?? (clientId is { Length: > 0 } ? ProblemOfName("client id", clientId) : null),
         (null, null, QuotaEntity.Default) => null,
-        (null, null, var ip) => AddressOf(ip)?.ToString() == ip ? null : $"ip {ShownValue.Of(ip)} is no IP address in its shortest form",
+        (null, null, var ip) => AddressOf(ip)?.ToString() == ip ? null : $"ip {ShownValue.Of(ip)} is not an IP address in shortest form",
         _ => "a quota for an IP address cannot name a user or client id as well",
     };
 

@@ -3,7 +3,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cluster;
 
-/// <summary>Changes users, access rules and quotas through the controller. Thread-safe.</summary>
+/// <summary>Changes users, ACLs and quotas through the controller. Thread-safe.</summary>
 internal sealed class AccessCommands(ClusterView cluster, Controller controller, ClusterFeatures features) : IAccess
 {
     private const int DecoyKeyBytes = 32;
@@ -28,7 +28,7 @@ internal sealed class AccessCommands(ClusterView cluster, Controller controller,
 
             if (!replica.View.Serves && !replica.Distance.HasReachedEnd)
             {
-                // A leader that has nothing new says nothing unless it is asked.
+                // A leader with no new records sends nothing unless requested.
                 replica.Table.AskForWhole();
             }
             else if (metadata.Applied >= replica.Log.Bounds.End)
@@ -45,7 +45,7 @@ internal sealed class AccessCommands(ClusterView cluster, Controller controller,
     {
         if (!features.InUse.Contains(ClusterFeature.Access))
         {
-            // The first change ends the way back to older versions: one that is refused, or changes nothing, must not.
+            // The first change rules out a downgrade; a rejected or no-op change must not.
             Result<AccessChange[]> tried = await controller.Run(cancellation, () => Task.FromResult(Check(plan)));
             if (!tried.IsOk || tried.Value.Length == 0)
             {

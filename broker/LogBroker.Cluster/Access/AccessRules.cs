@@ -5,8 +5,8 @@ using LogBroker.Protocol;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// All access rules, and what they allow. They are indexed by principal and name, so a decision takes a look-up for each prefix of the
-/// name, however many rules there are. Sets of operations are bits, as in Kafka's protocol. Immutable.
+/// All ACLs and the operations they allow. They are indexed by principal and name, so a decision takes one lookup per prefix of the
+/// name, regardless of the number of ACLs. Sets of operations are bit masks, as in Kafka's protocol. Immutable.
 /// </summary>
 public sealed class AccessRules
 {
@@ -19,7 +19,7 @@ public sealed class AccessRules
     /// <summary>No rules: nothing is allowed.</summary>
     public static AccessRules Empty { get; } = new([], 0);
 
-    /// <summary>How many rules there are.</summary>
+    /// <summary>The number of ACLs.</summary>
     public int Count { get; }
 
     private IEnumerable<AccessRule> All => _rules.Values.SelectMany(rules => rules);
@@ -35,7 +35,7 @@ public sealed class AccessRules
         .ThenBy(rule => rule.Name, StringComparer.Ordinal)
         .ThenBy(rule => rule.Operation);
 
-    /// <summary>These rules with one more or one fewer.</summary>
+    /// <summary>A copy with one ACL added or removed.</summary>
     public AccessRules With(AccessRule rule, bool holds)
     {
         var key = new Key(rule.Principal, rule.Resource, rule.Pattern, rule.Name);
@@ -44,7 +44,7 @@ public sealed class AccessRules
         return new AccessRules(after.IsEmpty ? _rules.Remove(key) : _rules.SetItem(key, after), Count + after.Count - before.Count);
     }
 
-    /// <summary>What a principal may do to a resource: what a rule allows and none denies.</summary>
+    /// <summary>The operations a principal may perform on a resource: those that an ACL allows and none denies.</summary>
     public int OperationsOn(string principal, IPAddress host, AccessResource resource, string name)
     {
         (int allowed, int denied) = (0, 0);
@@ -64,7 +64,7 @@ public sealed class AccessRules
         return allowed & ~denied;
     }
 
-    /// <summary>True when a rule allows a principal to write some topic, whatever others deny. Looks at all rules.</summary>
+    /// <summary>True if any ACL allows the principal to write some topic, ignoring deny ACLs. Scans all ACLs.</summary>
     public bool AllowsSomeWrite(string principal, IPAddress host) => All.Any(rule =>
         (rule.Principal == principal || rule.Principal == Everybody)
         && rule is { Resource: AccessResource.Topic, Permission: AccessPermission.Allow }

@@ -3,16 +3,16 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cluster;
 
-/// <summary>Users, access rules and quotas as of one metadata record. A change shares what it does not touch. Immutable.</summary>
+/// <summary>Users, ACLs and quotas as of one metadata record. Immutable; versions share unchanged data.</summary>
 public sealed record AccessState
 {
-    /// <summary>None of them.</summary>
+    /// <summary>No users, ACLs or quotas.</summary>
     public static AccessState Empty { get; } = new();
 
-    /// <summary>The access rules.</summary>
+    /// <summary>The ACLs.</summary>
     public AccessRules Rules { get; private init; } = AccessRules.Empty;
 
-    /// <summary>What is kept of passwords.</summary>
+    /// <summary>The stored SCRAM credentials.</summary>
     public ImmutableDictionary<(string User, ScramMechanism Mechanism), ScramCredential> Credentials { get; private init; } = [];
 
     /// <summary>The quotas.</summary>
@@ -28,8 +28,8 @@ public sealed record AccessState
     private ImmutableHashSet<(string User, ScramMechanism Mechanism)> SetTogether { get; init; } = [];
 
     /// <summary>
-    /// The state after the changes of one record. The record has no field for the origin of a credential. The broker's own are those
-    /// that come for all mechanisms at once, with its salt length and iterations.
+    /// The state after the changes of one record. The record does not store a credential's origin: credentials count as broker-derived if
+    /// they are set for all mechanisms together, with the broker's salt length and iteration count.
     /// </summary>
     public AccessState With(IEnumerable<AccessChange> changes)
     {

@@ -2,24 +2,24 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cluster;
 
-/// <summary>Users, access rules and quotas, as the metadata log has them. The doors enforce them. Thread-safe.</summary>
+/// <summary>Users, ACLs and quotas from the metadata log. The listeners enforce them. Thread-safe.</summary>
 public interface IAccess
 {
-    /// <summary>What this node has applied; another object after each change. Cheap to ask for.</summary>
+    /// <summary>The state that this node has applied. Replaced on each change, and cheap to read.</summary>
     AccessState State { get; }
 
     /// <summary>
-    /// False from the start until the node has caught up with the metadata once. Nobody may be judged before: clients take a refusal
-    /// for final, and a right may have been withdrawn while the node was away.
+    /// False from startup until the node has first caught up with the metadata. No access decision may be made before that: clients treat
+    /// a denial as final, and a permission may have been revoked while the node was down.
     /// </summary>
     bool IsKnown { get; }
 
     /// <summary>True when every member has registered with <see cref="ClusterFeature.PeerSecretOverTls"/>.</summary>
     bool PeersProveSecretOverTls => false;
 
-    /// <summary>Makes changes, all or none; durable when it returns. Only the controller can.</summary>
-    /// <param name="plan">The changes that follow from the newest state. It may be called more than once.</param>
-    /// <param name="cancellation">Nobody waits any more.</param>
-    /// <returns>What was changed.</returns>
+    /// <summary>Applies changes atomically; they are durable on return. Works only on the controller.</summary>
+    /// <param name="plan">Computes the changes from the newest state. It may be called more than once.</param>
+    /// <param name="cancellation">Cancels the wait.</param>
+    /// <returns>The applied changes.</returns>
     Task<Result<AccessChange[]>> Change(Func<AccessState, IEnumerable<AccessChange>> plan, CancellationToken cancellation);
 }

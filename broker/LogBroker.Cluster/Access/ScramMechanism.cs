@@ -3,7 +3,7 @@ using System.Text;
 
 namespace LogBroker.Cluster;
 
-/// <summary>What a server keeps of a password (RFC 5802, section 3). Immutable.</summary>
+/// <summary>The credential that a server stores for a password (RFC 5802, section 3). Immutable.</summary>
 public sealed record ScramCredential(byte[] Salt, int Iterations, byte[] StoredKey, byte[] ServerKey);
 
 /// <summary>SCRAM with one hash function. Passwords count as their UTF-8 bytes, as in Kafka. Immutable.</summary>
@@ -12,16 +12,16 @@ public sealed record ScramCredential(byte[] Salt, int Iterations, byte[] StoredK
 /// <param name="Algorithm">The hash function.</param>
 public sealed record ScramMechanism(sbyte Number, string Name, HashAlgorithmName Algorithm)
 {
-    /// <summary>The fewest iterations that Kafka's clients take.</summary>
+    /// <summary>The fewest iterations that Kafka's clients accept.</summary>
     public const int IterationsMin = 4_096;
 
-    /// <summary>The most iterations that Kafka's clients take.</summary>
+    /// <summary>The most iterations that Kafka's clients accept.</summary>
     public const int IterationsMax = 16_384;
 
-    /// <summary>Iterations of credentials that are made here.</summary>
+    /// <summary>Iterations of credentials that the broker derives.</summary>
     public const int IterationsDefault = 8_192;
 
-    /// <summary>Length of salts that are made here.</summary>
+    /// <summary>Length of salts that the broker generates.</summary>
     public const int SaltBytes = 24;
 
     /// <summary>Both mechanisms.</summary>

@@ -3,8 +3,8 @@ using LogBroker.Protocol;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// Evens out the cluster by itself, on the controller and where <see cref="ClusterSettings.AutoBalance"/> is set: one move at a time, each
-/// planned from fresh sizes, and only after a minute without trouble. Ticks come on the thread of ticks; one look runs at a time.
+/// Rebalances automatically on the controller if <see cref="ClusterSettings.AutoBalance"/> is set: one move at a time, each planned from
+/// fresh sizes, and only after the cluster has been stable for a minute. Driven by the tick thread; one check runs at a time.
 /// </summary>
 internal sealed class AutoBalance(ReplicaEnvironment env, IBrokerThreads threads, ClusterView cluster, ClusterSurvey survey, IMoves moves)
 {
@@ -16,7 +16,7 @@ internal sealed class AutoBalance(ReplicaEnvironment env, IBrokerThreads threads
     private long? _calmSinceMs;
     private TopicPartition? _moved;
 
-    /// <summary>True while the last move that was begun here has not ended. That move is no trouble.</summary>
+    /// <summary>True while the last move started here is running. That move does not count as instability.</summary>
     private bool IsMoving => _moved is { } name && cluster.Hosted.Catalog.Find(name.Topic)?.WishOf(name.Partition) is not null;
 
     public void Tick()
@@ -47,7 +47,7 @@ internal sealed class AutoBalance(ReplicaEnvironment env, IBrokerThreads threads
             if (env.RunningMs - _calmSinceMs >= CalmMs
                 && MovePlanner.NextStep(condition.Layout, p => p.Topic != MetadataLog.TopicName) is { } step)
             {
-                // A refusal, as by a node of an older version, changes nothing: it is tried again after the next calm minute.
+                // A rejection (for example because of an older node) changes nothing; retry after the next stable minute.
                 _moved = step.Partition;
                 _calmSinceMs = (await moves.Reassign([step], validateOnly: false, CancellationToken.None)).IsOk ? _calmSinceMs : null;
             }

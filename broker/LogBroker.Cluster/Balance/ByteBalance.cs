@@ -2,11 +2,11 @@ namespace LogBroker.Cluster;
 
 /// <summary>
 /// Moves replicas from heavy nodes to light ones, the largest that fit first. No move puts more replicas of a partition into one rack.
-/// It ends, because each move brings two nodes nearer to each other.
+/// Terminates because each move narrows the gap between two nodes.
 /// </summary>
 internal static class ByteBalance
 {
-    /// <summary>Two nodes are even when they differ by no more than this part of the average load.</summary>
+    /// <summary>Two nodes are balanced if they differ by at most the average load divided by this.</summary>
     private const int ToleranceDivisor = 10;
 
     public static void Even(PlanDraft draft)
@@ -16,7 +16,7 @@ internal static class ByteBalance
             return;
         }
 
-        // Towards the average first, so that nothing goes to a node that has to pass as much on.
+        // Move towards the average first, so that no node receives data only to pass as much on.
         long average = draft.Takers.Sum(n => n.Weight) / draft.Takers.Count;
         long tolerance = average / ToleranceDivisor;
         Repeat(draft, tolerance, (heavy, light) => Math.Min(heavy.Weight - average, average - light.Weight));
@@ -45,7 +45,7 @@ internal static class ByteBalance
         bool hasMoved = false;
         foreach (DraftPartition partition in heavy.Movable.ToArray())
         {
-            // A replica nearly as large as the difference would only turn it round, and come back when sizes change a little.
+            // A replica nearly as large as the difference would only reverse it, and move back when sizes change a little.
             bool helps = partition.Weight * 4 <= (heavy.Weight - light.Weight) * 3 && partition.Weight < 2 * due(heavy, light);
             hasMoved |= helps
                 && !partition.Nodes.Contains(light)

@@ -3,10 +3,10 @@ namespace LogBroker.Cluster;
 /// <summary>Evens out the preferred leaders by changing the order of a partition's nodes. That copies nothing.</summary>
 internal static class LeaderBalance
 {
-    /// <summary>Takes the lead from nodes that may not lead, and from those that lead two more than another replica's node.</summary>
+    /// <summary>Moves leadership off nodes that may not lead, or that lead at least two more partitions than another replica.</summary>
     public static void Even(PlanDraft draft, IEnumerable<DraftPartition> partitions)
     {
-        // Those that move anyway come first: they make the plan no longer.
+        // Partitions that move anyway come first, because they add no step to the plan.
         DraftPartition[] inOrder = [.. partitions.OrderBy(p => p.IsChanged ? 0 : 1)];
         for (bool hasChanged = true; hasChanged;)
         {

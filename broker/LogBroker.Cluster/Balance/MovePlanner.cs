@@ -3,25 +3,25 @@ using LogBroker.Protocol;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// Plans moves (docs/balance.md). Racks come first, then bytes, then leaders. Pure: the same layout gives the same plan, and the layout
-/// that a plan leads to needs no other.
+/// Plans reassignments (docs/balance.md), balancing racks first, then bytes, then leaders. Pure and deterministic; planning again on
+/// the resulting layout yields no moves.
 /// </summary>
 internal static class MovePlanner
 {
-    /// <summary>Few moves that even out racks, bytes and leaders.</summary>
+    /// <summary>Plans a small set of moves that balance racks, bytes and leaders.</summary>
     /// <param name="layout">Where the partitions are.</param>
     /// <param name="mayMove">Which partitions may change; the others only count as load.</param>
-    /// <param name="replicas">Replicas that each of them is to have, as far as there are nodes; 0 keeps the number.</param>
+    /// <param name="replicas">Their target replication factor, limited by the available nodes; 0 keeps the current one.</param>
     public static IReadOnlyList<WantedNodes> Even(ClusterLayout layout, Func<TopicPartition, bool> mayMove, int replicas) =>
         Even(new PlanDraft(layout, mayMove), replicas);
 
-    /// <summary>The first step of <see cref="Even(ClusterLayout, Func{TopicPartition, bool}, int)"/>, or null where all is even.</summary>
+    /// <summary>The first step of <see cref="Even(ClusterLayout, Func{TopicPartition, bool}, int)"/>, or null if balanced.</summary>
     public static WantedNodes? NextStep(ClusterLayout layout, Func<TopicPartition, bool> mayMove) =>
         Even(new PlanDraft(layout, mayMove, stepsMax: 1), replicas: 0) is [var step] ? step : null;
 
     /// <summary>
     /// Spreads the replicas of a node over the others, and moves nothing else. A partition that no other node can take loses the replica;
-    /// whether that is allowed is the caller's to judge.
+    /// the caller decides whether that is allowed.
     /// </summary>
     public static IReadOnlyList<WantedNodes> Without(ClusterLayout layout, NodeId node)
     {
@@ -37,7 +37,7 @@ internal static class MovePlanner
         return draft.Wanted;
     }
 
-    /// <summary>The moves that these wishes mean, and the load of each node before and after them.</summary>
+    /// <summary>The moves implied by these target assignments, and the load of each node before and after them.</summary>
     public static MovePlan Describe(ClusterLayout layout, IReadOnlyList<WantedNodes> wanted)
     {
         Dictionary<TopicPartition, IReadOnlyList<NodeId>> wishes = wanted.ToDictionary(w => w.Partition, w => w.Nodes);

@@ -2,10 +2,10 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cluster;
 
-/// <summary>A layout while a plan changes it. It keeps the load of each node in step with the partitions. Ownership: one plan.</summary>
+/// <summary>A mutable layout for planning. Keeps each node's load consistent with the partitions. Ownership: one plan.</summary>
 internal sealed class PlanDraft
 {
-    /// <summary>A replica weighs its bytes and this part of the average size, so that empty partitions are spread too.</summary>
+    /// <summary>A replica weighs its size plus the average size divided by this, so that empty partitions are spread too.</summary>
     private const int BaseWeightDivisor = 10;
 
     private int _stepsLeft;
@@ -21,7 +21,7 @@ internal sealed class PlanDraft
         long baseWeight = 1 + (layout.Partitions.Sum(p => p.Bytes) / Math.Max(1, layout.Partitions.Count) / BaseWeightDivisor);
         var movable = new List<DraftPartition>();
 
-        // By number before topic: who takes the first half of them takes half of each topic.
+        // Sort by index before topic, so that a node that takes the first half gets half of each topic.
         foreach (LayoutPartition was in layout.Partitions.OrderBy(p => p.Name.Partition).ThenBy(p => p.Name.Topic, StringComparer.Ordinal))
         {
             var partition = new DraftPartition(was, was.Bytes + baseWeight, mayMove(was.Name) ? movable.Count : -1);
@@ -47,7 +47,7 @@ internal sealed class PlanDraft
     /// <summary>The partitions that the plan may change.</summary>
     public IReadOnlyList<DraftPartition> Movable { get; }
 
-    /// <summary>The partitions that are not as they were, in order of topic and number.</summary>
+    /// <summary>The changed partitions, in order of topic and number.</summary>
     public IReadOnlyList<WantedNodes> Wanted =>
     [
         .. Movable.Where(p => p.IsChanged)
@@ -55,10 +55,8 @@ internal sealed class PlanDraft
             .OrderBy(w => w.Partition.Topic, StringComparer.Ordinal).ThenBy(w => w.Partition.Partition),
     ];
 
-    /// <summary>Gives a partition one more replica.</summary>
     public bool Add(DraftPartition partition, DraftNode to) => Change(partition, nodes => nodes.Add(to));
 
-    /// <summary>Takes a replica from a partition.</summary>
     public bool Remove(DraftPartition partition, DraftNode from) => Change(partition, nodes => nodes.Remove(from));
 
     /// <summary>Moves a replica; the new node takes the old one's place in the order.</summary>
@@ -71,7 +69,7 @@ internal sealed class PlanDraft
         nodes.Insert(0, leader);
     });
 
-    /// <summary>False, and nothing is changed, when the plan has all its steps.</summary>
+    /// <summary>Returns false and changes nothing once the plan has reached its step limit.</summary>
     private bool Change(DraftPartition partition, Action<List<DraftNode>> change)
     {
         if (_stepsLeft == 0)
@@ -98,7 +96,7 @@ internal sealed class DraftNode(LayoutNode node)
 
     public bool MayLead => node.MayLead && node.TakesReplicas;
 
-    /// <summary>The weights of its replicas, in sum.</summary>
+    /// <summary>The total weight of its replicas.</summary>
     public long Weight { get; set; }
 
     /// <summary>Partitions of which it is the preferred leader.</summary>
@@ -109,8 +107,8 @@ internal sealed class DraftNode(LayoutNode node)
 }
 
 /// <summary>A partition of a <see cref="PlanDraft"/>.</summary>
-/// <param name="was">What it was before the plan.</param>
-/// <param name="weight">What one replica weighs.</param>
+/// <param name="was">Its state before the plan.</param>
+/// <param name="weight">The weight of one replica.</param>
 /// <param name="rank">Its place among those that may move; -1 when it may not.</param>
 internal sealed class DraftPartition(LayoutPartition was, long weight, int rank)
 {
@@ -130,7 +128,7 @@ internal sealed class DraftPartition(LayoutPartition was, long weight, int rank)
 
     private int Rank => rank;
 
-    /// <summary>Its replicas on other nodes of a node's rack. A node without a rack shares none.</summary>
+    /// <summary>Counts its replicas on other nodes in this node's rack; 0 for a node without a rack.</summary>
     public int RackMatesOf(DraftNode node, DraftNode? leaving = null) =>
         node.Rack.Length == 0 ? 0 : Nodes.Count(n => n != node && n != leaving && n.Rack == node.Rack);
 

@@ -2,13 +2,13 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cluster;
 
-/// <summary>What is wrong with this node itself. Immutable.</summary>
+/// <summary>The health of this node. Immutable.</summary>
 public sealed record BrokerHealth
 {
     /// <summary>Nothing is wrong.</summary>
     public static BrokerHealth Good { get; } = new();
 
-    /// <summary>Says that the disk hangs or a partition loop is stuck; else null.</summary>
+    /// <summary>Describes a hung disk or a stuck partition loop; else null.</summary>
     public string? Stall { get; init; }
 
     /// <summary>True when a partition loop has been stuck for so long that the process should be restarted.</summary>

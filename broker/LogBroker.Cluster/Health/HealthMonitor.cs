@@ -6,7 +6,7 @@ namespace LogBroker.Cluster;
 
 /// <summary>
 /// Watches this node's disk, its partition loops and its contact with the controller. Reports to peers by heartbeats, and to listeners and
-/// probes by <see cref="ClusterView.Health"/>. Owned by the thread of ticks, which waits for no sync.
+/// probes by <see cref="ClusterView.Health"/>. Owned by the tick thread, which never waits for an fsync.
 /// </summary>
 internal sealed class HealthMonitor(ReplicaEnvironment env, IBrokerThreads threads, ClusterView cluster)
 {
@@ -14,7 +14,7 @@ internal sealed class HealthMonitor(ReplicaEnvironment env, IBrokerThreads threa
     private const int RestartMs = 30_000;
     private const int TakeOverBytesMin = 1024 * 1024;
 
-    /// <summary>The time in which peers hear that this node is full, and report whether they are too.</summary>
+    /// <summary>Time for peers to learn that this node's disk is full, and to report whether theirs are too.</summary>
     private const int PeersReportMs = 1_000;
 
     /// <summary>Longer than an election takes.</summary>

@@ -6,7 +6,7 @@ namespace LogBroker.Cluster;
 /// <summary>
 /// Moves leaderships off this node while it is sick, for those partitions whose other voters are a healthy majority. A stuck loop cannot
 /// resign, so a stalled node also stops naming these partitions in its heartbeats, and their followers elect another leader (R28).
-/// Owned by the thread of ticks.
+/// Owned by the tick thread.
 /// </summary>
 internal sealed class LeaderEvacuation(ReplicaEnvironment env, ClusterView cluster)
 {

@@ -4,7 +4,7 @@ namespace LogBroker.Cluster;
 
 /// <summary>
 /// Measures how long workers have had work without finishing any. It counts ticks, so a process that is paused or starved as a whole does
-/// not look stalled. Owned by the thread of ticks.
+/// not look stalled. Owned by the tick thread.
 /// </summary>
 internal sealed class StallTimer(IReadOnlyList<IWorker> workers)
 {

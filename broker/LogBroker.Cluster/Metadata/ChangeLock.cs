@@ -3,18 +3,18 @@ using LogBroker.Protocol;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// The lock under which this node changes: topics, what it hosts, its place in the cluster. One change runs at a time, and none begins
-/// once the broker stops. Thread-safe. A change must not begin another one: it would wait for itself.
+/// Serializes this node's changes to topics, hosted replicas and cluster membership. No change starts once the broker is stopping.
+/// Thread-safe, but not reentrant: a change that starts another one deadlocks.
 /// </summary>
 internal sealed class ChangeLock
 {
     private readonly SemaphoreSlim _gate = new(1, 1);
     private volatile bool _isStopping;
 
-    /// <summary>True from the moment at which the broker begins to stop: then nothing new is taken on.</summary>
+    /// <summary>True once shutdown has begun; no new change is accepted.</summary>
     public bool IsStopping => _isStopping;
 
-    /// <summary>Runs a change behind those that came before; leaves it out when the broker stops.</summary>
+    /// <summary>Runs a change after all earlier ones; skips it if the broker is stopping.</summary>
     public async Task Run(Func<Task> change)
     {
         await _gate.WaitAsync();
@@ -31,7 +31,7 @@ internal sealed class ChangeLock
         }
     }
 
-    /// <summary>As the other, for somebody who waits for the outcome.</summary>
+    /// <summary>Runs a change after all earlier ones and returns its result; fails if the broker is stopping.</summary>
     public async Task<Result<T>> Run<T>(CancellationToken cancellation, Func<Task<Result<T>>> change)
     {
         await _gate.WaitAsync(cancellation);
@@ -47,7 +47,7 @@ internal sealed class ChangeLock
         }
     }
 
-    /// <summary>Waits for the change that runs, and lets no other begin; false when that was done before.</summary>
+    /// <summary>Waits for the running change and rejects all later ones. Returns false if already stopped.</summary>
     public async Task<bool> Stop()
     {
         await _gate.WaitAsync(CancellationToken.None);

@@ -3,10 +3,9 @@ using LogBroker.Storage;
 
 namespace LogBroker.Cluster;
 
-/// <summary>Describes the cluster and this node to people, as of this moment. Owns nothing. Thread-safe.</summary>
+/// <summary>Describes the current state of the cluster and this node for operators. Owns nothing. Thread-safe.</summary>
 internal sealed class ClusterDescriber(ReplicaEnvironment env, DataDirectory directory, ClusterView cluster)
 {
-    /// <summary>Where partitions are.</summary>
     public TopicLocator Locator { get; } = new(env, cluster);
 
     /// <summary>See <see cref="IBroker.Status"/>.</summary>
@@ -61,7 +60,7 @@ internal sealed class ClusterDescriber(ReplicaEnvironment env, DataDirectory dir
                 : Heard(n.Node)),
         ];
 
-    /// <summary>By the metadata, once that names this node; until then by what its peers or its configuration say.</summary>
+    /// <summary>Takes the members from the metadata once it lists this node; until then from peers or the configuration.</summary>
     private IEnumerable<ClusterNode> Members(ClusterSettings settings)
     {
         IReadOnlyList<ClusterNode> known = cluster.MemberList.Has(env.Node) ? cluster.Members

@@ -4,9 +4,9 @@ using LogBroker.Protocol;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// What this node knows of its cluster: the topics with the partitions that it hosts, the nodes, and the metadata log that says so.
-/// Any thread reads it without a lock, for each value is replaced as a whole; it is written under <see cref="ChangeLock"/> only.
-/// Topics must not seem to be missing while the node has not read the metadata yet: <see cref="NotReady"/> tells the two apart.
+/// This node's metadata cache: the topics with their hosted partitions, the nodes, and the metadata log they come from.
+/// Reads need no lock, because each value is replaced as a whole; writes happen only under <see cref="ChangeLock"/>.
+/// Topics must not be reported as missing before the node has read the metadata: check <see cref="NotReady"/>.
 /// </summary>
 internal sealed class ClusterView
 {
@@ -37,58 +37,58 @@ internal sealed class ClusterView
     /// <summary>True while this node leads the metadata log and serves it.</summary>
     public bool IsController => _metadata?.Replica.View.Serves == true;
 
-    /// <summary>The topics, each with what this node has of its partitions.</summary>
+    /// <summary>The topics, each with this node's state of its partitions.</summary>
     public HostedTopics Hosted
     {
         get => Volatile.Read(ref _hosted);
         set => Volatile.Write(ref _hosted, value);
     }
 
-    /// <summary>The nodes that have registered; another object whenever one may have changed.</summary>
+    /// <summary>The registered nodes. The array is replaced whenever one may have changed.</summary>
     public NodeRecord[] Nodes => Volatile.Read(ref _nodes);
 
-    /// <summary>Who belongs to the cluster and who is leaving it; nobody until the node has its metadata log.</summary>
+    /// <summary>The current and departing members; empty until the node has its metadata log.</summary>
     public MemberList MemberList => _members;
 
-    /// <summary>The nodes that formed the cluster or were admitted, and were not removed; another object after each change.</summary>
+    /// <summary>The bootstrap and admitted nodes that have not been removed. The list is replaced on each change.</summary>
     public IReadOnlyList<ClusterNode> Members => _members.Members;
 
-    /// <summary>The nodes that were removed, each with the directory that it had then.</summary>
+    /// <summary>The removed nodes, each with the data directory it had at removal.</summary>
     public IReadOnlyList<RemovedDisk> Removed => _members.Removed;
 
     /// <summary>The nodes that new topics can count on; at least 1.</summary>
     public int NodeCount => Math.Max(1, _members.CountStaying(Nodes));
 
-    /// <summary>The throttle of moves; 0 for none.</summary>
+    /// <summary>The reassignment throttle; 0 for none.</summary>
     public long MoveBytesPerSecond => Volatile.Read(ref _moveBytesPerSecond);
 
-    /// <summary>This view shows all records in front of this offset.</summary>
+    /// <summary>The cache reflects all metadata records before this offset.</summary>
     public Offset HostedUpTo
     {
         get => new(Volatile.Read(ref _hostedUpTo));
         set => Volatile.Write(ref _hostedUpTo, value.Value);
     }
 
-    /// <summary>Why the node does not serve as a member yet, or any more; else null. Set by the thread of ticks.</summary>
+    /// <summary>The reason the node cannot serve as a member (yet, or any more), or null. Set by the tick thread.</summary>
     public string? Obstacle
     {
         get => _obstacle;
         set => _obstacle = value;
     }
 
-    /// <summary>What is wrong with this node. Set by the thread of ticks.</summary>
+    /// <summary>This node's health. Set by the tick thread.</summary>
     public BrokerHealth Health { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = BrokerHealth.Good;
 
-    /// <summary>Nodes that this one cannot reach, and that others still follow. Set by the thread of ticks.</summary>
+    /// <summary>Nodes that this one cannot reach, and that others still follow. Set by the tick thread.</summary>
     public NodeId[] LeadersBehindBrokenLinks { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = [];
 
-    /// <summary>Why a topic that this node does not know may exist all the same, or null.</summary>
+    /// <summary>The reason a topic that is unknown to this node may still exist, or null.</summary>
     public BrokerError? MayMissTopics => NotReady ?? Health.Outdated;
 
-    /// <summary>The features of which something may have been written.</summary>
+    /// <summary>The features whose data may have been written.</summary>
     public FrozenSet<ClusterFeature> FeaturesInUse => Volatile.Read(ref _featuresInUse);
 
-    /// <summary>Why topics cannot be told apart from topics that do not exist, or null when the metadata is known.</summary>
+    /// <summary>The error to return while this node cannot determine which topics exist; null once it has the metadata.</summary>
     public BrokerError? NotReady
     {
         get
@@ -114,19 +114,19 @@ internal sealed class ClusterView
         }
     }
 
-    /// <summary>HOST:PORT that clients are told of a node, or null while it has not registered.</summary>
+    /// <summary>A node's advertised HOST:PORT, or null until it has registered.</summary>
     public string? ClientAddressOf(NodeId node) => Volatile.Read(ref _clientAddresses).GetValueOrDefault(node);
 
-    /// <summary>True when a node is to lead nothing.</summary>
+    /// <summary>True if a node is draining, and so should lead no partition.</summary>
     public bool IsDraining(NodeId node) => Volatile.Read(ref _draining).Contains(node);
 
-    /// <summary>True when the deletion of a topic was committed; false also for a topic that nobody knows.</summary>
+    /// <summary>True if the topic's deletion is committed; false for an unknown topic.</summary>
     public bool IsDeleted(TopicId topic) => Volatile.Read(ref _deletedTopics).Contains(topic);
 
-    /// <summary>A partition that can be asked, or why it cannot be found; while the metadata is not known, that is the reason.</summary>
+    /// <summary>Finds a partition with a local replica, or returns an error (<see cref="NotReady"/> without metadata).</summary>
     public BrokerError? Find(TopicPartition name, out HostedPartition partition) => Find(Hosted, name, out partition);
 
-    /// <summary>As the other, in the topics of one moment.</summary>
+    /// <summary>Finds a partition in the given snapshot of the topics.</summary>
     public BrokerError? Find(HostedTopics hosted, TopicPartition name, out HostedPartition partition)
     {
         BrokerError? error = hosted.Find(name, out partition);
@@ -140,15 +140,15 @@ internal sealed class ClusterView
             return error;
         }
 
-        // Others may have heard before that it is led here.
+        // Other nodes may already report this node as its leader.
         bool isBeingOpened = Volatile.Read(ref _toHost)?.Find(name.Topic) is { } topic && (uint)name.Partition < (uint)topic.PartitionCount;
         return MayMissTopics ?? (isBeingOpened ? PartitionErrors.BeingOpened(name) : error);
     }
 
-    /// <summary>The topics of this catalogue are hosted in a moment: who asks for one too early may try again.</summary>
+    /// <summary>Marks these topics as about to be hosted, so that early requests get a retriable error.</summary>
     public void Announce(TopicCatalog catalog) => Volatile.Write(ref _toHost, catalog);
 
-    /// <summary>Shows the nodes as the metadata has them now.</summary>
+    /// <summary>Publishes the nodes from the current metadata state.</summary>
     public void PublishNodes()
     {
         MetadataState state = Metadata.State;
@@ -166,6 +166,6 @@ internal sealed class ClusterView
         }
 
         Volatile.Write(ref _clientAddresses, state.Nodes.ToFrozenDictionary(n => n.Node, n => n.ClientAddress));
-        Volatile.Write(ref _nodes, [.. state.Nodes]); // last: who caches by this object has seen all the rest
+        Volatile.Write(ref _nodes, [.. state.Nodes]); // last, so a cache keyed by this array sees all other updates
     }
 }

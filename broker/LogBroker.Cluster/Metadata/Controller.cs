@@ -3,16 +3,16 @@ using LogBroker.Protocol;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// Changes the metadata of the cluster, on the one node that leads the metadata log; on any other it says where to go. Owns nothing.
-/// A change is judged and committed under <see cref="ChangeLock"/>: nothing else can change between the look and the record.
+/// Changes the cluster metadata on the leader of the metadata log; other nodes redirect to that leader. Owns nothing.
+/// A change is validated and committed under <see cref="ChangeLock"/>, so nothing can change between the check and the commit.
 /// </summary>
 internal sealed class Controller(ReplicaEnvironment env, ChangeLock changes, ClusterView cluster, TopicHosting hosting)
 {
-    /// <summary>Runs a change when it is its turn: it looks at the metadata, and commits what follows.</summary>
+    /// <summary>Runs a change under the lock. The change reads the metadata and commits the resulting records.</summary>
     public Task<Result<T>> Run<T>(CancellationToken cancellation, Func<Task<Result<T>>> change) =>
         changes.Run(cancellation, async () => Refusal() is { } elsewhere ? elsewhere : await change());
 
-    /// <summary>As the other, for a change that is judged by <see cref="ClusterView"/>: that shows every record by then.</summary>
+    /// <summary>Like <see cref="Run{T}"/>, but first brings <see cref="ClusterView"/> up to date with all applied records.</summary>
     public Task<Result<T>> RunOnView<T>(CancellationToken cancellation, Func<Task<Result<T>>> change) => Run(cancellation, async () =>
     {
         if (cluster.HostedUpTo < cluster.Metadata.Applied)
@@ -23,10 +23,10 @@ internal sealed class Controller(ReplicaEnvironment env, ChangeLock changes, Clu
         return await change();
     });
 
-    /// <summary>Commits records that belong together, and applies them. Within <see cref="Run{T}"/>.</summary>
+    /// <summary>Commits records atomically and applies them. Call within <see cref="Run{T}"/>.</summary>
     public Task<BrokerError?> Commit(params IReadOnlyList<MetadataRecord> records) => cluster.Metadata.Change(records, env.WallClockMs);
 
-    /// <summary>As the other, for records that change what is hosted: that is done when it returns.</summary>
+    /// <summary>Commits records, then updates the hosted replicas before it returns.</summary>
     public async Task<BrokerError?> CommitAndHost(params IReadOnlyList<MetadataRecord> records)
     {
         if (await Commit(records) is { } error)
@@ -38,7 +38,7 @@ internal sealed class Controller(ReplicaEnvironment env, ChangeLock changes, Clu
         return null;
     }
 
-    /// <summary>Null when this node leads the metadata log and has applied all of it; else where to go.</summary>
+    /// <summary>Null if this node leads the metadata log and has applied all of it; otherwise a redirect or an error.</summary>
     private BrokerError? Refusal()
     {
         if (cluster.MetadataIfFormed is not { } metadata)
@@ -55,9 +55,9 @@ internal sealed class Controller(ReplicaEnvironment env, ChangeLock changes, Clu
                 cluster.ClientAddressOf(view.Leader));
         }
 
-        // A change that was appended and not acknowledged in time may still be committed: the next one is judged when it is applied.
+        // A change that timed out may still commit, so the next one cannot be validated until it has been applied.
         return metadata.CatchUp() ?? (metadata.Applied < metadata.Replica.Log.Bounds.End
-            ? new BrokerError(ErrorCode.Busy, "an earlier change of the metadata is not committed yet; nothing was changed")
+            ? new BrokerError(ErrorCode.Busy, "an earlier metadata change is not committed yet; nothing was changed")
             : null);
     }
 }

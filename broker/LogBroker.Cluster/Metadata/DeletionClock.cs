@@ -1,9 +1,9 @@
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// The wall clock as deletion by age may believe it: a jump forward by more than ten minutes counts only when the clock has stayed there
-/// for a while of running time, so that a clock that is wrong for a moment deletes nothing. A jump back counts at once; it only delays.
-/// What the clock says when the process starts is believed. Thread-safe.
+/// The wall clock for time-based retention. A forward jump of more than ten minutes is accepted only after it has lasted for a period
+/// of monotonic time, so a briefly wrong clock deletes nothing. A backward jump is accepted immediately: it only delays deletion.
+/// A clock that is already wrong at startup is not detected. Thread-safe.
 /// </summary>
 internal sealed class DeletionClock
 {
@@ -12,12 +12,12 @@ internal sealed class DeletionClock
     private readonly long _holdMs;
     private readonly Action<long, long> _held;
     private readonly Lock _gate = new();
-    private long _leadMs; // of the wall clock over running time, as it is believed
+    private long _leadMs; // the accepted difference: wall clock minus monotonic time
     private long _jumpedAtMs = -1;
 
-    /// <param name="wallAtStartMs">The wall clock when running time was 0, in milliseconds since 1970-01-01.</param>
-    /// <param name="holdMs">Milliseconds of running time until a jump is believed; 0 believes it at once.</param>
-    /// <param name="held">Told once per jump by how many milliseconds the clock jumped, and how long that is not believed.</param>
+    /// <param name="wallAtStartMs">The wall clock when monotonic time was 0, in milliseconds since 1970-01-01.</param>
+    /// <param name="holdMs">Milliseconds of monotonic time until a jump is accepted; 0 accepts it immediately.</param>
+    /// <param name="held">Called once per jump with its size and how long it will be ignored, both in milliseconds.</param>
     public DeletionClock(long wallAtStartMs, long holdMs, Action<long, long> held)
     {
         _holdMs = holdMs;
@@ -27,7 +27,7 @@ internal sealed class DeletionClock
 
     /// <summary>The time to measure ages with, in milliseconds since 1970-01-01.</summary>
     /// <param name="wallMs">The wall clock now.</param>
-    /// <param name="runningMs">Running time now.</param>
+    /// <param name="runningMs">Monotonic time now.</param>
     public long At(long wallMs, long runningMs)
     {
         lock (_gate)

@@ -4,17 +4,17 @@ using LogBroker.Storage;
 
 namespace LogBroker.Cluster;
 
-/// <summary>A partition of this node: its replica, or why there is none.</summary>
+/// <summary>A partition on this node: its replica, or the reason there is none.</summary>
 /// <param name="Index">Its index in the topic.</param>
 /// <param name="Replica">The replica, or null.</param>
-/// <param name="Damage">What quarantined it at start, or null.</param>
+/// <param name="Damage">The damage that quarantined it at startup, or null.</param>
 /// <param name="Detail">Why there is no replica, in one sentence.</param>
 internal sealed record HostedPartition(int Index, PartitionReplica? Replica, LogDamage? Damage, string Detail)
 {
-    /// <summary>Where it is when this node holds no replica of it, or null.</summary>
+    /// <summary>Its location if this node holds no replica of it; otherwise null.</summary>
     public RemotePartition? Elsewhere { get; init; }
 
-    /// <summary>True when this node should hold it and does not: to be tried again.</summary>
+    /// <summary>True if this node should have a replica but could not open it; opening is retried.</summary>
     public bool IsMissing => Replica is null && Damage is null && Elsewhere is null;
 
     /// <summary>A partition that this node holds no replica of.</summary>
@@ -25,7 +25,7 @@ internal sealed record HostedPartition(int Index, PartitionReplica? Replica, Log
         ? PartitionState.Quarantined
         : Replica is { HasLeader: true } || Elsewhere?.View.Leader is { Value: > 0 } ? PartitionState.Online : PartitionState.Leaderless;
 
-    /// <summary>Why nothing can be asked of it, or null when there is a replica to ask.</summary>
+    /// <summary>The error for requests to this partition, or null if it has a local replica.</summary>
     public BrokerError? Refusal(TopicPartition name) => Replica is not null
         ? null
         : Elsewhere is not null ? Elsewhere.NotLeader(name)
@@ -71,7 +71,7 @@ internal sealed record HostedTopic(TopicInfo Info, HostedPartition[] Partitions)
     };
 }
 
-/// <summary>All topics of this node as of one metadata record; what callers look partitions up in. Immutable.</summary>
+/// <summary>All topics of this node as of one metadata record; used for partition lookups. Immutable.</summary>
 internal sealed class HostedTopics
 {
     private readonly FrozenDictionary<string, HostedTopic> _byName;
@@ -96,10 +96,9 @@ internal sealed class HostedTopics
 
     public HostedTopic? Find(string name) => _byName.GetValueOrDefault(name);
 
-    /// <summary>What this node has of a partition; null while it is not hosted yet.</summary>
+    /// <summary>This node's state of a partition; null until it is hosted.</summary>
     public HostedPartition? Find(PartitionInfo partition) => Find(partition.Topic.Name)?.Partitions.ElementAtOrDefault(partition.Index);
 
-    /// <summary>A partition, or why it cannot be found.</summary>
     public BrokerError? Find(TopicPartition name, out HostedPartition partition)
     {
         partition = null!;

@@ -2,13 +2,13 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cluster;
 
-/// <summary>What wishes and outcomes ask of the replica of one node (R37, R39). Pure.</summary>
+/// <summary>Decides from target and current assignments whether a node keeps or deletes its replica (R37, R39). Pure.</summary>
 internal static class HostingRule
 {
     /// <summary>
-    /// The change number that the replica must be made or kept for: that of the newest wish that names the node. A leader takes it into a
-    /// list only then (R38). None for a node that is in the outcome and in every wish since, for it never leaves the lists; and none for
-    /// the metadata log, which is never deleted.
+    /// The reassignment id that the replica must be created or kept for: that of the newest target assignment that includes the node. Only
+    /// then does a leader add it to a voter set (R38). None for a node that is in the current assignment and in every later target, because
+    /// it never leaves the voter set; and none for the metadata log, which is never deleted.
     /// </summary>
     public static long WantedFor(PartitionInfo partition, NodeId node)
     {
@@ -18,12 +18,13 @@ internal static class HostingRule
         return newest?.Change ?? VoterLists.NoChange;
     }
 
-    /// <summary>True when the replica is to be deleted. Old metadata deletes nothing, and every node keeps the metadata log.</summary>
+    /// <summary>True if the replica must be deleted. Stale metadata deletes nothing, and every node keeps the metadata log.</summary>
     /// <param name="partition">The partition, as far as this node has read the metadata.</param>
     /// <param name="node">This node.</param>
-    /// <param name="madeFor">The change number in the replica's identity.</param>
+    /// <param name="madeFor">The reassignment id in the replica's identity.</param>
     /// <param name="lists">
-    /// The lists of the replica's last row, or null. After a lost disk or state store only they show that it came back by a later wish.
+    /// The voter sets in the replica's last epoch marker, or null. After the loss of a disk or state store, only they show that a later
+    /// reassignment added it back.
     /// </param>
     public static bool Deletes(PartitionInfo partition, NodeId node, long madeFor, VoterLists? lists) => !partition.IsMetadata
         && partition.Change > madeFor

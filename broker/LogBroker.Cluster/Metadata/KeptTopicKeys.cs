@@ -6,9 +6,8 @@ using LogBroker.Storage;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// Keys of Kafka's topics that nothing here obeys. Kafka's tools, Streams and Connect set them, and a topic with a refused key is a topic
-/// that is not created. So their values are checked as Kafka does, kept and shown; one that would promise what is not done is refused.
-/// Pure and thread-safe.
+/// Kafka topic configs that have no effect here. Kafka's tools, Streams and Connect set them, and rejecting one would fail the topic's
+/// creation. So they are validated as in Kafka, stored and shown; a value that implies a guarantee this broker lacks is rejected. Pure.
 /// </summary>
 internal static class KeptTopicKeys
 {
@@ -16,10 +15,9 @@ internal static class KeptTopicKeys
     private const string FlushTimeKey = "flush.ms";
     private const string NoTiers = "there is no remote storage: all segments are on the disks of the replicas";
 
-    /// <summary>The keys, in order of name.</summary>
     public static IReadOnlyList<TopicConfigKey> All { get; } =
     [
-        Number("file.delete.delay.ms", "Files are deleted as soon as nobody reads them.", 60_000, 0, long.MaxValue, TopicConfigType.Int64),
+        Number("file.delete.delay.ms", "Files are deleted once they have no readers.", 60_000, 0, long.MaxValue, TopicConfigType.Int64),
         Number(FlushCountKey, "With durability=fsync, records are on disk before they are acknowledged, whatever is set here.",
             long.MaxValue, 1, long.MaxValue, TopicConfigType.Int64),
         Number(FlushTimeKey, "With durability=fsync, records are on disk before they are acknowledged, whatever is set here.",
@@ -37,7 +35,7 @@ internal static class KeptTopicKeys
         Flag("unclean.leader.election.enable", "Only a replica that has every acknowledged record is elected, whatever is set here."),
     ];
 
-    /// <summary>What a configuration cannot promise, by key, or null.</summary>
+    /// <summary>The key and error message of a guarantee that the configuration cannot provide, or null.</summary>
     public static (string Key, string Fault)? Broken(TopicConfig config)
     {
         string? key = config.Durability == TopicDurability.Fsync ? null
@@ -56,7 +54,7 @@ internal static class KeptTopicKeys
         type,
         text =>
         {
-            string range = max == long.MaxValue ? $"a number from {min} on" : $"a number from {min} to {max}";
+            string range = max == long.MaxValue ? $"a number of at least {min}" : $"a number from {min} to {max}";
             return long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out long value)
                 && value >= min && value <= max
                     ? value.ToString(CultureInfo.InvariantCulture)
@@ -79,7 +77,7 @@ internal static class KeptTopicKeys
         text => !bool.TryParse(text, out bool value) ? Refused(key, text, "is neither true nor false")
             : value ? Refused(key, text, "is not possible: " + why) : Text(value));
 
-    /// <summary>Tools that move replicas set these lists, and clear them afterwards.</summary>
+    /// <summary>Reassignment tools set these lists, and clear them afterwards.</summary>
     private static TopicConfigKey Throttled(string key) => Kept(
         key,
         "Replicas are not throttled.",

@@ -1,6 +1,6 @@
 namespace LogBroker.Cluster;
 
-/// <summary>The advertised addresses of a node's named listeners, in the form that <see cref="NodeRecord.About"/> has them.</summary>
+/// <summary>The advertised addresses of a node's named listeners, as encoded in <see cref="NodeRecord.About"/>.</summary>
 /// <param name="Words">For each listener a space and <c>API.NAME=HOST:PORT</c>. Other words are ignored.</param>
 public readonly record struct ListenerAddresses(string? Words)
 {

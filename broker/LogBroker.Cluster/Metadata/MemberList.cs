@@ -2,16 +2,12 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cluster;
 
-/// <summary>
-/// Who belongs to a cluster, as its founders and the metadata log say. Immutable; a list that does not change stays the same object.
-/// </summary>
+/// <summary>The cluster's members, from bootstrap and the metadata log. Immutable; an unchanged list keeps its identity.</summary>
 /// <param name="Members">In order of id. An address is that of the last admission or registration, "" while there is none.</param>
-/// <param name="Founders">The members that formed the cluster.</param>
+/// <param name="Founders">The members that bootstrapped the cluster.</param>
 /// <param name="Leaving">The members that are removed as soon as they have no replicas.</param>
-/// <param name="Removed">In order of their removal. An entry stays when its id is admitted again: its directory never comes back.</param>
-/// <param name="ChangedAt">
-/// The offset of the last record by which a node arrived, began to leave, stayed after all, or was removed (R43); -1 for none.
-/// </param>
+/// <param name="Removed">In order of removal. An entry remains if its id is admitted again: its directory can never rejoin.</param>
+/// <param name="ChangedAt">Offset of the last node join, removal, or start or cancellation of a removal (R43); -1 for none.</param>
 public sealed record MemberList(
     IReadOnlyList<ClusterNode> Members,
     IReadOnlyList<NodeId> Founders,
@@ -19,7 +15,7 @@ public sealed record MemberList(
     IReadOnlyList<RemovedDisk> Removed,
     long ChangedAt)
 {
-    /// <summary>A cluster at its forming.</summary>
+    /// <summary>The member list at cluster bootstrap.</summary>
     public static MemberList Of(IReadOnlyList<NodeId> founders) =>
         new([.. founders.OrderBy(n => n.Value).Select(n => new ClusterNode(n, ""))], founders, [], [], VoterLists.NoChange);
 
@@ -32,9 +28,7 @@ public sealed record MemberList(
     /// <summary>True for a node that was removed and not admitted again.</summary>
     public bool IsRemoved(NodeId node) => !Has(node) && Removed.Any(r => r.Node == node);
 
-    /// <summary>
-    /// The members that stay and are there. A founder is, also before it has registered; an admitted node may never be started.
-    /// </summary>
+    /// <summary>Counts founders and registered nodes that are not leaving. Other admitted nodes may never start.</summary>
     public int CountStaying(IEnumerable<NodeRecord> registered) => Founders.Union(registered.Select(r => r.Node)).Except(Leaving).Count();
 
     internal MemberList Admit(NodeId node, string address) => Members.Contains(new ClusterNode(node, address)) ? this : this with

@@ -4,11 +4,11 @@ using LogBroker.Storage;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// Makes this node a member of its cluster: the node with the lowest id forms it when all are empty, the others join (R27), and so
-/// does a node that was added, once it is shown a roster that names it. Each registers with the controller. What peers say comes on any
-/// thread and starts work under <see cref="ChangeLock"/>, which owns the list of empty peers.
-/// What must hold: a node stores durably that it belongs to a cluster before it hosts anything of it, and a node that has met a cluster
-/// with other nodes than its founders helps to form no second one.
+/// Makes this node a cluster member. If all nodes are empty, the one with the lowest id bootstraps the cluster and the others join (R27).
+/// An added node joins once it receives a member list that includes it. Each node registers with the controller. Peer messages arrive on
+/// any thread and start work under <see cref="ChangeLock"/>, which guards the list of empty peers.
+/// Invariants: a node persists its membership before it hosts any of the cluster's data, and a node that has seen a cluster with members
+/// other than its founders never helps to bootstrap a second one.
 /// </summary>
 internal sealed class Membership(
     ReplicaEnvironment env,
@@ -35,12 +35,12 @@ internal sealed class Membership(
 
     private NodeId Lowest => new(Settings.Nodes.Min(n => n.Node.Value));
 
-    /// <summary>True for an empty node that knows of no cluster, and has waited long enough for one to call.</summary>
+    /// <summary>True for an empty node that knows of no cluster and has waited long enough to be contacted by one.</summary>
     private bool MayForm => Settings.Join.Count == 0
         && Nodes is { Roster: null, Excluding: null }
         && Volatile.Read(ref _ticks) >= Settings.FormingWaitTicks;
 
-    /// <summary>A link to a peer is there: a node without a cluster asks at once.</summary>
+    /// <summary>Called when a peer connects. A node without a cluster queries the peer immediately.</summary>
     public void LinkUp(PeerIdentity peer)
     {
         if (cluster.MetadataIfFormed is null)
@@ -49,7 +49,7 @@ internal sealed class Membership(
         }
     }
 
-    /// <summary>Answers a peer, or begins what its message is about. Any thread.</summary>
+    /// <summary>Responds to a peer's message or starts the work it calls for. Thread-safe.</summary>
     public void Received(PeerIdentity from, PeerMessage message)
     {
         MetaFile meta = directory.Meta;
@@ -79,7 +79,7 @@ internal sealed class Membership(
         }
     }
 
-    /// <summary>Asks, forms, joins and registers; on the thread of ticks.</summary>
+    /// <summary>Drives bootstrap, joining and registration. Runs on the tick thread.</summary>
     public void Tick()
     {
         _ticks++;
@@ -117,15 +117,15 @@ internal sealed class Membership(
 
         if (MayForm && Settings.Nodes.Count == 1)
         {
-            threads.Start(() => NoteEmpty(null)); // nobody is there to answer
+            threads.Start(() => NoteEmpty(null)); // there are no peers to wait for
         }
         else if (MayForm && isWaitOver && Lowest != env.Node)
         {
-            env.Peers.Send(Lowest, new FormingAnswered(IsEmpty: true, null)); // it has asked in vain until now
+            env.Peers.Send(Lowest, new FormingAnswered(IsEmpty: true, null)); // its earlier requests got no response
         }
     }
 
-    /// <summary>Tells the controller what clients and people are to know of this node, while the metadata says something else.</summary>
+    /// <summary>Sends this node's registration to the controller as long as the metadata differs from it.</summary>
     private void OfferRegistration(NodeId controllerNode)
     {
         ClusterSettings settings = Settings;
@@ -162,7 +162,7 @@ internal sealed class Membership(
     {
         if (Interlocked.Exchange(ref _isRegistering, 1) != 0)
         {
-            return; // it is offered again
+            return; // the node will retry
         }
 
         try
@@ -188,8 +188,8 @@ internal sealed class Membership(
         }
     }
 
-    /// <summary>The lowest node forms when every configured peer has said lately that it is empty, each with its disk (R27).</summary>
-    /// <param name="peer">Who has just said it; null where the node is the only one.</param>
+    /// <summary>Bootstraps on the lowest node once all configured peers have recently reported an empty directory (R27).</summary>
+    /// <param name="peer">The peer that has just reported; null in a single-node cluster.</param>
     private Task NoteEmpty(PeerIdentity? peer) => changes.Run(async () =>
     {
         ClusterSettings settings = Settings;
@@ -229,7 +229,7 @@ internal sealed class Membership(
         }
     });
 
-    /// <summary>Joins a cluster that a peer belongs to, if it is made of the nodes that are configured here.</summary>
+    /// <summary>Joins a peer's cluster if it consists of the nodes that are configured here.</summary>
     private Task Join(ClusterOffered offer) => changes.Run(async () =>
     {
         NodeId[] configured = [.. Settings.Nodes.Select(n => n.Node).Order(ById)];
@@ -252,7 +252,7 @@ internal sealed class Membership(
         }
     });
 
-    /// <summary>Joins the cluster whose roster names this node.</summary>
+    /// <summary>Joins the cluster whose member list includes this node.</summary>
     private Task JoinByRoster() => changes.Run(async () =>
     {
         if (!directory.Meta.IsFormed)
@@ -273,8 +273,8 @@ internal sealed class Membership(
     private static readonly Comparer<NodeId> ById = Comparer<NodeId>.Create((a, b) => a.Value.CompareTo(b.Value));
 
     /// <summary>
-    /// Stores that this node belongs to the cluster of its roster, durably, before anything of it is hosted. The roster comes first: of
-    /// any two members, the one that came later can then always dial the other.
+    /// Persists this node's membership before it hosts any of the cluster's data. The member list is stored first, so that of any two
+    /// members, the one that joined later can always dial the other.
     /// </summary>
     private async Task<Roster> Belong()
     {

@@ -4,8 +4,8 @@ using LogBroker.Storage;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// Follows the metadata log: opens the replica of this node, and applies what is committed in it, on voters and learners alike (R43). Runs
-/// under <see cref="ChangeLock"/>, or during the start; only the news that the high watermark has moved comes on the log's loop.
+/// Opens this node's replica of the metadata log and applies committed records, on voters and learners alike (R43). Runs under
+/// <see cref="ChangeLock"/> or during startup; only the high watermark callback runs on the log's loop.
 /// </summary>
 internal sealed class MetadataFollower(
     ReplicaEnvironment env,
@@ -18,7 +18,7 @@ internal sealed class MetadataFollower(
 {
     private int _applyDue;
 
-    /// <summary>Opens the metadata log and what it is known to name; a node alone waits until all of it serves.</summary>
+    /// <summary>Opens the metadata log and the partitions it lists. A single-node cluster waits until all are serving.</summary>
     public async Task<BrokerError?> Begin(IProgress<RecoveryProgress>? progress, CancellationToken cancellation)
     {
         TopicInfo topic = MetadataLog.TopicWith(
@@ -37,7 +37,7 @@ internal sealed class MetadataFollower(
         {
             return new BrokerError(
                 env.Logs.Space.IsFull ? ErrorCode.DiskFull : ErrorCode.Internal,
-                $"{MetadataLog.TopicName} does not serve: {replica.View.Detail}");
+                $"{MetadataLog.TopicName} is not available: {replica.View.Detail}");
         }
 
         if (metadata.CatchUp() is { } error)
@@ -57,9 +57,7 @@ internal sealed class MetadataFollower(
         return null;
     }
 
-    /// <summary>
-    /// Reads on from a replica that was opened anew. What was applied stays applied: the log that is fetched again is the same.
-    /// </summary>
+    /// <summary>Resumes from a reopened replica. Applied records stay applied, because the refetched log is identical.</summary>
     public void GoOnWith(PartitionReplica replica)
     {
         cluster.Metadata = cluster.Metadata.With(replica);
@@ -73,7 +71,7 @@ internal sealed class MetadataFollower(
         Moved();
     }
 
-    /// <summary>The high watermark of the metadata log has moved; on its loop, which must not wait.</summary>
+    /// <summary>Called when the metadata log's high watermark advances. Runs on its loop, so it must not block.</summary>
     private void Moved()
     {
         if (Interlocked.Exchange(ref _applyDue, 1) == 0)

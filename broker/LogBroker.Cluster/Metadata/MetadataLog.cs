@@ -5,15 +5,14 @@ using LogBroker.Storage;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// The partition <c>__cluster_metadata</c> and what its records add up to. An ordinary partition: a change is real when its record is
-/// committed, and is applied only then.
-/// Failure policy: a change that is refused (disk full, busy, stopping) has not happened; there is no other kind of failure that the
-/// process survives. A record that cannot be read refuses the start.
+/// The partition <c>__cluster_metadata</c> and the state built from it. An ordinary partition: a record is applied only once committed.
+/// Failure policy: a rejected change (disk full, busy, stopping) has no effect; any other failure is fatal to the process. An unreadable
+/// record prevents startup.
 /// Ownership: one caller at a time, under <see cref="ChangeLock"/>.
 /// </summary>
 internal sealed class MetadataLog(PartitionReplica replica, IBrokerThreads threads, BrokerSettings settings)
 {
-    /// <summary>How long a change waits for a majority; a node alone waits for its disk only.</summary>
+    /// <summary>Timeout for a majority to commit a change. A single-node cluster waits only for its disk.</summary>
     private const int CommitMsMax = 10_000;
 
     /// <summary>Name of the topic.</summary>
@@ -25,7 +24,7 @@ internal sealed class MetadataLog(PartitionReplica replica, IBrokerThreads threa
     /// <summary>Its only partition.</summary>
     public static PartitionId PartitionId => new(TopicId, 0);
 
-    /// <summary>Kept for ever, in small segments, durable; formed with the founders of the cluster.</summary>
+    /// <summary>The metadata topic: unlimited retention, small segments, durable, initially placed on the founders.</summary>
     public static TopicInfo TopicWith(int segmentBytesMax, IReadOnlyList<FormedVoter> founders) => new(
         TopicName,
         TopicId,
@@ -43,16 +42,16 @@ internal sealed class MetadataLog(PartitionReplica replica, IBrokerThreads threa
     /// <summary>The replica of the log on this node.</summary>
     public PartitionReplica Replica => replica;
 
-    /// <summary>Records in front of this offset are applied.</summary>
+    /// <summary>Records before this offset are applied.</summary>
     public Offset Applied => _applied;
 
-    /// <summary>What the records applied so far add up to.</summary>
+    /// <summary>The state built from the records applied so far.</summary>
     public MetadataState State { get; private init; } = new(settings.TopicDefaults, replica.Topic);
 
-    /// <summary>The same metadata, read on from another replica of the log.</summary>
+    /// <summary>The same state, continuing from another replica of the log.</summary>
     public MetadataLog With(PartitionReplica other) => new(other, threads, settings) { State = State, _applied = _applied };
 
-    /// <summary>Applies all committed records; null, or why one cannot be.</summary>
+    /// <summary>Applies all committed records. Returns an error if one cannot be applied.</summary>
     public BrokerError? CatchUp()
     {
         LogBounds bounds = replica.Log.Bounds;
@@ -61,7 +60,7 @@ internal sealed class MetadataLog(PartitionReplica replica, IBrokerThreads threa
             State, replica.Log, ref _applied, bounds.HighWatermark, settings.Cluster?.Reads ?? ClusterFeatureName.All);
     }
 
-    /// <summary>Appends records that belong together, waits until they are committed, and applies them.</summary>
+    /// <summary>Appends records as one batch, waits until they are committed, and applies them.</summary>
     public async Task<BrokerError?> Change(IReadOnlyList<MetadataRecord> records, long nowMs)
     {
         using var builder = new BatchBuilder(Limits.BatchBytesDefault);
@@ -79,7 +78,7 @@ internal sealed class MetadataLog(PartitionReplica replica, IBrokerThreads threa
         return outcome.Error ?? CatchUp();
     }
 
-    /// <summary>Null when records fit into one change, else the refusal that <see cref="Change"/> would give.</summary>
+    /// <summary>Null if the records fit into one batch; otherwise the error that <see cref="Change"/> would return.</summary>
     public BrokerError? CheckSize(params IReadOnlyList<MetadataRecord> records)
     {
         using var builder = new BatchBuilder(Limits.BatchBytesDefault);
@@ -94,7 +93,7 @@ internal sealed class MetadataLog(PartitionReplica replica, IBrokerThreads threa
         return hasAll && batch.Length <= bytesMax
             ? null
             : new BrokerError(
-                ErrorCode.LimitExceeded, $"the change of the metadata is larger than {bytesMax} bytes; nothing was changed: split it");
+                ErrorCode.LimitExceeded, $"the metadata change is larger than {bytesMax} bytes; nothing was changed: split it");
     }
 
     private sealed class OneOutcome : IProduceSink

@@ -19,17 +19,17 @@ namespace LogBroker.Cluster;
 ///                          preferred leader first: i32 node | 16 bytes directory id
 ///   8 node draining        i32 node | i16 1 or 0
 ///   9 feature used         name; no node of version 0.1.0 reads it, and no later one that lacks the feature
-///  10 access changed       changes of users, access rules and quotas (see AccessChangeCodec); behind the feature "access"
-///  11 node admitted        i32 node | peer address; this kind and those up to 16 are behind the feature "membership"
-///  12 node leaving         i32 node | i16 1, or 0 when it stays after all
+///  10 access changed       changes of users, ACLs and quotas (see AccessChangeCodec); needs the feature "access"
+///  11 node admitted        i32 node | peer address; this kind and those up to 16 need the feature "membership"
+///  12 node leaving         i32 node | i16 1, or 0 when the removal is cancelled
 ///  13 node removed         i32 node | 16 bytes directory id
 ///  14 nodes wanted         16 bytes topic id | i32 partition | i16 count, then i32 nodes, the preferred leader first
-///  15 move ended           as 14 | i64 change number: the offset of the record of kind 14 that is fulfilled
+///  15 move ended           as 14 | i64 reassignment id: the offset of the completed record of kind 14
 ///  16 moves throttled      i64 bytes per second, 0 for no limit
-///  17 recompression on     16 bytes topic id; behind the feature "topic-settings"
-///  18 partition recovered  as 15 | i32 epoch | i64 offset at which the epoch begins; behind the feature "recovery"
+///  17 recompression on     16 bytes topic id; needs the feature "topic-settings"
+///  18 partition recovered  as 15 | i32 epoch | i64 offset at which the epoch begins; needs the feature "recovery"
 /// </code>
-/// A reader that meets another version or kind stops: the log was written by a newer version. Immutable.
+/// A reader that finds another version or kind stops: the log was written by a newer version. Immutable.
 /// </summary>
 public abstract record MetadataRecord
 {
@@ -57,7 +57,7 @@ public abstract record MetadataRecord
         PartitionRecovered = 18,
     }
 
-    /// <summary>A topic exists from here on.</summary>
+    /// <summary>Creates a topic.</summary>
     public sealed record TopicCreated(
         TopicId Id,
         string Name,
@@ -66,59 +66,59 @@ public abstract record MetadataRecord
         IReadOnlyDictionary<string, string> Overrides,
         string RequestId) : MetadataRecord;
 
-    /// <summary>The overrides of a topic's configuration are these from here on.</summary>
+    /// <summary>Replaces all configuration overrides of a topic.</summary>
     public sealed record ConfigChanged(TopicId Id, IReadOnlyDictionary<string, string> Overrides) : MetadataRecord;
 
-    /// <summary>A topic has this many partitions from here on.</summary>
+    /// <summary>Raises a topic's partition count to this total.</summary>
     public sealed record PartitionsAdded(TopicId Id, int Partitions) : MetadataRecord;
 
-    /// <summary>A topic is gone for ever: its files may be removed. Nothing else allows that.</summary>
+    /// <summary>Deletes a topic permanently. Only this record allows the topic's files to be removed.</summary>
     public sealed record TopicDeleted(TopicId Id) : MetadataRecord;
 
-    /// <summary>Producer ids of this block are never handed out by anybody else.</summary>
+    /// <summary>Reserves a block of producer ids, which is never allocated again.</summary>
     public sealed record ProducerIdsTaken(ProducerId First, int Count) : MetadataRecord;
 
-    /// <summary>A node is this from here on.</summary>
+    /// <summary>Registers a node or updates its registration.</summary>
     public sealed record NodeRegistered(NodeRecord Node) : MetadataRecord;
 
-    /// <summary>Partitions of a topic, from one on, have these voters: in one batch with the record that makes them.</summary>
+    /// <summary>Sets the initial voters of new partitions. Written in the same batch as the record that creates them.</summary>
     public sealed record PartitionsPlaced(TopicId Id, int First, IReadOnlyList<PartitionPlacement> Placements) : MetadataRecord;
 
-    /// <summary>A node is to lead nothing, or may lead again.</summary>
+    /// <summary>Starts or stops draining leaders from a node.</summary>
     public sealed record NodeDraining(NodeId Node, bool IsDraining) : MetadataRecord;
 
-    /// <summary>Something of a feature may be written from here on.</summary>
+    /// <summary>Marks a feature as in use: its data may be written after this record.</summary>
     public sealed record FeatureUsed(ClusterFeature Feature) : MetadataRecord;
 
-    /// <summary>Users, access rules or quotas change, all at once.</summary>
+    /// <summary>Changes users, ACLs or quotas atomically.</summary>
     public sealed record AccessChanged(IReadOnlyList<AccessChange> Changes) : MetadataRecord;
 
-    /// <summary>A node is a member from here on, and may join.</summary>
+    /// <summary>Adds a member, which may then join.</summary>
     public sealed record NodeAdmitted(NodeId Node, string PeerAddress) : MetadataRecord;
 
-    /// <summary>A node is to be removed as soon as it has no replicas, or stays after all.</summary>
+    /// <summary>Marks a node for removal once it has no replicas, or cancels that.</summary>
     public sealed record NodeLeaving(NodeId Node, bool IsLeaving) : MetadataRecord;
 
-    /// <summary>A node is no member any more, and its directory never comes back.</summary>
+    /// <summary>Removes a member. Its data directory can never rejoin.</summary>
     public sealed record NodeRemoved(NodeId Node, DirectoryId Directory) : MetadataRecord;
 
-    /// <summary>A wish: a partition is to have these nodes. The offset of this record is its change number (R42).</summary>
+    /// <summary>Sets a partition's target assignment. The offset of this record is the reassignment id (R42).</summary>
     public sealed record NodesWanted(PartitionId Partition, IReadOnlyList<NodeId> Nodes) : MetadataRecord;
 
-    /// <summary>An outcome: the wish of this change number is fulfilled (R39).</summary>
+    /// <summary>Completes the reassignment with this id: its target becomes the current assignment (R39).</summary>
     public sealed record MoveEnded(PartitionId Partition, IReadOnlyList<NodeId> Nodes, long Change) : MetadataRecord;
 
-    /// <summary>Each node copies at most this many bytes a second for moves; 0 for no limit.</summary>
+    /// <summary>Limits each node's reassignment traffic, in bytes per second; 0 for no limit.</summary>
     public sealed record MovesThrottled(long BytesPerSecond) : MetadataRecord;
 
-    /// <summary>A topic obeys its compression.type from here on.</summary>
+    /// <summary>Makes a topic's compression.type take effect.</summary>
     public sealed record RecompressionEnabled(TopicId Id) : MetadataRecord;
 
-    /// <summary>A recovery from a lost majority has continued a partition at a position, on these nodes (R48).</summary>
+    /// <summary>Records that a partition that lost its majority was recovered at this position, on these nodes (R48).</summary>
     public sealed record PartitionRecovered(PartitionId Partition, IReadOnlyList<NodeId> Nodes, long Change, LogPosition At)
         : MetadataRecord;
 
-    /// <summary>The value of the record.</summary>
+    /// <summary>Serializes the record.</summary>
     public byte[] Write()
     {
         var bytes = new MemoryStream();
@@ -228,10 +228,10 @@ public abstract record MetadataRecord
         }
     }
 
-    /// <summary>Reads a value, or says why it cannot be read.</summary>
+    /// <summary>Parses a record value, or returns an error.</summary>
     public static Result<MetadataRecord> Read(ReadOnlySpan<byte> value) => Read(value, ClusterFeatureName.All);
 
-    /// <summary>As the other, on a node that reads these features only.</summary>
+    /// <summary>Parses a record value on a node that supports only these features.</summary>
     public static Result<MetadataRecord> Read(ReadOnlySpan<byte> value, IReadOnlyList<ClusterFeature> features)
     {
         if (value.Length < 2 || value[0] != Version)
@@ -382,7 +382,7 @@ public abstract record MetadataRecord
         }
     }
 
-    /// <summary>Reads fields one behind the other; past the end it reads zeros and remembers that it did.</summary>
+    /// <summary>Reads fields in sequence. Past the end it returns zeros and records the overrun.</summary>
     private ref struct Reader(ReadOnlySpan<byte> bytes)
     {
         private ReadOnlySpan<byte> _rest = bytes;

@@ -3,12 +3,12 @@ using LogBroker.Storage;
 
 namespace LogBroker.Cluster;
 
-/// <summary>Applies records of the metadata log to a <see cref="MetadataState"/>; null, or why one cannot be read.</summary>
+/// <summary>Applies metadata records to a <see cref="MetadataState"/>. Returns an error if one is unreadable.</summary>
 internal static class MetadataReplay
 {
     private const int ReadBytesMax = 1024 * 1024;
 
-    /// <summary>The records of a log from an offset, which is advanced, up to a limit.</summary>
+    /// <summary>Applies a log's records up to a limit, advancing <paramref name="from"/>.</summary>
     public static BrokerError? Apply(
         MetadataState state, PartitionLog log, ref Offset from, Offset limit, IReadOnlyList<ClusterFeature> features)
     {
@@ -34,7 +34,7 @@ internal static class MetadataReplay
         return null;
     }
 
-    /// <summary>The records of some batches, from an offset on.</summary>
+    /// <summary>Applies the records in these batches, starting at an offset.</summary>
     public static BrokerError? Apply(MetadataState state, ReadOnlyMemory<byte> batches, Offset from, IReadOnlyList<ClusterFeature> features)
     {
         while (!batches.IsEmpty)

@@ -4,7 +4,7 @@ using LogBroker.Storage;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// What the records of <c>__cluster_metadata</c> add up to. Applying is deterministic: the same records give the same state on every
+/// The state built from <c>__cluster_metadata</c>. Applying is deterministic: the same records give the same state on every
 /// node. A record that refers to a topic that does not exist changes nothing. Ownership: the metadata log, one thread at a time.
 /// </summary>
 /// <param name="topicDefaults">The configuration of topics where they do not override it.</param>
@@ -22,37 +22,37 @@ public sealed class MetadataState(TopicConfig topicDefaults, TopicInfo metadataT
     private TopicCatalog? _catalog;
     private volatile AccessState _access = AccessState.Empty;
 
-    /// <summary>Users, access rules and quotas. Any thread may ask.</summary>
+    /// <summary>Users, ACLs and quotas. Thread-safe.</summary>
     public AccessState Access => _access;
 
-    /// <summary>Rises with each record that changes what nodes and clients are told.</summary>
+    /// <summary>Increases with each record that changes the metadata served to nodes and clients.</summary>
     public long Version { get; private set; }
 
     /// <summary>The members that registered, in order of id.</summary>
     public IReadOnlyCollection<NodeRecord> Nodes => _nodes.Values;
 
-    /// <summary>Who belongs to the cluster, who is leaving, and who was removed.</summary>
+    /// <summary>The current, departing and removed members.</summary>
     public MemberList Members { get; private set; } = MemberList.Of(metadataTopic.NodesOf(0));
 
     /// <summary>The nodes that new partitions may be placed on: registered, and not leaving.</summary>
     public IReadOnlyList<NodeRecord> Seats => [.. _nodes.Values.Where(n => !Members.Leaving.Contains(n.Node))];
 
-    /// <summary>The topic of the metadata log, with its wishes. It is not in <see cref="Catalog"/>.</summary>
+    /// <summary>The topic of the metadata log, with its reassignments. It is not in <see cref="Catalog"/>.</summary>
     public TopicInfo MetadataTopic { get; private set; } = metadataTopic;
 
-    /// <summary>The throttle of moves; 0 for none.</summary>
+    /// <summary>The reassignment throttle; 0 for none.</summary>
     public long MoveBytesPerSecond { get; private set; }
 
-    /// <summary>The nodes that are to lead nothing.</summary>
+    /// <summary>The draining nodes, which should lead no partition.</summary>
     public IReadOnlySet<NodeId> Draining => _draining;
 
-    /// <summary>The features of which something may have been written.</summary>
+    /// <summary>The features whose data may have been written.</summary>
     public IReadOnlySet<ClusterFeature> FeaturesInUse => _featuresInUse;
 
-    /// <summary>What a node said of itself, or null.</summary>
+    /// <summary>A node's registration, or null.</summary>
     public NodeRecord? Node(NodeId node) => _nodes.GetValueOrDefault(node.Value);
 
-    /// <summary>A topic, also that of the metadata log; null when there is none.</summary>
+    /// <summary>Finds a topic, including the metadata topic; null if there is none.</summary>
     public TopicInfo? Topic(TopicId id) => id == MetadataTopic.Id ? MetadataTopic : _topics.GetValueOrDefault(id);
 
     /// <summary>The topics that exist.</summary>
@@ -61,12 +61,12 @@ public sealed class MetadataState(TopicConfig topicDefaults, TopicInfo metadataT
     /// <summary>Names of the topics that were deleted, by id: only files of these may be removed.</summary>
     public IReadOnlyDictionary<TopicId, string> Deleted => _deleted;
 
-    /// <summary>The first producer id that was never taken.</summary>
+    /// <summary>The first producer id that has not been reserved.</summary>
     public ProducerId NextProducerId { get; private set; } = new(1);
 
     /// <summary>Applies one committed record.</summary>
     /// <param name="record">The record.</param>
-    /// <param name="offset">Its offset: the change number, if it is a wish.</param>
+    /// <param name="offset">Its offset: the reassignment id, if it sets a target assignment.</param>
     /// <param name="timeMs">Its timestamp.</param>
     public void Apply(MetadataRecord record, long offset, long timeMs)
     {
@@ -121,7 +121,7 @@ public sealed class MetadataState(TopicConfig topicDefaults, TopicInfo metadataT
     /// <summary>All partitions, that of the metadata log first.</summary>
     internal IEnumerable<PartitionInfo> Partitions => Catalog.Topics.Prepend(MetadataTopic).SelectMany(PartitionInfo.AllOf);
 
-    /// <summary>A partition, also that of the metadata log; null when there is none.</summary>
+    /// <summary>Finds a partition, including that of the metadata log; null if there is none.</summary>
     internal PartitionInfo? Find(PartitionId id) =>
         Topic(id.Topic) is { } topic && (uint)id.Index < (uint)topic.PartitionCount ? new PartitionInfo(topic, id.Index) : null;
 
@@ -129,7 +129,7 @@ public sealed class MetadataState(TopicConfig topicDefaults, TopicInfo metadataT
     {
         switch (record)
         {
-            case MetadataRecord.TopicCreated created when _names.Add(created.Name): // names are unique: the first one stands
+            case MetadataRecord.TopicCreated created when _names.Add(created.Name): // names are unique: the first one wins
                 Put(OnFounders(new TopicInfo(
                     created.Name,
                     created.Id,
@@ -160,8 +160,8 @@ public sealed class MetadataState(TopicConfig topicDefaults, TopicInfo metadataT
     }
 
     /// <summary>
-    /// A node alone writes no placements: its partitions are formed with the one founder of the cluster that it may become. In a cluster
-    /// the next record of the batch places them.
+    /// A single-node cluster writes no placements: its partitions are placed on its one node, the founder of any cluster it may grow into.
+    /// In a multi-node cluster, the next record of the batch places them.
     /// </summary>
     private TopicInfo OnFounders(TopicInfo topic) => topic with
     {
@@ -182,8 +182,7 @@ public sealed class MetadataState(TopicConfig topicDefaults, TopicInfo metadataT
     }
 
     /// <summary>
-    /// Overrides were checked before they were committed; what a later version does not take any more falls back to the default
-    /// instead of keeping the broker from starting.
+    /// Overrides were validated at commit. One that a later version rejects falls back to the default, so the broker still starts.
     /// </summary>
     private TopicConfig Effective(IReadOnlyDictionary<string, string> overrides)
     {

@@ -4,10 +4,9 @@ using LogBroker.Storage;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// Does what <see cref="HostingRule"/> asks of the replicas that this node has: keeps them for a later wish, or deletes them (R39). Runs
-/// under <see cref="ChangeLock"/>.
-/// What must hold: a replica is closed, then loses its vote durably, and only then loses its files. What a crash leaves of it is opened at
-/// the next start like any replica, and deleted again.
+/// Applies <see cref="HostingRule"/> to this node's replicas: keeps them for a later reassignment, or deletes them (R39). Runs under
+/// <see cref="ChangeLock"/>. Invariant: a replica is closed, then durably gives up its vote, and only then are its files deleted.
+/// After a crash, what remains is opened at startup like any replica and deleted again.
 /// </summary>
 internal sealed class MovedReplicas(ReplicaEnvironment env, IBrokerThreads threads, DataDirectory directory, ClusterView cluster)
 {
@@ -15,10 +14,10 @@ internal sealed class MovedReplicas(ReplicaEnvironment env, IBrokerThreads threa
     private HashSet<PartitionId> _left = [];
     private volatile bool _hasWorkLeft;
 
-    /// <summary>True while a full or busy disk has left something undone. Any thread.</summary>
+    /// <summary>True while work is postponed because the disk is full or busy. Thread-safe.</summary>
     public bool HasWorkLeft => _hasWorkLeft;
 
-    /// <summary>The partitions of which something was left undone; the caller has them followed again.</summary>
+    /// <summary>Returns and clears the partitions with postponed work; the caller retries them.</summary>
     public HashSet<PartitionId> TakeWorkLeft()
     {
         HashSet<PartitionId> left = _left;
@@ -26,11 +25,10 @@ internal sealed class MovedReplicas(ReplicaEnvironment env, IBrokerThreads threa
         return left;
     }
 
-    /// <summary>Leaves partitions for later.</summary>
     public void Postpone(IEnumerable<PartitionInfo> partitions) =>
         _left.UnionWith(partitions.Where(p => p.Topic.Wishes.ContainsKey(p.Index)).Select(p => p.Id));
 
-    /// <summary>Follows the wishes and outcomes of these partitions, which are hosted.</summary>
+    /// <summary>Applies the target and current assignments of these hosted partitions.</summary>
     public async Task Follow(IEnumerable<PartitionInfo> partitions)
     {
         var kept = new List<Task>();
@@ -89,7 +87,7 @@ internal sealed class MovedReplicas(ReplicaEnvironment env, IBrokerThreads threa
         return topic with { Partitions = partitions };
     }
 
-    /// <summary>False when the disk cannot do it now: it is then left for later.</summary>
+    /// <summary>Returns false and postpones the partition if the disk is full or busy.</summary>
     private bool Try(PartitionInfo partition, Action write)
     {
         try

@@ -1,6 +1,6 @@
 namespace LogBroker.Cluster;
 
-/// <summary>Finds the name that somebody probably meant. Pure.</summary>
+/// <summary>Suggests the name that the user probably meant. Pure.</summary>
 public static class NearestName
 {
     /// <summary>

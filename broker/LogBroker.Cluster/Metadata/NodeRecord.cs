@@ -2,16 +2,16 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cluster;
 
-/// <summary>A node as the metadata log has it.</summary>
+/// <summary>A node's registration in the metadata log.</summary>
 /// <param name="Node">The node.</param>
 /// <param name="Directory">Its data directory.</param>
-/// <param name="ClientAddress">HOST:PORT that clients are told.</param>
+/// <param name="ClientAddress">The HOST:PORT advertised to clients.</param>
 /// <param name="PeerAddress">HOST:PORT of its peer API.</param>
 /// <param name="Rack">Its rack, or "".</param>
 /// <param name="About">
-/// The version of its program and, each behind a space, <c>kafka=</c> with the HOST:PORT that Kafka clients are told and <c>reads=</c>
-/// with the features that it reads, separated by commas. Nodes of 0.1.0 say the version only, and keep the text of others as it is; so do
-/// nodes that meet words of a later version. The <see cref="ListenerAddresses"/> come last.
+/// Space-separated: the software version, <c>kafka=</c> with the HOST:PORT advertised to Kafka clients, and <c>reads=</c> with the
+/// comma-separated features that the node supports. Version 0.1.0 sends only the version. Every node preserves the text of other nodes
+/// unchanged, including fields it does not know. The <see cref="ListenerAddresses"/> come last.
 /// </param>
 public sealed record NodeRecord(
     NodeId Node, DirectoryId Directory, string ClientAddress, string PeerAddress, string Rack, string About)
@@ -19,16 +19,16 @@ public sealed record NodeRecord(
     private const string KafkaWord = "kafka=";
     private const string ReadsWord = "reads=";
 
-    /// <summary>The version of its program.</summary>
+    /// <summary>Its software version.</summary>
     public string Version => About.Split(' ')[0];
 
-    /// <summary>HOST:PORT that Kafka clients are told, or "".</summary>
+    /// <summary>The HOST:PORT advertised to Kafka clients, or "".</summary>
     public string KafkaAddress => Find(KafkaWord);
 
     /// <summary>The advertised addresses of its named listeners.</summary>
     public ListenerAddresses Listeners => new(About);
 
-    /// <summary>True when the node reads what a feature writes.</summary>
+    /// <summary>True if the node can read a feature's data.</summary>
     public bool Reads(ClusterFeature feature) => Find(ReadsWord).Split(',').Contains(ClusterFeatureName.Of(feature));
 
     /// <summary>The text that a node registers with.</summary>

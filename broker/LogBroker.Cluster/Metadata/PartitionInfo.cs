@@ -2,7 +2,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cluster;
 
-/// <summary>A partition as the metadata log has it: where it is, and where it is wanted. Immutable.</summary>
+/// <summary>A partition in the metadata log, with its current and target assignments. Immutable.</summary>
 /// <param name="Topic">Its topic.</param>
 /// <param name="Index">Its index in the topic.</param>
 internal readonly record struct PartitionInfo(TopicInfo Topic, int Index)
@@ -16,29 +16,29 @@ internal readonly record struct PartitionInfo(TopicInfo Topic, int Index)
 
     public PartitionWishes Wishes => Topic.Wishes.GetValueOrDefault(Index) ?? PartitionWishes.None;
 
-    /// <summary>The nodes of the last outcome, or else of the forming.</summary>
+    /// <summary>The current assignment: from the last completed reassignment, or else the initial placement.</summary>
     public IReadOnlyList<NodeId> Nodes => Topic.NodesOf(Index);
 
-    /// <summary>The change number of <see cref="Nodes"/>.</summary>
+    /// <summary>The reassignment id of <see cref="Nodes"/>.</summary>
     public long Change => Wishes.Outcome?.Change ?? VoterLists.NoChange;
 
-    /// <summary>The newest wish that has no outcome yet, or null.</summary>
+    /// <summary>The newest pending target assignment, or null.</summary>
     public VoterWish? Wish => Topic.WishOf(Index);
 
-    /// <summary>The nodes that it has once it is at rest.</summary>
+    /// <summary>The nodes it will have once all reassignments complete.</summary>
     public IReadOnlyList<NodeId> Wanted => Wish?.Nodes ?? Nodes;
 
     public static IEnumerable<PartitionInfo> AllOf(TopicInfo topic) =>
         Enumerable.Range(0, topic.PartitionCount).Select(i => new PartitionInfo(topic, i));
 
-    /// <summary>The partitions of a topic that have an open wish.</summary>
+    /// <summary>The partitions of a topic that have a pending reassignment.</summary>
     public static IEnumerable<PartitionInfo> MovingOf(TopicInfo topic) =>
         topic.Wishes.Where(w => w.Value.Open.Count > 0).Select(w => new PartitionInfo(topic, w.Key));
 
-    /// <summary>True when the last outcome or any wish since names a node: it may be a voter.</summary>
+    /// <summary>True if the current or any pending assignment includes the node, which may therefore be a voter.</summary>
     public bool Names(NodeId node) => Nodes.Contains(node) || Wishes.Open.Any(w => w.Nodes.Contains(node));
 
-    /// <summary>The topic after a wish for this partition.</summary>
+    /// <summary>The topic with a new target assignment for this partition.</summary>
     public TopicInfo WithWish(VoterWish wish, long timeMs) =>
         Topic with { Wishes = Topic.Wishes.SetItem(Index, Wishes with { Open = [.. Wishes.Open, wish], ChangedMs = timeMs }) };
 
@@ -49,7 +49,7 @@ internal readonly record struct PartitionInfo(TopicInfo Topic, int Index)
         RecoveredEnds = Topic.RecoveredEnds.SetItem(Index, [.. Topic.RecoveredEnds.GetValueOrDefault(Index) ?? [], end]),
     };
 
-    /// <summary>The topic after an outcome of this partition; later wishes stay open.</summary>
+    /// <summary>The topic after a reassignment of this partition completes; later ones stay pending.</summary>
     public TopicInfo WithOutcome(VoterWish outcome, long timeMs)
     {
         var after = new PartitionWishes(outcome, [.. Wishes.Open.Where(w => w.Change > outcome.Change)])

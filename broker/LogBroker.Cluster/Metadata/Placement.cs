@@ -3,17 +3,17 @@ using LogBroker.Protocol;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// Chooses who holds new partitions: leaders and replicas spread evenly over the nodes, replicas over racks where racks are given.
-/// A partition that moves counts where it is wanted. Pure: the same state and request give the same answer.
+/// Assigns replicas to new partitions: spreads leaders and replicas evenly over nodes, and replicas over racks if configured.
+/// A partition that is being reassigned counts on its target nodes. Pure and deterministic.
 /// </summary>
 internal static class Placement
 {
     /// <summary>
-    /// Voters of <paramref name="count"/> new partitions, the preferred leader first. Nodes that drain lead only when there is no other;
-    /// nodes that are not heard take replicas only when there are not enough others.
+    /// Chooses the voters of <paramref name="count"/> new partitions, the preferred leader first. Draining nodes lead only as a last
+    /// resort; unreachable nodes get replicas only if there are not enough others.
     /// </summary>
     /// <param name="state">Nodes and topics as committed.</param>
-    /// <param name="isHeard">Whether a node is heard at this moment.</param>
+    /// <param name="isHeard">Whether a node is currently reachable.</param>
     /// <param name="count">New partitions.</param>
     /// <param name="replicas">Replicas of each; at most <see cref="MetadataState.Seats"/>.</param>
     public static IReadOnlyList<PartitionPlacement> Choose(MetadataState state, Func<NodeId, bool> isHeard, int count, int replicas)
@@ -43,7 +43,7 @@ internal static class Placement
         return placements;
     }
 
-    /// <summary>Voters as somebody has chosen them: registered nodes, the preferred leader first.</summary>
+    /// <summary>Builds placements from an explicit assignment of registered nodes, the preferred leader first.</summary>
     public static IReadOnlyList<PartitionPlacement> Given(MetadataState state, IReadOnlyList<IReadOnlyList<NodeId>> replicas) =>
         [.. replicas.Select(r => new PartitionPlacement([.. r.Select(n => new FormedVoter(n, state.Node(n)!.Directory))]))];
 
@@ -56,7 +56,7 @@ internal static class Placement
         chosen.Add(leader);
         while (chosen.Count < replicas)
         {
-            // The second in line leads when the first dies: these are spread too.
+            // The second replica takes over when the leader fails, so spread those too.
             bool isSecond = chosen.Count == 1;
             chosen.Add(seats.Except(chosen)
                 .OrderBy(s => s.IsHeard ? 0 : 1)

@@ -3,7 +3,7 @@ namespace LogBroker.Cluster;
 /// <summary>Chooses the number of replicas of new topics. An even number survives no more failures than one replica less. Pure.</summary>
 internal static class ReplicationFactors
 {
-    /// <summary>The replicas of a topic that asks for no number.</summary>
+    /// <summary>The replication factor of a topic that specifies none.</summary>
     public static int Default(int nodes) => nodes >= 3 ? 3 : 1;
 
     /// <summary>Raises an even number by one if there is a node for it: a user who asks for 2 wants to survive a failure.</summary>

@@ -5,11 +5,11 @@ using LogBroker.Storage;
 
 namespace LogBroker.Cluster;
 
-/// <summary>A topic as the metadata log has it.</summary>
+/// <summary>A topic as recorded in the metadata log.</summary>
 /// <param name="Name">Its name.</param>
 /// <param name="Id">Its id.</param>
 /// <param name="PartitionCount">Partitions 0 to this minus 1 exist.</param>
-/// <param name="ReplicationFactor">Replicas per partition; where moves have made them differ, those of partition 0.</param>
+/// <param name="ReplicationFactor">Replicas per partition; that of partition 0 if reassignments made them differ.</param>
 /// <param name="Overrides">Configuration keys that were set on the topic.</param>
 /// <param name="Config">The effective configuration.</param>
 /// <param name="RequestId">The request that created it, or "".</param>
@@ -31,20 +31,20 @@ public sealed record TopicInfo(
     /// <summary>True when compression.type names a codec and has no effect.</summary>
     public bool IgnoresCompressionType => Config.Compression is not null && !IsRecompressionEnabled;
 
-    /// <summary>Who held each partition when it was made. Never changed by a move (R27).</summary>
+    /// <summary>The initial placement of each partition. Reassignments never change it (R27).</summary>
     public IReadOnlyList<PartitionPlacement> Placements { get; init; } = [];
 
-    /// <summary>The voters of a partition's forming.</summary>
+    /// <summary>A partition's initial voters.</summary>
     public IReadOnlyList<FormedVoter> VotersOf(int partition) => partition < Placements.Count ? Placements[partition].Voters : [];
 
-    /// <summary>Wishes and outcomes, of those partitions that ever had a wish.</summary>
+    /// <summary>Target and current assignments of the partitions that ever had a reassignment.</summary>
     public ImmutableDictionary<int, PartitionWishes> Wishes { get; init; } = ImmutableDictionary<int, PartitionWishes>.Empty;
 
-    /// <summary>Where recoveries from a lost majority have continued each partition, the oldest first.</summary>
+    /// <summary>The positions at which each partition was recovered after losing its majority, oldest first.</summary>
     public ImmutableDictionary<int, IReadOnlyList<RecoveredEnd>> RecoveredEnds { get; init; } =
         ImmutableDictionary<int, IReadOnlyList<RecoveredEnd>>.Empty;
 
-    /// <summary>Who has a replica of a partition: the last outcome, or else the voters of its forming.</summary>
+    /// <summary>A partition's current assignment: from its last completed reassignment, or else its initial voters.</summary>
     public VoterWish OutcomeOf(int partition) =>
         Wishes.GetValueOrDefault(partition)?.Outcome ?? new VoterWish(NodesOf(partition), VoterLists.NoChange);
 
@@ -52,21 +52,21 @@ public sealed record TopicInfo(
     public IReadOnlyList<NodeId> NodesOf(int partition) =>
         Wishes.GetValueOrDefault(partition)?.Outcome?.Nodes ?? (partition < Placements.Count ? Placements[partition].Nodes : []);
 
-    /// <summary>The replicas that clients are told: near the end of a move a node leads that the last outcome does not name.</summary>
+    /// <summary>The replicas reported to clients. Late in a reassignment, the leader may be outside the current assignment.</summary>
     public IReadOnlyList<NodeId> ReplicasOf(int partition, NodeId leader)
     {
         IReadOnlyList<NodeId> outcome = NodesOf(partition);
         return leader == NodeId.None || outcome.Contains(leader) ? outcome : [.. outcome, leader];
     }
 
-    /// <summary>The newest wish that has no outcome yet, or null.</summary>
+    /// <summary>The newest pending target assignment, or null.</summary>
     public VoterWish? WishOf(int partition) => Wishes.GetValueOrDefault(partition) is { Open: [.., var newest] } ? newest : null;
 
-    /// <summary>True for the broker's own topics.</summary>
+    /// <summary>True for internal topics.</summary>
     public bool IsInternal => TopicName.IsInternal(Name);
 }
 
-/// <summary>The voters of one partition, the preferred leader first, with the directories they had when it was made (R27).</summary>
+/// <summary>The voters of one partition, the preferred leader first, with the directories they had at its creation (R27).</summary>
 public sealed record PartitionPlacement(IReadOnlyList<FormedVoter> Voters)
 {
     /// <summary>The nodes of the voters.</summary>

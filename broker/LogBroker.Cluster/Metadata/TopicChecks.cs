@@ -5,13 +5,13 @@ using LogBroker.Storage;
 
 namespace LogBroker.Cluster;
 
-/// <summary>What is demanded of new and changed topics: inputs 1 to 11 of docs/faults.md. Pure.</summary>
+/// <summary>Validates new and changed topics: inputs 1 to 11 of docs/faults.md. Pure.</summary>
 internal static class TopicChecks
 {
     private const int RequestIdBytesMax = 64;
 
     /// <summary>The topic that a command asks for, without an id yet; counts of 0 become the defaults.</summary>
-    /// <param name="command">The wish.</param>
+    /// <param name="command">The request.</param>
     /// <param name="settings">Defaults and limits.</param>
     /// <param name="nodes">Nodes that can hold replicas.</param>
     public static Result<TopicInfo> Plan(CreateTopicCommand command, BrokerSettings settings, int nodes)
@@ -57,7 +57,7 @@ internal static class TopicChecks
     /// <summary>The topic with the configuration that a command asks for.</summary>
     public static Result<TopicInfo> PlanConfig(TopicInfo topic, AlterTopicCommand command, TopicConfig defaults)
     {
-        // What a newer version has set stays as it is: nodes of both are there during an upgrade.
+        // Keep keys set by a newer version: both versions run during a rolling upgrade.
         ILookup<bool, KeyValuePair<string, string>> known = topic.Overrides.ToLookup(o => TopicConfigKeys.Find(o.Key) is not null);
         var foreign = known[false].ToDictionary(o => o.Key, o => o.Value, StringComparer.Ordinal);
         var overrides = known[true].ToDictionary(o => o.Key, o => o.Value, StringComparer.Ordinal);
@@ -104,9 +104,7 @@ internal static class TopicChecks
         return topic with { Overrides = normal, Config = config.Value };
     }
 
-    /// <summary>
-    /// Null when the name is free; success when this very request has created it before; else why it cannot be created.
-    /// </summary>
+    /// <summary>Null if the name is free; the topic if this same request already created it; otherwise an error.</summary>
     public static Result<TopicInfo>? Existing(TopicInfo topic, TopicCatalog catalog)
     {
         if (catalog.Find(topic.Name) is { } existing)
@@ -132,7 +130,7 @@ internal static class TopicChecks
             $"topic {ShownValue.Of(topic.Name)} collides with {ShownValue.Of(other.Name)}: they differ only in '.' and '_'");
     }
 
-    /// <summary>Why a topic cannot have this many partitions, or null.</summary>
+    /// <summary>Validates a topic's new partition count; null if it is allowed.</summary>
     public static BrokerError? Growth(TopicInfo topic, int partitions)
     {
         return partitions < topic.PartitionCount || partitions > Limits.PartitionsPerTopicMax
@@ -142,18 +140,18 @@ internal static class TopicChecks
             : null;
     }
 
-    /// <summary>Why the node cannot hold so many more partitions, or null.</summary>
+    /// <summary>Checks the node's partition limit; null if the new partitions fit.</summary>
     public static BrokerError? Room(int hosted, int more) => hosted + more > Limits.PartitionsPerNodeMax
         ? new BrokerError(
             ErrorCode.LimitExceeded,
             $"{more} more partitions do not fit: the node has {hosted} of at most {Limits.PartitionsPerNodeMax}")
         : null;
 
-    /// <summary>Why partitions cannot have the replicas that somebody has chosen for them, or null.</summary>
-    /// <param name="replicas">The nodes of each partition, or null when nobody has chosen.</param>
+    /// <summary>Validates an explicit replica assignment; null if it is valid.</summary>
+    /// <param name="replicas">The nodes of each partition, or null if the request has no assignment.</param>
     /// <param name="partitions">New partitions.</param>
     /// <param name="replicationFactor">Replicas of each.</param>
-    /// <param name="isNode">Whether a node is one of the cluster, and stays.</param>
+    /// <param name="isNode">Whether a node is a member that is not being removed.</param>
     public static BrokerError? Replicas(
         IReadOnlyList<IReadOnlyList<NodeId>>? replicas, int partitions, int replicationFactor, Func<NodeId, bool> isNode)
     {
@@ -164,7 +162,7 @@ internal static class TopicChecks
 
         if (replicas.Count != partitions)
         {
-            return Invalid($"there are replicas for {replicas.Count} new partitions, and {partitions} are to be made");
+            return Invalid($"the assignment lists {replicas.Count} new partitions, but {partitions} are being created");
         }
 
         foreach (IReadOnlyList<NodeId> nodes in replicas)
@@ -172,7 +170,7 @@ internal static class TopicChecks
             string shown = string.Join(", ", nodes);
             if (nodes.Count != replicationFactor)
             {
-                return Invalid($"the replicas [{shown}] are {nodes.Count}, and the topic has {replicationFactor} of each partition");
+                return Invalid($"the assignment [{shown}] has {nodes.Count} replicas, but the replication factor is {replicationFactor}");
             }
 
             if (nodes.Distinct().Count() < nodes.Count)
@@ -182,7 +180,7 @@ internal static class TopicChecks
 
             if (nodes.Any(n => !isNode(n)))
             {
-                return Invalid($"the replicas [{shown}] name node {nodes.First(n => !isNode(n))}, which is none of the cluster");
+                return Invalid($"the replicas [{shown}] name node {nodes.First(n => !isNode(n))}, which is not in the cluster");
             }
         }
 
@@ -191,7 +189,7 @@ internal static class TopicChecks
         static BrokerError Invalid(string message) => new(ErrorCode.InvalidArgument, message);
     }
 
-    /// <summary>Overrides in one way of writing, so that equal requests compare equal.</summary>
+    /// <summary>Normalizes overrides, so that equivalent requests compare equal.</summary>
     private static Dictionary<string, string> Normal(IReadOnlyDictionary<string, string> overrides, TopicConfig config) =>
         overrides.ToDictionary(o => o.Key, o => TopicConfigKeys.Find(o.Key)!.Show(config), StringComparer.Ordinal);
 

@@ -5,8 +5,8 @@ using LogBroker.Storage;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// What people ask of topics: create, configure, grow, delete, describe. A change is checked, committed as a record of the metadata log and
-/// then carried out, all by <see cref="Controller"/> and so under its lock. Owns nothing.
+/// Topic administration: create, configure, add partitions, delete, describe. A change is validated, committed to the metadata log and
+/// then carried out, all through <see cref="Controller"/> and under its lock. Owns nothing.
 /// </summary>
 internal sealed class TopicCommands(
     ReplicaEnvironment env,
@@ -28,13 +28,13 @@ internal sealed class TopicCommands(
             return notReady;
         }
 
-        // To a node of version 0.1.0 every such name is the broker's: it would refuse the records. Newer ones read classic groups.
+        // Version 0.1.0 treats every such name as internal and would reject the records. Newer versions support classic groups.
         if (command.Name.StartsWith(TopicName.InternalPrefix, StringComparison.Ordinal) && !features.Reads(ClusterFeature.ClassicGroups))
         {
             return PartitionErrors.InternalYet(command.Name);
         }
 
-        // By the nodes that there are, not by those that registered so far: a topic made early has its replicas too.
+        // Count members, not only the nodes registered so far, so that a topic created early gets all its replicas.
         Result<TopicInfo> planned = TopicChecks.Plan(command, env.Settings, cluster.NodeCount);
         if (!planned.IsOk)
         {
@@ -102,7 +102,7 @@ internal sealed class TopicCommands(
         ];
     }
 
-    /// <summary>Commits and hosts a new topic, which was checked. Within <see cref="Controller.Run{T}"/>.</summary>
+    /// <summary>Commits and hosts a new, validated topic. Call within <see cref="Controller.Run{T}"/>.</summary>
     public async Task<BrokerError?> Add(TopicInfo topic, IReadOnlyList<IReadOnlyList<NodeId>>? replicas = null)
     {
         if (TooFewNodes(topic) is { } tooFew)
@@ -123,7 +123,7 @@ internal sealed class TopicCommands(
         return null;
     }
 
-    /// <summary>Waits, bounded, until all partitions of a new topic have a leader, so that who created it can use it at once.</summary>
+    /// <summary>Waits, with a timeout, until all partitions of a new topic have a leader, so it is usable immediately.</summary>
     private async Task<Result<TopicDescription>> WithLeaders(TopicDescription topic)
     {
         if (env.IsAlone)
@@ -140,7 +140,7 @@ internal sealed class TopicCommands(
     private static IEnumerable<MetadataRecord> Recompression(TopicInfo topic) =>
         topic.IsRecompressionEnabled ? [new MetadataRecord.RecompressionEnabled(topic.Id)] : [];
 
-    /// <summary>The record that places new partitions; none on a node alone.</summary>
+    /// <summary>The record that places new partitions; none in a single-node cluster.</summary>
     private IEnumerable<MetadataRecord> Placed(
         TopicInfo topic, int first, int count, IReadOnlyList<IReadOnlyList<NodeId>>? replicas) => env.IsAlone
         ? []
@@ -274,7 +274,7 @@ internal sealed class TopicCommands(
         }
 
         Task<Result<Offset>> done = replica.LogStart.DeleteRecords(before, validateOnly);
-        await threads.Until(done).WaitAsync(cancellation); // a deletion that is waited for no more goes on to its deadline
+        await threads.Until(done).WaitAsync(cancellation); // if cancelled, the deletion continues until its deadline
         return await done;
     }
 
@@ -294,7 +294,7 @@ internal sealed class TopicCommands(
 
     private bool IsNode(NodeId node) => cluster.Metadata.State.Members.Stays(node);
 
-    /// <summary>Null when there is a node for each replica of a new partition; who asks before they registered may try again.</summary>
+    /// <summary>Null if there is a node for each replica. The error is retriable if nodes have yet to register.</summary>
     private BrokerError? TooFewNodes(TopicInfo topic)
     {
         MetadataState state = cluster.Metadata.State;
@@ -306,14 +306,14 @@ internal sealed class TopicCommands(
             : new BrokerError(ErrorCode.InvalidReplicationFactor, $"{needs}; the cluster has {staying} that are not being removed");
     }
 
-    /// <summary>Null when all nodes that are to hold replicas have registered; who asks before that may try again.</summary>
+    /// <summary>Null if all assigned nodes have registered; otherwise a retriable error.</summary>
     private BrokerError? Unregistered(IReadOnlyList<IReadOnlyList<NodeId>>? replicas)
     {
         foreach (NodeId node in env.IsAlone || replicas is null ? [] : replicas.SelectMany(r => r))
         {
             if (cluster.Metadata.State.Node(node) is null)
             {
-                return new BrokerError(ErrorCode.NotLeader, $"node {node} is to hold a replica, and has not registered yet");
+                return new BrokerError(ErrorCode.NotLeader, $"node {node} is assigned a replica but has not registered yet");
             }
         }
 

@@ -9,28 +9,25 @@ namespace LogBroker.Cluster;
 /// <summary>One configuration key of topics.</summary>
 /// <param name="Key">The name, as in Kafka where Kafka has it.</param>
 /// <param name="Documentation">What it does, with unit and range, in one or two sentences.</param>
-/// <param name="Apply">Puts a value given as text into a configuration, or says what is wrong with it.</param>
-/// <param name="Show">The value in a configuration as text that <see cref="Apply"/> takes.</param>
+/// <param name="Apply">Parses a value and applies it to a configuration, or returns an error.</param>
+/// <param name="Show">Formats a configuration's value as text that <see cref="Apply"/> accepts.</param>
 public sealed record TopicConfigKey(
     string Key,
     string Documentation,
     Func<TopicConfig, string, Result<TopicConfig>> Apply,
     Func<TopicConfig, string> Show)
 {
-    /// <summary>What its values are.</summary>
+    /// <summary>The type of its values.</summary>
     public TopicConfigType Type { get; init; } = TopicConfigType.Text;
 
     /// <summary>True for a key that gRPC lists only for topics that set it. Kafka's protocol lists all keys.</summary>
     public bool IsListedOnlyWhenSet { get; init; }
 
-    /// <summary>
-    /// Whether nodes without <see cref="ClusterFeature.TopicSettings"/> would ignore the key's value in a configuration, for a topic with
-    /// so many replicas.
-    /// </summary>
+    /// <summary>Whether nodes without <see cref="ClusterFeature.TopicSettings"/> would ignore the value, given the replica count.</summary>
     internal Func<TopicConfig, int, bool> NeedsFeature { get; init; } = (_, _) => false;
 }
 
-/// <summary>What the values of a key are; numbers as in Kafka's protocol.</summary>
+/// <summary>The value type of a key, numbered as in Kafka's protocol.</summary>
 public enum TopicConfigType
 {
     /// <summary>true or false.</summary>
@@ -39,23 +36,20 @@ public enum TopicConfigType
     /// <summary>Any text.</summary>
     Text = 2,
 
-    /// <summary>A number of 32 bits.</summary>
+    /// <summary>A 32-bit integer.</summary>
     Int32 = 3,
 
-    /// <summary>A number of 64 bits.</summary>
+    /// <summary>A 64-bit integer.</summary>
     Int64 = 5,
 
     /// <summary>A fraction.</summary>
     Ratio = 6,
 
-    /// <summary>Words between commas.</summary>
+    /// <summary>A comma-separated list.</summary>
     List = 7,
 }
 
-/// <summary>
-/// The configuration keys of topics: the one list from which validation, defaults, descriptions and documentation follow. Pure and
-/// thread-safe.
-/// </summary>
+/// <summary>The topic configuration keys: the single source of validation, defaults and documentation. Pure and thread-safe.</summary>
 public static class TopicConfigKeys
 {
     /// <summary>The key that chooses the codec of stored batches.</summary>
@@ -89,7 +83,7 @@ public static class TopicConfigKeys
             c => c.IndexIntervalBytes, (c, v) => c with { IndexIntervalBytes = (int)v })
             .Clamped(IndexIntervalBytesMin, IndexIntervalBytesMax),
         Duration("max.compaction.lag.ms",
-            "Records older than this are compacted whatever the dirty ratio is; the open segment is rolled for it.",
+            "Records older than this are compacted whatever the dirty ratio is; the active segment is rolled for it.",
             1, long.MaxValue, isUnboundedAllowed: false,
             c => c.CompactionLagMsMax, (c, v) => c with { CompactionLagMsMax = v }),
         Size("max.message.bytes",
@@ -151,7 +145,7 @@ public static class TopicConfigKeys
         Level("lz4", 9, 1, 17, c => c.Lz4Level, (c, v) => c with { Lz4Level = v }),
         Level("zstd", 3, -131_072, 22, c => c.ZstdLevel, (c, v) => c with { ZstdLevel = v }),
         Integer("min.insync.replicas",
-            "With acks=all, so many replicas have a record before it is acknowledged: at least a majority, and at most all of them.",
+            "With acks=all, this many replicas have a record before it is acknowledged: at least a majority, and at most all of them.",
             1, int.MaxValue, c => c.InSyncReplicasMin, (c, v) => c with { InSyncReplicasMin = v }) with
         {
             NeedsFeature = (config, replicas) => config.InSyncReplicasMin > Quorum.Majority(replicas),
@@ -166,8 +160,8 @@ public static class TopicConfigKeys
     ];
 
     /// <summary>
-    /// The effective configuration of <paramref name="overrides"/> on top of <paramref name="defaults"/>. All faults are found at
-    /// once and listed in one <see cref="ErrorCode.InvalidConfig"/>; the metadata of the error has one entry per bad key.
+    /// The effective configuration of <paramref name="overrides"/> on top of <paramref name="defaults"/>. All problems are reported
+    /// together in one <see cref="ErrorCode.InvalidConfig"/>; the error's metadata has one entry per invalid key.
     /// </summary>
     public static Result<TopicConfig> Resolve(TopicConfig defaults, IReadOnlyDictionary<string, string> overrides)
     {
@@ -208,22 +202,20 @@ public static class TopicConfigKeys
         return faults.Count == 0 ? config : InvalidConfig(faults);
     }
 
-    /// <summary>
-    /// The largest batch that a topic takes: max.message.bytes, or what fits into a segment behind its row if that is less.
-    /// </summary>
+    /// <summary>The batch size limit: max.message.bytes, or what fits into a segment after its epoch marker if less.</summary>
     public static int BatchBytesMaxOf(TopicConfig config) => Math.Min(config.BatchBytesMax, config.SegmentBytesMax - EpochRow.Bytes);
 
     /// <summary>The key of this name, or null.</summary>
     public static TopicConfigKey? Find(string key) => All.FirstOrDefault(k => k.Key == key);
 
-    /// <summary>What to say about a key that does not exist.</summary>
+    /// <summary>The error message for an unknown key.</summary>
     public static string UnknownKey(string key)
     {
         string? nearest = NearestName.Of(key, All.Select(k => k.Key));
         return $"unknown key {ShownValue.Of(key)}" + (nearest is null ? "" : $"; did you mean {nearest}?");
     }
 
-    /// <summary>The error that lists faults by key.</summary>
+    /// <summary>The error that lists problems by key.</summary>
     public static BrokerError InvalidConfig(IReadOnlyDictionary<string, string> faults)
     {
         var metadata = new Dictionary<string, string>();

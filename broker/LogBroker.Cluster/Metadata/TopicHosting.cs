@@ -4,10 +4,9 @@ using LogBroker.Storage;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// Makes what this node hosts equal to what the committed metadata says: opens new partitions, configures those that changed, closes
-/// deleted topics and removes their files. <see cref="MovedReplicas"/> does what moves ask of open replicas. Runs under
-/// <see cref="ChangeLock"/>, or during the start.
-/// What must hold: files go only for a committed deletion of their topic or a committed outcome; that something is missing deletes nothing.
+/// Reconciles this node's replicas with the committed metadata: opens new partitions, reconfigures changed ones, closes deleted topics
+/// and removes their files. <see cref="MovedReplicas"/> handles reassignments. Runs under <see cref="ChangeLock"/> or during startup.
+/// Invariant: files are deleted only after a topic deletion or a completed reassignment is committed, never because metadata is missing.
 /// </summary>
 internal sealed class TopicHosting(
     ReplicaEnvironment env,
@@ -19,12 +18,12 @@ internal sealed class TopicHosting(
 {
     private readonly MovedReplicas _moved = new(env, threads, directory, cluster);
 
-    /// <summary>True while a full disk has kept a replica from following its move: the next <see cref="Reconcile"/> tries again.</summary>
+    /// <summary>True while a full disk has postponed a replica's reassignment; the next <see cref="Reconcile"/> retries.</summary>
     public bool HasWorkLeft => _moved.HasWorkLeft;
 
     /// <summary>
-    /// Opens what the metadata names at the start. Replicas that have moved away are deleted by the first <see cref="Reconcile"/>: a start
-    /// does not wait for that.
+    /// Opens the partitions in the metadata at startup. Replicas that were reassigned away are left to the first <see cref="Reconcile"/>,
+    /// so that startup does not wait for their deletion.
     /// </summary>
     public async Task Begin(IProgress<RecoveryProgress>? progress, CancellationToken cancellation)
     {
@@ -32,7 +31,7 @@ internal sealed class TopicHosting(
         Shown();
     }
 
-    /// <summary>Brings what is hosted in line with the committed metadata, and shows it in <see cref="ClusterView"/>.</summary>
+    /// <summary>Reconciles hosted replicas with the committed metadata and publishes them in <see cref="ClusterView"/>.</summary>
     public async Task Reconcile()
     {
         await _moved.Follow(await Host(progress: null, CancellationToken.None));
@@ -70,8 +69,8 @@ internal sealed class TopicHosting(
     }
 
     /// <summary>
-    /// Opens what is to be here and is not, and tells open replicas what has changed for them. A wish concerns its own partition only: the
-    /// others of a large topic are left alone.
+    /// Opens missing replicas and passes changes to open ones. A reassignment touches only its own partition, not the others of a
+    /// possibly large topic.
     /// </summary>
     private async Task Open(
         TopicInfo[] changed, PartitionInfo[] touched, IProgress<RecoveryProgress>? progress, CancellationToken cancellation)
@@ -104,7 +103,7 @@ internal sealed class TopicHosting(
         || !ReferenceEquals(now.Info, topic)
         || now.Partitions.Any(p => p.IsMissing);
 
-    /// <summary>True for a partition that is new here, could not be opened, or has another wish or outcome.</summary>
+    /// <summary>True for a partition that is new here, could not be opened, or has a new target or current assignment.</summary>
     private static bool IsTouched(PartitionInfo partition, HostedTopics hosted) => hosted.Find(partition.Topic.Name) is not { } now
         || partition.Index >= now.Partitions.Length
         || now.Partitions[partition.Index].IsMissing
@@ -113,9 +112,7 @@ internal sealed class TopicHosting(
     private static bool HasOtherWishes(TopicInfo before, TopicInfo after, int index) => !ReferenceEquals(before.Wishes, after.Wishes)
         && !ReferenceEquals(before.Wishes.GetValueOrDefault(index), after.Wishes.GetValueOrDefault(index));
 
-    /// <summary>
-    /// Removes what a crash left of deleted topics. A directory that no record of the metadata names is reported and left alone.
-    /// </summary>
+    /// <summary>Removes files of deleted topics left by a crash. A directory unknown to the metadata is logged and kept.</summary>
     public void RemoveLeftovers()
     {
         MetadataState state = cluster.Metadata.State;
@@ -136,7 +133,7 @@ internal sealed class TopicHosting(
             }
             else if (env.IsAlone)
             {
-                // One of several nodes may hold topics that it has not heard of yet.
+                // Only without peers: a cluster member may hold topics whose metadata it has not received yet.
                 BrokerLog.UnknownDirectory(env.Log, directory.TopicsPath + "/" + name);
             }
         }

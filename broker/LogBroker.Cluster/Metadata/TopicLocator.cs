@@ -3,8 +3,8 @@ using LogBroker.Protocol;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// Says where the partitions of a topic are. Every client asks for it, again and again: it takes what is published, and waits for nothing.
-/// A leader is never told without the epoch that it leads, for clients fence with it. Owns nothing. Thread-safe.
+/// Reports the leaders and replicas of a topic's partitions. Clients request this often, so it reads published state and never blocks.
+/// A leader is always reported with its epoch, because clients use it for fencing. Owns nothing. Thread-safe.
 /// </summary>
 internal sealed class TopicLocator(ReplicaEnvironment env, ClusterView cluster)
 {
@@ -33,7 +33,7 @@ internal sealed class TopicLocator(ReplicaEnvironment env, ClusterView cluster)
             return PlaceOf(topic, partition.Index, led);
         }
 
-        // This replica may know of a newer leader, or of none, before that has said anything.
+        // The local replica may know of a newer leader, or that there is none, before that leader has announced itself.
         ReplicaView view = replica.AdvertisedView;
         LedBy known = view.Leader == env.Node ? new LedBy(view.Leader, view.Epoch) { Lagging = replica.Lagging }
             : view.Leader == led.Node && view.Epoch == led.Epoch ? led
@@ -47,7 +47,7 @@ internal sealed class TopicLocator(ReplicaEnvironment env, ClusterView cluster)
         return new PartitionPlace(led.Node, led.Epoch, replicas, InSync(replicas, led));
     }
 
-    /// <summary>The replicas that are in sync as the leader says, and are heard: that one is gone is known here sooner.</summary>
+    /// <summary>The leader's in-sync replicas, minus unreachable nodes: this node detects a failed peer sooner.</summary>
     private IReadOnlyList<NodeId> InSync(IReadOnlyList<NodeId> replicas, LedBy led) =>
         led.Lagging.Count == 0 && env.Peers.CountHeard(replicas) == replicas.Count
             ? replicas

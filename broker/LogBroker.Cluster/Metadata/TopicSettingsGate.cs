@@ -2,13 +2,10 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cluster;
 
-/// <summary>Lets a topic have a setting of <see cref="ClusterFeature.TopicSettings"/> only when every node obeys it.</summary>
+/// <summary>Allows a setting of <see cref="ClusterFeature.TopicSettings"/> only if every node supports it.</summary>
 internal sealed class TopicSettingsGate(ReplicaEnvironment env, ClusterFeatures features)
 {
-    /// <summary>
-    /// Takes the feature into use if the keys need it, and returns the topic as it is to be committed. Within
-    /// <see cref="Controller.Run{T}"/>.
-    /// </summary>
+    /// <summary>Enables the feature if needed and returns the topic to commit. Call within <see cref="Controller.Run{T}"/>.</summary>
     /// <param name="topic">The topic with its new, valid configuration.</param>
     /// <param name="set">The keys that the request sets.</param>
     /// <param name="validateOnly">True when nothing is to be committed.</param>

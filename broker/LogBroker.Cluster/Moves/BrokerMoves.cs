@@ -3,9 +3,9 @@ using LogBroker.Protocol;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// Has requests decided (<see cref="NodeChanges"/>, <see cref="PartitionChanges"/>) and commits what follows, on the controller and under
-/// its lock. Owns nothing. Thread-safe.
-/// What must hold: the first record ends the way back to older versions (R44), so a request that is refused or changes nothing writes none.
+/// Validates requests with <see cref="NodeChanges"/> and <see cref="PartitionChanges"/> and commits the resulting records, on the
+/// controller and under its lock. Owns nothing. Thread-safe.
+/// Invariant: the first record rules out a downgrade (R44), so a rejected or no-op request writes none.
 /// </summary>
 internal sealed class BrokerMoves(
     ReplicaEnvironment env, ClusterView cluster, Controller controller, ClusterFeatures features, LeaderLoads loads, MoveReports reports)
@@ -57,10 +57,10 @@ internal sealed class BrokerMoves(
     }
 
     private Result<MoveDecision> Throttled(long bytesPerSecond) => bytesPerSecond < 0
-        ? MoveErrors.Invalid($"the throttle of {bytesPerSecond} bytes a second is below 0, which means no limit")
+        ? MoveErrors.Invalid($"the throttle of {bytesPerSecond} bytes a second is below 0; use 0 for no limit")
         : new MoveDecision(bytesPerSecond == cluster.MoveBytesPerSecond ? [] : [new MetadataRecord.MovesThrottled(bytesPerSecond)], []);
 
-    /// <summary>A change that moves nothing.</summary>
+    /// <summary>Runs a change that reassigns nothing.</summary>
     private async Task<BrokerError?> Change(Func<ClusterMap, Result<MoveDecision>> decide, CancellationToken cancellation)
     {
         Result<bool> changed = await controller.RunOnView<bool>(cancellation, async () =>
@@ -71,7 +71,7 @@ internal sealed class BrokerMoves(
         return changed.Error;
     }
 
-    /// <summary>A change that is answered with its plan. The sizes are asked for first: nobody is waited for under the lock.</summary>
+    /// <summary>Runs a change and returns its plan. Sizes are fetched first, to avoid waiting for peers under the lock.</summary>
     private async Task<Result<MovePlan>> Move(
         Func<ClusterMap, ClusterLayout, Result<MoveDecision>> decide, bool validateOnly, CancellationToken cancellation)
     {

@@ -1,14 +1,14 @@
 namespace LogBroker.Cluster;
 
-/// <summary>Where the partitions are, and whether this is a time to move them. Immutable.</summary>
-/// <param name="Layout">All nodes and partitions, the broker's own too, with their sizes.</param>
-/// <param name="Trouble">What is wrong or under way, in one sentence; null when all is well and at rest.</param>
+/// <summary>The partition layout, and whether it is safe to rebalance now. Immutable.</summary>
+/// <param name="Layout">All nodes and partitions, including internal ones, with their sizes.</param>
+/// <param name="Trouble">A problem or operation in progress, in one sentence; null if the cluster is healthy and idle.</param>
 internal sealed record ClusterCondition(ClusterLayout Layout, string? Trouble);
 
-/// <summary>Asks all leaders how the cluster is. Owns nothing. Thread-safe.</summary>
+/// <summary>Collects the state of the cluster from all partition leaders. Owns nothing. Thread-safe.</summary>
 internal sealed class ClusterSurvey(ReplicaEnvironment env, ClusterView cluster, LeaderLoads loads)
 {
-    /// <summary>Takes a round trip, and a bounded time when a node does not answer.</summary>
+    /// <summary>Takes one round trip, or a timeout if a node does not respond.</summary>
     public async Task<ClusterCondition> Take(CancellationToken cancellation)
     {
         LoadRound round = await loads.Ask(onlyMoving: false, cancellation);
@@ -20,10 +20,10 @@ internal sealed class ClusterSurvey(ReplicaEnvironment env, ClusterView cluster,
         .Concat(map.Partitions.Select(p => TroubleOf(p, round)))
         .FirstOrDefault(t => t is not null);
 
-    private static string? TroubleOf(MapNode node, LoadRound round) => !node.IsHeard ? $"node {node.Node} is not heard"
+    private static string? TroubleOf(MapNode node, LoadRound round) => !node.IsHeard ? $"node {node.Node} is unreachable"
         : node.IsLeaving ? $"node {node.Node} is being removed"
         : node.IsDraining ? $"node {node.Node} is drained"
-        : !round.Answered.Contains(node.Node) ? $"node {node.Node} has not said what it leads"
+        : !round.Answered.Contains(node.Node) ? $"node {node.Node} has not reported the partitions it leads"
         : null;
 
     private static string? TroubleOf(PartitionInfo partition, LoadRound round) => partition.Wish is not null

@@ -3,15 +3,15 @@ using LogBroker.Protocol;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// Fits the broker's own partitions to the nodes that stay. The metadata log gets the greatest odd number of voters up to its limit (R43).
-/// A partition of the topic of groups grows the same way up to its usual number, and shrinks only when there are too few nodes. A
-/// replica stays where it is when it can. Of the others, heard nodes come first, then other racks. Pure.
+/// Adapts internal partitions to the remaining nodes. The metadata log gets the largest odd number of voters up to its limit (R43).
+/// Partitions of the offsets topic grow the same way up to their default replication factor, and shrink only if there are too few
+/// nodes. Replicas stay in place where possible. New ones prefer reachable nodes, then other racks. Pure.
 /// </summary>
 internal static class InternalReplicas
 {
-    /// <summary>The wishes that fit them.</summary>
+    /// <summary>Computes the target assignments of the internal partitions that need to change.</summary>
     /// <param name="map">The cluster, with the nodes that are leaving.</param>
-    /// <param name="nodesOf">The nodes that a partition is to have before it is fitted; null leaves it as it is.</param>
+    /// <param name="nodesOf">A partition's assignment before adjustment; null skips the partition.</param>
     public static List<WantedNodes> Fit(ClusterMap map, Func<PartitionInfo, IReadOnlyList<NodeId>?> nodesOf)
     {
         var wanted = new List<WantedNodes>();
@@ -34,7 +34,7 @@ internal static class InternalReplicas
     private static IReadOnlyList<NodeId> Fit(
         ClusterMap map, PartitionInfo partition, IReadOnlyList<NodeId> nodes, Dictionary<NodeId, int> held)
     {
-        // An admitted node counts once it has come, or when somebody has chosen it.
+        // An admitted node counts once it has joined, or if an assignment includes it.
         MapNode[] seats = [.. map.Nodes.Where(n => !n.IsLeaving && (n.Registered is not null || n.IsHeard || nodes.Contains(n.Node)))];
         if (seats.Length == 0)
         {
@@ -46,7 +46,7 @@ internal static class InternalReplicas
             : Math.Max(nodes.Count, Odd(Math.Min(OffsetsTopic.ReplicasMax, seats.Length)));
         List<MapNode> chosen = [.. nodes.Select(n => Array.Find(seats, s => s.Node == n)).OfType<MapNode>()];
 
-        // A silent node that an earlier wish chose has no replica yet: it keeps its place only if there is no better one.
+        // An unreachable node that is only in an earlier target has no replica yet: keep it only if there is no better node.
         chosen.RemoveAll(n => !n.IsHeard && !partition.Nodes.Contains(n.Node) && partition.Wanted.Contains(n.Node));
         (bool, int, int) Cost(MapNode node) => (
             !node.IsHeard,
@@ -66,7 +66,7 @@ internal static class InternalReplicas
             held[best.Node] = held.GetValueOrDefault(best.Node) + 1;
         }
 
-        // Else the first node of a cluster would coordinate all groups for ever.
+        // Rotate the preferred leader; otherwise the cluster's first node would coordinate all groups forever.
         int first = count > nodes.Count ? partition.Index % count : 0;
         return [.. chosen.Skip(first).Concat(chosen.Take(first)).Select(n => n.Node)];
     }

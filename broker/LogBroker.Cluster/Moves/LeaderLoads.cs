@@ -2,14 +2,14 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cluster;
 
-/// <summary>What the leaders of partitions said in one round. Immutable once it is handed out.</summary>
-/// <param name="Partitions">What was said of each partition.</param>
-/// <param name="Answered">The nodes whose answer came, this one among them.</param>
+/// <summary>The reports of the partition leaders for one request. Immutable once returned.</summary>
+/// <param name="Partitions">The report for each partition.</param>
+/// <param name="Answered">The nodes that responded, including this one.</param>
 internal sealed record LoadRound(Dictionary<PartitionId, PartitionLoad> Partitions, HashSet<NodeId> Answered);
 
 /// <summary>
-/// Asks the other nodes how large the partitions are that they lead, and how far their moves; and answers them. A message may be lost, so
-/// who asks waits for a bounded time and takes what has come. Thread-safe.
+/// Requests the sizes and reassignment progress of the partitions that other nodes lead, and responds to such requests. Messages may be
+/// lost, so the requester waits up to a timeout and uses what has arrived. Thread-safe.
 /// </summary>
 internal sealed class LeaderLoads(ReplicaEnvironment env, ClusterView cluster, TickWatches watches)
 {
@@ -19,7 +19,7 @@ internal sealed class LeaderLoads(ReplicaEnvironment env, ClusterView cluster, T
     private readonly Dictionary<long, LoadRound> _rounds = [];
     private long _round;
 
-    /// <summary>Asks all nodes that are heard and understand the question.</summary>
+    /// <summary>Queries all reachable nodes that support the request.</summary>
     public async Task<LoadRound> Ask(bool onlyMoving, CancellationToken cancellation)
     {
         NodeId[] asked = [.. cluster.Nodes.Where(IsAsked).Select(n => n.Node)];
@@ -50,14 +50,14 @@ internal sealed class LeaderLoads(ReplicaEnvironment env, ClusterView cluster, T
         }
     }
 
-    /// <summary>The size of a partition: as its leader has said it, else of the replica here, else 0.</summary>
+    /// <summary>The size of a partition: as reported by its leader, else that of the local replica, else 0.</summary>
     public Func<PartitionId, long> SizesBy(LoadRound round)
     {
         Dictionary<PartitionId, long> here = env.Peers.All().ToDictionary(r => r.Id, r => r.Log.SizeBytes);
         return id => round.Partitions.GetValueOrDefault(id)?.Bytes ?? here.GetValueOrDefault(id);
     }
 
-    /// <summary>Answers another node.</summary>
+    /// <summary>Responds to another node's request.</summary>
     public void Tell(NodeId to, LoadsAsked asked)
     {
         PartitionLoad[][] parts = [.. Own(asked.OnlyMoving).Chunk(LoadsTold.LoadsMax).DefaultIfEmpty([])];
@@ -67,7 +67,7 @@ internal sealed class LeaderLoads(ReplicaEnvironment env, ClusterView cluster, T
         }
     }
 
-    /// <summary>Takes an answer; one that comes too late counts for nothing.</summary>
+    /// <summary>Handles a response; late ones are ignored.</summary>
     public void Take(NodeId from, LoadsTold told)
     {
         lock (_lock)

@@ -3,27 +3,27 @@ using LogBroker.Protocol;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// Ends moves, on the controller: commits the outcomes that leaders tell (R39), many in one batch, and then what follows from them
-/// (<see cref="NodeChanges.FollowUp"/>). All of it can be read from the metadata or is told again, so a new controller needs nothing of the
-/// old one, and what fails is simply dropped. Thread-safe; one piece of work runs at a time.
+/// Completes reassignments on the controller: commits, in batches, the completions that leaders report (R39), and then their consequences
+/// (<see cref="NodeChanges.FollowUp"/>). Everything is either in the metadata or reported again, so a new controller needs no state from
+/// the old one, and failed work is dropped. Thread-safe; one task runs at a time.
 /// </summary>
 internal sealed class MoveEndings(ReplicaEnvironment env, IBrokerThreads threads, ClusterView cluster, Controller controller)
 {
-    /// <summary>Records in one batch: few enough for the smallest segments of the metadata log, whatever their lists.</summary>
+    /// <summary>Few enough to fit the smallest metadata log segment, however long their replica lists are.</summary>
     private const int BatchRecordsMax = 200;
 
     private readonly Lock _lock = new();
     private Dictionary<PartitionId, VoterWish> _told = [];
     private bool _isWorking;
 
-    // What the last follow-up has seen.
+    // The state that the last follow-up saw.
     private long _followedUpTo;
     private long _followedChangeAt = VoterLists.NoChange;
 
     private bool IsFollowUpDue => cluster.MemberList is var members && (members.ChangedAt != Volatile.Read(ref _followedChangeAt)
         || (members.Leaving.Count > 0 && cluster.HostedUpTo.Value != Volatile.Read(ref _followedUpTo)));
 
-    /// <summary>A leader tells outcomes; on any other node than the controller they count for nothing.</summary>
+    /// <summary>Handles completions reported by a leader. Ignored unless this node is the controller.</summary>
     public void Take(IReadOnlyList<ToldVoters> outcomes)
     {
         if (!cluster.IsController)
@@ -45,7 +45,6 @@ internal sealed class MoveEndings(ReplicaEnvironment env, IBrokerThreads threads
         Tick();
     }
 
-    /// <summary>Begins work when there is some.</summary>
     public void Tick()
     {
         lock (_lock)
@@ -61,7 +60,7 @@ internal sealed class MoveEndings(ReplicaEnvironment env, IBrokerThreads threads
         threads.Start(Work);
     }
 
-    /// <summary>The record of an outcome; null unless it fulfils a wish that is open.</summary>
+    /// <summary>The record for a reported completion; null unless it matches a pending reassignment.</summary>
     internal static MetadataRecord? RecordOf(MetadataState state, PartitionId id, VoterWish told) =>
         state.Find(id)?.Wishes.Open.FirstOrDefault(w => w.Change == told.Change) is { } wish && wish.Nodes.ToHashSet().SetEquals(told.Nodes)
             ? new MetadataRecord.MoveEnded(id, wish.Nodes, wish.Change)
@@ -118,7 +117,7 @@ internal sealed class MoveEndings(ReplicaEnvironment env, IBrokerThreads threads
         MetadataRecord[][] batches = [.. records.Chunk(BatchRecordsMax)];
         foreach (MetadataRecord[] batch in batches)
         {
-            // Hosting looks at all partitions of a topic: once is enough.
+            // Reconciling scans all partitions of a topic, so do it only after the last batch.
             if (await (batch == batches[^1] ? controller.CommitAndHost(batch) : controller.Commit(batch)) is { } error)
             {
                 return error;

@@ -3,7 +3,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cluster;
 
-/// <summary>Refusals of changes of nodes and replicas.</summary>
+/// <summary>Errors for rejected membership changes and reassignments.</summary>
 internal static class MoveErrors
 {
     public static BrokerError Invalid(string message) => new(ErrorCode.InvalidArgument, message);
@@ -12,7 +12,7 @@ internal static class MoveErrors
         $"node {node} runs alone: to let other nodes join, start it again with --cluster {node}@HOST:PORT, "
             + "where HOST:PORT is the address at which it will accept them");
 
-    /// <summary>Null for a member that may get replicas, else why it may not.</summary>
+    /// <summary>Null for a member that may get replicas; otherwise the error.</summary>
     public static BrokerError? NotStaying(ClusterMap map, NodeId node) => map.Find(node) switch
     {
         null => NoMember(map, node),
@@ -39,6 +39,6 @@ internal static class MoveErrors
 
     public static BrokerError TooFewNodes(TopicPartition partition, int replicas, int nodes) => new(
         ErrorCode.InvalidReplicationFactor,
-        $"partition {partition} is to have {replicas} replicas, and only {nodes} {(nodes == 1 ? "node" : "nodes")} can hold one: "
+        $"partition {partition} needs {replicas} replicas, but only {nodes} {(nodes == 1 ? "node" : "nodes")} can hold one: "
             + "start the nodes that are down, add a node, or lower the number with: logbroker cluster reassign --replicas N");
 }

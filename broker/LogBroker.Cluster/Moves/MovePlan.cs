@@ -2,7 +2,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cluster;
 
-/// <summary>Moves, and what they do to the nodes. Immutable.</summary>
+/// <summary>Planned reassignments and their effect on each node's load. Immutable.</summary>
 /// <param name="Moves">The partitions whose nodes or preferred leader change, in order of topic and number.</param>
 /// <param name="Nodes">All nodes, in order of id.</param>
 public sealed record MovePlan(IReadOnlyList<PlannedMove> Moves, IReadOnlyList<NodeShare> Nodes);
@@ -10,11 +10,11 @@ public sealed record MovePlan(IReadOnlyList<PlannedMove> Moves, IReadOnlyList<No
 /// <summary>One partition of a plan.</summary>
 /// <param name="Partition">The partition.</param>
 /// <param name="From">Its nodes now, the preferred leader first.</param>
-/// <param name="To">Its wanted nodes.</param>
-/// <param name="Bytes">The size of one replica; each new node copies as much. 0 also when no leader has said it.</param>
+/// <param name="To">Its target nodes.</param>
+/// <param name="Bytes">The size of one replica; each new node copies as much. 0 also when no leader has reported it.</param>
 public sealed record PlannedMove(TopicPartition Partition, IReadOnlyList<NodeId> From, IReadOnlyList<NodeId> To, long Bytes);
 
-/// <summary>What a node holds before and after a plan.</summary>
+/// <summary>A node's load before and after a plan.</summary>
 public sealed record NodeShare(NodeId Node, string Rack, NodeLoad Before, NodeLoad After);
 
 /// <summary>The replicas of a node, the partitions of which it is the preferred leader, and the bytes of those replicas.</summary>

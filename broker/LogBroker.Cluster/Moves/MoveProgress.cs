@@ -2,35 +2,35 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cluster;
 
-/// <summary>Where a move is.</summary>
+/// <summary>The state of a reassignment.</summary>
 public enum MoveState
 {
-    /// <summary>Nothing is copied: a node is not heard, or it is not this partition's turn.</summary>
+    /// <summary>Nothing is being copied: a node is unreachable, or the partition is queued.</summary>
     Waiting = 0,
 
     /// <summary>New nodes copy the log.</summary>
     Copying = 1,
 
-    /// <summary>The voters are being changed, or the controller is being told that they were.</summary>
+    /// <summary>The voter set is being changed, or the change is being reported to the controller.</summary>
     Changing = 2,
 
-    /// <summary>The partition is on the wanted nodes.</summary>
+    /// <summary>The partition is on the target nodes.</summary>
     Done = 3,
 
     /// <summary>The partition is on the nodes that it had before.</summary>
     Cancelled = 4,
 }
 
-/// <summary>How far the move of a partition is, as its leader sees it. Immutable.</summary>
-/// <param name="State">Where it is.</param>
+/// <summary>The progress of a partition's reassignment, as its leader sees it. Immutable.</summary>
+/// <param name="State">Its state.</param>
 /// <param name="Reason">What it waits for or does, in one sentence; never empty.</param>
-/// <param name="StateMs">Milliseconds since it came to this state.</param>
-/// <param name="BytesLeft">Bytes that the new nodes lack, in sum.</param>
-/// <param name="BytesPerSecond">How fast they have copied lately, in sum.</param>
-/// <param name="TimeLeftMs">Milliseconds until they have all, with what is written meanwhile; -1 when that is not known, or never.</param>
+/// <param name="StateMs">Milliseconds since it entered this state.</param>
+/// <param name="BytesLeft">Total bytes that the new nodes have yet to copy.</param>
+/// <param name="BytesPerSecond">Their combined recent copy rate.</param>
+/// <param name="TimeLeftMs">Milliseconds until they catch up, allowing for new writes; -1 if unknown or never.</param>
 public sealed record MoveProgress(MoveState State, string Reason, long StateMs, long BytesLeft, long BytesPerSecond, long TimeLeftMs);
 
-/// <summary>Voters that are in force: the leader's row has one list and is committed (R39).</summary>
+/// <summary>The voters in effect: the leader's epoch marker is committed and holds a single voter set (R39).</summary>
 /// <param name="Epoch">The leader's epoch.</param>
-/// <param name="Voters">The list, with the change number of the wish that it fulfils.</param>
+/// <param name="Voters">The voter set, with the id of the reassignment that it completes.</param>
 public sealed record SettledVoters(Epoch Epoch, VoterWish Voters);

@@ -3,8 +3,8 @@ using LogBroker.Protocol;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// Lists the moves that this node knows of. A leader says how far its move is; where none does, this node says what stands in the way. So
-/// it needs no controller. Owns nothing. Thread-safe.
+/// Lists the reassignments that this node knows of. Leaders report their progress; without a report, this node explains what blocks the
+/// reassignment. Works without a controller. Owns nothing. Thread-safe.
 /// </summary>
 internal sealed class MoveReports(ReplicaEnvironment env, ClusterView cluster, LeaderLoads loads, TickWatches watches)
 {
@@ -34,7 +34,7 @@ internal sealed class MoveReports(ReplicaEnvironment env, ClusterView cluster, L
         return new MovesReport(moves, map.Members.Leaving, cluster.MoveBytesPerSecond);
     }
 
-    /// <summary>Null when this node may answer. The controller's word is final, so it must show all that is committed.</summary>
+    /// <summary>Null when this node may respond. The controller is authoritative, so it must first apply all committed records.</summary>
     private async Task<BrokerError?> UntilCurrent(CancellationToken cancellation)
     {
         if (cluster.MetadataIfFormed is null || cluster.Members.Count == 0)
@@ -47,7 +47,7 @@ internal sealed class MoveReports(ReplicaEnvironment env, ClusterView cluster, L
         Offset committed = cluster.Metadata.Replica.Log.Bounds.HighWatermark;
         return serves && await watches.Until(() => IsOther() || cluster.HostedUpTo >= committed, ViewWaitMs).WaitAsync(cancellation)
             ? null
-            : new BrokerError(ErrorCode.Busy, "the controller has not applied all changes of the metadata yet; try again");
+            : new BrokerError(ErrorCode.Busy, "the controller has not applied all metadata changes yet; try again");
     }
 
     private PartitionMove MoveOf(ClusterMap map, PartitionInfo partition, LoadRound round, long sinceMs)
@@ -69,7 +69,7 @@ internal sealed class MoveReports(ReplicaEnvironment env, ClusterView cluster, L
         {
             null => new MoveProgress(MoveState.Waiting, WhyUntold(map, partition, leader, round), sinceMs, 0, 0, -1),
             { State: MoveState.Waiting } when NeverStarted(map, wish) is { } why => told with { Reason = why },
-            { State: MoveState.Changing } when !HasController => told with { Reason = $"{told.Reason}; there is no controller to note it" },
+            { State: MoveState.Changing } when !HasController => told with { Reason = $"{told.Reason}; no controller is available" },
             _ => told,
         };
         return new PartitionMove(partition.Name, partition.Nodes, wish.Nodes, leader, progress);
@@ -77,7 +77,7 @@ internal sealed class MoveReports(ReplicaEnvironment env, ClusterView cluster, L
 
     private bool HasController => cluster.Metadata.Replica.HasLeader;
 
-    /// <summary>Why no leader has said how far a move is.</summary>
+    /// <summary>Explains why no leader has reported a reassignment's progress.</summary>
     private string WhyUntold(ClusterMap map, PartitionInfo partition, NodeId leader, LoadRound round)
     {
         if (leader == NodeId.None)
@@ -85,12 +85,12 @@ internal sealed class MoveReports(ReplicaEnvironment env, ClusterView cluster, L
             NodeId[] silent = [.. partition.Nodes.Union(partition.Wanted).Where(n => !env.Peers.IsHeard(n))];
             return silent.Length == 0
                 ? "the partition has no leader: one is being elected"
-                : $"the partition has no leader, and {Named(silent)} {(silent.Length == 1 ? "is" : "are")} not heard";
+                : $"the partition has no leader, and {Named(silent)} {(silent.Length == 1 ? "is" : "are")} unreachable";
         }
 
-        return !round.Answered.Contains(leader) ? $"its leader, node {leader}, has not said how far it is"
-            : !HasController ? $"its leader, node {leader}, does not know of the wish, and there is no controller to tell it"
-            : NeverStarted(map, partition.Wish!) ?? $"its leader, node {leader}, has just taken over or has not read the wish yet";
+        return !round.Answered.Contains(leader) ? $"its leader, node {leader}, has not reported its progress"
+            : !HasController ? $"its leader, node {leader}, has not received the reassignment, and no controller is available"
+            : NeverStarted(map, partition.Wish!) ?? $"its leader, node {leader}, has just taken over or has not read the reassignment yet";
     }
 
     private static string? NeverStarted(ClusterMap map, VoterWish wish)

@@ -3,8 +3,8 @@ using LogBroker.Protocol;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// Tells the controller the outcomes of the moves that are led here, until the metadata log has them (R42). Belongs to the thread of ticks.
-/// Looks only at replicas with an open wish, so it costs nothing while nothing moves.
+/// Reports completed reassignments of partitions led by this node to the controller, until they are in the metadata log (R42). Owned by
+/// the tick thread. Checks only replicas with a pending reassignment, so it costs nothing when there is none.
 /// </summary>
 internal sealed class MoveTicks(
     ReplicaEnvironment env, IBrokerThreads threads, ChangeLock changes, ClusterView cluster, TopicHosting hosting, MoveEndings endings)

@@ -2,8 +2,8 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cluster;
 
-/// <summary>What is moving in a cluster. Immutable.</summary>
-/// <param name="Moves">Moves that are under way or ended lately, in order of topic and number.</param>
+/// <summary>The reassignments of a cluster. Immutable.</summary>
+/// <param name="Moves">Running and recently finished reassignments, in order of topic and number.</param>
 /// <param name="Removing">Nodes that are removed as soon as they have no replicas.</param>
 /// <param name="BytesPerSecond">The throttle; 0 for none.</param>
 public sealed record MovesReport(IReadOnlyList<PartitionMove> Moves, IReadOnlyList<NodeId> Removing, long BytesPerSecond);
@@ -11,8 +11,8 @@ public sealed record MovesReport(IReadOnlyList<PartitionMove> Moves, IReadOnlyLi
 /// <summary>The move of one partition.</summary>
 /// <param name="Partition">The partition.</param>
 /// <param name="From">The nodes that it had when the move began, the preferred leader first.</param>
-/// <param name="To">The wanted nodes.</param>
+/// <param name="To">The target nodes.</param>
 /// <param name="Leader">Its leader, or none.</param>
-/// <param name="Progress">How far it is, or why that is not known.</param>
+/// <param name="Progress">Its progress, or the reason that is unknown.</param>
 public sealed record PartitionMove(
     TopicPartition Partition, IReadOnlyList<NodeId> From, IReadOnlyList<NodeId> To, NodeId Leader, MoveProgress Progress);

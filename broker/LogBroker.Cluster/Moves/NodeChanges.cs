@@ -4,10 +4,9 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cluster;
 
-/// <summary>Decides what it means to add, remove or replace a node, or why that is refused. Pure.</summary>
+/// <summary>Validates requests to add, remove or replace a node, and computes their records. Pure.</summary>
 internal static class NodeChanges
 {
-    /// <summary>Most members of a cluster.</summary>
     public const int NodesMax = 1_000;
 
     private const int HostCharsMax = 255;
@@ -23,13 +22,13 @@ internal static class NodeChanges
         if (!CanBeDialed(address))
         {
             return MoveErrors.Invalid(
-                $"peer address {ShownValue.Of(address)} is no HOST:PORT at which the other nodes can dial node {node}");
+                $"peer address {ShownValue.Of(address)} is not a HOST:PORT at which the other nodes can dial node {node}");
         }
 
         // A new machine may take the address of a dead one.
         if (map.Nodes.FirstOrDefault(n => n.Node != node && n.PeerAddress == address && (n.IsHeard || n.Registered is null)) is { } other)
         {
-            return MoveErrors.Invalid($"peer address {address} is that of node {other.Node}; each node needs its own");
+            return MoveErrors.Invalid($"peer address {address} is used by node {other.Node}; each node needs its own");
         }
 
         MapNode? member = map.Find(node);
@@ -45,7 +44,7 @@ internal static class NodeChanges
                     + $"another id, and let it take over with: logbroker cluster replace-node {node} NEW");
         }
 
-        // The address of a node that has never come may be corrected.
+        // The address of a node that has never joined may be corrected.
         MetadataRecord[] admitted = member?.PeerAddress == address ? [] : [new MetadataRecord.NodeAdmitted(node, address)];
         MetadataRecord[] stays = member is { IsLeaving: true } ? [new MetadataRecord.NodeLeaving(node, IsLeaving: false)] : [];
         return new MoveDecision([.. admitted, .. stays], []);
@@ -73,7 +72,7 @@ internal static class NodeChanges
         if (!member.IsHeard && Array.FindIndex(held, p => p.Nodes.SequenceEqual([node])) is >= 0 and var only)
         {
             return MoveErrors.Invalid(
-                $"node {node} is the last node of partition {held[only].Name}, and is not heard: nobody can copy its records; "
+                $"node {node} is the last node of partition {held[only].Name} and is unreachable, so its records cannot be copied; "
                     + "start the node, or delete the topic");
         }
 
@@ -99,8 +98,8 @@ internal static class NodeChanges
     }
 
     /// <summary>
-    /// What the controller does unasked: it removes leaving nodes that nothing names any more, and fits the broker's own partitions to a
-    /// change of the nodes. A wish that is newer than that change stands.
+    /// The controller's automatic follow-up: removes leaving nodes that are in no assignment, and adapts internal partitions to a
+    /// membership change. A target assignment that is newer than that change is kept.
     /// </summary>
     public static MoveDecision FollowUp(ClusterMap map)
     {
@@ -108,7 +107,7 @@ internal static class NodeChanges
         return new MoveDecision([.. map.Nodes.Where(n => n.IsLeaving && IsEmpty(map, n)).Select(n => Removal(map, n))], wanted);
     }
 
-    /// <summary>Takes a node out of every list. <paramref name="by"/> gets its places, but where it has a replica already.</summary>
+    /// <summary>Removes a node from all assignments. <paramref name="by"/> replaces it, except where it already has a replica.</summary>
     private static Result<MoveDecision> Leave(ClusterMap map, ClusterLayout layout, MapNode member, NodeId by)
     {
         NodeId node = member.Node;
@@ -120,7 +119,7 @@ internal static class NodeChanges
         Dictionary<TopicPartition, IReadOnlyList<NodeId>> spread =
             MovePlanner.Without(rest, node).ToDictionary(w => w.Partition, w => w.Nodes);
 
-        // The broker's own partitions come first: their moves are the first to get a turn. A repeated request leaves them as they are.
+        // Internal partitions come first, so their reassignments start first. A repeated request leaves them unchanged.
         List<WantedNodes> wanted = InternalReplicas.Fit(
             map.WithLeaving(node), p => member.IsLeaving && !p.Wanted.Contains(node) ? null : Replaced(p.Wanted));
         foreach (PartitionInfo partition in map.Partitions.Where(p => !p.Topic.IsInternal && p.Wanted.Contains(node)))
@@ -142,7 +141,7 @@ internal static class NodeChanges
 
     private static bool IsEmpty(ClusterMap map, MapNode node) => !map.Partitions.Any(p => p.Names(node.Node));
 
-    /// <summary>A founder that never registered is known by the directory that it had at the forming.</summary>
+    /// <summary>A founder that never registered is identified by the directory it had at bootstrap.</summary>
     private static MetadataRecord.NodeRemoved Removal(ClusterMap map, MapNode node) => new(
         node.Node,
         node.Registered?.Directory

@@ -2,7 +2,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cluster;
 
-/// <summary>Decides what it means to plan, wish for or cancel moves of partitions, or why that is refused. Pure.</summary>
+/// <summary>Validates requests to plan, start or cancel reassignments, and computes their records. Pure.</summary>
 internal static class PartitionChanges
 {
     /// <summary>See <see cref="IMoves.Reassign"/>.</summary>
@@ -76,7 +76,7 @@ internal static class PartitionChanges
                 $"replicas {request.Replicas} is outside 1 to {nodes}; each replica needs a node of its own");
         }
 
-        // Unless they are named, the broker's own topics keep their number of replicas, and the metadata log its voters.
+        // Unless named explicitly, internal topics keep their replication factor, and the metadata log keeps its voters.
         var topics = request.Topics.ToHashSet(StringComparer.Ordinal);
         bool MayMove(TopicPartition name) => topics.Count > 0 ? topics.Contains(name.Topic)
             : request.Replicas > 0 ? !TopicName.IsInternal(name.Topic)
@@ -117,8 +117,8 @@ internal static class PartitionChanges
     }
 
     /// <summary>
-    /// True for one of the broker's own partitions that only gains replicas on nodes that have joined. Nobody asked for that move, and
-    /// to cancel it with all others would leave a grown cluster with a single copy of its metadata. A silent node may just be restarting.
+    /// True for an internal partition that only gains replicas on joined nodes. That reassignment is automatic, and cancelling it with all
+    /// others would leave a grown cluster with a single copy of its metadata. An unreachable node may just be restarting.
     /// </summary>
     private static bool GrowsWithCluster(ClusterMap map, PartitionInfo partition) => partition.Topic.IsInternal
         && partition.Wanted.Count > partition.Nodes.Count

@@ -2,22 +2,22 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cluster;
 
-/// <summary>Nodes that are wanted for a partition, or that have it as the outcome of such a wish.</summary>
+/// <summary>A partition's replica assignment (target or current), with its reassignment id.</summary>
 /// <param name="Nodes">The nodes, the preferred leader first.</param>
-/// <param name="Change">The offset of the metadata record of the wish; <see cref="VoterLists.NoChange"/> for the forming.</param>
+/// <param name="Change">The offset of the record that set the target; <see cref="VoterLists.NoChange"/> for the initial one.</param>
 public sealed record VoterWish(IReadOnlyList<NodeId> Nodes, long Change);
 
-/// <summary>What the metadata log says of the moves of one partition. Immutable.</summary>
-/// <param name="Outcome">The last outcome; null while the partition is where it was formed.</param>
-/// <param name="Open">The wishes with a greater change number than the outcome's, the newest last.</param>
+/// <summary>The reassignments of one partition, as recorded in the metadata log. Immutable.</summary>
+/// <param name="Outcome">The last completed reassignment; null while the partition has its initial placement.</param>
+/// <param name="Open">The pending target assignments (those with a higher reassignment id), newest last.</param>
 public sealed record PartitionWishes(VoterWish? Outcome, IReadOnlyList<VoterWish> Open)
 {
-    /// <summary>Of a partition that never had a wish.</summary>
+    /// <summary>The value for a partition that was never reassigned.</summary>
     public static PartitionWishes None { get; } = new(null, []);
 
-    /// <summary>The nodes that it had before the last outcome; empty while there is none.</summary>
+    /// <summary>The nodes that it had before the last completed reassignment; empty while there is none.</summary>
     public IReadOnlyList<NodeId> Before { get; init; } = [];
 
-    /// <summary>When the last wish or outcome was committed, in milliseconds since 1970-01-01.</summary>
+    /// <summary>The time a reassignment last started or completed, in milliseconds since 1970-01-01.</summary>
     public long ChangedMs { get; init; }
 }
