@@ -6,10 +6,8 @@ using Microsoft.Extensions.Logging;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// A broker in this process: partitions on a disk, topics out of the metadata log, and the way in and out (<see cref="IBroker"/>).
-/// Opened by one of the <c>OpenAsync</c>, ended by <see cref="StopAsync"/>. Thread-safe.
-/// It puts the parts together and takes them apart again; what they do is theirs. Each part owns its state, and parts know only those that
-/// are made before them.
+/// An in-process broker that implements <see cref="IBroker"/>. Open it with <c>OpenAsync</c>, stop it with <see cref="StopAsync"/>.
+/// Thread-safe. It only wires up and shuts down its components. Each owns its state and depends only on those created before it.
 /// Failure policy: a damaged partition is quarantined and the others serve; a full disk refuses producers and nothing else; any
 /// other failed write or sync ends the process through <see cref="IFatalFailure"/>, and nothing is acknowledged after it.
 /// </summary>
@@ -45,7 +43,7 @@ public sealed class Broker : IBroker, IAsyncDisposable
         _directory = directory;
         _ownedState = ownedState;
 
-        // What this node hosts.
+        // Partition hosting.
         var coordinators = new NodeCoordinators(env, _cluster);
         var opener = new PartitionOpener(env, threads, directory, coordinators);
         var hosting = new TopicHosting(env, threads, directory, _cluster, opener, coordinators);
@@ -53,7 +51,7 @@ public sealed class Broker : IBroker, IAsyncDisposable
         var renewal = new DiskRenewal(env, threads, directory, _changes, _cluster, opener, _metadata);
         var recovery = new SurvivorRecovery(env, threads, directory, _changes, opener, _metadata);
 
-        // What the controller changes.
+        // Controller operations.
         var watches = new TickWatches(env, _changes);
         var controller = new Controller(env, _changes, _cluster, hosting);
         var membership = new Membership(env, threads, directory, _changes, _cluster, controller, _metadata);
@@ -66,7 +64,7 @@ public sealed class Broker : IBroker, IAsyncDisposable
         var endings = new MoveEndings(env, threads, _cluster, controller);
         Moves = new BrokerMoves(env, _cluster, controller, _features, loads, new MoveReports(env, _cluster, loads, watches));
 
-        // What clients ask.
+        // Client requests.
         var offsetsTopic = new OffsetsTopicCreation(env, _cluster, controller, _topics, watches);
         var coordinatorCalls = new CoordinatorCalls(env, threads, _cluster);
         Groups = new BrokerGroups(env, threads, _cluster, coordinators, offsetsTopic, watches, _features, coordinatorCalls);
@@ -76,7 +74,7 @@ public sealed class Broker : IBroker, IAsyncDisposable
         _tables = new TableReader(env, _changes, _cluster);
         _describer = new ClusterDescriber(env, directory, _cluster);
 
-        // What peers, metrics and the clock bring.
+        // Peer messages, metrics and ticks.
         var groupLags = new GroupLags(env, threads, _cluster, coordinators);
         var calls = new NodeCalls(env, _changes);
         NodeCalls = calls;
@@ -91,25 +89,22 @@ public sealed class Broker : IBroker, IAsyncDisposable
             coordinators, _cleaning, new HealthMonitor(env, threads, _cluster));
     }
 
-    /// <summary>Who runs the partitions; simulations take every step themselves.</summary>
+    /// <summary>Runs the partitions; simulations step them explicitly.</summary>
     internal IBrokerThreads Threads => _threads;
 
-    /// <summary>What this node knows of its cluster.</summary>
     internal ClusterView Cluster => _cluster;
 
-    /// <summary>What callers see at this moment.</summary>
     internal HostedTopics Hosted => _cluster.Hosted;
 
-    /// <summary>True when the others have not said that the disk is an old copy, so that the node takes part in partitions.</summary>
+    /// <summary>True when the node may take part in partitions: its peers have not reported its data directory as stale.</summary>
     internal bool MaySpeak => _env.Peers.MaySpeak;
 
-    /// <summary>The coordinators of this node, also those that rest.</summary>
+    /// <summary>The coordinators of this node, including unloaded ones.</summary>
     internal IEnumerable<GroupCoordinator> Coordinators => NodeCoordinators.In(_cluster.Hosted);
 
-    /// <summary>What may be written that older versions cannot read.</summary>
     internal ClusterFeatures Features => _features;
 
-    /// <summary>What this broker measures, and no other of the process.</summary>
+    /// <summary>This broker's meter, not shared with other brokers in the process.</summary>
     internal Meter Meter => _env.Metrics.Meter;
 
     /// <inheritdoc/>
@@ -149,7 +144,7 @@ public sealed class Broker : IBroker, IAsyncDisposable
     public BrokerStatus Status => _describer.Status;
 
     /// <summary>Opens a broker on the operating system's disk, with the state store in the data directory; it owns both.</summary>
-    /// <returns>The broker, serving; or an error that says what keeps it from starting, with nothing half-created.</returns>
+    /// <returns>The running broker, or the error that prevents its start, with nothing left half-created.</returns>
     public static async Task<Result<Broker>> OpenAsync(
         BrokerSettings settings,
         TimeProvider time,
@@ -161,7 +156,7 @@ public sealed class Broker : IBroker, IAsyncDisposable
         await BrokerStart.Open(
             new BrokerSurroundings(settings, HostSystem.Disk, null, time, loggers, fatal, peers), isPumped: false, progress, cancellation);
 
-    /// <summary>As the other, on any disk and state store; the store stays the caller's.</summary>
+    /// <summary>Opens a broker on the given disk and state store. The caller keeps ownership of the store.</summary>
     public static async Task<Result<Broker>> OpenAsync(
         BrokerSettings settings,
         IDisk disk,
@@ -175,14 +170,14 @@ public sealed class Broker : IBroker, IAsyncDisposable
         await BrokerStart.Open(
             new BrokerSurroundings(settings, disk, state, time, loggers, fatal, peers), isPumped: false, progress, cancellation);
 
-    /// <summary>Starts everything; null when the broker serves or takes part in its cluster, else why it cannot.</summary>
+    /// <summary>Starts all components. Returns null when the broker is serving or taking part in its cluster, else the error.</summary>
     internal async Task<BrokerError?> Start(IProgress<RecoveryProgress>? progress, CancellationToken cancellation)
     {
         _env.ClientAddressOf = _cluster.ClientAddressOf;
         _env.TopicOf = id => _cluster.Hosted.Catalog.Find(id);
         _env.MoveBytesPerSecond = () => _cluster.MoveBytesPerSecond;
         _env.Tables.IsKnown = topic => _cluster.Hosted.Catalog.Find(topic) is not null;
-        bool isMember = _directory.Meta.IsFormed; // one that joins as soon as it is heard hosts the metadata there
+        bool isMember = _directory.Meta.IsFormed; // a node that joins later opens the metadata log when it joins
         if (!_env.IsAlone)
         {
             _env.Peers.Start(
@@ -282,15 +277,15 @@ public sealed class Broker : IBroker, IAsyncDisposable
     public ValueTask<BrokerError?> SetDraining(NodeId node, bool isDraining, CancellationToken cancellation) =>
         _leaderships.SetDraining(node, isDraining, cancellation);
 
-    /// <summary>Hands all leaderships over before the node stops; a node alone has nobody to hand over to.</summary>
+    /// <summary>Transfers all leaderships before the node stops. Does nothing in a single-node cluster.</summary>
     public Task LeaveOfficeAsync(CancellationToken cancellation) => _leaderships.LeaveOffice(cancellation);
 
     /// <inheritdoc/>
     public async ValueTask DisposeAsync() => await StopAsync(CancellationToken.None);
 
     /// <summary>
-    /// Refuses new work, answers what is in flight, trims and closes the logs, and lets go of the data directory. With
-    /// <paramref name="cancellation"/> it stops waiting for answers; what is then unanswered has an unknown outcome.
+    /// Rejects new work, completes in-flight requests, trims and closes the logs, and releases the data directory. If
+    /// <paramref name="cancellation"/> fires, it stops waiting, and the requests still in flight have an unknown outcome.
     /// </summary>
     public async Task StopAsync(CancellationToken cancellation)
     {
@@ -323,7 +318,7 @@ public sealed class Broker : IBroker, IAsyncDisposable
         BrokerLog.Stopped(_env.Log);
     }
 
-    /// <summary>Ends the threads, and closes the logs in good order. Throws where the disk is gone.</summary>
+    /// <summary>Stops the threads and closes the logs cleanly. Throws if the disk is gone.</summary>
     private async Task CloseAsync(PartitionReplica[] replicas)
     {
         _cleaning.Stop();
@@ -335,7 +330,7 @@ public sealed class Broker : IBroker, IAsyncDisposable
         {
             foreach (PartitionReplica replica in replicas)
             {
-                replica.Turns.Poll(); // answers what came in while the loops ended
+                replica.Turns.Poll(); // completes requests that arrived while the loops were stopping
             }
         }
         finally
@@ -354,16 +349,13 @@ public sealed class Broker : IBroker, IAsyncDisposable
 
         foreach (PartitionReplica replica in replicas)
         {
-            replica.Turns.PollIfClosed(); // answers what came in while they closed; what comes later is answered by its caller
+            replica.Turns.PollIfClosed(); // completes requests that arrived during the close; later ones complete on the caller's thread
         }
 
         _directory.MarkCleanShutdown();
     }
 
-    /// <summary>
-    /// Also of a broker whose disk is gone. Meters first: the runtime keeps one that is not disposed for ever, and by its gauges the whole
-    /// broker.
-    /// </summary>
+    /// <summary>Safe even if the disk is gone. Meters go first: an undisposed one keeps the broker alive through its gauges.</summary>
     private void LetGo()
     {
         _env.Metrics.Dispose();
@@ -374,10 +366,7 @@ public sealed class Broker : IBroker, IAsyncDisposable
         _directory.Dispose();
     }
 
-    /// <summary>
-    /// The simulated process has ended, with nothing done in good order: only what outlives objects, the meters, is let go. Nothing may
-    /// be called on the broker any more.
-    /// </summary>
+    /// <summary>Simulates a crash: releases only the meters, which would outlive the broker. Do not use the broker afterwards.</summary>
     internal void Abandon()
     {
         _ticker?.Dispose();

@@ -2,32 +2,32 @@ using Microsoft.Extensions.Logging;
 
 namespace LogBroker.Cluster;
 
-/// <summary>What the broker logs; event ids 3000 to 3099 are part of its contract with operators.</summary>
+/// <summary>The broker's log messages; event ids 3000 to 3099 are part of its contract with operators.</summary>
 internal static partial class BrokerLog
 {
     [LoggerMessage(3000, LogLevel.Information, "Data directory {Path}: cluster {Cluster}, node {Node}, clean shutdown {WasClean}")]
     public static partial void Opened(ILogger log, string path, string cluster, int node, bool wasClean);
 
     [LoggerMessage(3036, LogLevel.Warning,
-        "The last process did not stop in order: it was killed, or the machine went down. The ends of the logs are checked")]
+        "Unclean shutdown: the previous process was killed, or the machine went down. Checking the ends of the logs")]
     public static partial void UncleanStop(ILogger log);
 
     [LoggerMessage(3001, LogLevel.Warning,
-        "The state store was lost: votes, log starts and producer snapshots are rebuilt from the segments; this lone node goes on in higher epochs")]
+        "The state store was lost: votes, log starts and producer snapshots are rebuilt from the segments; this single node continues in higher epochs")]
     public static partial void StateLost(ILogger log);
 
     [LoggerMessage(3002, LogLevel.Information, "{Partitions} partitions recovered, {Bytes} bytes checked, {Quarantined} quarantined")]
     public static partial void Recovered(ILogger log, int partitions, long bytes, int quarantined);
 
     [LoggerMessage(3003, LogLevel.Warning,
-        "Partition {Partition} was cut at {File} byte {Position}: {Reason}; bytes kept aside in {CutFiles} files")]
+        "Partition {Partition} was truncated at {File} byte {Position}: {Reason}; the removed bytes are saved in {CutFiles} files")]
     public static partial void Cut(ILogger log, string partition, string file, long position, string reason, int cutFiles);
 
     [LoggerMessage(3004, LogLevel.Error, "Partition {Partition} is quarantined: {Damage}")]
     public static partial void Quarantined(ILogger log, string partition, string damage);
 
     [LoggerMessage(3005, LogLevel.Warning,
-        "Directory {Path} belongs to no topic that the metadata log knows; it is left as it is")]
+        "Directory {Path} does not belong to any topic in the metadata log; leaving it untouched")]
     public static partial void UnknownDirectory(ILogger log, string path);
 
     [LoggerMessage(3006, LogLevel.Information, "Topic {Topic} ({Id}) created with {Partitions} partitions")]
@@ -39,13 +39,13 @@ internal static partial class BrokerLog
     [LoggerMessage(3008, LogLevel.Information, "Topic {Topic} changed: {Change}")]
     public static partial void TopicChanged(ILogger log, string topic, string change);
 
-    [LoggerMessage(3009, LogLevel.Warning, "Partition {Partition} cannot be opened now: {Reason}; tried again later")]
+    [LoggerMessage(3009, LogLevel.Warning, "Partition {Partition} cannot be opened now: {Reason}; will retry")]
     public static partial void NotHosted(ILogger log, string partition, string reason);
 
-    [LoggerMessage(3010, LogLevel.Information, "Stopping: {Partitions} partitions finish what is in flight")]
+    [LoggerMessage(3010, LogLevel.Information, "Stopping: draining in-flight requests of {Partitions} partitions")]
     public static partial void Stopping(ILogger log, int partitions);
 
-    [LoggerMessage(3011, LogLevel.Warning, "Stopping without waiting for all answers: what is unanswered has an unknown outcome")]
+    [LoggerMessage(3011, LogLevel.Warning, "Stopping without waiting for the requests still in flight: their outcome is unknown")]
     public static partial void NotDrained(ILogger log);
 
     [LoggerMessage(3012, LogLevel.Debug, "Stopped")]
@@ -55,25 +55,25 @@ internal static partial class BrokerLog
     public static partial void LeftoverRemoved(ILogger log, string topic, string id);
 
     [LoggerMessage(3014, LogLevel.Error,
-        "The state store was damaged and is moved aside to {Path}; an empty one takes its place. What was found: {Reason}")]
+        "The state store was damaged and has been moved aside to {Path}; starting with an empty one. Cause: {Reason}")]
     public static partial void StateMovedAside(ILogger log, string path, string reason);
 
-    [LoggerMessage(3015, LogLevel.Information, "Partition {Partition} is cut from {Before} to {After}: its leader has another log there")]
+    [LoggerMessage(3015, LogLevel.Information, "Truncating replica {Partition} from {Before} to {After}: it diverges from the leader's log")]
     public static partial void Truncated(ILogger log, string partition, string before, string after);
 
     [LoggerMessage(3016, LogLevel.Warning,
-        "Partition {Partition} at {Before} begins anew at {Start}: its leader keeps nothing in front of that")]
+        "Resetting replica {Partition} from {Before} to {Start}: the leader has deleted all earlier records")]
     public static partial void Reset(ILogger log, string partition, string before, string start);
 
     [LoggerMessage(3017, LogLevel.Warning,
-        "Partition {Partition} did not take all items of node {Leader}: {Reason} ({Suppressed} more times since this was last logged)")]
+        "Partition {Partition} could not append all log entries from node {Leader}: {Reason} ({Suppressed} more times since this was last logged)")]
     public static partial void ItemsRefused(ILogger log, string partition, int leader, string reason, long suppressed);
 
     [LoggerMessage(3030, LogLevel.Warning,
-        "Partition {Partition} could not be read at {Position} for node {Node}, which is far behind; it is tried again when that asks again")]
+        "Partition {Partition} could not be read at {Position} for node {Node}, which is far behind; will retry on its next fetch")]
     public static partial void CatchUpUnreadable(ILogger log, string partition, string position, int node, Exception cause);
 
-    [LoggerMessage(3018, LogLevel.Information, "Partition {Partition} of this node has a vote again")]
+    [LoggerMessage(3018, LogLevel.Information, "This node's replica of {Partition} was readmitted and can vote again")]
     public static partial void Readmitted(ILogger log, string partition);
 
     [LoggerMessage(3019, LogLevel.Information, "Cluster {Cluster} formed of the nodes {Nodes}")]
@@ -83,37 +83,37 @@ internal static partial class BrokerLog
     public static partial void Joined(ILogger log, string cluster, string nodes);
 
     [LoggerMessage(3021, LogLevel.Warning,
-        "Joined cluster {Cluster} with another disk than it was formed with: the node has no vote until each partition readmits it")]
+        "Joined cluster {Cluster} with a different data directory than at bootstrap: each replica cannot vote until it is readmitted")]
     public static partial void JoinedWiped(ILogger log, string cluster);
 
-    [LoggerMessage(3022, LogLevel.Warning, "The cluster {Offered} is offered by node {Node}; this node belongs to {Own}")]
+    [LoggerMessage(3022, LogLevel.Warning, "Ignoring cluster {Offered}, offered by node {Node}: this node belongs to {Own}")]
     public static partial void ForeignCluster(ILogger log, string offered, int node, string own);
 
     [LoggerMessage(3023, LogLevel.Error,
-        "Partition {Partition} is damaged at {Damage}: it gives up its vote and is fetched from its leader")]
+        "Partition {Partition} is damaged at {Damage}: the replica gives up its vote and is rebuilt from the leader")]
     public static partial void Healing(ILogger log, string partition, string damage);
 
     [LoggerMessage(3033, LogLevel.Error,
-        "The data directory is a copy of an earlier moment, as node {Node} knows of a later one: it counts as a new disk, keeps its "
-            + "records, copies what it lacks, and has no vote until every other node was heard after that")]
+        "The data directory is a stale copy: node {Node} has seen a later state of it. It is treated as a new directory: it keeps its "
+        + "records, fetches the missing ones, and cannot vote until every other node has responded")]
     public static partial void OldCopy(ILogger log, int node);
 
     [LoggerMessage(3035, LogLevel.Warning,
-        "The data directory was copied here since its last start: this node takes part again when it has heard all other nodes, for one "
-            + "that is silent may know that the copy is old")]
+        "The data directory was copied here since its last start: this node rejoins once all other nodes have responded, because an "
+        + "unreachable node may know that the copy is stale")]
     public static partial void Copied(ILogger log);
 
     [LoggerMessage(3034, LogLevel.Warning,
-        "restored.signal: the whole cluster begins anew from copies; what was acknowledged after the first of them was begun may be gone")]
+        "restored.signal: the whole cluster is restored from backups; writes acknowledged after the earliest backup began may be lost")]
     public static partial void Restored(ILogger log);
 
     [LoggerMessage(3032, LogLevel.Error,
-        "Partition {Partition} holds records in front of {Position} that its other replicas lost with their power, for its durability is "
-            + "memory: it opens again to follow its leader's log")]
+        "Partition {Partition} has records before {Position} that its other replicas lost in a power failure, because its durability is "
+        + "memory: reopening the replica to follow the leader's log")]
     public static partial void GivenUp(ILogger log, string partition, string position);
 
     [LoggerMessage(3071, LogLevel.Information,
-        "The feature {Feature} is in use from now on: nodes of an older version that does not read it cannot take part any more")]
+        "The feature {Feature} is now in use: nodes of older versions that do not support it can no longer join")]
     public static partial void FeatureUsed(ILogger log, string feature);
 
     [LoggerMessage(3024, LogLevel.Error, "A metadata record cannot be applied: {Reason}")]
@@ -123,7 +123,7 @@ internal static partial class BrokerLog
     public static partial void ImplausibleEpoch(ILogger log, int node, string partition);
 
     [LoggerMessage(3026, LogLevel.Information,
-        "{Partitions} leaderships handed over in {Milliseconds} ms, {Left} without a successor that had all")]
+        "{Partitions} leaderships handed over in {Milliseconds} ms, {Left} without a caught-up successor")]
     public static partial void HandedOver(ILogger log, int partitions, long milliseconds, int left);
 
     [LoggerMessage(3027, LogLevel.Error,
@@ -131,22 +131,22 @@ internal static partial class BrokerLog
     public static partial void OtherNodes(ILogger log, string cluster, string formed, string configured);
 
     [LoggerMessage(3029, LogLevel.Information,
-        "Partition {Partition} is compacted up to offset {Upto}: {Before} bytes became {After}, {Records} records are left in them")]
+        "Partition {Partition} is compacted up to offset {Upto}: {Before} bytes reduced to {After}, {Records} records retained")]
     public static partial void Compacted(ILogger log, string partition, long upto, long before, long after, long records);
 
     [LoggerMessage(3063, LogLevel.Warning,
-        "A compaction of partition {Partition} was given up with nothing changed; it is tried again in {Seconds} s")]
+        "Compaction of partition {Partition} was aborted with nothing changed; retrying in {Seconds} s")]
     public static partial void CompactionGivenUp(ILogger log, string partition, int seconds);
 
     [LoggerMessage(3028, LogLevel.Error,
-        "Node {Node} sent for partition {Partition} what contradicts what is known here ({Count} so far): ignored")]
+        "Node {Node} sent a message for partition {Partition} that contradicts this replica's state ({Count} so far): ignored")]
     public static partial void Breach(ILogger log, int node, string partition, long count);
 
     [LoggerMessage(3031, LogLevel.Warning,
-        "The clock went forward by {Seconds} s: nothing is deleted by that time unless it stays so for {HeldSeconds} s")]
+        "The clock jumped forward by {Seconds} s: time-based deletion ignores the jump until it has lasted {HeldSeconds} s")]
     public static partial void ClockJumped(ILogger log, long seconds, long heldSeconds);
 
-    [LoggerMessage(3050, LogLevel.Debug, "Coordinating {Groups} groups of partition {Partition}, out of {Records} records")]
+    [LoggerMessage(3050, LogLevel.Debug, "Coordinating {Groups} groups of partition {Partition}, loaded from {Records} records")]
     public static partial void GroupsLoaded(ILogger log, string partition, int groups, int records);
 
     [LoggerMessage(3053, LogLevel.Information, "Took over {Groups} consumer groups, from {Partitions} partitions of __consumer_offsets")]
@@ -155,17 +155,17 @@ internal static partial class BrokerLog
     [LoggerMessage(3051, LogLevel.Error, "The groups of partition {Partition} cannot be read, and are not coordinated: {Reason}")]
     public static partial void GroupsUnreadable(ILogger log, string partition, string reason);
 
-    [LoggerMessage(3052, LogLevel.Error, "A change of group {Group} fits into no batch, and was not made: {Reason}")]
+    [LoggerMessage(3052, LogLevel.Error, "An update of group {Group} is too large for a batch and was not applied: {Reason}")]
     public static partial void GroupTooLarge(ILogger log, string group, string reason);
 
-    [LoggerMessage(3060, LogLevel.Information, "The table of partition {Partition} is built from offset {From} to {To}")]
+    [LoggerMessage(3060, LogLevel.Information, "Building the table of partition {Partition} from offset {From} to {To}")]
     public static partial void TableRebuilding(ILogger log, string partition, long from, long to);
 
-    [LoggerMessage(3061, LogLevel.Warning, "The table of partition {Partition} cannot follow its log, and is tried again: {Reason}")]
+    [LoggerMessage(3061, LogLevel.Warning, "The table of partition {Partition} could not be updated from its log; will retry: {Reason}")]
     public static partial void TableFailed(ILogger log, string partition, string reason);
 
     [LoggerMessage(3062, LogLevel.Warning,
-        "The table of partition {Partition} passed over {Batches} batches in front of offset {Next} that cannot be read")]
+        "The table of partition {Partition} skipped {Batches} unreadable batches before offset {Next}")]
     public static partial void TableSkipped(ILogger log, string partition, int batches, long next);
 
     [LoggerMessage(3040, LogLevel.Information,
@@ -176,7 +176,7 @@ internal static partial class BrokerLog
     [LoggerMessage(3041, LogLevel.Warning, "The compression.type of topic {Topic} has no effect until it is set again: {Reason}")]
     public static partial void CompressionTypeIgnored(ILogger log, string topic, string reason);
 
-    [LoggerMessage(3070, LogLevel.Error, "The start waits for room on the disk, and goes on by itself: {Reason}")]
+    [LoggerMessage(3070, LogLevel.Error, "Startup is waiting for free disk space and will resume automatically: {Reason}")]
     public static partial void NoRoomToStart(ILogger log, string reason);
 
     [LoggerMessage(3110, LogLevel.Warning,

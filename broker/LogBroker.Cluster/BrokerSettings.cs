@@ -3,13 +3,13 @@ using LogBroker.Storage;
 
 namespace LogBroker.Cluster;
 
-/// <summary>What a broker is opened with. Immutable; validated by <see cref="Check"/>.</summary>
+/// <summary>The settings of a broker. Immutable; validated by <see cref="Check"/>.</summary>
 public sealed record BrokerSettings
 {
     /// <summary>The data directory.</summary>
     public required string DataDirectory { get; init; }
 
-    /// <summary>This node's id, written into a new data directory and demanded of an existing one.</summary>
+    /// <summary>This node's id, written into a new data directory and checked against an existing one.</summary>
     public NodeId NodeId { get; init; } = new(1);
 
     /// <summary>The cluster, when it is known; a new data directory gets this one, or a new one.</summary>
@@ -18,15 +18,13 @@ public sealed record BrokerSettings
     /// <summary>Source of new ids; simulations give their own.</summary>
     public Func<Guid> NewId { get; init; } = Guid.NewGuid;
 
-    /// <summary>Bytes of the disk that producers may not use up; null for the default of <see cref="DiskSpaceGuard"/>.</summary>
+    /// <summary>Free disk space in bytes that producers may not use; null for the default of <see cref="DiskSpaceGuard"/>.</summary>
     public long? DiskHeadroomBytes { get; init; }
 
-    /// <summary>
-    /// Segment files that are open at once; those beyond are opened when they are used. More costs descriptors, fewer costs opening.
-    /// </summary>
+    /// <summary>Maximum number of open segment files; others are opened on demand. Trades file descriptors against reopening.</summary>
     public int OpenFilesMax { get; init; } = LogEnvironment.OpenFilesMaxDefault;
 
-    /// <summary>Segments that are mapped at once, if the system allows as many. With 0, all reads are copied.</summary>
+    /// <summary>Maximum number of memory-mapped segments, subject to the system's limit. With 0, all reads are copied.</summary>
     public int MappingsMax { get; init; } = int.MaxValue;
 
     /// <summary>The time for which a stalled reader may hold a deleted segment, counted from its read.</summary>
@@ -35,7 +33,7 @@ public sealed record BrokerSettings
     /// <summary>Threads that run partitions; 0 means one per core.</summary>
     public int PartitionLoops { get; init; }
 
-    /// <summary>Partitions of a topic whose creator does not say.</summary>
+    /// <summary>Default partition count of a new topic.</summary>
     public int PartitionsDefault { get; init; } = 3;
 
     /// <summary>Configuration of topics where they do not override it.</summary>
@@ -56,47 +54,43 @@ public sealed record BrokerSettings
     /// <summary>Parked fetches; more are <see cref="ErrorCode.Busy"/>.</summary>
     public int FetchWaitersMax { get; init; } = 100_000;
 
-    /// <summary>Bytes of log written at once.</summary>
+    /// <summary>Maximum bytes in one log write.</summary>
     public int GroupAppendBytesMax { get; init; } = 8 * 1024 * 1024;
 
-    /// <summary>Idempotent producers remembered per partition; the one that was silent longest makes room.</summary>
+    /// <summary>Idempotent producers remembered per partition; the one idle longest is evicted.</summary>
     public int ProducersPerPartitionMax { get; init; } = 10_000;
 
-    /// <summary>How long an idempotent producer that appends nothing is remembered, in milliseconds of running time.</summary>
+    /// <summary>How long an idempotent producer that appends nothing is remembered, in milliseconds of monotonic time.</summary>
     public long ProducerExpiryMs { get; init; } = 24L * 3600 * 1000;
 
-    /// <summary>Milliseconds between looks at retention and segment age.</summary>
+    /// <summary>Milliseconds between checks of retention and segment age.</summary>
     public int RetentionCheckMs { get; init; } = 60_000;
 
-    /// <summary>Milliseconds between two looks at which logs are to be compacted.</summary>
+    /// <summary>Milliseconds between checks for logs to compact.</summary>
     public int CleanerIntervalMs { get; init; } = 15_000;
 
-    /// <summary>
-    /// Bytes of memory for the keys of one compaction, 24 per key: more keys are compacted in several passes.
-    /// </summary>
+    /// <summary>Bytes of memory for the keys of one compaction, 24 per key. More keys are compacted in several passes.</summary>
     public long CleanerMapBytes { get; init; } = 128L * 1024 * 1024;
 
-    /// <summary>Bytes per second that compactions read and write at most; 0 is no bound.</summary>
+    /// <summary>Bytes per second that compactions read and write at most; 0 means unlimited.</summary>
     public long CleanerBytesPerSecond { get; init; }
 
-    /// <summary>
-    /// Milliseconds of running time for which a jump of the clock forward is not believed by what deletes by age; 0 believes it at once.
-    /// </summary>
+    /// <summary>How long time-based deletion ignores a forward clock jump, in milliseconds of monotonic time; 0 disables this.</summary>
     public long ClockJumpHoldMs { get; init; } = 3600 * 1000;
 
-    /// <summary>Bytes appended between two producer snapshots: what a start has to read at most, besides the open segment.</summary>
+    /// <summary>Bytes appended between two producer snapshots: the most that startup reads, besides the active segment.</summary>
     internal long SnapshotIntervalBytes { get; init; } = 64L * 1024 * 1024;
 
     /// <summary>Consumer groups.</summary>
     public GroupSettings Groups { get; init; } = new();
 
-    /// <summary>HOST:PORT that Kafka clients are told, "" while there is none. Asked again and again: a port may be bound later.</summary>
+    /// <summary>HOST:PORT advertised to Kafka clients, or "". Called repeatedly, because the port may be bound later.</summary>
     public Func<string> KafkaAddress { get; init; } = static () => "";
 
     /// <summary>The advertised addresses of the named listeners that are bound now.</summary>
     public Func<ListenerAddresses> Listeners { get; init; } = static () => default;
 
-    /// <summary>The cluster this node takes part in, or null for a node alone.</summary>
+    /// <summary>The cluster this node takes part in, or null for a single-node cluster.</summary>
     public ClusterSettings? Cluster { get; init; }
 
     internal DataDirectoryOptions DirectoryOptions => new(NodeId, ClusterId)
@@ -106,7 +100,7 @@ public sealed record BrokerSettings
         Joins = Cluster is { Join.Count: > 0 },
     };
 
-    /// <summary>The first setting that makes no sense, or null.</summary>
+    /// <summary>Returns an error for the first invalid setting, or null.</summary>
     public BrokerError? Check()
     {
         (string Name, long Value, long Min, long Max)[] ranges =

@@ -4,7 +4,7 @@ using Microsoft.Extensions.Logging;
 
 namespace LogBroker.Cluster;
 
-/// <summary>What a broker stands on. Without a state store it opens the one in its data directory, and owns it.</summary>
+/// <summary>A broker's dependencies. Without a state store, the broker opens and owns the one in its data directory.</summary>
 internal sealed record BrokerSurroundings(
     BrokerSettings Settings,
     IDisk Disk,
@@ -14,24 +14,21 @@ internal sealed record BrokerSurroundings(
     IFatalFailure Fatal,
     IPeerTransport? Peers = null)
 {
-    /// <summary>Where views of tables are kept, closed with the broker; null for the place that fits the state store.</summary>
+    /// <summary>Stores materialized tables, and is closed with the broker; null for the default that matches the state store.</summary>
     public ITableStore? Tables { get; init; }
 
-    /// <summary>Told of the broker before it starts: whoever pumps its threads must do so during the start too.</summary>
+    /// <summary>Receives the broker before it starts, because a caller that pumps its threads must also pump during startup.</summary>
     public Action<Broker>? Made { get; init; }
 }
 
-/// <summary>
-/// Starts a broker, step by step: directory, state store, metadata log, partitions. What fails on the way gives back all that was
-/// taken, the lock of the directory last.
-/// </summary>
+/// <summary>Opens the directory, state store, metadata log and partitions. A failure releases them, the directory lock last.</summary>
 internal sealed class BrokerStart
 {
     private static readonly TimeSpan RoomPause = TimeSpan.FromSeconds(1);
 
     private readonly Stack<IDisposable> _taken = new();
 
-    /// <summary>Opens a broker. One that has threads of its own waits for room where the disk has none.</summary>
+    /// <summary>Opens a broker. If the disk is full, a broker with its own threads waits for free space.</summary>
     public static async Task<Result<Broker>> Open(
         BrokerSurroundings around, bool isPumped, IProgress<RecoveryProgress>? progress, CancellationToken cancellation)
     {
@@ -174,10 +171,7 @@ internal sealed class BrokerStart
         }
     }
 
-    /// <summary>
-    /// Binds directory and state store to each other. Says whether they are a new disk to other nodes, and who those are; an error for a
-    /// node that was removed or fenced.
-    /// </summary>
+    /// <summary>Binds the state store to the directory, and loads the known nodes. Fails if this node was removed or fenced.</summary>
     private static BrokerError? Attach(
         BrokerSurroundings around, DataDirectory directory, IStateStore state, ILogger log, out bool isNewDisk, out KnownNodes? nodes)
     {

@@ -3,10 +3,10 @@ using LogBroker.Storage;
 
 namespace LogBroker.Cluster;
 
-/// <summary>Who runs partitions and flush turns: threads, or a caller that wants every step in its own hand.</summary>
+/// <summary>Runs partitions and group commits, either on threads or stepped by the caller.</summary>
 internal interface IBrokerThreads
 {
-    /// <summary>Logs opened at once at start.</summary>
+    /// <summary>Number of logs opened in parallel at startup.</summary>
     int OpensAtOnce { get; }
 
     FlushQueue Flushes { get; }
@@ -16,21 +16,19 @@ internal interface IBrokerThreads
     /// <summary>Everything that polls partitions.</summary>
     IReadOnlyList<IWorker> Loops { get; }
 
-    /// <summary>
-    /// Begins asynchronous work of the broker itself, not on the caller's thread; in order of the calls where it is pumped.
-    /// </summary>
+    /// <summary>Starts background work off the caller's thread. When pumped, work starts in call order.</summary>
     void Start(Func<Task> work);
 
-    /// <summary>Runs a compaction on the thread for them, one after the other; false when that has ended.</summary>
+    /// <summary>Queues a compaction on the cleaner thread; false if that thread has stopped.</summary>
     bool TryStartCleaning(Action work);
 
-    /// <summary>Waits for the compaction that runs; later ones do not begin.</summary>
+    /// <summary>Waits for the running compaction; later ones do not start.</summary>
     void StopCleaning();
 
-    /// <summary>Has an action called at each interval; pumped, by the timers of the clock.</summary>
+    /// <summary>Calls an action at each interval. When pumped, uses the clock's timers.</summary>
     IDisposable StartTicks(TimeProvider time, TimeSpan interval, Action tick);
 
-    /// <summary>Where reads wait for the disk; null where they are to stay on the caller's thread.</summary>
+    /// <summary>The threads for reads that block on the disk; null to keep those reads on the caller's thread.</summary>
     ColdReads? Cold { get; }
 
     /// <summary>The scheduler of the n-th partition hosted.</summary>
@@ -42,7 +40,7 @@ internal interface IBrokerThreads
     /// <summary>Waits for tasks that partitions complete.</summary>
     Task UntilAll(IReadOnlyList<Task> tasks);
 
-    /// <summary>Ends the loops; afterwards the caller may poll. Flush turns go on.</summary>
+    /// <summary>Ends the loops; afterwards the caller may poll. Group commits continue.</summary>
     void StopLoops();
 }
 
@@ -112,8 +110,8 @@ internal sealed class BrokerThreads : IBrokerThreads
 }
 
 /// <summary>
-/// No threads at all: whoever waits runs partitions in the order in which they were scheduled, and a flush turn when none has
-/// anything to do. The same calls give the same order of disk operations. One thread at a time.
+/// Uses no threads: a waiting caller polls partitions in scheduling order, and runs a group commit when all are idle.
+/// The same calls give the same order of disk operations. Not thread-safe.
 /// </summary>
 internal sealed class PumpedThreads(LogEnvironment env, bool isOneOfSeveral) : IBrokerThreads, IPartitionScheduler, IWorker
 {
@@ -124,10 +122,7 @@ internal sealed class PumpedThreads(LogEnvironment env, bool isOneOfSeveral) : I
 
     public int OpensAtOnce => 1;
 
-    /// <summary>
-    /// True once somebody outside takes the steps, in whatever order: then nothing waits in place, as with threads, however long a disk
-    /// or a majority keeps it waiting.
-    /// </summary>
+    /// <summary>True when an external driver takes the steps, in any order. Waits are then asynchronous, as with real threads.</summary>
     public bool IsDriven { get; set; } = isOneOfSeveral;
 
     public FlushQueue Flushes { get; } = new(env, withThread: false);
@@ -171,7 +166,7 @@ internal sealed class PumpedThreads(LogEnvironment env, bool isOneOfSeveral) : I
     public IDisposable StartTicks(TimeProvider time, TimeSpan interval, Action tick) =>
         time.CreateTimer(static t => ((Action)t!)(), tick, interval, interval);
 
-    /// <summary>A broker among several cannot get on by itself: whoever drives them all comes back to the task.</summary>
+    /// <summary>One of several brokers cannot progress alone, so it returns the task for their driver to complete.</summary>
     public Task Until(Task task)
     {
         if (IsDriven)
@@ -203,10 +198,9 @@ internal sealed class PumpedThreads(LogEnvironment env, bool isOneOfSeveral) : I
         return Task.WhenAll(tasks);
     }
 
-    /// <summary>Polls what was scheduled first, or else does the next thing there is; false when there was nothing to do.</summary>
+    /// <summary>Runs one step, preferring scheduled polls; false when idle.</summary>
     public bool Step() => PollOne() || StartOne() || WriteHardStates() || Flush();
 
-    /// <summary>Polls the replica that was scheduled first; false when none was.</summary>
     public bool PollOne()
     {
         if (!_scheduled.TryDequeue(out ReplicaTurns? replica))
@@ -220,7 +214,7 @@ internal sealed class PumpedThreads(LogEnvironment env, bool isOneOfSeveral) : I
         return true;
     }
 
-    /// <summary>Begins the work that was handed in first; false when there was none.</summary>
+    /// <summary>Starts the oldest queued work; false if there is none.</summary>
     public bool StartOne()
     {
         if (!_work.TryDequeue(out Func<Task>? work))
@@ -232,10 +226,9 @@ internal sealed class PumpedThreads(LogEnvironment env, bool isOneOfSeveral) : I
         return true;
     }
 
-    /// <summary>Writes the hard states that were asked for; false when none was.</summary>
     public bool WriteHardStates() => HardStates.RunTurn() > 0;
 
-    /// <summary>Runs a flush turn; false when nobody had asked for one.</summary>
+    /// <summary>Runs a group commit; false if none was requested.</summary>
     public bool Flush() => Flushes.RunTurn() > 0;
 
     private async Task Guarded(Func<Task> work)

@@ -1,8 +1,8 @@
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// What nodes of version 0.1.0 cannot read. Something of a feature is written only when every configured node reads it; from the first
-/// use on the metadata says so, and a node without the feature can take part no more.
+/// Features that version 0.1.0 cannot read. Data that needs a feature is written only when every configured node supports it.
+/// The first use is recorded in the metadata, and from then on nodes without the feature are rejected.
 /// </summary>
 public enum ClusterFeature
 {
@@ -18,13 +18,10 @@ public enum ClusterFeature
     /// </summary>
     ClassicGroups,
 
-    /// <summary>Users, access rules and quotas: records of kind 10 in the metadata log, at which a node of 0.1.0 would stop.</summary>
+    /// <summary>Users, ACLs and quotas: records of kind 10 in the metadata log, at which a node of 0.1.0 would stop.</summary>
     Access,
 
-    /// <summary>
-    /// Changes of nodes and voters: epoch rows with lists, which a node of 0.1.0 would take for damage, and their records in the metadata
-    /// log (R44).
-    /// </summary>
+    /// <summary>Membership changes: epoch markers with voter sets, which 0.1.0 treats as damage, and metadata records (R44).</summary>
     Membership,
 
     /// <summary>
@@ -40,13 +37,13 @@ public enum ClusterFeature
     PeerSecretOverTls,
 }
 
-/// <summary>The names of features in the metadata and between nodes: they never change.</summary>
+/// <summary>The feature names used in the metadata log and on the wire. They never change.</summary>
 public static class ClusterFeatureName
 {
     private static readonly string[] Names =
         ["codecs", "classic-groups", "access", "membership", "topic-settings", "recovery", "peer-secret-tls"];
 
-    /// <summary>The features that this version reads.</summary>
+    /// <summary>The features that this version supports.</summary>
     public static IReadOnlyList<ClusterFeature> All { get; } = [.. Names.Select((_, at) => (ClusterFeature)at)];
 
     /// <summary>The name of a feature.</summary>

@@ -3,22 +3,22 @@ using LogBroker.Protocol;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// Decides whether something may be written that older versions cannot read. Each node says in its registration what it reads, so that it
-/// is known of nodes that are down, too. Before the first use of a feature the controller commits that it is in use, which only nodes that
-/// read the feature can read; all others are refused from then on. Owns nothing but what it has told the transport. Thread-safe.
+/// Gates writes that older versions cannot read. Each node registers the features it supports, so they are known even while it is down.
+/// Before a feature's first use, the controller commits a record that marks it as in use. Only nodes that support the feature can read that
+/// record; all others are rejected from then on. Only tracks what it has required of the transport. Thread-safe.
 /// </summary>
 internal sealed class ClusterFeatures(ReplicaEnvironment env, ClusterView cluster, Controller controller, TickWatches watches)
 {
     private const int AskControllerMax = 5;
     private const int AskControllerWaitMs = 1_000;
 
-    /// <summary>Ticks of silence after which a node counts as dead: five seconds.</summary>
+    /// <summary>Ticks without a heartbeat after which a node counts as dead: five seconds.</summary>
     private const int DeadTicks = 100;
 
     private readonly HashSet<ClusterFeature> _demanded = [];
     private ReadByAll? _readByAll;
 
-    /// <summary>The features of which something may have been written.</summary>
+    /// <summary>The features whose data may have been written.</summary>
     public IReadOnlySet<ClusterFeature> InUse => cluster.FeaturesInUse;
 
     /// <summary>See <see cref="IBroker.Reads"/>.</summary>
@@ -41,15 +41,13 @@ internal sealed class ClusterFeatures(ReplicaEnvironment env, ClusterView cluste
     }
 
     /// <summary>
-    /// To be awaited before something of a feature is written: null when it may be, else who stands in the way. The metadata says by then
-    /// that the feature is in use. All but the first use complete at once.
+    /// Await this before writing data that needs a feature. Returns null once the metadata marks the feature as in use, else an error
+    /// that names the blocking node. Completes synchronously after the first use.
     /// </summary>
     public ValueTask<BrokerError?> Use(ClusterFeature feature, CancellationToken cancellation) =>
         cluster.FeaturesInUse.Contains(feature) ? default : new ValueTask<BrokerError?>(Begin(feature, cancellation));
 
-    /// <summary>
-    /// Commits that a feature is in use, when every node reads it. Null when it is; an error also on any node but the controller.
-    /// </summary>
+    /// <summary>Marks a feature as in use if every node supports it. Fails on any node but the controller.</summary>
     public async Task<BrokerError?> Commit(ClusterFeature feature, CancellationToken cancellation) =>
         (await controller.Run<bool>(cancellation, async () => await CommitInTurn(feature) is { } error ? error : true)).Error;
 
@@ -72,12 +70,12 @@ internal sealed class ClusterFeatures(ReplicaEnvironment env, ClusterView cluste
         return null;
     }
 
-    /// <summary>Null when a feature is in use or can be taken into use now, else who stands in the way.</summary>
+    /// <summary>Null if a feature is in use or can be enabled now, else an error that names the blocking node.</summary>
     public BrokerError? Refusal(ClusterFeature feature) => cluster.FeaturesInUse.Contains(feature) ? null
         : feature == ClusterFeature.Membership ? LackingMembership()
         : Lacking(feature, cluster.Nodes);
 
-    /// <summary>Has peers refused that do not read what is in use. On the thread of ticks.</summary>
+    /// <summary>Makes the transport reject peers that lack a feature in use. Runs on the tick thread.</summary>
     public void Tick()
     {
         foreach (ClusterFeature feature in cluster.FeaturesInUse)
@@ -118,10 +116,10 @@ internal sealed class ClusterFeatures(ReplicaEnvironment env, ClusterView cluste
         }
 
         return cluster.FeaturesInUse.Contains(feature) ? null : refusal ?? new BrokerError(
-            ErrorCode.Busy, $"the controller has not noted in time that {Describe(feature)} are in use; try again");
+            ErrorCode.Busy, $"timed out waiting for the controller to record that {Describe(feature)} are in use; try again");
     }
 
-    /// <summary>Null when every member reads a feature, else one that does not; busy while that is not known.</summary>
+    /// <summary>Null if every member supports a feature, else an error that names one that does not; Busy while unknown.</summary>
     private BrokerError? Lacking(ClusterFeature feature, NodeRecord[] registered)
     {
         if (env.IsAlone)
@@ -134,7 +132,7 @@ internal sealed class ClusterFeatures(ReplicaEnvironment env, ClusterView cluste
             return new BrokerError(ErrorCode.Busy, "the nodes of the cluster are not known yet; try again");
         }
 
-        // Whoever lacks the feature of membership is refused until it is upgraded, and reads all older features then.
+        // A node without the membership feature is rejected until it is upgraded, and then it supports all older features too.
         bool areOldRefused = feature < ClusterFeature.Membership && cluster.FeaturesInUse.Contains(ClusterFeature.Membership);
         foreach (ClusterNode node in areOldRefused ? [] : cluster.Members)
         {
@@ -147,8 +145,8 @@ internal sealed class ClusterFeatures(ReplicaEnvironment env, ClusterView cluste
             {
                 return new BrokerError(
                     feature == ClusterFeature.Codecs ? ErrorCode.UnsupportedCompression : ErrorCode.UnsupportedVersion,
-                    $"{Describe(feature)} are taken when every node of the cluster reads them, and node {node.Node} runs version "
-                        + $"{record.Version}, which does not: upgrade it");
+                    $"{Describe(feature)} require support on every node of the cluster, but node {node.Node} runs version "
+                        + $"{record.Version}, which lacks it: upgrade it");
             }
         }
 
@@ -156,8 +154,8 @@ internal sealed class ClusterFeatures(ReplicaEnvironment env, ClusterView cluste
     }
 
     /// <summary>
-    /// Only living nodes count here, for a dead machine must be replaceable whatever it ran (R44). One that fell silent a moment ago may be
-    /// restarting: it is waited for, so that it is not shut out by chance.
+    /// Only live nodes count, because a dead machine must be replaceable whatever version it ran (R44). A node that just became
+    /// unreachable may be restarting, so this waits for it rather than lock it out by accident.
     /// </summary>
     private BrokerError? LackingMembership()
     {
@@ -190,21 +188,21 @@ internal sealed class ClusterFeatures(ReplicaEnvironment env, ClusterView cluste
 
         return old.Count == 0 ? unknown : new BrokerError(
             ErrorCode.UnsupportedVersion,
-            $"{Describe(ClusterFeature.Membership)} are taken when every living node reads them, and {string.Join(", ", old)}: "
+            $"{Describe(ClusterFeature.Membership)} require support on every live node, but {string.Join(", ", old)}: "
                 + $"upgrade {(old.Count == 1 ? "it" : "them")}");
     }
 
-    private static BrokerError NotSaid(NodeId node) => new(ErrorCode.Busy, $"node {node} has not said yet what it reads; try again");
+    private static BrokerError NotSaid(NodeId node) => new(ErrorCode.Busy, $"node {node} has not reported its features yet; try again");
 
     private static string Describe(ClusterFeature feature) => feature switch
     {
         ClusterFeature.Codecs => "batches compressed by snappy, lz4 or zstd",
-        ClusterFeature.Access => "users, access rules and quotas",
+        ClusterFeature.Access => "users, ACLs and quotas",
         ClusterFeature.Membership => "changes of nodes and replicas",
         ClusterFeature.TopicSettings => "such topic settings",
         _ => "members of Kafka's classic group protocol",
     };
 
-    /// <summary>What follows from the registrations of one moment.</summary>
+    /// <summary>Caches the features that all nodes support, for one snapshot of the registrations.</summary>
     private sealed record ReadByAll(NodeRecord[] Registered, ClusterFeature[] Features);
 }

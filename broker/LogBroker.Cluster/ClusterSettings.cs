@@ -11,8 +11,8 @@ public readonly record struct ClusterNode(NodeId Node, string PeerAddress);
 public sealed record ClusterSettings
 {
     /// <summary>
-    /// The configured nodes, this one among them, in order of id; may be empty with <see cref="Join"/>. Empty nodes form a cluster of
-    /// these. Later the metadata log says who belongs to it, and only the addresses count here.
+    /// The configured nodes, including this one, in order of id; may be empty with <see cref="Join"/>. Empty nodes bootstrap a cluster
+    /// from this list. After that the metadata log defines the members, and only the addresses here are used.
     /// </summary>
     public required IReadOnlyList<ClusterNode> Nodes { get; init; }
 
@@ -22,31 +22,31 @@ public sealed record ClusterSettings
     /// <summary>Most voters of the metadata log after a node was added, removed or replaced (R43).</summary>
     public int MetadataVoters { get; init; } = 5;
 
-    /// <summary>The controller evens out replicas and leaders by itself, one move at a time and never during trouble.</summary>
+    /// <summary>Lets the controller balance replicas and leaders automatically, one move at a time and only while healthy.</summary>
     public bool AutoBalance { get; init; }
 
     /// <summary>
-    /// Ticks for which an empty node waits before it helps to form a cluster. It may be a member that lost its disk, and added nodes
-    /// that it does not know need that long to dial it.
+    /// Ticks that an empty node waits before it takes part in a cluster bootstrap. It may be a member that lost its disk, and nodes that
+    /// were added later need this long to dial it.
     /// </summary>
     public int FormingWaitTicks { get; init; }
 
     /// <summary>
-    /// Called once, with a sentence for the operator, when this node learns that it was removed. It has no links from then on, and is to
-    /// be stopped by another thread. Its directory does not start again.
+    /// Called once, with a message for the operator, when this node learns that it was removed. The node has no connections from then on,
+    /// and another thread must stop it. Its data directory cannot be started again.
     /// </summary>
     public Action<string> Removed { get; init; } = static _ => { };
 
-    /// <summary>HOST:PORT that clients are told; asked when the node registers, for the port is bound by then.</summary>
+    /// <summary>HOST:PORT advertised to clients. Called when the node registers, because the port is bound by then.</summary>
     public required Func<string> ClientAddress { get; init; }
 
     /// <summary>The rack of this node, or "".</summary>
     public string Rack { get; init; } = "";
 
-    /// <summary>Version of the program, for people.</summary>
+    /// <summary>Version of the program, for display.</summary>
     public string Version { get; init; } = "";
 
-    /// <summary>What this node reads and says that it reads; less than all only where an older version is played.</summary>
+    /// <summary>The features this node supports and advertises; a subset only to simulate an older version.</summary>
     public IReadOnlyList<ClusterFeature> Reads { get; init; } = ClusterFeatureName.All;
 
     /// <summary>Milliseconds between two ticks: of elections, liveness and refreshes.</summary>
@@ -55,21 +55,21 @@ public sealed record ClusterSettings
     /// <summary>Ticks between two heartbeats to each peer.</summary>
     public int HeartbeatTicks { get; init; } = 2;
 
-    /// <summary>Ticks of silence after which a node counts as not heard.</summary>
+    /// <summary>Ticks without a heartbeat after which a node counts as unreachable.</summary>
     public int SilenceTicks { get; init; } = 8;
 
-    /// <summary>Least ticks without a leader that is heard before a replica campaigns.</summary>
+    /// <summary>Minimum election timeout: ticks without a reachable leader before a replica campaigns.</summary>
     public int ElectionTicksMin { get; init; } = 12;
 
-    /// <summary>Most ticks without a leader that is heard before a replica campaigns.</summary>
+    /// <summary>Maximum election timeout, in ticks.</summary>
     public int ElectionTicksMax { get; init; } = 24;
 
-    /// <summary>Seed of the election timeouts; 0 for one of its own.</summary>
+    /// <summary>Seed of the election timeouts; 0 lets the node choose one.</summary>
     public ulong Seed { get; init; }
 
-    /// <summary>Bytes of items on their way to one peer at the same time.</summary>
+    /// <summary>Maximum bytes of log entries in flight to one peer.</summary>
     public long PeerBytesMax { get; init; } = 16L * 1024 * 1024;
 
-    /// <summary>Bytes of items in one answer.</summary>
+    /// <summary>Maximum bytes of log entries in one fetch response.</summary>
     public int FetchBytesMax { get; init; } = 1024 * 1024;
 }

@@ -4,7 +4,7 @@ using LogBroker.Storage;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// The narrow waist: everything a door (gRPC today, others later) can ask of a broker. Thread-safe. Expected failures come back
+/// The broker API that all listeners (gRPC, Kafka) call. Thread-safe. Expected failures are returned
 /// as <see cref="BrokerError"/>; exceptions are bugs or a dying process, except for cancellation of waits.
 /// </summary>
 public interface IBroker
@@ -18,56 +18,48 @@ public interface IBroker
     /// <summary>False while the node waits for its cluster to be formed.</summary>
     bool IsFormed { get; }
 
-    /// <summary>
-    /// Why topics cannot be told apart from topics that do not exist yet (the node has not caught up with the metadata), or null.
-    /// </summary>
+    /// <summary>An error until the node has caught up with the metadata and can tell whether a topic exists; then null.</summary>
     BrokerError? NotReady { get; }
 
-    /// <summary>What is wrong with this node itself; cheap to ask for.</summary>
+    /// <summary>This node's own health; cheap to read.</summary>
     BrokerHealth Health { get; }
 
     /// <summary>As <see cref="Nodes"/>, with the members that this node cannot reach.</summary>
     IReadOnlyList<BrokerNode> AllNodes { get; }
 
-    /// <summary>Topics and their partitions as of the last applied metadata record; immutable, cheap to ask for.</summary>
+    /// <summary>Topics and their partitions as of the last applied metadata record; immutable, cheap to read.</summary>
     TopicCatalog Topics { get; }
 
     /// <summary>
-    /// Takes one record batch v2 for a partition, and its buffer with it: the broker gives that back, whatever comes of the batch.
-    /// Exactly one call of <paramref name="sink"/> follows, from any thread, also when the batch is refused; calls
-    /// for one partition come in the order of the batches.
+    /// Produces one v2 record batch to a partition. The broker takes ownership of the buffer and always returns it to its pool.
+    /// <paramref name="sink"/> is called exactly once, on any thread, even if the batch is rejected; in batch order per partition.
     /// </summary>
-    /// <returns>Completes when the next batch of the same caller may be handed in without overtaking this one or overrunning the
+    /// <returns>Completes when the next batch of the same caller may be submitted without overtaking this one or overrunning the
     /// queue; it never carries a failure.</returns>
     ValueTask Produce(in ProduceCommand command, BatchBuffer batch, IProduceSink sink);
 
     /// <summary>Allocates a producer id durably, or the next epoch of a given one.</summary>
     ValueTask<Result<ProducerIdentity>> InitProducer(ProducerIdentity? current, CancellationToken cancellation);
 
-    /// <summary>
-    /// Long poll: completes when minBytes are there in sum, a partition fails, or the wait is over. The caller disposes the slices
-    /// of the answer.
-    /// </summary>
+    /// <summary>Long poll: waits for the minimum bytes, a partition error, or the timeout. The caller disposes the response.</summary>
     ValueTask<Result<FetchAnswer>> Fetch(FetchCommand command, CancellationToken cancellation);
 
     /// <summary>Translates a position of a partition to an offset.</summary>
     ValueTask<Result<OffsetAnswer>> FindOffset(TopicPartition partition, LogQuery query, CancellationToken cancellation);
 
-    /// <summary>Where the records of a leader epoch end, as the leader of the partition has them.</summary>
+    /// <summary>Finds the end offset of a leader epoch in the partition leader's log.</summary>
     /// <param name="partition">The partition.</param>
-    /// <param name="epoch">The epoch that is asked for.</param>
+    /// <param name="epoch">The epoch to look up.</param>
     /// <param name="leaderEpoch">The present epoch as the client knows it, or <see cref="Epoch.None"/>.</param>
     Result<EpochEnd> FindEpochEnd(TopicPartition partition, Epoch epoch, Epoch leaderEpoch);
 
-    /// <summary>Who leads a partition and where its log begins, as this node knows it at this moment; cheap to ask for.</summary>
+    /// <summary>Returns a partition's leader and log start as this node currently knows them; cheap.</summary>
     KnownPartition Find(TopicPartition partition);
 
-    /// <summary>
-    /// Waits while a partition that belongs to this node has no leader yet. Completes with false when that is so after the wait.
-    /// </summary>
+    /// <summary>Waits for a partition hosted on this node to have a leader; false on timeout.</summary>
     ValueTask<bool> UntilLed(TopicPartition partition, int waitMs, CancellationToken cancellation);
 
-    /// <summary>The newest records of keys of a compacted partition, from the view that this replica keeps of it.</summary>
+    /// <summary>Looks up the newest records for keys of a compacted partition in this replica's materialized table.</summary>
     ValueTask<Result<TableAnswer>> GetTable(TableGet ask, CancellationToken cancellation);
 
     /// <summary>A page of the keys of a compacted partition, in order of their bytes.</summary>
@@ -82,7 +74,7 @@ public interface IBroker
     /// <summary>Raises the number of partitions of a topic.</summary>
     ValueTask<Result<TopicDescription>> AddPartitions(AddPartitionsCommand command, CancellationToken cancellation);
 
-    /// <summary>Deletes a topic by name and, when given, id; its files go when the deletion is committed.</summary>
+    /// <summary>Deletes a topic by name and, when given, id; its files are removed when the deletion is committed.</summary>
     ValueTask<Result<TopicId>> DeleteTopic(string topic, TopicId? id, bool validateOnly, CancellationToken cancellation);
 
     /// <summary>Advances the log start of a partition; offset -1 means the high watermark. Returns the new log start.</summary>
@@ -91,9 +83,7 @@ public interface IBroker
     /// <summary>A topic with the present state of its partitions.</summary>
     Result<TopicDescription> DescribeTopic(string topic);
 
-    /// <summary>
-    /// Where the partitions of a topic are at this moment, or null for a topic that this node does not know; cheap to ask for.
-    /// </summary>
+    /// <summary>Returns the current leaders and replicas of a topic's partitions, or null for an unknown topic; cheap.</summary>
     TopicPlaces? Locate(string topic);
 
     /// <summary>Counts and health of this node.</summary>
@@ -102,48 +92,48 @@ public interface IBroker
     /// <summary>Consumer groups.</summary>
     IGroups Groups { get; }
 
-    /// <summary>Users, access rules and quotas.</summary>
+    /// <summary>Users, ACLs and quotas.</summary>
     IAccess Access { get; }
 
     /// <summary>Changes of the nodes, and of the replicas of partitions.</summary>
     IMoves Moves { get; }
 
-    /// <summary>What the doors of nodes ask each other.</summary>
+    /// <summary>Forwards requests between the listeners of different nodes.</summary>
     INodeCalls NodeCalls { get; }
 
     /// <summary>The cluster as this node sees it.</summary>
     ClusterDescription DescribeCluster();
 
     /// <summary>
-    /// Hands the leadership of a partition to a replica of it (<see cref="Protocol.NodeId.None"/>: the preferred one). Only its leader can;
-    /// completes when another node leads, or with an error.
+    /// Transfers a partition's leadership to one of its replicas (<see cref="Protocol.NodeId.None"/>: the preferred one). Must be called
+    /// on the leader. Completes when another node leads, or with an error.
     /// </summary>
     ValueTask<Result<NodeId>> TransferLeader(TopicPartition partition, NodeId to, CancellationToken cancellation);
 
-    /// <summary>Has a node lead nothing until it is undrained: committed in the metadata log, which only the controller can.</summary>
+    /// <summary>Drains a node of its leaderships, or undrains it. Commits to the metadata log, so only the controller can.</summary>
     ValueTask<BrokerError?> SetDraining(NodeId node, bool isDraining, CancellationToken cancellation);
 
-    /// <summary>The nodes that are heard now, this one included, in order of id.</summary>
+    /// <summary>The currently reachable nodes, this one included, in order of id.</summary>
     IReadOnlyList<BrokerNode> Nodes { get; }
 
     /// <summary>The leader of the metadata log, as far as this node knows, or none.</summary>
     NodeId Controller { get; }
 
-    /// <summary>The replicas of a new topic that asks for no number.</summary>
+    /// <summary>The replication factor of a new topic that does not specify one.</summary>
     int ReplicationFactorDefault { get; }
 
-    /// <summary>True when every member reads what the feature writes, also those that are down.</summary>
+    /// <summary>True when every member supports the feature, including members that are down.</summary>
     bool Reads(ClusterFeature feature);
 }
 
 /// <summary>A node that clients can be sent to.</summary>
 /// <param name="Node">The node.</param>
-/// <param name="KafkaAddress">HOST:PORT that Kafka clients are told; "" for a node that they cannot reach.</param>
+/// <param name="KafkaAddress">HOST:PORT advertised to Kafka clients; "" for a node that they cannot reach.</param>
 /// <param name="Rack">Its rack, or "".</param>
 /// <param name="Listeners">The advertised addresses of its named listeners.</param>
 public sealed record BrokerNode(NodeId Node, string KafkaAddress, string Rack, ListenerAddresses Listeners = default);
 
-/// <summary>How much must have happened before a batch is acknowledged; numbers as on the wire.</summary>
+/// <summary>The acknowledgement level that a producer requests. The numbers are wire values.</summary>
 public enum RequiredAcks
 {
     /// <summary>A majority has it, as durably as the topic says.</summary>
@@ -152,14 +142,14 @@ public enum RequiredAcks
     /// <summary>The leader has appended it, as durably as the topic says.</summary>
     Leader = 2,
 
-    /// <summary>The leader has taken it.</summary>
+    /// <summary>The leader has accepted it.</summary>
     None = 3,
 }
 
-/// <summary>What had happened when a batch was acknowledged; numbers as on the wire.</summary>
+/// <summary>The durability that a batch had reached when it was acknowledged. The numbers are wire values.</summary>
 public enum ReachedDurability
 {
-    /// <summary>Taken, not appended.</summary>
+    /// <summary>Accepted, not appended.</summary>
     None = 1,
 
     /// <summary>Leader's page cache.</summary>
@@ -175,9 +165,9 @@ public enum ReachedDurability
     QuorumFsync = 5,
 }
 
-/// <summary>Where a batch goes and what to wait for.</summary>
+/// <summary>The parameters of a produce request.</summary>
 /// <param name="Partition">The partition.</param>
-/// <param name="CorrelationId">Handed back to the sink.</param>
+/// <param name="CorrelationId">Passed back to the callback.</param>
 /// <param name="Acks">What to wait for.</param>
 /// <param name="TimeoutMs">How long to wait, 1 to <see cref="Limits.ProduceTimeoutMsMax"/>.</param>
 /// <param name="LeaderEpoch">The epoch the client expects, or <see cref="Epoch.None"/>.</param>
@@ -199,23 +189,21 @@ public readonly record struct ProduceCommand(
     /// </summary>
     public long? ExpectedKeyVersion { get; init; }
 
-    /// <summary>True for a client of Kafka: its batch is taken, and mended, as <see cref="BatchMender"/> says.</summary>
+    /// <summary>True for a Kafka client, whose batch <see cref="BatchMender"/> validates and normalizes.</summary>
     public bool IsFromKafka { get; init; }
 
-    /// <summary>
-    /// True when its caller has no other batch in flight, and holds no lock. The batch may then be written on the caller's thread.
-    /// </summary>
+    /// <summary>True if the caller has no other batch in flight and holds no lock, so the batch may be written on its thread.</summary>
     public bool IsOnlyInFlight { get; init; }
 
-    /// <summary>True while nodes of the first release must be able to inflate the batch.</summary>
+    /// <summary>True while nodes of the first release must be able to decompress the batch.</summary>
     internal bool IsForFirstRelease { get; init; }
 }
 
-/// <summary>The answer to one batch: a receipt, or an error.</summary>
+/// <summary>The result of producing one batch: an acknowledgement, or an error.</summary>
 /// <param name="Error">Null when it was acknowledged.</param>
 /// <param name="BaseOffset">Offset of the first record; <see cref="Offset.None"/> with acks none.</param>
 /// <param name="LeaderEpoch">The epoch it was written in.</param>
-/// <param name="Durability">What had happened.</param>
+/// <param name="Durability">The durability reached.</param>
 /// <param name="IsDuplicate">True when it had been written before.</param>
 /// <param name="AppendTimeMs">Broker time for LogAppendTime topics, else -1.</param>
 public readonly record struct ProduceOutcome(
@@ -230,7 +218,7 @@ public readonly record struct ProduceOutcome(
     public NodeId NextLeader { get; init; }
 }
 
-/// <summary>Takes the outcomes of batches. Called on the broker's own threads: hand over and return, never block or throw.</summary>
+/// <summary>The callback for produce results. Called on the broker's own threads: hand off and return, never block or throw.</summary>
 public interface IProduceSink
 {
     /// <summary>One batch is done.</summary>
@@ -249,25 +237,22 @@ public readonly record struct FetchItem(TopicPartition Partition, Offset Offset,
 
 /// <summary>A long poll.</summary>
 /// <param name="Items">At most <see cref="Limits.PartitionsPerNodeMax"/>.</param>
-/// <param name="BytesMin">Answer at once when this many bytes are there, at least 1.</param>
+/// <param name="BytesMin">Respond as soon as this many bytes are available, at least 1.</param>
 /// <param name="BytesMax">In sum; the first partition with data may exceed it by one batch.</param>
-/// <param name="WaitMsMax">0 answers at once.</param>
+/// <param name="WaitMsMax">0 responds immediately.</param>
 public sealed record FetchCommand(IReadOnlyList<FetchItem> Items, int BytesMin, int BytesMax, int WaitMsMax)
 {
-    /// <summary>True when a replica that does not lead may answer, up to the high watermark that it knows.</summary>
+    /// <summary>True when a follower may serve the fetch, up to the high watermark that it knows.</summary>
     public bool AllowsFollower { get; init; }
 
-    /// <summary>
-    /// True when batches that compaction has emptied are passed over: a slice then begins behind its offset, and is without records only
-    /// when none follow.
-    /// </summary>
+    /// <summary>Skips batches emptied by compaction. A slice may then start after its offset, and has records if any follow.</summary>
     public bool SkipsEmptied { get; init; }
 
-    /// <summary>The item that is served first, so that the same ones are not always left over when the answer is full.</summary>
+    /// <summary>The item that is served first, so that the same ones are not always starved when the response is full.</summary>
     public int FirstItem { get; init; }
 }
 
-/// <summary>One partition's answer. The slice is empty when there is an error or nothing new.</summary>
+/// <summary>One partition's result. The slice is empty when there is an error or nothing new.</summary>
 public readonly record struct FetchedItem(
     BrokerError? Error,
     LogSlice Slice,
@@ -275,7 +260,7 @@ public readonly record struct FetchedItem(
     Offset HighWatermark,
     Epoch LeaderEpoch);
 
-/// <summary>The answers in the order of the request. Dispose it when its bytes were written.</summary>
+/// <summary>A fetch response, in request order. Dispose it when its bytes were written.</summary>
 public sealed class FetchAnswer(FetchedItem[] items) : IDisposable
 {
     /// <summary>One per partition of the request.</summary>
@@ -294,7 +279,7 @@ public sealed class FetchAnswer(FetchedItem[] items) : IDisposable
     }
 }
 
-/// <summary>What is asked of a partition.</summary>
+/// <summary>The kind of an offset lookup.</summary>
 public enum LogQueryKind
 {
     /// <summary>The log start, plus <see cref="LogQuery.Value"/> records, at most the high watermark.</summary>
@@ -313,26 +298,23 @@ public enum LogQueryKind
     LargestTimestamp,
 }
 
-/// <summary>A position in words.</summary>
+/// <summary>An offset lookup.</summary>
 public readonly record struct LogQuery(LogQueryKind Kind, long Value)
 {
-    /// <summary>Asks also for how long the first record there has been in the partition; costs a read.</summary>
+    /// <summary>Also returns how long the record at that offset has been in the partition; costs a read.</summary>
     public bool WithAge { get; init; }
 
     /// <summary>The epoch that the client expects, or <see cref="Epoch.None"/>.</summary>
     public Epoch LeaderEpoch { get; init; }
 }
 
-/// <summary>A position in numbers.</summary>
+/// <summary>The result of an offset lookup.</summary>
 /// <param name="Offset">The offset.</param>
 /// <param name="TimestampMs">The timestamp of the record there when a time was asked for, else -1.</param>
-/// <param name="LeaderEpoch">The epoch of the leader that answered.</param>
+/// <param name="LeaderEpoch">The epoch of the leader that responded.</param>
 public readonly record struct OffsetAnswer(Offset Offset, long TimestampMs, Epoch LeaderEpoch)
 {
-    /// <summary>
-    /// For how many milliseconds the first record at or behind the offset has been in the partition, when that was asked for; 0 when there
-    /// is none.
-    /// </summary>
+    /// <summary>If requested, the milliseconds since the first record at or after the offset was appended; 0 if there is none.</summary>
     public long AgeMs { get; init; }
 
     /// <summary>The epoch in which the record at the offset was written; at the end of the log that of the last one.</summary>
@@ -341,19 +323,19 @@ public readonly record struct OffsetAnswer(Offset Offset, long TimestampMs, Epoc
 
 /// <summary>Where an epoch ends.</summary>
 /// <param name="Epoch">
-/// The largest epoch of the log that is not above the one asked for; that one itself where the log begins behind it;
+/// The largest epoch in the log that is not above the requested one; the requested one itself if the log starts after it;
 /// <see cref="Protocol.Epoch.None"/> when it is above all.
 /// </param>
 /// <param name="End">The offset after its last record, or <see cref="Offset.None"/>.</param>
 public readonly record struct EpochEnd(Epoch Epoch, Offset End);
 
 /// <summary>A partition as a node knows it.</summary>
-/// <param name="Leader">Its leader, if that is heard, or none.</param>
+/// <param name="Leader">Its leader, if reachable, or none.</param>
 /// <param name="LeaderEpoch">The epoch of the last leader that is known.</param>
 /// <param name="LogStart">The first offset kept; <see cref="Offset.None"/> on a node without a replica.</param>
 public readonly record struct KnownPartition(NodeId Leader, Epoch LeaderEpoch, Offset LogStart);
 
-/// <summary>Asks for a new topic. Zero counts mean the broker's defaults.</summary>
+/// <summary>A request to create a topic. Zero counts mean the broker's defaults.</summary>
 public sealed record CreateTopicCommand(
     string Name,
     int Partitions,
@@ -362,21 +344,21 @@ public sealed record CreateTopicCommand(
     string RequestId,
     bool ValidateOnly)
 {
-    /// <summary>Who is to hold each partition, the preferred leader first; null leaves the choice to the controller.</summary>
+    /// <summary>The replicas of each partition, the preferred leader first; null leaves the choice to the controller.</summary>
     public IReadOnlyList<IReadOnlyList<NodeId>>? Replicas { get; init; }
 }
 
-/// <summary>Asks for more partitions of a topic.</summary>
+/// <summary>A request to add partitions to a topic.</summary>
 /// <param name="Topic">The topic.</param>
-/// <param name="Partitions">How many it is to have.</param>
-/// <param name="ValidateOnly">Only says whether it would work.</param>
+/// <param name="Partitions">The new total partition count.</param>
+/// <param name="ValidateOnly">Validates the request without applying it.</param>
 public sealed record AddPartitionsCommand(string Topic, int Partitions, bool ValidateOnly)
 {
-    /// <summary>Who is to hold each new partition, the preferred leader first; null leaves the choice to the controller.</summary>
+    /// <summary>The replicas of each new partition, the preferred leader first; null leaves the choice to the controller.</summary>
     public IReadOnlyList<IReadOnlyList<NodeId>>? Replicas { get; init; }
 }
 
-/// <summary>Asks for changed configuration.</summary>
+/// <summary>A request to change a topic's configuration.</summary>
 public sealed record AlterTopicCommand(
     string Name,
     IReadOnlyDictionary<string, string> Set,
@@ -396,7 +378,7 @@ public enum PartitionState
     Quarantined = 3,
 }
 
-/// <summary>A partition for people.</summary>
+/// <summary>Describes a partition.</summary>
 public sealed record PartitionDescription(
     int Partition,
     NodeId Leader,
@@ -407,7 +389,7 @@ public sealed record PartitionDescription(
     PartitionState State,
     string Detail);
 
-/// <summary>A topic for people.</summary>
+/// <summary>Describes a topic.</summary>
 public sealed record TopicDescription(
     string Name,
     TopicId Id,

@@ -4,10 +4,7 @@ using LogBroker.Storage;
 
 namespace LogBroker.Cluster;
 
-/// <summary>
-/// What is measured of this node when somebody asks: partitions, logs, disk, peers. What happens is counted in <see cref="ClusterMetrics"/>
-/// instead. Owns nothing; runs on the threads of a scrape.
-/// </summary>
+/// <summary>This node's gauges; counters are in <see cref="ClusterMetrics"/>. Stateless; runs on the scraping thread.</summary>
 internal sealed class NodeGauges(
     ReplicaEnvironment env, ClusterView cluster, ClusterDescriber describer, PartitionReader reader, GroupLags groupLags)
 {
@@ -29,8 +26,8 @@ internal sealed class NodeGauges(
         Gauge(
             "logbroker_move_left_bytes", "By", "Bytes that new replicas of partitions led here have still to copy.",
             () => cluster.Hosted.Replicas.Sum(r => r.Move?.BytesLeft ?? 0));
-        Gauge("logbroker_disk_free_bytes", "By", "Room on the disk of the data.", () => env.Logs.Space.Space.FreeBytes);
-        Gauge("logbroker_disk_total_bytes", "By", "Size of the disk of the data.", () => env.Logs.Space.Space.TotalBytes);
+        Gauge("logbroker_disk_free_bytes", "By", "Free space on the data disk.", () => env.Logs.Space.Space.FreeBytes);
+        Gauge("logbroker_disk_total_bytes", "By", "Size of the data disk.", () => env.Logs.Space.Space.TotalBytes);
         Gauge("logbroker_segments", null, "Segments of all logs.", () => cluster.Hosted.Replicas.Sum(r => r.Log.SegmentCount));
         Gauge("logbroker_fetches_parked", null, "Fetches that wait for data.", () => reader.FetchesParked);
         Gauge("logbroker_produce_queue_bytes", "By", "Batches that wait to be appended.", () => env.Budget.Bytes);
@@ -44,12 +41,12 @@ internal sealed class NodeGauges(
             "logbroker_cleaner_lag_seconds", "s", "Age of the oldest record that waits for a compaction that is due.",
             () => Dirts().Where(d => d.IsDue).Select(d => Math.Max(0, env.WallClockMs - d.OldestMs) / 1000).DefaultIfEmpty(0).Max());
         GaugeOfEach("logbroker_topic_partition_start_offset", null, "First offset kept.", r => r.Log.Bounds.LogStart.Value);
-        GaugeOfEach("logbroker_topic_partition_high_watermark", null, "End of what can be read.", r => r.Log.Bounds.HighWatermark.Value);
+        GaugeOfEach("logbroker_topic_partition_high_watermark", null, "Offset after the last committed record.", r => r.Log.Bounds.HighWatermark.Value);
         GaugeOfEach("logbroker_topic_partition_log_end_offset", null, "End of the log.", r => r.Log.Bounds.End.Value);
         GaugeOfEach("logbroker_topic_partition_bytes", "By", "Bytes of the log.", r => r.Log.SizeBytes);
         GaugeOfEach("logbroker_topic_partition_leader", null, "Node id of the leader, 0 for none.", r => r.View.Leader.Value);
         env.Metrics.Meter.CreateObservableGauge(
-            "logbroker_table_entries", TableEntries, null, "Keys in the views here of a topic that is used as a table.");
+            "logbroker_table_entries", TableEntries, null, "Keys in this node's materialized tables of a topic.");
         GaugeOfEach(
             "logbroker_topic_partition_in_sync_replicas", null, "Voters in sync, of partitions led here.",
             r => env.IsAlone ? (r.View.Leader == env.Node ? 1 : 0) : r.Progress.Count(p => p.IsInSync));
@@ -64,7 +61,7 @@ internal sealed class NodeGauges(
     private void ObservePeers()
     {
         GaugeOfPeers(
-            "logbroker_peer_heard", null, "1 while the peer is heard and hears this node.", n => env.Peers.IsHeard(n) ? 1 : 0);
+            "logbroker_peer_heard", null, "1 while the peer is reachable in both directions.", n => env.Peers.IsHeard(n) ? 1 : 0);
         GaugeOfPeers(
             "logbroker_replication_lag_records", null, "Records of partitions led here that the peer has not reported as durable.",
             n => Lags(n).Sum(l => l.LagRecords));

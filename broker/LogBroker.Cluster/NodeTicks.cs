@@ -1,8 +1,8 @@
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// One tick of the node: what is known of the others comes first, for the replicas decide by it. Runs on the thread of ticks, or on the
-/// timers of a simulation. Nothing in here may wait: a late tick is taken for a silent node, and causes elections.
+/// Runs one tick of the node. Peer state is updated first, because the replicas depend on it. Runs on the tick thread or on a
+/// simulation's timers. Nothing here may block: a late tick makes the node look unreachable and causes elections.
 /// </summary>
 internal sealed class NodeTicks(
     ReplicaEnvironment env,
@@ -25,7 +25,6 @@ internal sealed class NodeTicks(
 
     private int _isTicking;
 
-    /// <summary>The time between two ticks.</summary>
     public TimeSpan Interval => TimeSpan.FromMilliseconds(env.Settings.Cluster?.TickMs ?? TickMsAlone);
 
     /// <summary>Does nothing while an earlier tick runs, or once the broker stops.</summary>

@@ -2,11 +2,11 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cluster;
 
-/// <summary>Who has a partition at a moment, as far as this node knows.</summary>
+/// <summary>A partition's current leader and replicas, as far as this node knows.</summary>
 /// <param name="Leader">Its leader, or none.</param>
 /// <param name="LeaderEpoch">The epoch of that leader, or the newest that is known; <see cref="Epoch.None"/> for none.</param>
-/// <param name="Replicas">Its nodes by the last outcome, the preferred leader first; near the end of a move also its new leader.</param>
-/// <param name="InSync">Those of them that have what the leader has; the same list when all do.</param>
+/// <param name="Replicas">Its current assignment, the preferred leader first; near the end of a move also its new leader.</param>
+/// <param name="InSync">The in-sync replicas; the same list object when all are in sync.</param>
 public readonly record struct PartitionPlace(
     NodeId Leader, Epoch LeaderEpoch, IReadOnlyList<NodeId> Replicas, IReadOnlyList<NodeId> InSync);
 

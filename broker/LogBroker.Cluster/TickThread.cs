@@ -4,7 +4,7 @@ namespace LogBroker.Cluster;
 
 /// <summary>
 /// Calls an action at each interval on a thread of its own, so that a starved thread pool causes no elections. Ticks that a late thread
-/// missed are left out. An exception ends the process. Owned by the broker.
+/// missed are skipped. An exception ends the process. Owned by the broker.
 /// </summary>
 internal sealed class TickThread : IDisposable
 {

@@ -1,8 +1,8 @@
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// Waits until something is true of this node, such as that a partition has a leader: looked at once a tick, on the thread of ticks, so a
-/// condition must be cheap. Any thread may wait; the broker's stop ends all waits.
+/// Waits for a condition on this node, such as a partition having a leader. Conditions are checked once per tick on the tick thread, so
+/// they must be cheap. Any thread may wait; stopping the broker ends all waits.
 /// </summary>
 internal sealed class TickWatches(ReplicaEnvironment env, ChangeLock changes)
 {
@@ -26,7 +26,6 @@ internal sealed class TickWatches(ReplicaEnvironment env, ChangeLock changes)
         return done.Task;
     }
 
-    /// <summary>Looks at every condition; on the thread of ticks.</summary>
     public void Tick()
     {
         lock (_watches)
