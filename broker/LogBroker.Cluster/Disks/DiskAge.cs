@@ -5,31 +5,31 @@ using LogBroker.Storage;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// A disk and how old it is: the age rises at each start, and each second in which something was written, and is durable before it is
-/// said. So whoever heard a later age from another run of the process has proof that this disk is a copy of an earlier moment. A start
-/// counts less than a second: an old copy that is started again and again never comes up with the disk that ran on.
+/// A data directory and its generation. The generation increases at each start and in each second with writes, and is durable before it is
+/// announced. So a peer that has seen a later generation from another run has proof that this directory is a stale copy. A start adds less
+/// than a second does, so a stale copy never catches up with the original by restarting repeatedly.
 /// </summary>
-/// <param name="Directory">The directory id that replicas on it speak for.</param>
-/// <param name="Age">Its age; 0 when nothing is said.</param>
+/// <param name="Directory">The directory id that its replicas use.</param>
+/// <param name="Age">Its generation; 0 if not reported.</param>
 public readonly record struct DiskAge(DirectoryId Directory, long Age)
 {
     private const byte Version = 1;
     private const int ValueBytes = 1 + 16 + 8 + 8;
     private const int StartBits = 16;
 
-    /// <summary>The same disk at its next start.</summary>
+    /// <summary>The generation at the next start.</summary>
     internal DiskAge Started => this with { Age = Age + 1 };
 
-    /// <summary>The same disk a second later: older than by any number of starts.</summary>
+    /// <summary>The generation one second later, which is above that after any number of restarts.</summary>
     internal DiskAge Later => this with { Age = ((Age >> StartBits) + 1) << StartBits };
 
     /// <summary>
-    /// Where a node stores the age of its own disk, numbers big-endian:
+    /// The state store key of this node's own generation, numbers big-endian:
     /// <code>ndisk-age  u8 version = 1 | 16 bytes directory id | i64 age | i64 birth of the files, 0 when not known</code>
     /// </summary>
     internal static byte[] Key { get; } = StateKey.OfNode("disk-age"u8);
 
-    /// <summary>What is stored; no age where nothing is, as on disks of earlier versions.</summary>
+    /// <summary>Loads the stored generation; the default if there is none, as in directories of earlier versions.</summary>
     internal static DiskAge Load(IStateStore state, out long birth)
     {
         if (state.Get(Key) is not { Length: ValueBytes } value || value[0] != Version)
@@ -54,7 +54,7 @@ public readonly record struct DiskAge(DirectoryId Directory, long Age)
     }
 }
 
-/// <summary>What a node answers another about that one's disk.</summary>
-/// <param name="Disk">The disk, and the age that is stored of it; 0 while none is.</param>
-/// <param name="IsOldCopy">The disk was older already, or another one has taken its place: it is a copy of an earlier moment.</param>
+/// <summary>A node's response to a peer about that peer's data directory.</summary>
+/// <param name="Disk">The directory, and the generation stored for it; 0 while none is stored.</param>
+/// <param name="IsOldCopy">The directory is stale: a later generation was seen, or another directory has replaced it.</param>
 public readonly record struct DiskNote(DiskAge Disk, bool IsOldCopy);

@@ -4,9 +4,9 @@ using LogBroker.Storage;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// Opens replicas again as those of a new disk, without a restart: one whose log is damaged, or all of them when other nodes know the data
-/// directory to be a copy of an earlier moment. The ticks run on their thread, everything else under <see cref="ChangeLock"/>.
-/// What must hold: such a replica has forgotten promises, so it neither votes nor counts until its leader readmits it (R21 to R24).
+/// Reopens replicas under a new directory id, without a restart: one whose log is damaged, or all of them when a peer reports the data
+/// directory as stale. Ticks run on the tick thread, everything else under <see cref="ChangeLock"/>.
+/// Invariant: such a replica has lost votes and acknowledged records, so it neither votes nor counts until it is readmitted (R21 to R24).
 /// </summary>
 internal sealed class DiskRenewal(
     ReplicaEnvironment env,
@@ -17,15 +17,15 @@ internal sealed class DiskRenewal(
     PartitionOpener opener,
     MetadataFollower metadata)
 {
-    /// <summary>Of the thread of ticks.</summary>
+    /// <summary>Tick thread only.</summary>
     private bool _isRenewing;
 
-    /// <summary>Looks what the other nodes have said of the disk, and lets its age rise; on the thread of ticks.</summary>
+    /// <summary>Checks the peers' responses about the data directory, and advances its generation. Runs on the tick thread.</summary>
     public void Tick()
     {
         if (env.Peers.Nodes!.IsRemoved)
         {
-            return; // it has no peers any more, and must not take that for their consent
+            return; // it has no peers any more, and must not mistake that for their confirmation
         }
 
         OwnDisk disk = env.Peers.Disks!.Own;
@@ -44,7 +44,7 @@ internal sealed class DiskRenewal(
         var witnesses = new DiskWitnesses(env.Node, env.Peers.Nodes!.Peers.Others, [], NodeId.None);
         if (!disk.MaySpeak && cluster.MetadataIfFormed?.Replica is { } log)
         {
-            // A log from before a recovery names voters that may never answer, and the next controller may need this node's vote.
+            // A log from before a recovery names voters that may never respond, and the next controller may need this node's vote.
             IReadOnlyList<NodeId> voters = log.Log.Epochs.Last < env.Peers.Nodes!.Roster!.Recovery.Epoch ? [env.Node] : log.Lists.Voters;
             witnesses = witnesses with { Voters = voters, Controller = env.Peers.Liveness!.LeaderOf(log.Id).Node };
         }
@@ -61,8 +61,8 @@ internal sealed class DiskRenewal(
     }
 
     /// <summary>
-    /// All replicas open again as parts of a new disk: they keep their records, which their leaders check by position, and have no vote
-    /// until they are readmitted (R23, R24). Links and the metadata go on with the old id of the directory until the next start.
+    /// Reopens all replicas under a new directory id. They keep their records, which their leaders check by position, and cannot vote
+    /// until they are readmitted (R23, R24). Links and the metadata keep the old directory id until the next start.
     /// </summary>
     private Task Renew() => changes.Run(async () =>
     {
@@ -73,16 +73,13 @@ internal sealed class DiskRenewal(
         foreach (PartitionReplica replica in cluster.Hosted.Replicas.ToArray())
         {
             HostedTopic topic = cluster.Hosted.Find(replica.Topic.Name)!;
-            await Reopen(topic, replica, "the data directory is an old copy: the replica begins as that of a new disk", damage: null);
+            await Reopen(topic, replica, "the data directory is a stale copy: reopening the replica under a new directory id", damage: null);
         }
 
         disk.Renew(env.Disk);
     });
 
-    /// <summary>
-    /// A replica found damage in its log while others have what it lost: it is closed, gives up its vote, and opens again as a new disk
-    /// (R21).
-    /// </summary>
+    /// <summary>Reopens a damaged replica under a new directory id and without its vote, to be rebuilt from its peers (R21).</summary>
     public Task Heal(PartitionReplica damaged) => changes.Run(async () =>
     {
         HostedTopic? topic = cluster.Hosted.Find(damaged.Topic.Name);
@@ -94,7 +91,7 @@ internal sealed class DiskRenewal(
         await Reopen(topic, damaged, "the replica is damaged and is being rebuilt", damaged.Log.Damage);
     });
 
-    /// <summary>Closes a replica and opens it again, as another one to the others.</summary>
+    /// <summary>Closes a replica and opens it again under a new identity.</summary>
     private async Task Reopen(HostedTopic topic, PartitionReplica closed, string why, LogDamage? damage)
     {
         env.Peers.Remove(closed);

@@ -2,20 +2,19 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cluster;
 
-/// <summary>Whose word a node that has started needs before it takes its disk for current. Pure.</summary>
+/// <summary>Decides which peers must confirm, after a start, that this node's data directory is not stale. Pure.</summary>
 /// <param name="Self">The node.</param>
 /// <param name="Others">The other members.</param>
-/// <param name="Voters">The voters of the metadata log as its own log says; the old ones during a change.</param>
-/// <param name="Controller">Who says that it leads the metadata log, or none.</param>
+/// <param name="Voters">The voters of the metadata log according to the local log; the old ones during a change.</param>
+/// <param name="Controller">The node that claims to lead the metadata log, or none.</param>
 internal readonly record struct DiskWitnesses(
     NodeId Self, IReadOnlyList<ClusterNode> Others, IReadOnlyList<NodeId> Voters, NodeId Controller)
 {
-    /// <summary>True when every other member has answered.</summary>
     public bool AreAll(HashSet<NodeId> answered) => Others.All(n => answered.Contains(n.Node));
 
     /// <summary>
-    /// True when a restart has heard as many nodes as an election needs: a majority of the members, or of the voters of the metadata log,
-    /// or its leader, who has such a majority. So added nodes that are dead or were never started keep nobody waiting.
+    /// True when as many nodes have responded as an election needs: a majority of the members or of the metadata log's voters, or its
+    /// leader, which has such a majority. So added nodes that are dead or were never started do not block a restart.
     /// </summary>
     public bool AreEnough(HashSet<NodeId> answered)
     {

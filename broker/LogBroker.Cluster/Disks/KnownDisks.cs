@@ -5,10 +5,10 @@ using LogBroker.Storage;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// What this node has heard of the disks of the others, kept in its state store so that it is known after a restart too:
+/// Records the peers' data directories and their generations in the state store, so that they survive a restart:
 /// <code>ndisk-of/ID  u8 version = 1 | i32 node | 16 bytes boot id | i64 age | u8 1 when another disk took its place</code>
-/// One entry for each disk that a node ever had. Failure policy: a value of another form is taken for lost.
-/// Ownership: thread-safe by one lock; what is to be stored is handed to the queue of hard states.
+/// One entry for each directory that a node ever had. Failure policy: a malformed value is treated as missing.
+/// Thread-safe: one lock; writes go through the hard state queue.
 /// </summary>
 internal sealed class KnownDisks
 {
@@ -33,11 +33,11 @@ internal sealed class KnownDisks
         }
     }
 
-    /// <summary>True when a store has proof that a disk which is started again at this age is an old copy.</summary>
+    /// <summary>True if a store proves that a directory which restarts at this generation is stale.</summary>
     internal static bool Proves(IStateStore state, DiskAge disk) =>
         state.Get(KeyOf(disk.Directory)) is { } value && Read(value) is { } known && (known.IsReplaced || known.Age >= disk.Age);
 
-    /// <summary>Adds to a batch that forgets all that was heard.</summary>
+    /// <summary>Adds the deletion of all entries to a batch.</summary>
     internal static void Forget(IStateStore state, StateBatch batch)
     {
         foreach ((byte[] key, _) in state.Scan(Prefix))
@@ -46,12 +46,12 @@ internal sealed class KnownDisks
         }
     }
 
-    /// <summary>A peer says how old its disk is. What is new is stored soon, and answered when it is.</summary>
+    /// <summary>Handles a peer's generation. A new one is stored asynchronously, and confirmed to the peer once it is durable.</summary>
     public void Heard(PeerIdentity from, DiskAge disk)
     {
         if (disk.Age == 0)
         {
-            return; // an older version, which does not say
+            return; // an older version, which sends no generation
         }
 
         lock (_lock)
@@ -76,7 +76,7 @@ internal sealed class KnownDisks
         }
     }
 
-    /// <summary>What a run of a peer is answered about its disk.</summary>
+    /// <summary>The response to one run of a peer about its data directory.</summary>
     public DiskNote NoteFor(NodeId peer, BootId boot)
     {
         lock (_lock)
@@ -87,7 +87,7 @@ internal sealed class KnownDisks
         }
     }
 
-    /// <summary>A node has one disk at a time: whichever came before is old when it comes back.</summary>
+    /// <summary>A node has one data directory at a time, so any earlier one is stale if it comes back.</summary>
     private void ReplaceOthers(NodeId node)
     {
         foreach ((DirectoryId directory, Known other) in _disks)
@@ -144,7 +144,7 @@ internal sealed class KnownDisks
 
         public bool IsReplaced { get; set; }
 
-        /// <summary>The age of this run that is durable here.</summary>
+        /// <summary>The generation of this run that is durable here.</summary>
         public long Stored { get; set; }
     }
 }

@@ -4,20 +4,19 @@ using LogBroker.Storage;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// The disk of this node among those of a cluster: its age, and whether the others know it to be a copy of an earlier moment. Until they
-/// have answered, the node says and hears nothing of partitions, as if it had not started yet: an old copy has forgotten votes that it gave
-/// and records that it acknowledged, and a majority with it could elect a leader without them.
-/// It waits for all others, but not for ever: once enough have answered (<see cref="DiskWitnesses"/>), those that stay silent for
-/// <see cref="PatienceTicks"/> count as down, and so do those that live and do not answer for five times as long: their disk hangs. Where
-/// the files are not those that were here at the last start, somebody copied them, and it does wait for all.
-/// Ownership: thread-safe by one lock; the age is stored by the queue of hard states.
+/// Tracks this node's directory generation, and whether a peer knows the directory to be stale. Until the peers have responded, the node
+/// neither sends nor accepts partition messages: a stale copy has lost votes that it gave and records that it acknowledged, and a majority
+/// that includes it could elect a leader without those records.
+/// It waits for all peers, with a timeout. Once enough have responded (<see cref="DiskWitnesses"/>), peers count as down if they stay
+/// unreachable for <see cref="PatienceTicks"/>, or if they are alive but do not confirm for five times as long (their disk hangs). If the
+/// files were copied since the last start, there is no timeout. Thread-safe: one lock; writes go through the hard state queue.
 /// </summary>
 internal sealed class OwnDisk
 {
-    /// <summary>Ticks for which silent nodes are waited for: two seconds.</summary>
+    /// <summary>Ticks to wait for unreachable nodes: two seconds.</summary>
     public const int PatienceTicks = 40;
 
-    /// <summary>Ticks between two rises of the age while something is written: a second.</summary>
+    /// <summary>Ticks between generation increments while there are writes: a second.</summary>
     public const int StampTicks = 20;
 
     private readonly HardStateQueue _store;
@@ -36,9 +35,7 @@ internal sealed class OwnDisk
     private volatile bool _maySpeak;
     private NodeId _accuser;
 
-    /// <summary>
-    /// Notes durably that a disk is started once more, before anybody hears of it. A new one has promised nothing: it waits for nobody.
-    /// </summary>
+    /// <summary>Durably increments the generation before any peer sees it. A new directory has lost nothing, so it does not wait.</summary>
     public OwnDisk(IStateStore state, HardStateQueue store, BootId boot, bool hasPeers, DataDirectory directory, bool isNew)
     {
         _store = store;
@@ -55,7 +52,7 @@ internal sealed class OwnDisk
         state.Write(new StateBatch().Put(DiskAge.Key, _age.ToValue(_knownBirth)), sync: true);
     }
 
-    /// <summary>The disk and its age, which is durable.</summary>
+    /// <summary>The directory and its durable generation.</summary>
     public DiskAge Age
     {
         get
@@ -70,7 +67,7 @@ internal sealed class OwnDisk
     /// <summary>True when the node may take part in partitions.</summary>
     public bool MaySpeak => _maySpeak;
 
-    /// <summary>Who knows that the disk is an old copy, or none.</summary>
+    /// <summary>The peer that reported the directory as stale, or none.</summary>
     public NodeId Accuser
     {
         get
@@ -84,7 +81,7 @@ internal sealed class OwnDisk
 
     private bool IsCopied => _birth != 0 && _birth != _knownBirth;
 
-    /// <summary>A heartbeat of another node: it may say what that one knows of this disk.</summary>
+    /// <summary>Handles a peer's heartbeat, which may confirm this directory or report it as stale.</summary>
     public void Heard(NodeId from, Heartbeat heartbeat)
     {
         lock (_lock)
@@ -99,15 +96,12 @@ internal sealed class OwnDisk
             }
             else if (heartbeat.Disk.Age == 0 || (isOfThis && note.Disk.Age >= _startAge))
             {
-                _answered.Add(from); // an older version notes nothing, so it has nothing to say
+                _answered.Add(from); // an older version tracks no generations, so it cannot object
             }
         }
     }
 
-    /// <summary>
-    /// The disk is another one from here on, as far as the others are concerned: it has promised nothing yet. Stored behind whatever age of
-    /// the old one is still on its way.
-    /// </summary>
+    /// <summary>Switches to a new directory id. It is stored after any in-flight write of the old directory's generation.</summary>
     public void Renew(DirectoryId directory)
     {
         var age = new DiskAge(directory, 1);
@@ -122,10 +116,10 @@ internal sealed class OwnDisk
         });
     }
 
-    /// <summary>Time passes; what comes of it.</summary>
+    /// <summary>Advances one tick.</summary>
     /// <param name="written">Rises with everything that is made durable.</param>
-    /// <param name="mayStore">False while there is no room.</param>
-    /// <param name="witnesses">Whose answers count.</param>
+    /// <param name="mayStore">False while the disk is full.</param>
+    /// <param name="witnesses">The peers whose responses count.</param>
     public DiskTurn Tick(long written, bool mayStore, in DiskWitnesses witnesses)
     {
         lock (_lock)
@@ -152,7 +146,7 @@ internal sealed class OwnDisk
             if (_isNew || witnesses.AreAll(_answered) || isOver)
             {
                 AcceptFiles();
-                _written = -1; // it promises things from here on, so that a copy from before is an old one
+                _written = -1; // forces a new generation: the node votes from now on, so earlier copies are stale
                 _maySpeak = true;
                 return DiskTurn.Speaks;
             }
@@ -161,7 +155,7 @@ internal sealed class OwnDisk
         }
     }
 
-    /// <summary>Copied files that nobody knows to be old are those of this disk from here on.</summary>
+    /// <summary>Accepts copied files as this directory's own, once no peer has reported them as stale.</summary>
     private void AcceptFiles()
     {
         if (IsCopied)
@@ -186,15 +180,13 @@ internal sealed class OwnDisk
     }
 }
 
-/// <summary>What came of a tick.</summary>
 internal enum DiskTurn
 {
-    /// <summary>Nothing.</summary>
     None,
 
     /// <summary>The node takes part in partitions from now on.</summary>
     Speaks,
 
-    /// <summary>The files were copied, and some other node is still silent.</summary>
+    /// <summary>The files were copied, and a peer has not responded yet.</summary>
     WaitsForAll,
 }

@@ -6,22 +6,19 @@ using LogBroker.Storage;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// All nodes of a cluster begin anew from copies of different moments, and an operator says so by a file in each data directory. What the
-/// copies know of each other's later moments does not count then, nor what was committed behind the earliest of them; and no epoch that any
-/// of them has seen is used again, for its records would be others. The roster counts the restore, so that nodes with data from before it
-/// are refused.
+/// Restores a whole cluster from backups taken at different times; the operator requests it with a signal file in each data directory.
+/// Discards the recorded generations of the peers and the state derived from committed records. Skips all epochs that any backup has seen,
+/// because their records could now differ. The member list counts restores, so nodes with older data are rejected.
 /// </summary>
 internal static class RestoredCluster
 {
-    /// <summary>More elections than there are between two copies that are restored together.</summary>
+    /// <summary>More elections than there are between two backups that are restored together.</summary>
     private const int EpochGap = 10_000;
 
-    /// <summary>
-    /// The number of the restore that is under way, so that a crash does not count it twice: <c>nrestoring  i32, big-endian</c>.
-    /// </summary>
+    /// <summary>Numbers the restore in progress, so that a crash does not count it twice: <c>nrestoring  i32, big-endian</c>.</summary>
     private static readonly byte[] UnderWayKey = StateKey.OfNode("restoring"u8);
 
-    /// <summary>Does what the signal asks for; whether there was one. A crash before its end does it again.</summary>
+    /// <summary>Performs the restore if the signal file exists, and returns whether it did. Repeated after a crash.</summary>
     public static bool TakeSignal(IDisk disk, DataDirectory directory, IStateStore state, ref Roster? roster)
     {
         bool isRestored = directory.IsRestored;
@@ -33,7 +30,7 @@ internal static class RestoredCluster
             BeginAnew(state, restores);
             if (roster is not null)
             {
-                // The restored metadata log may end in front of this roster, and must win over it.
+                // The restored metadata log may end before this member list's version, and must take precedence.
                 roster = roster with { Version = Math.Min(roster.Version, 1), Restores = restores };
                 RosterFile.Write(disk, directory, roster);
             }
@@ -49,7 +46,7 @@ internal static class RestoredCluster
         return isRestored;
     }
 
-    /// <summary>Adds to a batch that forgets what some partitions have derived from committed records, which may be others now.</summary>
+    /// <summary>Adds to a batch the deletion of partition state derived from committed records, which may have changed.</summary>
     public static void ForgetCommitted(IStateStore state, byte[] prefix, StateBatch batch)
     {
         foreach ((byte[] key, _) in state.Scan(prefix))

@@ -3,9 +3,9 @@ using LogBroker.Protocol;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// Looks for the cluster while this node is out of touch with it, and says in <see cref="ClusterView.Obstacle"/> what it waits for. An
-/// empty node visits the addresses that it is to join through. A member that hears no controller visits those too, and the configured nodes
-/// that its roster lacks: the nodes that it knows may all be gone. Belongs to the thread of ticks.
+/// Searches for the cluster while this node has no contact with it, and reports what it waits for in <see cref="ClusterView.Obstacle"/>. An
+/// empty node probes its join addresses. A member that cannot reach a controller probes those too, plus the configured nodes missing from
+/// its member list, because all the nodes it knows may be gone. Tick thread only.
 /// </summary>
 internal sealed class ClusterSearch
 {
@@ -82,7 +82,7 @@ internal sealed class ClusterSearch
         {
             return Nodes.Excluding?.RefusalOf(_env.Node, _env.Directory) ?? (Settings.Join.Count == 0
                 ? null
-                : $"node {_env.Node} is to join a cluster, and has no answer from {string.Join(", ", Settings.Join)} yet");
+                : $"node {_env.Node} is waiting to join a cluster, and has no response from {string.Join(", ", Settings.Join)} yet");
         }
 
         if (Nodes.IsRemoved)
@@ -95,7 +95,7 @@ internal sealed class ClusterSearch
             return $"{RecoveryState.WaitingMessage(_env.Node)} {string.Join(',', request.Survivors)}; its log says what it waits for";
         }
 
-        // A replica that has just met its leader knows no high watermark yet, and would take an empty log for the whole.
+        // A replica that has just found its leader has no high watermark yet, and would mistake its empty log for the complete one.
         _hasArrived = _hasArrived || (_cluster.MetadataIfFormed is { } metadata
             && (!roster.IsChangeable || (metadata.Applied.Value >= roster.Version && IsRegistered)));
         return _hasArrived || (!roster.IsChangeable && Settings.Join.Count == 0)
@@ -127,7 +127,7 @@ internal sealed class ClusterSearch
         }
     }
 
-    /// <summary>Who puts a new node into the configuration may expect that this adds it.</summary>
+    /// <summary>Warns of configured nodes that are not members: the operator may expect that configuring a node adds it.</summary>
     private void SayStrangersOnce(Roster roster)
     {
         if (_hasHeardController)

@@ -3,71 +3,65 @@ using LogBroker.Protocol;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// The only way to other nodes. Forms: gRPC streams between processes, and a simulated network. Sending never blocks and never
-/// fails: what cannot be delivered is dropped, and said so only by <see cref="IPeerReceiver.LinkDown"/>. Thread-safe.
+/// The transport to other nodes: gRPC streams, or a simulated network. Sending never blocks or fails. Undeliverable messages are
+/// dropped, and the only sign of that is <see cref="IPeerReceiver.LinkDown"/>. Thread-safe.
 /// </summary>
 public interface IPeerTransport : IAsyncDisposable
 {
     /// <summary>Begins to dial and to accept; from here on the receiver is called.</summary>
-    /// <param name="self">This node, as peers are told.</param>
-    /// <param name="cluster">The cluster, or null while the node belongs to none; peers of another one are refused, both named.</param>
-    /// <param name="receiver">Takes what comes.</param>
+    /// <param name="self">The identity presented to peers.</param>
+    /// <param name="cluster">The cluster, or null while the node belongs to none; peers of another cluster are rejected, naming
+    /// both.</param>
+    /// <param name="receiver">Receives messages and link events.</param>
     void Start(PeerIdentity self, ClusterId? cluster, IPeerReceiver receiver);
 
     /// <summary>
-    /// These are the peers from now on: new ones are dialed and accepted, links to all others are cut. Another address counts from the next
+    /// Sets the peers: new ones are dialed and accepted, and links to all others are closed. A changed address applies from the next
     /// attempt to dial. Called before <see cref="Start"/> too, and from within <see cref="IPeerReceiver.Meet"/>; one caller at a time.
     /// </summary>
     void Follow(PeerList peers);
 
-    /// <summary>
-    /// Makes one handshake with whichever node is at an address, and no link: both ends get <see cref="IPeerReceiver.Meet"/>. Nothing is
-    /// said when it fails.
-    /// </summary>
+    /// <summary>Handshakes with an address, without a link: both ends get <see cref="IPeerReceiver.Meet"/>. Fails silently.</summary>
     void Visit(string address);
 
     /// <summary>The node belongs to a cluster from now on.</summary>
     void Joined(ClusterId cluster);
 
-    /// <summary>The cluster uses a feature from now on: peers that do not read it are refused, and told why.</summary>
+    /// <summary>Requires a feature from now on: peers that lack it are rejected, with the reason.</summary>
     void Demand(ClusterFeature feature);
 
-    /// <summary>
-    /// Hands a message over for delivery, at most once. A lease in it belongs to the transport from here on, also when it is dropped.
-    /// </summary>
+    /// <summary>Queues a message for at-most-once delivery. The transport owns any slice in it, even if it drops the message.</summary>
     void Send(NodeId to, PeerMessage message);
 
-    /// <summary>Bytes of items on their way to a peer: handed over and not written yet.</summary>
+    /// <summary>Bytes of log entries queued for a peer and not yet written.</summary>
     long QueuedBytes(NodeId to);
 }
 
-/// <summary>Takes what peers send. Called on the transport's threads: hand over and return, never block or throw.</summary>
+/// <summary>Receives peer messages. Called on the transport's threads: hand off and return, never block or throw.</summary>
 public interface IPeerReceiver
 {
-    /// <summary>What this node tells in a handshake.</summary>
+    /// <summary>The data that this node sends in a handshake.</summary>
     PeerCard Card => PeerCard.Blank;
 
     /// <summary>
-    /// In each handshake, at both ends, also when the other end refuses: a proven node of no other cluster shows its card. The one that
-    /// dials is asked first, and shows its own card after that. A link is made when neither refuses, and each is on the other's list by
-    /// then.
+    /// Called at both ends of each handshake with an authenticated node that is not from another cluster, even if the other end rejects it.
+    /// The dialing end is called first, and sends its own card afterwards. The link is established if neither end rejects it and each is in
+    /// the other's peer list by then.
     /// </summary>
     /// <returns>Why the node is refused, or null.</returns>
     string? Meet(PeerIdentity peer, PeerCard card) => null;
 
-    /// <summary>A message of a proven peer. Buffers in it belong to the receiver.</summary>
+    /// <summary>Handles a message from an authenticated peer. Buffers in it belong to the receiver.</summary>
     void Received(PeerIdentity from, PeerMessage message);
 
-    /// <summary>A link in one of the two directions is there, or there again: what was sent before may be lost.</summary>
+    /// <summary>A link in one direction was established or re-established. Earlier messages may have been lost.</summary>
     void LinkUp(PeerIdentity peer);
 
     /// <summary>A link is gone.</summary>
     /// <param name="peer">The node.</param>
-    /// <param name="isGone">
-    /// True when its process ended for sure: the connection was reset and a new one was refused. It counts as silence at once.
-    /// </param>
+    /// <param name="isGone">True if its process is dead (connection reset, then refused). It is unreachable immediately.</param>
     void LinkDown(NodeId peer, bool isGone);
 
-    /// <summary>There is room again for items to a peer (<see cref="IPeerTransport.QueuedBytes"/> fell).</summary>
+    /// <summary>The send queue to a peer has capacity again (<see cref="IPeerTransport.QueuedBytes"/> fell).</summary>
     void Drained(NodeId to);
 }

@@ -3,10 +3,10 @@ using LogBroker.Protocol;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// Who this node takes for the members of its cluster, and where it dials them. It keeps the newest roster that its
-/// own metadata log or any peer has shown. A node without a cluster has its configured nodes for peers, until it is shown a roster that
-/// names it. Of addresses, the one configured here counts first, then the one that the node says of itself, then the roster's.
-/// Ownership: thread-safe. Changes are made under one lock, which is held while the watcher is told; reading takes none.
+/// Tracks the cluster's members and their addresses. Keeps the newest member list seen in the local metadata log or from any peer. A node
+/// without a cluster uses its configured nodes as peers until it receives a member list that includes it. Address precedence: the local
+/// configuration, then the address that the node announces, then the member list.
+/// Thread-safe. Changes take one lock, which is held while the watcher is notified; reads take no lock.
 /// </summary>
 internal sealed class KnownNodes
 {
@@ -16,14 +16,14 @@ internal sealed class KnownNodes
     private readonly Lock _lock = new();
     private readonly Dictionary<NodeId, string> _said = [];
     private Action<PeerList>? _watcher;
-    private Roster? _ofFounders; // shown to a founder that has yet to join
+    private Roster? _ofFounders; // received by a bootstrap node that has not joined yet
     private volatile Roster? _roster;
     private volatile Roster? _excluding;
     private volatile PeerList _peers;
     private volatile bool _isRemoved;
     private volatile RecoveryState _recovery = RecoveryState.None;
 
-    /// <summary>Begins with the roster that the data directory has; null while it belongs to no cluster.</summary>
+    /// <summary>Starts with the data directory's member list; null while it belongs to no cluster.</summary>
     public KnownNodes(ClusterSettings settings, NodeId self, DirectoryId directory, Roster? roster)
     {
         _settings = settings;
@@ -33,34 +33,33 @@ internal sealed class KnownNodes
         _peers = PeersNow();
     }
 
-    /// <summary>The newest roster; null until the node belongs to a cluster or is about to join one.</summary>
+    /// <summary>The newest member list; null until the node belongs to a cluster or is about to join one.</summary>
     public Roster? Roster => _roster;
 
-    /// <summary>The roster of a living cluster that has no place for this empty node, or null.</summary>
+    /// <summary>The member list of a running cluster that does not include this empty node, or null.</summary>
     public Roster? Excluding => _excluding;
 
-    /// <summary>With whom links are kept; another object after each change.</summary>
+    /// <summary>The peers to keep links to; a new object after each change.</summary>
     public PeerList Peers => _peers;
 
     /// <summary>True once this node knows that it was removed, or fenced by a recovery; it stays so.</summary>
     public bool IsRemoved => _isRemoved;
 
-    /// <summary>The same as a sentence with the way out, or null.</summary>
+    /// <summary>The removal or fencing message for the operator, or null.</summary>
     public string? WhyRemoved => !_isRemoved ? null : _roster!.RefusalOf(_self, _directory) ?? RecoveryState.FencedMessage(_self);
 
-    /// <summary>How far this node is with a recovery from a lost majority.</summary>
+    /// <summary>This node's progress in a recovery from a lost majority.</summary>
     public RecoveryState Recovery
     {
         get => _recovery;
         set => _recovery = value;
     }
 
-    /// <summary>What this node tells in a handshake.</summary>
     public PeerCard Card
     {
         get
         {
-            // The request first: a card without it must have the recovered roster.
+            // Read the request first: a card without a request must carry the recovered member list.
             Guid? request = _recovery.Request?.Id.ToId();
             return new PeerCard(Configured(_self), _roster is { } roster ? roster with { FencedAt = Epoch.None } : null)
             {
@@ -69,7 +68,7 @@ internal sealed class KnownNodes
         }
     }
 
-    /// <summary>The roster of a cluster whose nodes were never changed.</summary>
+    /// <summary>The member list of a cluster whose membership has not changed since bootstrap.</summary>
     public static Roster OfForming(ClusterId cluster, IReadOnlyList<FormedVoter> formedWith) =>
         new(cluster, formedWith, [.. formedWith.Select(v => new ClusterNode(v.Node, ""))], [], 0);
 
@@ -77,7 +76,7 @@ internal sealed class KnownNodes
     public string AddressOf(NodeId node) =>
         node == _self ? _peers.OwnAddress : _peers.Others.FirstOrDefault(n => n.Node == node).PeerAddress ?? "";
 
-    /// <summary>The watcher is told the peers now, and after each change.</summary>
+    /// <summary>Calls the watcher with the peers now and after each change.</summary>
     public void Watch(Action<PeerList> watcher)
     {
         lock (_lock)
@@ -123,7 +122,7 @@ internal sealed class KnownNodes
         }
     }
 
-    /// <summary>A peer has told a roster.</summary>
+    /// <summary>Handles a member list sent by a peer.</summary>
     public void Told(Roster roster)
     {
         lock (_lock)
@@ -132,7 +131,7 @@ internal sealed class KnownNodes
         }
     }
 
-    /// <summary>The metadata log of this node says a roster.</summary>
+    /// <summary>Handles a member list from the local metadata log.</summary>
     public void Applied(Roster roster)
     {
         lock (_lock)
@@ -144,7 +143,7 @@ internal sealed class KnownNodes
         }
     }
 
-    /// <summary>This node is about to form a cluster, or to join one as a founder. False when it has met a cluster meanwhile.</summary>
+    /// <summary>Called before this node bootstraps a cluster or joins as a bootstrap node. False if it has found one meanwhile.</summary>
     public bool TryBegin(Roster roster)
     {
         lock (_lock)
@@ -159,7 +158,7 @@ internal sealed class KnownNodes
         }
     }
 
-    /// <summary>This survivor has carried its recovery out, and stored this roster.</summary>
+    /// <summary>This survivor has applied its recovery and stored this member list.</summary>
     public void Recovered(Roster roster)
     {
         lock (_lock)
@@ -195,7 +194,7 @@ internal sealed class KnownNodes
             return;
         }
 
-        // The founders of a cluster that was never changed join by R27, which compares their configurations.
+        // While the membership is unchanged, bootstrap nodes join by R27, which compares their configurations.
         if (!shown.IsChangeable && _settings.Join.Count == 0)
         {
             _ofFounders = shown.Restores is null ? _ofFounders : shown;
@@ -216,7 +215,7 @@ internal sealed class KnownNodes
                 _watcher?.Invoke(_peers);
             }
 
-            // A node that is added must know its history: no copy of it may be there when the cluster is restored.
+            // An added node must know the restore count, because it may have no backup when the cluster is restored.
             Set(shown.IsChangeable ? shown with { Restores = shown.Restores ?? 0 } : shown);
         }
         else
@@ -240,7 +239,7 @@ internal sealed class KnownNodes
         }
     }
 
-    /// <summary>False for a roster from before this node was added.</summary>
+    /// <summary>False for a member list from before this node was added.</summary>
     private bool IsAboutThisNode(Roster roster) => roster.Has(_self) || roster.IsRemoved(_self, _directory);
 
     private void Set(Roster roster)
@@ -256,7 +255,7 @@ internal sealed class KnownNodes
         Publish();
     }
 
-    /// <summary>The metadata log has no address of a founder that has not registered yet.</summary>
+    /// <summary>The metadata log has no address for a bootstrap node that has not registered yet.</summary>
     private Roster WithAddresses(Roster roster) => roster with
     {
         Members =

@@ -2,10 +2,10 @@ using Microsoft.Extensions.Logging;
 
 namespace LogBroker.Cluster;
 
-/// <summary>What a node logs about its place among the others; event ids 3090 to 3099, beside those of <see cref="BrokerLog"/>.</summary>
+/// <summary>Log messages about cluster membership; event ids 3090 to 3099, beside those of <see cref="BrokerLog"/>.</summary>
 internal static partial class MembershipLog
 {
-    [LoggerMessage(3090, LogLevel.Warning, "This node waits to join cluster {Cluster}, and forms no other: {Why}")]
+    [LoggerMessage(3090, LogLevel.Warning, "This node is waiting to join cluster {Cluster} and will not bootstrap a new one: {Why}")]
     public static partial void NotAdmitted(ILogger log, string cluster, string why);
 
     [LoggerMessage(3091, LogLevel.Information, "The cluster has the nodes {Nodes}")]
@@ -18,11 +18,11 @@ internal static partial class MembershipLog
     public static partial void RosterDamaged(ILogger log, string path);
 
     [LoggerMessage(3094, LogLevel.Warning,
-        "--cluster names node {Node}, which is no member of the cluster: that takes `logbroker cluster add-node {Id} {Address}`")]
+        "--cluster names node {Node}, which is not a member of the cluster: add it with `logbroker cluster add-node {Id} {Address}`")]
     public static partial void ConfiguredStranger(ILogger log, int node, int id, string address);
 
     [LoggerMessage(3095, LogLevel.Warning,
-        "Node {Node} is not heard at {Configured}, which --cluster gives, and the cluster knows it at {Logged}: if it has moved, start it "
+        "Node {Node} is unreachable at {Configured}, its address in --cluster, and the cluster knows it at {Logged}: if it has moved, start it "
             + "with a --cluster that has the current addresses of all nodes")]
     public static partial void OtherAddress(ILogger log, int node, string configured, string logged);
 }

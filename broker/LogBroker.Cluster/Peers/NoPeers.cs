@@ -2,7 +2,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cluster;
 
-/// <summary>The transport of a node alone.</summary>
+/// <summary>The transport of a single-node cluster.</summary>
 internal sealed class NoPeers : IPeerTransport
 {
     public void Start(PeerIdentity self, ClusterId? cluster, IPeerReceiver receiver)

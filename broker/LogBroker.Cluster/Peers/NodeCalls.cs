@@ -4,8 +4,8 @@ using LogBroker.Protocol;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// Questions of this node's door to others, and theirs to this one. A message between nodes may be lost, so who asks waits for a bounded
-/// time; nothing is sent twice, for a question may be a change. Thread-safe.
+/// Forwards listener requests to other nodes and serves theirs. Messages may be lost, so every request has a timeout. Nothing is
+/// resent, because a request may not be idempotent. Thread-safe.
 /// </summary>
 internal sealed class NodeCalls(ReplicaEnvironment env, ChangeLock changes) : INodeCalls
 {
@@ -23,13 +23,13 @@ internal sealed class NodeCalls(ReplicaEnvironment env, ChangeLock changes) : IN
         {
             return new BrokerError(
                 ErrorCode.LimitExceeded,
-                $"a request of {question.Length} bytes is too large to be passed on to node {node}, which has to carry it out: "
-                    + $"at most {INodeCalls.QuestionBytesMax}; ask for less at once, or ask that node");
+                $"a request of {question.Length} bytes is too large to be forwarded to node {node}, which must handle it: "
+                    + $"at most {INodeCalls.QuestionBytesMax}; split the request, or send it to that node");
         }
 
         if (env.IsAlone || !env.Peers.IsHeard(node))
         {
-            return new BrokerError(ErrorCode.NotLeader, $"node {node} has to carry this out, and is not heard");
+            return new BrokerError(ErrorCode.NotLeader, $"node {node} must handle this request, but is unreachable");
         }
 
         Guid id = env.Settings.NewId();
@@ -44,7 +44,7 @@ internal sealed class NodeCalls(ReplicaEnvironment env, ChangeLock changes) : IN
         {
             return new BrokerError(
                 ErrorCode.OutcomeUnknown,
-                $"node {node} did not answer in {WaitMsMax / 1000} s; whether it did what was asked is not known");
+                $"node {node} did not respond within {WaitMsMax / 1000} s; the outcome of the request is unknown");
         }
         finally
         {
@@ -56,7 +56,7 @@ internal sealed class NodeCalls(ReplicaEnvironment env, ChangeLock changes) : IN
     public void AnswerWith(Func<ReadOnlyMemory<byte>, CancellationToken, Task<ReadOnlyMemory<byte>>> answer) =>
         Volatile.Write(ref _answer, answer);
 
-    /// <summary>Another node asks: answered beside, for what it asks may take a while.</summary>
+    /// <summary>Handles another node's request in the background, because it may take a while.</summary>
     public void Take(NodeId from, DoorAsked asked)
     {
         if (Volatile.Read(ref _answer) is { } answer)
@@ -69,7 +69,7 @@ internal sealed class NodeCalls(ReplicaEnvironment env, ChangeLock changes) : IN
         }
     }
 
-    /// <summary>Another node has answered; too late, and nobody waits any more.</summary>
+    /// <summary>Completes a pending request. A late response is dropped.</summary>
     public void Take(DoorAnswered answered)
     {
         if (_waiting.TryRemove(answered.Id, out TaskCompletionSource<ReadOnlyMemory<byte>>? waiting))
@@ -81,7 +81,7 @@ internal sealed class NodeCalls(ReplicaEnvironment env, ChangeLock changes) : IN
     private async Task Answer(
         NodeId from, DoorAsked asked, Func<ReadOnlyMemory<byte>, CancellationToken, Task<ReadOnlyMemory<byte>>> answer)
     {
-        // Who is not answered asks again, or says that it does not know.
+        // Requests over the limit are dropped: the sender retries or reports an unknown outcome.
         if (Interlocked.Increment(ref _answering) <= AnsweringMax)
         {
             using var timeout = new CancellationTokenSource(TimeSpan.FromMilliseconds(WaitMsMax), env.Time);
@@ -95,7 +95,7 @@ internal sealed class NodeCalls(ReplicaEnvironment env, ChangeLock changes) : IN
             }
             catch (OperationCanceledException)
             {
-                // Nobody waits any more.
+                // The sender has timed out too.
             }
         }
 

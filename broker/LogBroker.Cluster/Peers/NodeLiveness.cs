@@ -4,10 +4,9 @@ using LogBroker.Raft;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// Who is heard, by heartbeats per pair of nodes (R28): a peer counts as heard while its heartbeats arrive and echo recent ones of
-/// ours, so both directions work. Also keeps what each peer says it leads. Counts ticks, reads no clock.
-/// Failure policy: none; what is lost is sent again with the next heartbeat.
-/// Ownership: thread-safe by one lock; no calls go out under it.
+/// The failure detector, based on heartbeats between each pair of nodes (R28). A peer is reachable while its heartbeats arrive and echo
+/// recent ones of ours, which proves both directions. Also tracks the partitions that each peer reports it leads. Counts ticks and reads no
+/// clock. Lost data is resent with the next heartbeat. Thread-safe: one lock, with no outgoing calls under it.
 /// </summary>
 internal sealed class NodeLiveness
 {
@@ -23,7 +22,7 @@ internal sealed class NodeLiveness
     private bool _isLeaving;
     private volatile NodeCondition _condition;
 
-    /// <summary>Those that are heard, made anew whenever that may have changed: it is asked for each partition at each tick.</summary>
+    /// <summary>Caches the reachable peers, because every partition reads them at every tick.</summary>
     private volatile NodeId[] _heard = [];
 
     public NodeLiveness(ClusterSettings settings, NodeId self)
@@ -32,7 +31,7 @@ internal sealed class NodeLiveness
         _self = self;
     }
 
-    /// <summary>The peers that are heard; another object whenever they are others.</summary>
+    /// <summary>The reachable peers; a new object whenever the set changes.</summary>
     public IReadOnlyList<NodeId> HeardPeers => _heard;
 
     /// <summary>The condition of this node, which its heartbeats report.</summary>
@@ -50,7 +49,7 @@ internal sealed class NodeLiveness
         }
     }
 
-    /// <summary>These are the peers from now on; those that are not any more, and of which all is forgotten.</summary>
+    /// <summary>Sets the peers. Returns the dropped ones, whose state is discarded.</summary>
     public NodeId[] Follow(IEnumerable<NodeId> nodes)
     {
         lock (_lock)
@@ -69,7 +68,6 @@ internal sealed class NodeLiveness
         }
     }
 
-    /// <summary>True for a peer.</summary>
     public bool Knows(NodeId node)
     {
         lock (_lock)
@@ -78,8 +76,8 @@ internal sealed class NodeLiveness
         }
     }
 
-    /// <summary>Time passes; the heartbeats that are due, led digest and count still to be filled in.</summary>
-    /// <param name="nowMs">The running clock; only what is sent is marked with it.</param>
+    /// <summary>Advances one tick and returns the heartbeats that are due. The caller fills in the leadership digest and count.</summary>
+    /// <param name="nowMs">Monotonic time, used only to timestamp sent heartbeats.</param>
     public List<(NodeId To, Heartbeat Heartbeat)>? Tick(long nowMs)
     {
         lock (_lock)
@@ -102,7 +100,7 @@ internal sealed class NodeLiveness
         }
     }
 
-    /// <summary>This node is about to stop, and says so from now on; heartbeats that are sent at once.</summary>
+    /// <summary>Marks this node as shutting down, and returns heartbeats that announce it, to be sent immediately.</summary>
     public List<(NodeId To, Heartbeat Heartbeat)> Leave()
     {
         lock (_lock)
@@ -112,7 +110,6 @@ internal sealed class NodeLiveness
         }
     }
 
-    /// <summary>A heartbeat came.</summary>
     public HeardHeartbeat Heard(PeerIdentity from, BootId self, Heartbeat heartbeat)
     {
         lock (_lock)
@@ -163,7 +160,7 @@ internal sealed class NodeLiveness
         }
     }
 
-    /// <summary>The process of a node ended for sure: it is not heard from now on, until it is again.</summary>
+    /// <summary>Marks a node whose process is known to be dead as unreachable, until its next heartbeat.</summary>
     public void Gone(NodeId node)
     {
         lock (_lock)
@@ -176,7 +173,7 @@ internal sealed class NodeLiveness
         }
     }
 
-    /// <summary>What a node leads, as it says; false when the list is of another run of it.</summary>
+    /// <summary>Records the partitions that a node reports it leads; false if the list is from another run of its process.</summary>
     public bool Leads(PeerIdentity from, IReadOnlyList<LedPartition> partitions)
     {
         lock (_lock)
@@ -193,7 +190,7 @@ internal sealed class NodeLiveness
         }
     }
 
-    /// <summary>Who says that it leads a partition, in the greatest epoch; none when nobody does.</summary>
+    /// <summary>The peer that claims to lead a partition in the highest epoch, or none.</summary>
     public LedBy LeaderOf(PartitionId partition)
     {
         lock (_lock)
@@ -211,7 +208,7 @@ internal sealed class NodeLiveness
         }
     }
 
-    /// <summary>True when a node says that it leads a partition in this epoch.</summary>
+    /// <summary>True when a node reports that it leads a partition in this epoch.</summary>
     public bool IsLedBy(PartitionId partition, NodeId node, Epoch epoch)
     {
         lock (_lock)
@@ -220,7 +217,7 @@ internal sealed class NodeLiveness
         }
     }
 
-    /// <summary>True for this node, and for peers that are heard and hear us.</summary>
+    /// <summary>True for this node, and for peers that are reachable in both directions.</summary>
     public bool IsHeard(NodeId node)
     {
         if (node == _self)
@@ -239,7 +236,7 @@ internal sealed class NodeLiveness
         return false;
     }
 
-    /// <summary>True for this node when it is about to stop, and for a peer that has said so, until its process is another one.</summary>
+    /// <summary>True if this node is shutting down, or if a peer has announced its shutdown and not restarted yet.</summary>
     public bool IsLeaving(NodeId node)
     {
         lock (_lock)
@@ -248,7 +245,6 @@ internal sealed class NodeLiveness
         }
     }
 
-    /// <summary>How many of these nodes are heard.</summary>
     public int CountHeard(IReadOnlyList<NodeId> nodes)
     {
         int heard = 0;
@@ -261,12 +257,12 @@ internal sealed class NodeLiveness
     }
 
     /// <summary>
-    /// Milliseconds since a majority of these nodes, this one among them, was last known to hear this one: since the sending of the newest
-    /// heartbeat that enough of them have answered. 0 while that is as new as heartbeats come, which is
-    /// <see cref="ClusterSettings.HeartbeatTicks"/> for the way there, as many for the way back, and one more.
+    /// Milliseconds since a majority of these nodes, including this one, was last known to be in contact: since the newest heartbeat that
+    /// enough of them have echoed was sent. Returns 0 within the normal delay, which is <see cref="ClusterSettings.HeartbeatTicks"/> in
+    /// each direction plus one tick.
     /// </summary>
     /// <param name="voters">The nodes.</param>
-    /// <param name="nowMs">The running clock, as told to <see cref="Tick"/>: ticks do not count while the process stands still.</param>
+    /// <param name="nowMs">Monotonic time, as passed to <see cref="Tick"/>, because ticks stop while the process is paused.</param>
     public long MajoritySilentMs(IReadOnlyList<NodeId> voters, long nowMs)
     {
         lock (_lock)
@@ -289,7 +285,7 @@ internal sealed class NodeLiveness
         }
     }
 
-    /// <summary>Milliseconds of silence: 0 when heard, -1 when never heard.</summary>
+    /// <summary>Milliseconds since a node's last heartbeat: 0 if it is reachable, -1 if it never sent one.</summary>
     public long SilentMs(NodeId node)
     {
         lock (_lock)
@@ -304,7 +300,7 @@ internal sealed class NodeLiveness
         }
     }
 
-    /// <summary>Milliseconds for which a node has been heard without a gap.</summary>
+    /// <summary>Milliseconds for which a node has been continuously reachable.</summary>
     public long HeardForMs(NodeId node)
     {
         lock (_lock)
@@ -375,7 +371,7 @@ internal sealed class NodeLiveness
 
         public long? EchoTick { get; set; }
 
-        /// <summary>When the newest heartbeat was sent that any process of the node has answered.</summary>
+        /// <summary>Send time of the newest heartbeat that any run of the node has echoed.</summary>
         public long AnsweredMs { get; set; }
 
         public bool IsGone { get; set; }
@@ -396,19 +392,19 @@ internal sealed class NodeLiveness
     }
 }
 
-/// <summary>What a heartbeat brought.</summary>
-/// <param name="IsRestarted">The sender's process is another one than before: it leads nothing of what it led.</param>
-/// <param name="IsListDue">What it leads is not what is known: ask for the list.</param>
+/// <summary>The result of processing a heartbeat.</summary>
+/// <param name="IsRestarted">The sender has restarted, so it has lost all its leaderships.</param>
+/// <param name="IsListDue">Its leadership digest does not match the known list, so request the list.</param>
 internal readonly record struct HeardHeartbeat(bool IsRestarted, bool IsListDue);
 
-/// <summary>A leader and its epoch; none when nobody leads.</summary>
+/// <summary>A leader and its epoch; none when there is no leader.</summary>
 internal readonly record struct LedBy(NodeId Node, Epoch Epoch)
 {
-    /// <summary>The replicas that are not in sync, as the leader says; see <see cref="LedPartition.Lagging"/>.</summary>
+    /// <summary>The replicas that are not in sync, as the leader reports; see <see cref="LedPartition.Lagging"/>.</summary>
     public IReadOnlyList<NodeId> Lagging { get => field ?? []; init; }
 }
 
-/// <summary>A digest over what a node leads, the same in any order. Source of the mixing: the finaliser of SplitMix64.</summary>
+/// <summary>An order-independent digest of the partitions that a node leads. Mixes with the finaliser of SplitMix64.</summary>
 internal static class LedDigest
 {
     public static ulong Of(IReadOnlyList<LedPartition> partitions)

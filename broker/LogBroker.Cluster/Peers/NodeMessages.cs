@@ -1,9 +1,6 @@
 namespace LogBroker.Cluster;
 
-/// <summary>
-/// Hands what peers say to the node itself to whom it concerns, and nothing once the broker stops. Comes on the transport's threads: nobody
-/// behind it waits. Owns nothing.
-/// </summary>
+/// <summary>Dispatches node-level peer messages until the broker stops. Runs on transport threads: handlers must not block.</summary>
 internal sealed class NodeMessages(
     IBrokerThreads threads,
     ChangeLock changes,
@@ -34,7 +31,7 @@ internal sealed class NodeMessages(
         switch (message)
         {
             case OffsetsTopicAsked:
-                threads.Start(() => offsetsTopic.Create(CancellationToken.None)); // whoever asked looks whether it comes
+                threads.Start(() => offsetsTopic.Create(CancellationToken.None)); // no response: the sender watches the metadata
                 break;
             case RecoveryReported reported:
                 recovery.Take(from.Node, reported.Report);

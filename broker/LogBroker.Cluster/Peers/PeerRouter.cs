@@ -5,16 +5,15 @@ using LogBroker.Raft;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// Everything between nodes: takes what the transport brings to the replica or the node it is for, sends what they say, and keeps
-/// who is heard. A node alone has one too, without peers.
-/// Failure policy: what is for nobody here is dropped; senders repeat what matters. Leases and buffers are given back on every path.
-/// Ownership: any thread; replicas are called only to hand something over.
+/// Routes incoming peer messages to their replica or to the node, sends outgoing ones, and tracks which peers are reachable. A single-node
+/// cluster has a router too, without peers. Messages without a recipient are dropped; senders repeat what matters. Slices and buffers are
+/// released on every path. Thread-safe; calls replicas only to enqueue work.
 /// </summary>
 internal sealed class PeerRouter : IPeerReceiver
 {
     private const int EarlyMax = 4096;
 
-    /// <summary>Heartbeats between two looks at leaders that no longer say they lead.</summary>
+    /// <summary>Ticks between checks for leaders that no longer report their leadership.</summary>
     private const int SuspectTicks = 8;
 
     private const int SuspectLooks = 2;
@@ -49,21 +48,19 @@ internal sealed class PeerRouter : IPeerReceiver
 
     public BootId Boot { get; }
 
-    /// <summary>Who the peers are; null for a node alone.</summary>
+    /// <summary>Null in a single-node cluster, as are <see cref="Liveness"/> and <see cref="Disks"/>.</summary>
     public KnownNodes? Nodes { get; }
 
-    /// <summary>Who is heard; null for a node alone.</summary>
     public NodeLiveness? Liveness { get; }
 
-    /// <summary>What is known of disks; null for a node alone.</summary>
     public NodeDisks? Disks { get; }
 
-    /// <summary>False until it is known that the disk is no old copy: then nothing of partitions is said or heard.</summary>
+    /// <summary>False until the data directory is known not to be stale. Until then all partition messages are dropped.</summary>
     public bool MaySpeak => Disks is null || Disks.Own.MaySpeak;
 
     public PeerCard Card => Nodes?.Card ?? PeerCard.Blank;
 
-    /// <summary>Takes peers' messages to the node itself, from here on.</summary>
+    /// <summary>Starts the transport. Node-level messages go to <paramref name="node"/>.</summary>
     public void Start(PeerIdentity self, ClusterId? cluster, INodeMessages node)
     {
         _node = node;
@@ -77,12 +74,12 @@ internal sealed class PeerRouter : IPeerReceiver
 
     public string? Meet(PeerIdentity peer, PeerCard card) => Nodes?.Meet(peer, card);
 
-    /// <summary>Exchanges rosters with whichever node is at an address.</summary>
+    /// <summary>Exchanges member lists with whichever node is at an address.</summary>
     public void Visit(string address) => _transport.Visit(address);
 
     public void Joined(ClusterId cluster) => _transport.Joined(cluster);
 
-    /// <summary>Has peers refused that do not read a feature.</summary>
+    /// <summary>Rejects peers that do not support a feature.</summary>
     public void Demand(ClusterFeature feature) => _transport.Demand(feature);
 
     public ValueTask StopAsync() => _transport.DisposeAsync();
@@ -91,10 +88,10 @@ internal sealed class PeerRouter : IPeerReceiver
 
     public int CountHeard(IReadOnlyList<NodeId> nodes) => Liveness is null ? nodes.Count : Liveness.CountHeard(nodes);
 
-    /// <summary>Milliseconds since a majority was last known to hear this node; 0 on a node alone.</summary>
+    /// <summary>Milliseconds since a majority was last known to be in contact with this node; 0 in a single-node cluster.</summary>
     public long MajoritySilentMs(IReadOnlyList<NodeId> voters, long nowMs) => Liveness?.MajoritySilentMs(voters, nowMs) ?? 0;
 
-    /// <summary>The replica takes messages from here on; what came a little early is handed to it.</summary>
+    /// <summary>Routes messages to the replica from now on, and delivers one that arrived shortly before it existed.</summary>
     public void Add(PartitionReplica replica)
     {
         lock (_replicas)
@@ -123,7 +120,7 @@ internal sealed class PeerRouter : IPeerReceiver
         NoteView();
     }
 
-    /// <summary>A replica began or ceased to lead, or another one of its partition is in sync or is not any more.</summary>
+    /// <summary>Call when a replica gains or loses leadership, or when its partition's in-sync replicas change.</summary>
     public void NoteView() => Interlocked.Increment(ref _viewVersion);
 
     public void Send(NodeId to, PeerMessage message)
@@ -137,7 +134,7 @@ internal sealed class PeerRouter : IPeerReceiver
         _transport.Send(to, message);
     }
 
-    /// <summary>The node takes part from now on: what was not said or heard until here is made good.</summary>
+    /// <summary>Called when the node starts to take part in partitions. Makes up for the messages dropped until now.</summary>
     public void BeginToSpeak()
     {
         foreach (PartitionReplica replica in All())
@@ -151,14 +148,14 @@ internal sealed class PeerRouter : IPeerReceiver
         }
     }
 
-    /// <summary>True when items may be sent to a peer; those far behind the end leave room for those near it.</summary>
+    /// <summary>True if the send queue to a peer has capacity. Catch-up traffic gets an eighth, to favor up-to-date replicas.</summary>
     public bool HasRoom(NodeId to, bool isCatchUp)
     {
         long bytesMax = _settings!.PeerBytesMax;
         return _transport.QueuedBytes(to) < (isCatchUp ? bytesMax / 8 : bytesMax);
     }
 
-    /// <summary>Schedules the replica when there is room again.</summary>
+    /// <summary>Schedules the replica when the send queue has capacity again.</summary>
     public void WaitForRoom(NodeId to, ReplicaTurns replica)
     {
         lock (_waitingForRoom)
@@ -176,12 +173,11 @@ internal sealed class PeerRouter : IPeerReceiver
 
         if (_transport.QueuedBytes(to) == 0)
         {
-            Drained(to); // it was drained before this replica stood in the list
+            Drained(to); // the queue drained before this replica was added
         }
     }
 
-    /// <summary>Time passes: heartbeats, and a look at leaders that do not say any more that they lead. On the thread of ticks.</summary>
-    /// <param name="nowMs">The running clock.</param>
+    /// <summary>Sends heartbeats and checks the leaders. Runs on the tick thread; <paramref name="nowMs"/> is monotonic time.</summary>
     public void Tick(long nowMs)
     {
         if (Liveness?.Tick(nowMs) is { } due)
@@ -195,7 +191,7 @@ internal sealed class PeerRouter : IPeerReceiver
         }
     }
 
-    /// <summary>Tells all peers that this node is about to stop, so that nobody hands it what it has just handed over.</summary>
+    /// <summary>Announces this node's shutdown, so that peers do not transfer leaderships back to it.</summary>
     public void Leave() => Send(Liveness?.Leave() ?? []);
 
     public void Received(PeerIdentity from, PeerMessage message)
@@ -263,7 +259,7 @@ internal sealed class PeerRouter : IPeerReceiver
         }
     }
 
-    /// <summary>All replicas of this node, in the order in which they came.</summary>
+    /// <summary>All replicas of this node, in the order in which they were opened.</summary>
     public PartitionReplica[] All()
     {
         if (Volatile.Read(ref _all) is { } known)
@@ -271,14 +267,14 @@ internal sealed class PeerRouter : IPeerReceiver
             return known;
         }
 
-        // Under the lock of those who change it: a list without the newest replica must not stay.
+        // Rebuild under the writers' lock, so that a list without the newest replica is never cached.
         lock (_replicas)
         {
             return _all ??= [.. _replicas.Values.OrderBy(r => r.Number)];
         }
     }
 
-    /// <summary>The peers are others. Liveness comes first: a new link must find its node there.</summary>
+    /// <summary>Applies a new peer list. Liveness is updated first, because a new link must find its node there.</summary>
     private void Follow(PeerList peers)
     {
         NodeId[] dropped = Liveness!.Follow(peers.Others.Select(n => n.Node));
@@ -319,7 +315,7 @@ internal sealed class PeerRouter : IPeerReceiver
             return;
         }
 
-        // A vote for a partition that the metadata log is about to make here: its next election would be a second away.
+        // Keep a vote request for a partition that is about to be created here; otherwise the next election is a second away.
         message.Received?.Return();
         if (message.Message is VoteRequest or BeginEpoch && _early.Count < EarlyMax)
         {
@@ -383,8 +379,8 @@ internal sealed class PeerRouter : IPeerReceiver
     }
 
     /// <summary>
-    /// Who leads may have said so before this replica was here, or while it did not listen: a leader does not repeat itself to those
-    /// that have fetched, and a replica without a vote does not ask. A learner in a higher epoch than its leader's answers with that (R41).
+    /// Passes the known leader to a replica that may have missed its announcement: a leader does not repeat it to replicas that have
+    /// fetched, and a replica without a vote does not ask. A learner in a higher epoch than its leader responds with that epoch (R41).
     /// </summary>
     private void TellLeader(PartitionReplica replica, ReplicaView view)
     {
@@ -397,7 +393,7 @@ internal sealed class PeerRouter : IPeerReceiver
         }
     }
 
-    /// <summary>A leader that lives, and does not say for a while that it leads in the epoch known here, leads no more (R28).</summary>
+    /// <summary>Treats a reachable leader as gone if it has not reported its leadership of the known epoch for a while (R28).</summary>
     private void LookAtLeaders(NodeLiveness liveness)
     {
         foreach (PartitionReplica replica in All())
@@ -453,7 +449,7 @@ internal sealed class PeerRouter : IPeerReceiver
     }
 }
 
-/// <summary>Takes what peers say to the node itself: forming, joining, registration. Any thread: hand over and return.</summary>
+/// <summary>Handles node-level peer messages: bootstrap, join, registration. Called on any thread; must not block.</summary>
 internal interface INodeMessages
 {
     void Received(PeerIdentity from, PeerMessage message);

@@ -3,15 +3,15 @@ using LogBroker.Protocol;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// Who belongs to a cluster, as the committed metadata log said at one offset. Nodes store it and show it to each other when they meet.
-/// So a node knows its peers before it has read that far, and can reach a leader or a candidate that its own log does not name. Immutable.
+/// The cluster's member list at one offset of the committed metadata log. Nodes store it and exchange it in handshakes, so a node knows
+/// its peers before it has read that far, and can reach a leader or candidate that its own log does not name. Immutable.
 /// </summary>
 /// <param name="Cluster">The cluster.</param>
-/// <param name="FormedWith">The nodes of the forming, with the directories that they had then (R27).</param>
+/// <param name="FormedWith">The bootstrap nodes, with the directories that they had then (R27).</param>
 /// <param name="Members">The nodes that belong to it, in order of id. An address is "" while it is not known.</param>
 /// <param name="Removed">The nodes that were removed. One that was added again is among the members too.</param>
 /// <param name="Version">
-/// How far the metadata log was applied: of two rosters the one with the greater version is right. 0 until the cluster uses
+/// How far the metadata log was applied: the list with the greater version wins. 0 until the cluster uses
 /// <see cref="ClusterFeature.Membership"/>.
 /// </param>
 public sealed record Roster(
@@ -21,22 +21,22 @@ public sealed record Roster(
     IReadOnlyList<RemovedDisk> Removed,
     long Version)
 {
-    /// <summary>Most members, and most removed nodes: of those the last ones are kept.</summary>
+    /// <summary>Maximum number of members, and of removed nodes; the most recently removed are kept.</summary>
     public const int NodesMax = 4_096;
 
     /// <summary>
-    /// How often the whole cluster was restored from copies; null while that is not known here. Each restore begins another history, so
+    /// How often the whole cluster was restored from backups; null while that is not known here. Each restore begins another history, so
     /// versions can be compared only where this is the same.
     /// </summary>
     public int? Restores { get; init; }
 
-    /// <summary>The last recovery from a lost majority. Only nodes that agree on it take each other's rosters (R49).</summary>
+    /// <summary>The last recovery from a lost majority. Only nodes that agree on it accept each other's member lists (R49).</summary>
     public RecoveryMark Recovery { get; init; }
 
-    /// <summary>The epoch of a later recovery that left this node's directory out, or none. It is stored, and shown to nobody.</summary>
+    /// <summary>The epoch of a later recovery that left this node's directory out, or none. Stored, but never sent to peers.</summary>
     public Epoch FencedAt { get; init; }
 
-    /// <summary>True once the nodes may be others than those of the forming.</summary>
+    /// <summary>True once the members may differ from the bootstrap nodes.</summary>
     public bool IsChangeable => Version > 0;
 
     /// <summary>True for a member.</summary>
@@ -49,7 +49,7 @@ public sealed record Roster(
     public bool IsRemoved(NodeId node, DirectoryId directory) =>
         Removed.Any(r => r.Node == node && (r.Directory == directory || !Has(node)));
 
-    /// <summary>Why a node may not take part, with the way out; null when it may.</summary>
+    /// <summary>The reason why a node is rejected, and the remedy; null if it is accepted.</summary>
     public string? RefusalOf(NodeId node, DirectoryId directory) =>
         IsRemoved(node, directory)
             ? $"node {node} was removed from the cluster: it must be started with an empty data directory, and added again with "
@@ -59,7 +59,7 @@ public sealed record Roster(
                 + "where HOST:PORT is the address at which it will accept the other nodes"
         : null;
 
-    /// <summary>Why a peer that shows a roster of another history is refused, with the way out; null for the same history.</summary>
+    /// <summary>The error and remedy for a peer whose member list has a different restore count; null otherwise.</summary>
     public string? ConflictWith(Roster shown, NodeId self, NodeId peer)
     {
         if (!IsOfOtherHistory(shown))
@@ -73,14 +73,14 @@ public sealed record Roster(
             + $"If the whole cluster was, start node {other} from its copy with that file, or empty if it was added later";
     }
 
-    /// <summary>True when a restore of the whole cluster lies between two rosters.</summary>
+    /// <summary>True when a restore of the whole cluster lies between two member lists.</summary>
     public bool IsOfOtherHistory(Roster other) =>
         Cluster == other.Cluster && Restores is { } own && other.Restores is { } shown && own != shown;
 
-    /// <summary>True when the versions of two rosters count the same metadata log.</summary>
+    /// <summary>True when the versions of two member lists refer to the same metadata log.</summary>
     public bool IsComparableTo(Roster other) => Cluster == other.Cluster && Recovery == other.Recovery && !IsOfOtherHistory(other);
 
-    /// <summary>What a node that is no member may know without a proof of who it is: whether it was removed.</summary>
+    /// <summary>The copy for an unauthenticated non-member, which reveals only whether that node was removed.</summary>
     public Roster ForStranger(NodeId node) =>
         this with { FormedWith = [], Members = [], Removed = [.. Removed.Where(r => r.Node == node)] };
 
@@ -94,19 +94,19 @@ public sealed record Roster(
 /// <summary>A node that was removed, and the data directory that it had registered last.</summary>
 public readonly record struct RemovedDisk(NodeId Node, DirectoryId Directory);
 
-/// <summary>What a node tells another in a handshake, when both have proven who they are. Immutable.</summary>
-/// <param name="Address">HOST:PORT at which its own configuration says that it is dialed, or "".</param>
-/// <param name="Roster">Who belongs to its cluster; null while it has none.</param>
+/// <summary>The data that a node sends in a handshake, after both ends have authenticated. Immutable.</summary>
+/// <param name="Address">Its peer HOST:PORT according to its own configuration, or "".</param>
+/// <param name="Roster">Its cluster's member list; null while it has none.</param>
 public sealed record PeerCard(string Address, Roster? Roster)
 {
-    /// <summary>The id of its recovery request while that is not carried out, else null.</summary>
+    /// <summary>The id of its pending recovery request, else null.</summary>
     public Guid? RecoveryRequest { get; init; }
 
-    /// <summary>The card of a node that does not read <see cref="ClusterFeature.Membership"/>.</summary>
+    /// <summary>The card of a node that does not support <see cref="ClusterFeature.Membership"/>.</summary>
     public static PeerCard Blank { get; } = new("", null);
 }
 
-/// <summary>With whom a transport keeps links. Immutable.</summary>
+/// <summary>The peers to which a transport keeps links. Immutable.</summary>
 /// <param name="OwnAddress">HOST:PORT at which this node is dialed; "" while that is not known.</param>
 /// <param name="Others">The other nodes, in order of id. One whose address is "" is accepted, and not dialed.</param>
 public sealed record PeerList(string OwnAddress, IReadOnlyList<ClusterNode> Others)

@@ -6,13 +6,13 @@ using LogBroker.Storage;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// The last roster that a node knew: the file <c>nodes.json</c> in its data directory, written aside and renamed.
+/// Stores a node's last member list as <c>nodes.json</c> in its data directory, replaced atomically by a rename.
 /// <code>
 /// { "clusterId", "version", "restores" if known, "recoveryEpoch", "recoveryId" and "fencedAt" if there are any,
 ///   "members": [{ "nodeId", "address" }, …], "removed": [{ "nodeId", "directoryId" }, …], "checksum" }
 /// </code>
-/// The checksum is the CRC-32C of the text that this program writes for the rest. It is no part of the state store, because a node that
-/// loses that must still find its peers. Failure policy: a damaged file is taken for lost; the metadata log and the peers say it again.
+/// The checksum is the CRC-32C of the same JSON without it. The file is outside the state store, because a node that loses the store
+/// must still find its peers. Failure policy: a damaged file is treated as missing; the metadata log and the peers restore it.
 /// </summary>
 internal static class RosterFile
 {
@@ -20,7 +20,7 @@ internal static class RosterFile
 
     private const int BytesMax = 4 * 1024 * 1024;
 
-    /// <summary>The roster of a directory that belongs to a cluster; null when it has none, or a damaged one.</summary>
+    /// <summary>The member list of a directory that belongs to a cluster; null when it has none, or a damaged one.</summary>
     public static Roster? Read(IDisk disk, DataDirectory directory, out bool isDamaged) =>
         Read(disk, directory.Path, directory.Meta, out isDamaged);
 
@@ -39,17 +39,17 @@ internal static class RosterFile
         Roster? roster = Decode(text.AsMemory(0, file.Read(0, text)), meta.FormedWith);
         isDamaged = roster is null;
 
-        // Of another cluster: a crash came between this file and meta.json, and the node joined elsewhere after that.
+        // A file of another cluster remains if the node crashed between writing it and meta.json, and then joined elsewhere.
         return roster?.Cluster == meta.ClusterId ? roster : null;
     }
 
-    /// <summary>Makes this the roster of a directory; durable when it returns.</summary>
+    /// <summary>Replaces a directory's member list; durable when it returns.</summary>
     /// <exception cref="DiskException">The file system refused; the file is as it was, or the new one.</exception>
     public static void Write(IDisk disk, DataDirectory directory, Roster roster)
     {
         if (roster.Recovery != default || roster.FencedAt != Epoch.None)
         {
-            // An older program would take the file for damaged, and start without the fence.
+            // An older program would treat the file as damaged, and start without the fence.
             directory.RaiseFormatTo(MetaFile.RecoveryFormatVersion);
         }
 

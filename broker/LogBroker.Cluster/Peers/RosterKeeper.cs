@@ -5,9 +5,9 @@ using Microsoft.Extensions.Logging;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// Keeps the roster of a member current: takes what the metadata log says, stores each change, tells it to the peers, and has the node
-/// stopped when it was removed. The ticks run on their thread, everything else under <see cref="ChangeLock"/>.
-/// A roster is used before it is stored. After a crash the node has an older one, and any peer tells it the rest.
+/// Keeps the member list current: follows the metadata log, stores each change, sends it to the peers, and stops the node if it was
+/// removed. Ticks run on the tick thread, everything else under <see cref="ChangeLock"/>.
+/// A list is used before it is stored. After a crash the node has an older one, which any peer brings up to date.
 /// </summary>
 internal sealed class RosterKeeper(
     ReplicaEnvironment env, IBrokerThreads threads, DataDirectory directory, ChangeLock changes, ClusterView cluster)
@@ -31,9 +31,7 @@ internal sealed class RosterKeeper(
         || !ReferenceEquals(cluster.Removed, _followed.Removed)
         || IsInUse != _followed.IsInUse;
 
-    /// <summary>
-    /// The roster that a node starts with, or null while it belongs to no cluster; an error for the directory of a node that was removed.
-    /// </summary>
+    /// <summary>Loads the member list at startup (null without a cluster). Returns an error if this node was removed.</summary>
     public static BrokerError? Load(IDisk disk, DataDirectory directory, ILogger log, out Roster? roster)
     {
         MetaFile meta = directory.Meta;
@@ -54,7 +52,7 @@ internal sealed class RosterKeeper(
             : null;
     }
 
-    /// <summary>Looks whether there is something to do; on the thread of ticks, once the node has its metadata log.</summary>
+    /// <summary>Checks for pending work. Runs on the tick thread, once the node has its metadata log.</summary>
     public void Tick()
     {
         _ticks++;
@@ -65,7 +63,7 @@ internal sealed class RosterKeeper(
         }
     }
 
-    /// <summary>Stores a roster, unless the configuration says all that it does. Under the lock.</summary>
+    /// <summary>Stores a member list, unless it adds nothing to the configuration. Call under the lock.</summary>
     /// <exception cref="DiskException">The file system refused.</exception>
     public void Store(Roster roster)
     {
@@ -142,7 +140,7 @@ internal sealed class RosterKeeper(
         }
     }
 
-    /// <summary>Most peers read it in the metadata log as well; one that waits for word of its disk does not.</summary>
+    /// <summary>Most peers also read it from the metadata log, but not one that is waiting for its directory to be confirmed.</summary>
     private void Tell(Roster roster)
     {
         MembershipLog.Members(env.Log, string.Join(", ", roster.Members.Select(m => $"{m.Node} at {m.PeerAddress}")));

@@ -12,7 +12,7 @@ namespace LogBroker.Cluster;
 /// <param name="path">The data directory.</param>
 public sealed class OfflineRecovery(IDisk disk, string path)
 {
-    /// <summary>What a recovery would do. Changes nothing.</summary>
+    /// <summary>Shows what a recovery would do. Changes nothing.</summary>
     /// <param name="lost">The nodes whose data is gone.</param>
     /// <param name="survivors">The nodes that take part; null for all other members that the directory knows.</param>
     /// <param name="cancellation">Ends the reading.</param>
@@ -27,7 +27,7 @@ public sealed class OfflineRecovery(IDisk disk, string path)
         MetaFile meta = read.Value;
         if (meta.IsLoneVoter || !meta.IsFormed)
         {
-            return Refusal($"{path} belongs to no cluster, so it has no majority to lose: start the node as it is");
+            return Refusal($"{path} does not belong to a cluster, so it has no majority to lose: start the node as it is");
         }
 
         var metadata = new MetadataState(new TopicConfig(), MetadataLog.TopicWith(Limits.SegmentBytesDefault, meta.FormedWith));
@@ -69,7 +69,7 @@ public sealed class OfflineRecovery(IDisk disk, string path)
         using IDisposable? fileLock = DataDirectory.TryLock(disk, path);
         if (fileLock is null)
         {
-            return Refusal($"a broker uses {path}: stop node {preview.Node} first");
+            return Refusal($"a broker is using {path}: stop node {preview.Node} first");
         }
 
         Result<MetaFile> meta = ReadMeta();
@@ -85,7 +85,7 @@ public sealed class OfflineRecovery(IDisk disk, string path)
         var request = new RecoveryRequest { Id = id.ToBytes(), Replaced = before?.Replaced + 1 ?? 0 };
         request.Survivors.Add(preview.Survivors.Select(node => node.Value));
 
-        // Written in any case: the run before may have ended before its sync.
+        // Always written, because an earlier run may have crashed before its fsync.
         files.Write(before is not null && before.Survivors.Equals(request.Survivors) ? before : request);
         return null;
     }
@@ -97,7 +97,7 @@ public sealed class OfflineRecovery(IDisk disk, string path)
             ? Refusal($"node {both} is in --lost and in --survivors: name it in one of them")
         : members is not null && lost.Except(members).ToArray() is [var stranger, ..]
             ? Refusal(
-                $"--lost: node {stranger} is no member; the directory knows the nodes {string.Join(',', members)}. If its list is out of "
+                $"--lost: node {stranger} is not a member; the directory knows the nodes {string.Join(',', members)}. If its list is out of "
                 + "date, name all surviving nodes with --survivors")
         : null;
 
@@ -116,7 +116,7 @@ public sealed class OfflineRecovery(IDisk disk, string path)
     private static BrokerError Refusal(string message) => new(ErrorCode.InvalidArgument, message);
 
     private Result<MetaFile> ReadMeta() =>
-        MetaFile.TryRead(disk, path) ?? Refusal($"{path} is no data directory: it has no {MetaFile.FileName}");
+        MetaFile.TryRead(disk, path) ?? Refusal($"{path} is not a data directory: it has no {MetaFile.FileName}");
 
     /// <summary>Applies the intact beginning of the metadata log.</summary>
     private BrokerError? Replay(MetadataState metadata, string? directory)

@@ -7,7 +7,7 @@ namespace LogBroker.Cluster;
 /// <summary>The records with which a recovery continues the metadata log (R48). The same decision gives the same records. Pure.</summary>
 internal static class RecoveredMetadata
 {
-    /// <summary>More producer ids than a lost end of the log can have handed out.</summary>
+    /// <summary>More producer ids than a lost log tail can have allocated.</summary>
     public const int ProducerIdGap = 1_000_000_000;
 
     private const int RecordsOfCluster = 3;

@@ -2,7 +2,7 @@ using Microsoft.Extensions.Logging;
 
 namespace LogBroker.Cluster;
 
-/// <summary>What a recovery from a lost majority tells the operator.</summary>
+/// <summary>Log messages of a recovery from a lost majority.</summary>
 internal static partial class RecoveryLog
 {
     [LoggerMessage(3200, LogLevel.Warning, "The recovery from a lost majority waits: {Reason}")]

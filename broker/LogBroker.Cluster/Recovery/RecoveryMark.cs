@@ -6,7 +6,7 @@ namespace LogBroker.Cluster;
 
 /// <summary>Names one recovery from a lost majority; the default value for none. A later recovery has a greater epoch (R49).</summary>
 /// <param name="Epoch">The epoch with which all partitions continued.</param>
-/// <param name="Id">Tells apart recoveries that different survivors made without knowing of each other.</param>
+/// <param name="Id">Distinguishes recoveries that different survivors made without knowing of each other.</param>
 public readonly record struct RecoveryMark(Epoch Epoch, Guid Id)
 {
     private const int ValueBytes = sizeof(int) + 16;

@@ -33,7 +33,7 @@ public static class RecoveryMessages
 
     internal static NodeId[] VoterIds(this RecoveryDecision.Types.Partition entry) => [.. entry.Voters.Select(v => new NodeId(v))];
 
-    /// <summary>The change number of the recovered voter lists: the offset at which the metadata log is continued.</summary>
+    /// <summary>The reassignment id of the recovered voter sets: the offset at which the metadata log is continued.</summary>
     internal static long Change(this RecoveryDecision decision) => decision.Partitions[0].End;
 
     internal static bool IsFor(this RecoveryDecision decision, ByteString request) => decision.Survivors.Any(s => s.RequestId == request);

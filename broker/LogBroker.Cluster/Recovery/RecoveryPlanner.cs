@@ -8,7 +8,7 @@ namespace LogBroker.Cluster;
 /// <summary>Decides from the reports of all survivors whose log each partition continues, and who votes in it (R46). Pure.</summary>
 internal static class RecoveryPlanner
 {
-    /// <summary>More elections than the lost nodes can have held without any survivor hearing of one.</summary>
+    /// <summary>More elections than the lost nodes can have held without any survivor noticing.</summary>
     public const int EpochGap = 10_000;
 
     public static RecoveryDecision Decide(IReadOnlyDictionary<int, RecoveryReport> reports, Func<NodeId, string> addressOf, Guid id)
@@ -24,7 +24,7 @@ internal static class RecoveryPlanner
         {
             Id = id.ToBytes(),
 
-            // A request that was replaced may have led to a decision that only a node which is lost since has carried out.
+            // A replaced request may have led to a decision that only a node that has since been lost applied.
             Epoch = reports.Values.Max(r => r.Epoch) + (EpochGap * (1 + reports.Values.Max(r => r.Request.Replaced))),
             Survivors =
             {
@@ -45,7 +45,7 @@ internal static class RecoveryPlanner
         };
     }
 
-    /// <summary>True if these nodes are a majority of each voter list, so that one of them has all that was committed.</summary>
+    /// <summary>True if these nodes are a majority of each voter set, so that one of them has all that was committed.</summary>
     public static bool AreMajority<T>(IReadOnlyCollection<T> nodes, IReadOnlyCollection<T> voters, IReadOnlyCollection<T> nextVoters) =>
         2 * voters.Count(nodes.Contains) > voters.Count
         && (nextVoters.Count == 0 || 2 * nextVoters.Count(nodes.Contains) > nextVoters.Count);

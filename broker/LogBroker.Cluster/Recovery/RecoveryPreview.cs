@@ -2,7 +2,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cluster;
 
-/// <summary>What a recovery means for one partition, as far as one survivor's directory shows it.</summary>
+/// <summary>The effect of a recovery on one partition, as far as one survivor's directory shows it.</summary>
 public enum RecoveryOutlook
 {
     /// <summary>A majority of its voters survives: nothing is lost.</summary>
@@ -23,7 +23,7 @@ public enum RecoveryOutlook
 /// <param name="Voters">Its voters before the recovery.</param>
 /// <param name="End">The position at which its log ends here; null without a replica.</param>
 /// <param name="LastTimestampMs">The timestamp of its last batch here, or -1.</param>
-/// <param name="Outlook">What becomes of it.</param>
+/// <param name="Outlook">The expected effect of the recovery.</param>
 public sealed record PartitionPreview(
     TopicPartition Name, IReadOnlyList<NodeId> Voters, LogPosition? End, long LastTimestampMs, RecoveryOutlook Outlook);
 

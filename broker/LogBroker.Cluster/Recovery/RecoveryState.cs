@@ -5,8 +5,8 @@ using RecoveryRequest = LogBroker.Protocol.Peer.V1.RecoveryRequest;
 
 namespace LogBroker.Cluster;
 
-/// <summary>How far this node is with a recovery, and which peers it may therefore link to (R49). Immutable.</summary>
-/// <param name="Request">The request that is not carried out yet, or null.</param>
+/// <summary>This node's progress in a recovery, and which peers it may therefore link to (R49). Immutable.</summary>
+/// <param name="Request">The pending request, or null.</param>
 /// <param name="Decision">The last decision that was stored here, or null. It stays, because another survivor may still need it.</param>
 internal sealed record RecoveryState(RecoveryRequest? Request, RecoveryDecision? Decision)
 {
@@ -15,8 +15,8 @@ internal sealed record RecoveryState(RecoveryRequest? Request, RecoveryDecision?
     public static RecoveryState None { get; } = new(null, null);
 
     /// <summary>
-    /// Reads the files at the start of a node. With a request, the operator has declared the survivors' disks current: none counts as an
-    /// old copy, and this one is no longer fenced.
+    /// Reads the files at startup. With a request, the operator has declared the survivors' data directories current: none counts as
+    /// stale, and this one is no longer fenced.
     /// </summary>
     public static Result<RecoveryState> Load(IDisk disk, DataDirectory directory, IStateStore state, ref Roster roster)
     {
@@ -62,7 +62,7 @@ internal sealed record RecoveryState(RecoveryRequest? Request, RecoveryDecision?
     public bool IsFencedBy(Roster own, PeerCard peer) =>
         Request is null && peer is { RecoveryRequest: null, Roster: { } shown } && shown.Recovery.Epoch > own.Recovery.Epoch;
 
-    /// <summary>Why a peer is refused, with the way out; null if no recovery stands between the two.</summary>
+    /// <summary>The error and remedy for a rejected peer; null if no recovery separates the two nodes.</summary>
     public string? RefusalOf(NodeId self, Roster own, NodeId peer, PeerCard card)
     {
         if (Request is not null)

@@ -5,18 +5,15 @@ using RecoveryDecision = LogBroker.Protocol.Peer.V1.RecoveryDecision;
 
 namespace LogBroker.Cluster;
 
-/// <summary>
-/// Carries a decision out on one survivor's disk (R47, R48). No replica runs until all of it is durable, and each step can be repeated: a
-/// start after a crash does all of it again.
-/// </summary>
+/// <summary>Applies a decision on one survivor (R47, R48), before any replica runs. Idempotent: repeated after a crash.</summary>
 internal sealed class RecoveryWriter(ReplicaEnvironment env, DataDirectory directory, SurvivingLogs logs, RecoveryDecision decision)
 {
-    /// <summary>Few enough for the smallest segments of the metadata log, whatever their lists.</summary>
+    /// <summary>Few enough for the smallest segments of the metadata log, whatever the size of their voter sets.</summary>
     private const int BatchRecordsMax = 200;
 
     private readonly RecoveryMark _mark = new(new Epoch(decision.Epoch), decision.Id.ToId());
 
-    /// <summary>Writes everything; the roster with which the node continues.</summary>
+    /// <summary>Writes everything, and returns the member list with which the node continues.</summary>
     public Roster Write(Roster before)
     {
         directory.RaiseFormatTo(MetaFile.RecoveryFormatVersion);
@@ -60,7 +57,7 @@ internal sealed class RecoveryWriter(ReplicaEnvironment env, DataDirectory direc
         }
     }
 
-    /// <summary>Every replica becomes a new one, with a vote only if the decision says so. The epoch comes before its row (R2).</summary>
+    /// <summary>Gives each replica a new identity, with a vote if the decision says so. Stores the epoch before its marker (R2).</summary>
     private void StoreVotes()
     {
         var batch = new StateBatch();

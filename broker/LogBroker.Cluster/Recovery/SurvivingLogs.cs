@@ -8,7 +8,7 @@ namespace LogBroker.Cluster;
 /// <summary>A recovery cannot continue now; the message says why. It is tried again.</summary>
 internal sealed class RecoveryException(string message) : Exception(message);
 
-/// <summary>The logs on a survivor's disk while no replica is open. Each is opened for one use, and closed in good order.</summary>
+/// <summary>The logs on a survivor's disk while no replica is open. Each is opened for one use, and closed cleanly.</summary>
 internal sealed class SurvivingLogs
 {
     private readonly ReplicaEnvironment _env;
@@ -29,7 +29,7 @@ internal sealed class SurvivingLogs
             Require(MetadataReplay.Apply(Metadata, log, ref from, Offset.Min(metadataLimit, log.Bounds.End), ClusterFeatureName.All));
         });
 
-        // The state store also knows replicas of which the metadata log has lost its record; another survivor may have that.
+        // The state store may know replicas whose record this metadata log has lost; another survivor may have that record.
         ILookup<(string, int), PartitionId> stored = env.Logs.State.Scan(StateKey.OfPartitions())
             .Where(entry => StateKey.KindOf(entry.Key) == StateKind.HardState)
             .Select(entry => StateKey.PartitionOf(entry.Key))

@@ -30,7 +30,7 @@ internal sealed class SurvivorRecovery(
 
     private KnownNodes Nodes => env.Peers.Nodes!;
 
-    /// <summary>On the thread of ticks.</summary>
+    /// <summary>Runs on the tick thread.</summary>
     public void Tick()
     {
         if (!_isWorking && Nodes.Recovery.Request is { } request && _ticks++ % RepeatTicks == 0)
