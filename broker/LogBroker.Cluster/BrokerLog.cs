@@ -58,7 +58,7 @@ internal static partial class BrokerLog
         "The state store was damaged and has been moved aside to {Path}; starting with an empty one. Cause: {Reason}")]
     public static partial void StateMovedAside(ILogger log, string path, string reason);
 
-    [LoggerMessage(3015, LogLevel.Information, "Truncating replica {Partition} from {Before} to {After}: it diverges from the leader's log")]
+    [LoggerMessage(3015, LogLevel.Information, "Truncating replica {Partition} from {Before} to {After}: it diverges from the leader")]
     public static partial void Truncated(ILogger log, string partition, string before, string after);
 
     [LoggerMessage(3016, LogLevel.Warning,

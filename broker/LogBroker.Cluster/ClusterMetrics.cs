@@ -27,7 +27,7 @@ public sealed class ClusterMetrics : IDisposable
             "logbroker_consumer_group_commits_total", null, "Offsets committed by groups that this node coordinates.");
         TableGets = Meter.CreateCounter<long>("logbroker_table_gets_total", null, "Keys looked up in tables.");
         TableScans = Meter.CreateCounter<long>("logbroker_table_scans_total", null, "Pages of table scans.");
-        TableRebuilds = Meter.CreateCounter<long>("logbroker_table_rebuilds_total", null, "Materialized tables rebuilt from the start of a log.");
+        TableRebuilds = Meter.CreateCounter<long>("logbroker_table_rebuilds_total", null, "Tables rebuilt from the start of a log.");
         // Counters without labels start at 0, so that the first event is an increase and not a new series.
         ProduceDuplicates.Add(0);
         Elections.Add(0);

@@ -41,7 +41,7 @@ internal sealed class NodeGauges(
             "logbroker_cleaner_lag_seconds", "s", "Age of the oldest record that waits for a compaction that is due.",
             () => Dirts().Where(d => d.IsDue).Select(d => Math.Max(0, env.WallClockMs - d.OldestMs) / 1000).DefaultIfEmpty(0).Max());
         GaugeOfEach("logbroker_topic_partition_start_offset", null, "First offset kept.", r => r.Log.Bounds.LogStart.Value);
-        GaugeOfEach("logbroker_topic_partition_high_watermark", null, "Offset after the last committed record.", r => r.Log.Bounds.HighWatermark.Value);
+        GaugeOfEach("logbroker_topic_partition_high_watermark", null, "End of committed records.", r => r.Log.Bounds.HighWatermark.Value);
         GaugeOfEach("logbroker_topic_partition_log_end_offset", null, "End of the log.", r => r.Log.Bounds.End.Value);
         GaugeOfEach("logbroker_topic_partition_bytes", "By", "Bytes of the log.", r => r.Log.SizeBytes);
         GaugeOfEach("logbroker_topic_partition_leader", null, "Node id of the leader, 0 for none.", r => r.View.Leader.Value);

@@ -23,19 +23,19 @@ internal sealed class ElectionTimer
     /// <summary>True while it counts. A stopped timer draws a new timeout at its next tick.</summary>
     public bool IsRunning => _left > 0;
 
-    /// <summary>Stops counting, because a leader is heard.</summary>
+    /// <summary>Stops counting, because the leader is reachable.</summary>
     public void Stop() => _left = 0;
 
     /// <summary>Begins a new random timeout.</summary>
     public void Restart() => _left = _ticksMin + (int)(Next() % (ulong)(_ticksMax - _ticksMin + 1));
 
-    /// <summary>Runs out after this many ticks: 1 or more.</summary>
+    /// <summary>Expires after this many ticks: 1 or more.</summary>
     public void Set(int ticks) => _left = ticks;
 
-    /// <summary>Runs out after this many ticks, or earlier if it would anyway.</summary>
+    /// <summary>Expires after this many ticks, or earlier if it would anyway.</summary>
     public void Shorten(int ticks) => _left = _left == 0 ? ticks : Math.Min(_left, ticks);
 
-    /// <summary>Counts a tick; true when it ran out.</summary>
+    /// <summary>Counts a tick; true when the timer expires.</summary>
     public bool Tick()
     {
         if (_left == 0)

@@ -3,15 +3,15 @@ using LogBroker.Protocol;
 namespace LogBroker.Raft;
 
 /// <summary>
-/// The epoch rows of a log in order: an index of its files. The epoch of a record is that of the last row that starts at or before it. The
-/// first row is the one with which the files begin: the restated row (R9), or (0, 0) where they begin at offset 0. Owned by one
-/// <see cref="RaftCore"/>; not thread-safe.
+/// The ordered index of a log's epoch markers. A record's epoch is that of the last marker that starts at or before it. The first marker is
+/// the one that the files begin with: the restated marker (R9), or (0, 0) if they begin at offset 0. Owned by one <see cref="RaftCore"/>;
+/// not thread-safe.
 /// </summary>
 public sealed class EpochTable
 {
     private readonly List<EpochRow> _rows;
 
-    /// <summary>A table of these rows: at least one, epochs ascending, starts never decreasing.</summary>
+    /// <summary>Creates a table from markers: at least one, epochs ascending, starts never decreasing.</summary>
     public EpochTable(IReadOnlyList<EpochRow> rows)
     {
         Invariant.Require(rows.Count > 0);
@@ -22,22 +22,22 @@ public sealed class EpochTable
         }
     }
 
-    /// <summary>All rows.</summary>
+    /// <summary>All epoch markers.</summary>
     public IReadOnlyList<EpochRow> Rows => _rows;
 
-    /// <summary>The row the files begin with.</summary>
+    /// <summary>The marker that the files begin with.</summary>
     public EpochRow First => _rows[0];
 
-    /// <summary>The epoch of the last row, also when no record follows it.</summary>
+    /// <summary>The epoch of the last marker, even if no record follows it.</summary>
     public Epoch LastEpoch => _rows[^1].Epoch;
 
-    /// <summary>The start of the last row.</summary>
+    /// <summary>The start offset of the last marker.</summary>
     public Offset LastStart => _rows[^1].Start;
 
-    /// <summary>The lists of the last row; null while the voters are those of the forming (R31).</summary>
+    /// <summary>The voter sets of the last marker; null while the initial voters apply (R31).</summary>
     public VoterLists? LastLists => _rows[^1].Lists;
 
-    /// <summary>Adds a row after all others.</summary>
+    /// <summary>Appends a marker.</summary>
     public void Append(EpochRow row)
     {
         Invariant.Require(row.Epoch > LastEpoch);
@@ -45,7 +45,7 @@ public sealed class EpochTable
         _rows.Add(row);
     }
 
-    /// <summary>The epoch of the record at <paramref name="offset"/>, which is not before the first row.</summary>
+    /// <summary>The epoch of the record at <paramref name="offset"/>, which is not before the first marker.</summary>
     public Epoch EpochOf(Offset offset)
     {
         Invariant.RequireAtMost(First.Start, offset);
@@ -56,14 +56,16 @@ public sealed class EpochTable
     public LogPosition StartPosition(Offset start) =>
         start <= First.Start ? new LogPosition(First.Epoch, First.Start) : new LogPosition(EpochOf(start - 1), start);
 
-    /// <summary>True when the table has a row of this epoch.</summary>
+    /// <summary>True when the table has a marker of this epoch.</summary>
     public bool Contains(Epoch epoch)
     {
         int i = LastWithEpochAtMost(epoch);
         return i >= 0 && _rows[i].Epoch == epoch;
     }
 
-    /// <summary>The end of an epoch that the table contains: the start of the next row, or the end of the log for the last one.</summary>
+    /// <summary>
+    /// The end of an epoch that the table contains: the start of the next marker, or the end of the log for the last one.
+    /// </summary>
     public Offset EndOf(Epoch epoch, Offset logEnd)
     {
         int i = LastWithEpochAtMost(epoch);
@@ -84,9 +86,9 @@ public sealed class EpochTable
     }
 
     /// <summary>
-    /// Where to cut the log when its leader says that the logs part at (<paramref name="epoch"/>, <paramref name="offset"/>). The longest
-    /// prefix stays that has no row of a higher epoch and no record at or after the offset (R17). Rows that start exactly at the cut stay
-    /// unless their epoch is higher (S9, S10).
+    /// Computes the truncation point when the leader reports divergence at (<paramref name="epoch"/>, <paramref name="offset"/>). Keeps the
+    /// longest prefix with no marker of a higher epoch and no record at or after the offset (R17). Markers that start exactly at the
+    /// truncation point stay unless their epoch is higher (S9, S10).
     /// </summary>
     public LogPosition CutAt(Epoch epoch, Offset offset, Offset logEnd)
     {
@@ -104,7 +106,7 @@ public sealed class EpochTable
         return position;
     }
 
-    /// <summary>Drops the rows after a position that <see cref="CutAt"/> gave. The first row never goes.</summary>
+    /// <summary>Drops the markers after a position returned by <see cref="CutAt"/>. The first marker is never dropped.</summary>
     public void Truncate(LogPosition to)
     {
         int last = LastWithEpochAtMost(to.Epoch);
@@ -113,7 +115,7 @@ public sealed class EpochTable
         _rows.RemoveRange(last + 1, _rows.Count - last - 1);
     }
 
-    /// <summary>Drops the rows before the files' present beginning, which is this restated row (R26).</summary>
+    /// <summary>Drops the markers before this restated marker, with which the files now begin (R26).</summary>
     public void DropFront(EpochRow restated)
     {
         int at = LastWithEpochAtMost(restated.Epoch);
@@ -123,24 +125,24 @@ public sealed class EpochTable
         _rows[0] = restated;
     }
 
-    /// <summary>Replaces all rows by this restated row: the log begins anew there (R26, reset).</summary>
+    /// <summary>Replaces all markers with this restated marker, when the log is reset (R26).</summary>
     public void Reset(EpochRow restated)
     {
         _rows.Clear();
         _rows.Add(restated);
     }
 
-    /// <summary>True when a position names a prefix of a log that ends at <paramref name="logEnd"/>, as far as rows tell (R15).</summary>
+    /// <summary>True if, by the markers, a position is a prefix of a log that ends at <paramref name="logEnd"/> (R15).</summary>
     public bool Names(LogPosition position, Offset logEnd) =>
         Contains(position.Epoch) && position.Offset <= EndOf(position.Epoch, logEnd);
 
-    /// <summary>The lists of an epoch that the table contains, if it has any (R31).</summary>
+    /// <summary>The voter sets of an epoch that the table contains, if it has any (R31).</summary>
     public VoterLists? ListsOf(Epoch epoch) => _rows[LastWithEpochAtMost(epoch)].Lists;
 
     /// <summary>
-    /// R34: true when the last row has two lists, and nobody can have finished that change in an epoch up to the row's. That is so when the
-    /// epochs follow each other without a gap since the row that began the change, or since one that is known to be committed. The leader
-    /// of a missing epoch may hold a row with the new list alone, and be elected by that list (S47).
+    /// R34: true if the last marker holds a joint configuration that no leader can have completed in an epoch up to the marker's. That
+    /// holds if the epochs are consecutive since the marker that began the change, or since one that is known to be committed. The leader
+    /// of a missing epoch may hold a marker with only the new voter set, and be elected by that set (S47).
     /// </summary>
     public bool MayTakeBack(Offset highWatermark)
     {
@@ -162,7 +164,7 @@ public sealed class EpochTable
     }
 
     /// <summary>
-    /// R15: compares a follower's position with the log. A batch may lie across the log start: it is served whole, and a reset goes to its
+    /// R15: compares a follower's position with the log. A batch may span the log start: it is served whole, and a reset goes to its
     /// base offset, which is <paramref name="itemStart"/> (R26 speaks of batches of one record).
     /// </summary>
     public FetchOutcome Judge(LogPosition position, Offset itemStart, Offset logEnd, out LogPosition target)

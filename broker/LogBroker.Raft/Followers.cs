@@ -3,19 +3,19 @@ using LogBroker.Protocol;
 namespace LogBroker.Raft;
 
 /// <summary>
-/// What a leader knows of the replicas in one epoch, and what their majorities add up to. With two lists it takes a majority of each (R32).
-/// Nothing that was counted survives an election (R8, S15). Counting allocates nothing. Owned by one <see cref="RaftCore"/>.
+/// A leader's view of the replicas in one epoch, and its quorum calculations. A joint configuration needs a majority of each set (R32).
+/// No count survives an election (R8, S15). Counting does not allocate. Owned by one <see cref="RaftCore"/>.
 /// </summary>
 internal sealed class Followers
 {
-    /// <summary>All nodes that are no voters of the metadata partition are its learners (R43).</summary>
+    /// <summary>Large, because every node that is not a voter of the metadata partition is a learner of it (R43).</summary>
     private const int LearnersMax = 1024;
 
     private readonly Progress[] _old;
-    private readonly Progress[] _next; // empty with one list
+    private readonly Progress[] _next; // empty unless the configuration is joint
     private readonly List<Progress> _peers;
 
-    /// <summary>Knows nothing yet of the voters of these lists, which have the leader in them.</summary>
+    /// <summary>Starts with no progress for the voters of these sets, which include the leader.</summary>
     public Followers(NodeId self, VoterLists lists)
     {
         Self = new Progress(self);
@@ -27,16 +27,16 @@ internal sealed class Followers
     /// <summary>The leader as a voter.</summary>
     public Progress Self { get; }
 
-    /// <summary>The other voters, the old list first; then learners.</summary>
+    /// <summary>The other voters, the old voter set first; then learners.</summary>
     public IReadOnlyList<Progress> Peers => _peers;
 
-    /// <summary>The present round (R22).</summary>
+    /// <summary>The number of the current leadership check (R22).</summary>
     public long Round { get; private set; }
 
-    /// <summary>The greatest round that a majority has echoed, the leader among them; 0 for none (R22).</summary>
+    /// <summary>The latest leadership check that a majority, including the leader, has echoed; 0 for none (R22).</summary>
     public long ConfirmedRound => _next.Length == 0 ? ConfirmedBy(_old) : Math.Min(ConfirmedBy(_old), ConfirmedBy(_next));
 
-    /// <summary>The offset that a majority of each list has reached; null until they have the leader's row (R12, R32).</summary>
+    /// <summary>The offset that a majority of each voter set has reached; null until they have the leader's marker (R12, R32).</summary>
     public Offset? Reached
     {
         get
@@ -51,7 +51,7 @@ internal sealed class Followers
         }
     }
 
-    /// <summary>True when a majority of the old list has the leader's row.</summary>
+    /// <summary>True when a majority of the old voter set has the leader's epoch marker.</summary>
     public bool HasOldListTheRow => Quorum.Reached(_old) is not null;
 
     /// <summary>The greatest log start that another voter has reported.</summary>
@@ -70,8 +70,8 @@ internal sealed class Followers
     }
 
     /// <summary>
-    /// The same leader goes on from an earlier epoch (R33). Rounds go on too, so an echo in this epoch answers what was asked in that one.
-    /// Who followed it there and is no voter now is a learner, to be told of the new epoch.
+    /// Continues from the same leader's previous epoch (R33). Check numbers continue too, so an echo in this epoch confirms a leadership
+    /// check from that one. Earlier followers that are not voters now become learners, so that they are notified of the new epoch.
     /// </summary>
     public void GoOnFrom(Followers before)
     {
@@ -101,8 +101,8 @@ internal sealed class Followers
     }
 
     /// <summary>
-    /// The peer that sent a fetch, or null when its disk was replaced. Of a voter the newest directory id is the one that is not readmitted
-    /// yet; the older ones are ignored for the rest of the epoch (R24, S25).
+    /// The peer that sent a fetch, or null if its data directory was replaced. A voter's newest directory id is the one that is not
+    /// readmitted yet; older ones are ignored for the rest of the epoch (R24, S25).
     /// </summary>
     public Progress? SenderOf(in RaftSender from, FetchRequest fetch, Offset highWatermark)
     {
@@ -142,7 +142,7 @@ internal sealed class Followers
         return peer;
     }
 
-    /// <summary>Forgets what is in flight to a node, and all of a learner.</summary>
+    /// <summary>Forgets what is in flight to a node, and removes it if it is a learner.</summary>
     public void Lose(NodeId node)
     {
         if (Find(node) is not { } peer)
@@ -157,7 +157,7 @@ internal sealed class Followers
         }
     }
 
-    /// <summary>True while a voter has not fetched, the lag of a learner is being counted, or a high watermark is held.</summary>
+    /// <summary>True while a voter has not fetched, the lag of a learner is being counted, or a high watermark is deferred.</summary>
     public bool NeedsTick(LogPosition appended, Offset highWatermark)
     {
         foreach (Progress peer in _peers)
@@ -171,7 +171,7 @@ internal sealed class Followers
         return false;
     }
 
-    /// <summary>Counts a tick for the learners that lack something (R38), and for high watermarks that are held (R13).</summary>
+    /// <summary>Counts a tick for lagging learners (R38) and for deferred high watermark updates (R13).</summary>
     public void Tick(LogPosition appended, Offset highWatermark, int ticksMax)
     {
         foreach (Progress peer in _peers)
@@ -188,7 +188,7 @@ internal sealed class Followers
     public bool HaveLogStart(Offset offset, Offset own) =>
         HasMajorities(v => v == Self ? own >= offset : v.IsReadmitted && v.LogStart >= offset);
 
-    /// <summary>True when a replica without a vote may have one: R24 for a voter, R37 for a learner.</summary>
+    /// <summary>True when a replica without a vote may be readmitted: R24 for a voter, R37 for a learner.</summary>
     public bool IsReadmissionDue(Progress peer, Epoch epoch, Offset highWatermark, bool countsAppended)
     {
         bool hasRow = peer.Durable.Epoch == epoch; // S40
@@ -202,8 +202,8 @@ internal sealed class Followers
     }
 
     /// <summary>
-    /// Who should follow a leader that resigns, the best first (R18). In the middle of a change, without a chosen one, these are of the old
-    /// list: a candidate of the new list alone could waste the epoch in which the change can be taken back (R34).
+    /// The successors of a resigning leader, best first (R18). In a joint configuration, unless one is chosen, only old voters qualify:
+    /// a candidate that is only in the new set could waste the epoch in which the change can be rolled back (R34).
     /// </summary>
     public List<NodeId> Successors(NodeId chosen) =>
     [
@@ -216,9 +216,9 @@ internal sealed class Followers
     ];
 
     /// <summary>
-    /// R24: a wiped voter is readmitted when (a) every other voter, itself readmitted, has echoed a round that began after the replica came
-    /// back (with five voters a majority would not be enough); (b) a majority without it has this epoch's row and everything below the high
-    /// watermark durably; and (c) it has them too.
+    /// R24: a wiped voter is readmitted when (a) every other voter, itself readmitted, has echoed a leadership check that began after the
+    /// replica came back (with five voters a majority would not be enough); (b) a majority without it durably has this epoch's marker and
+    /// everything below the high watermark; and (c) it has them too.
     /// </summary>
     private bool IsVoteDueAgain(Progress peer, Offset held, Offset highWatermark)
     {
@@ -235,8 +235,8 @@ internal sealed class Followers
     }
 
     /// <summary>
-    /// R37: a majority has echoed a round that began after the learner came (S41), and it has what was committed then. What was committed
-    /// since did not count on it, nor on a disk that its node had before.
+    /// R37: a majority has echoed a leadership check that began after the learner appeared (S41), and the learner has what was committed
+    /// then. Later commits counted neither on it nor on an earlier data directory of its node.
     /// </summary>
     private bool IsFirstVoteDue(Progress learner, Offset held)
     {

@@ -3,8 +3,8 @@ using LogBroker.Protocol;
 namespace LogBroker.Raft;
 
 /// <summary>
-/// What a replica must never forget: the newest epoch that it knows, and its vote in that epoch, with the directory id of the candidate. It
-/// is one value, written in one synced batch before any message that shows it (R2). Immutable.
+/// A replica's persistent Raft state: the newest epoch it knows, and its vote in that epoch with the candidate's directory id. It is
+/// one value, written in one synced batch before any message that reveals it is sent (R2). Immutable.
 /// </summary>
 /// <param name="Epoch">The newest epoch known.</param>
 /// <param name="VotedFor">The candidate that has this replica's vote in <paramref name="Epoch"/>, or <see cref="NodeId.None"/>.</param>
@@ -16,7 +16,7 @@ public readonly record struct HardState(Epoch Epoch, NodeId VotedFor, DirectoryI
 
     /// <summary>
     /// True when storing this state is enough for a message that shows <paramref name="shown"/>: the replica can then never contradict it.
-    /// The states of a replica are ordered, for it votes once in an epoch and never takes a vote back.
+    /// The states of a replica are ordered, because it votes once per epoch and never revokes a vote.
     /// </summary>
     public bool Covers(HardState shown) =>
         Epoch > shown.Epoch || (Epoch == shown.Epoch && (shown.VotedFor == NodeId.None || shown == this));

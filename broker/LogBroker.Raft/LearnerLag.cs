@@ -3,25 +3,25 @@ using LogBroker.Protocol;
 namespace LogBroker.Raft;
 
 /// <summary>
-/// How far a learner is behind its leader, in time (R38). The leader marks its end and counts ticks. When the learner has reached the mark,
-/// it has all that the leader had so many ticks ago, and the next mark is set. Owned by one <see cref="Progress"/>.
+/// Measures a learner's lag in ticks (R38). The leader marks its log end and counts ticks. When the learner reaches the mark, it has
+/// everything that the leader had that many ticks ago, and the next mark is set. Owned by one <see cref="Progress"/>.
 /// </summary>
 internal sealed class LearnerLag
 {
-    /// <summary>Longer ago than is counted.</summary>
+    /// <summary>A lag beyond the counting limit.</summary>
     public const int Far = int.MaxValue;
 
     private LogPosition _held;
     private LogPosition _mark;
     private int _markTicks = Far;
 
-    /// <summary>It has all that the leader had so many ticks ago, or <see cref="Far"/>.</summary>
+    /// <summary>The learner has everything that the leader had this many ticks ago, or <see cref="Far"/>.</summary>
     public int Ticks { get; private set; } = Far;
 
     /// <summary>False when ticks change nothing: it has everything, or it is far behind already.</summary>
     public bool NeedsTick(LogPosition appended) => _held < appended && _markTicks != Far;
 
-    /// <summary>The learner says what it holds, while the leader's log ends at <paramref name="appended"/>.</summary>
+    /// <summary>Records the learner's position, while the leader's log ends at <paramref name="appended"/>.</summary>
     public void Report(LogPosition held, LogPosition appended)
     {
         _held = held;

@@ -2,29 +2,29 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Raft;
 
-/// <summary>What a tick asks of a leader.</summary>
+/// <summary>The action that a leader must take after a tick.</summary>
 internal enum OfficeVerdict
 {
-    /// <summary>It leads on.</summary>
+    /// <summary>Keep leading.</summary>
     Stay,
 
-    /// <summary>It is without a majority (R7).</summary>
+    /// <summary>Resign, because it has lost its majority (R7).</summary>
     Resign,
 
-    /// <summary>The new list of a change fails it, and the old one does not (R34).</summary>
+    /// <summary>Roll a change back, because the old voter set is available and the new one is not (R34).</summary>
     TakeBack,
 
-    /// <summary>A replica outside its lists is in a higher epoch (R41).</summary>
+    /// <summary>Raise the epoch, because a non-voter is in a higher epoch (R41).</summary>
     Raise,
 }
 
-/// <summary>A leader's epoch: how it began, and the times that end it. Owned by one <see cref="RaftCore"/>.</summary>
+/// <summary>A leader's per-epoch state and timeouts. Owned by one <see cref="RaftCore"/>.</summary>
 internal sealed class Office(RaftConfig config)
 {
     /// <summary>Ticks between two <see cref="BeginEpoch"/> to a voter that has not fetched.</summary>
     private const int BeginEpochTicks = 4;
 
-    /// <summary>Election timeouts for which two lists may last. Nodes that are heard may still store nothing, on a full disk.</summary>
+    /// <summary>Election timeouts that a joint configuration may last. A reachable node may still store nothing, on a full disk.</summary>
     private const int JointTimeoutsMax = 5;
 
     private int _unheardTicks;
@@ -33,26 +33,26 @@ internal sealed class Office(RaftConfig config)
     private int _jointTicks;
     private int _raiseWaitTicks;
 
-    /// <summary>R30, R40: the leader is or was the only voter, so it serves nothing before its row is durable.</summary>
+    /// <summary>R30, R40: the leader is or was the only voter, so it serves nothing before its epoch marker is durable.</summary>
     public bool MustFlushFirst { get; init; }
 
-    /// <summary>R33: it knew the high watermark in the epoch before, and nobody else has committed anything since.</summary>
+    /// <summary>R33: it knew the high watermark in the previous epoch, and no other leader has committed since.</summary>
     public bool KnewHighWatermark { get; set; }
 
-    /// <summary>The highest epoch that a replica outside the lists has shown, if it is above the leader's (R41).</summary>
+    /// <summary>The highest epoch that a non-voter has reported, if it is above the leader's (R41).</summary>
     public Epoch EpochAbove { get; private set; }
 
     /// <summary>True while a tick counts something.</summary>
     public bool NeedsTick => _unheardTicks > 0 || _raiseWaitTicks > 0 || EpochAbove != Epoch.None;
 
-    /// <summary>The same leader goes on from an earlier epoch (R33).</summary>
+    /// <summary>Continues from the same leader's previous epoch (R33).</summary>
     public void GoOnFrom(Office before)
     {
         KnewHighWatermark = before.KnewHighWatermark;
         _raiseWaitTicks = before._raiseWaitTicks;
     }
 
-    /// <summary>A replica outside the lists cannot follow, for it is in this higher epoch (R41).</summary>
+    /// <summary>Records that a non-voter cannot follow because it is in this higher epoch (R41).</summary>
     public void NoteEpochAbove(Epoch epoch) => EpochAbove = epoch > EpochAbove ? epoch : EpochAbove;
 
     /// <summary>Counts a tick; true when the epoch is to be announced again.</summary>
@@ -62,7 +62,6 @@ internal sealed class Office(RaftConfig config)
         return _beginTicks == 0;
     }
 
-    /// <summary>Counts a tick, and says what follows from it.</summary>
     public OfficeVerdict Tick(in RaftTick tick, VoterLists lists, Followers followers, bool mayTakeBack)
     {
         _raiseWaitTicks = Math.Max(0, _raiseWaitTicks - 1);

@@ -3,8 +3,8 @@ using LogBroker.Protocol;
 namespace LogBroker.Raft;
 
 /// <summary>
-/// Messages to be sent. A message that shows a hard state waits until that state, or a later one, is durable (R2). Messages may be lost, so
-/// waiting ones are dropped when a newer epoch overtakes them or they are too many. Owned by one <see cref="RaftCore"/>.
+/// Queues outgoing messages. A message that reveals a hard state waits until that state, or a later one, is durable (R2). Messages may
+/// be lost, so waiting ones are dropped on a newer epoch or when there are too many. Owned by one <see cref="RaftCore"/>.
 /// </summary>
 internal sealed class Outbox
 {
@@ -25,7 +25,7 @@ internal sealed class Outbox
     /// <summary>Drops the messages that the durable state does not cover: their epoch is over.</summary>
     public void DropHeld(HardState persisted) => _held.RemoveAll(h => !persisted.Covers(h.Shown));
 
-    /// <summary>Takes all that may be sent, in order.</summary>
+    /// <summary>Dequeues all messages that may be sent, in order.</summary>
     public IReadOnlyList<RaftEnvelope> Take(HardState persisted)
     {
         if (_held.Count == 0)

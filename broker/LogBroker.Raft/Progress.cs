@@ -3,8 +3,8 @@ using LogBroker.Protocol;
 namespace LogBroker.Raft;
 
 /// <summary>
-/// What a leader knows of one voter or learner in its epoch. It is new at each election (R8). Owned by the <see cref="RaftCore"/>; the
-/// driver reads it between two calls.
+/// A leader's state for one voter or learner, created at each election (R8). Owned by the <see cref="RaftCore"/>; the driver reads it
+/// between calls.
 /// </summary>
 public sealed class Progress(NodeId voter)
 {
@@ -19,36 +19,34 @@ public sealed class Progress(NodeId voter)
     /// <summary>False for a learner, which is never counted (R25).</summary>
     public bool IsVoter { get; internal init; } = true;
 
-    /// <summary>The directory id that was heard from it last (R24).</summary>
+    /// <summary>The directory id that it last reported (R24).</summary>
     public DirectoryId Directory { get; private set; }
 
-    /// <summary>Whether it says that it was readmitted, under this directory id (R23).</summary>
+    /// <summary>Whether it reports that it was readmitted, under this directory id (R23).</summary>
     public bool IsReadmitted { get; private set; }
 
-    /// <summary>
-    /// The voter has all records before this offset, and the row of the leader's epoch; null until it is known to have that row (R11, R12).
-    /// </summary>
+    /// <summary>The voter has all records before this offset; null until it is known to have the leader's marker (R11, R12).</summary>
     public Offset? Counted { get; private set; }
 
     /// <summary>Its appended position when it last matched (R15 e). What is sent next follows it.</summary>
     public LogPosition Position { get; private set; }
 
-    /// <summary>A fetch that wants items is parked, and none for its position are in flight.</summary>
+    /// <summary>True if a fetch for log entries is parked, and no entries for its position are in flight.</summary>
     public bool WantsItems { get; private set; }
 
-    /// <summary>The high watermark that it knows, or will know when the answers in flight arrive.</summary>
+    /// <summary>The high watermark that it knows, or will know when the responses in flight arrive.</summary>
     public Offset ShownHighWatermark { get; private set; }
 
-    /// <summary>The log start that it knows, or will know when the answers in flight arrive.</summary>
+    /// <summary>The log start that it knows, or will know when the responses in flight arrive.</summary>
     public Offset ShownLogStart { get; private set; }
 
     /// <summary>Its log start, as it last reported it under this directory id while its log matched.</summary>
     public Offset LogStart { get; private set; }
 
-    /// <summary>The greatest round it has echoed (R22).</summary>
+    /// <summary>The latest leadership check that it has echoed (R22).</summary>
     public long EchoedRound { get; private set; }
 
-    /// <summary>The change number of the wish that it was made for, as it says (R38).</summary>
+    /// <summary>The id of the reassignment that the replica reports it was created for (R38).</summary>
     public long MadeFor { get; private set; } = VoterLists.NoChange;
 
     /// <summary>True for a learner that has all that the leader had one election timeout ago (R38).</summary>
@@ -57,33 +55,30 @@ public sealed class Progress(NodeId voter)
     /// <summary>It has fetched in this epoch: it knows its leader.</summary>
     public bool HasFetched { get; private set; }
 
-    /// <summary>How far a learner is behind, in time.</summary>
     internal LearnerLag Lag { get; private set; } = new();
 
-    /// <summary>The high watermark when it came without a vote (R37).</summary>
+    /// <summary>The high watermark when it first fetched without a vote (R37).</summary>
     internal Offset Owed { get; private set; }
 
-    /// <summary>The round that it knows, or will know when the answers in flight arrive.</summary>
+    /// <summary>The leadership check that it knows, or will know when the responses in flight arrive.</summary>
     internal long ShownRound { get; private set; }
 
-    /// <summary>Its last fetch, while the leader could not yet judge it.</summary>
+    /// <summary>Its last fetch, while the leader could not yet validate it.</summary>
     internal FetchRequest? Unjudged { get; set; }
 
-    /// <summary>A fetch that matched waits for something to say.</summary>
+    /// <summary>True while a matching fetch waits for something to return.</summary>
     internal bool IsParked { get; private set; }
 
-    /// <summary>
-    /// Items after <see cref="Position"/> were sent. Until it has taken them it ignores other answers for that position (R16).
-    /// </summary>
+    /// <summary>Entries after <see cref="Position"/> are in flight. It ignores other responses for that position (R16).</summary>
     internal bool IsInFlight { get; private set; }
 
     /// <summary>The durable position of its last matching fetch.</summary>
     internal LogPosition Durable { get; private set; }
 
-    /// <summary>The round that all others must have echoed before it is readmitted (R24 a).</summary>
+    /// <summary>The leadership check that all others must have echoed before it is readmitted (R24 a).</summary>
     internal long ReadmissionRound { get; private set; }
 
-    /// <summary>It was told of its readmission since its last fetch.</summary>
+    /// <summary>It was notified of its readmission since its last fetch.</summary>
     internal bool IsReadmissionShown { get; private set; }
 
     /// <summary>Raises <see cref="Counted"/>; it never falls within an epoch and a directory id.</summary>
@@ -98,7 +93,7 @@ public sealed class Progress(NodeId voter)
     /// <summary>True when this directory id was given up for another in this epoch (R24).</summary>
     internal bool IsFormer(DirectoryId directory) => _formerDirectories?.Contains(directory) ?? false;
 
-    /// <summary>Replaces its directory id, and forgets what was known of the old one. False beyond a limit.</summary>
+    /// <summary>Replaces its directory id and discards the old one's progress. False after too many replacements.</summary>
     /// <remarks>A learner is never counted, so its last directory id holds, whichever that is.</remarks>
     internal bool TryReplaceDirectory(DirectoryId directory)
     {
@@ -126,12 +121,12 @@ public sealed class Progress(NodeId voter)
     }
 
     /// <summary>
-    /// Sets the round from which echoes count for its readmission. Only they prove that the others have left behind what the lost disk knew
-    /// (R24).
+    /// Sets the leadership check from which echoes count for its readmission. Only those echoes prove that the others have moved past
+    /// everything that the lost data directory knew (R24).
     /// </summary>
     internal void AwaitReadmission(long round, Offset highWatermark) => (ReadmissionRound, Owed) = (round, highWatermark);
 
-    /// <summary>Notes what every fetch of this epoch says, matching or not.</summary>
+    /// <summary>Records the state reported by any fetch of this epoch, matching or not.</summary>
     internal void Heard(FetchRequest fetch)
     {
         HasFetched = true;
@@ -143,20 +138,17 @@ public sealed class Progress(NodeId voter)
         _isPatient = fetch.IsPatient;
     }
 
-    /// <summary>True when a high watermark is worth an answer without items: at once, or after a tick for a patient one (R13).</summary>
+    /// <summary>True if a new high watermark needs its own response: immediately, or after a tick if it may be deferred (R13).</summary>
     internal bool IsWatermarkDue(Offset highWatermark) => highWatermark > ShownHighWatermark && (!_isPatient || _hasWaitedForWatermark);
 
     /// <summary>True when a high watermark waits for the next tick.</summary>
     internal bool IsWatermarkHeld(Offset highWatermark) =>
         IsParked && !IsInFlight && highWatermark > ShownHighWatermark && !IsWatermarkDue(highWatermark);
 
-    /// <summary>A tick has passed: a high watermark that is held becomes due.</summary>
+    /// <summary>A tick has passed: a deferred high watermark update becomes due.</summary>
     internal void TickWatermark(Offset highWatermark) => _hasWaitedForWatermark = highWatermark > ShownHighWatermark;
 
-    /// <summary>
-    /// Parks a matching fetch until there is something to answer. A mere report at the same position leaves the request and the answers in
-    /// flight as they are.
-    /// </summary>
+    /// <summary>Parks a matching fetch. A report-only fetch at the same position keeps the request and in-flight state.</summary>
     internal void Park(FetchRequest fetch)
     {
         if (fetch.WantsItems || !IsParked || fetch.Appended != Position)
@@ -175,7 +167,7 @@ public sealed class Progress(NodeId voter)
         Durable = fetch.Durable;
     }
 
-    /// <summary>Forgets what it asked for and what is in flight.</summary>
+    /// <summary>Forgets the parked fetch and what is in flight.</summary>
     internal void Unpark()
     {
         IsParked = false;
@@ -184,7 +176,7 @@ public sealed class Progress(NodeId voter)
         Unjudged = null;
     }
 
-    /// <summary>Notes what an answer says.</summary>
+    /// <summary>Records the values sent in a response.</summary>
     internal void Show(bool withItems, Offset highWatermark, Offset logStart, long round, bool readmit)
     {
         ShownHighWatermark = highWatermark;

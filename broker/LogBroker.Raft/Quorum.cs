@@ -46,8 +46,8 @@ public static class Quorum
     }
 
     /// <summary>
-    /// The greatest round that a majority has echoed (R22). The leader, at index <paramref name="self"/> or -1, counts as having echoed
-    /// <paramref name="round"/>. A wiped voter proves nothing by its echo, because the votes of its lost disk are not known (R24).
+    /// The latest leadership check that a majority has echoed (R22). The leader, at index <paramref name="self"/> or -1, counts as having
+    /// echoed <paramref name="round"/>. A wiped voter's echo proves nothing, because the votes on its lost disk are unknown (R24).
     /// </summary>
     public static long Confirmed(IReadOnlyList<Progress> voters, int self, long round)
     {

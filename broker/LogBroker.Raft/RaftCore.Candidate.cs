@@ -2,7 +2,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Raft;
 
-/// <summary>The candidate: asks whether it would be elected, votes for itself, durably first, and leads with a majority.</summary>
+/// <summary>The candidate role: runs a pre-vote, durably votes for itself, and becomes leader with a majority.</summary>
 public sealed partial class RaftCore
 {
     /// <summary>Ticks after which a pre-vote is repeated: the first may come before the others know that the leader is gone.</summary>
@@ -12,18 +12,18 @@ public sealed partial class RaftCore
     private bool _mayRetrySoon;
     private Ballot _ballot;
 
-    /// <summary>True while a leader asks for its next epoch. It is a candidate, and has not left office (R33).</summary>
+    /// <summary>True while a leader campaigns for its next epoch. It is a candidate, but has not lost its leadership (R33).</summary>
     public bool IsRenewing => Role == RaftRole.Candidate && _ballot.IsRenewal;
 
-    /// <summary>R34: true when the last row has two lists, and the old one alone may elect a leader for the next epoch.</summary>
+    /// <summary>R34: true when the configuration is joint, and the old voter set alone may elect a leader for the next epoch.</summary>
     public bool MayTakeBack => Lists.IsJoint && (CommittedEpoch == Table.LastEpoch || Table.MayTakeBack(HighWatermark));
 
-    // R4, R23, R35, R47: with its vote, and a log that stands still and is not from before a recovery
+    // R4, R23, R35, R47: it has a vote, and its log is not being changed and does not predate a recovery
     private bool MayCampaign => IsVoter && IsReadmitted && !IsLogChanging && Table.LastEpoch >= _config.RecoveryEpoch;
 
     /// <summary>
-    /// R33: a leader whose row is committed asks for the next epoch, to begin it with other lists. It must be in them. It loses its office
-    /// only if it does not win exactly that epoch.
+    /// R33: a leader whose epoch marker is committed campaigns for the next epoch, to start it with different voter sets, which must
+    /// include it. It loses its leadership only if it does not win exactly that epoch.
     /// </summary>
     public void Renew(VoterLists lists)
     {
@@ -34,8 +34,8 @@ public sealed partial class RaftCore
     }
 
     /// <summary>
-    /// R4, R5: the election timeout ran out. A wiped replica asks for a pre-vote too. It says what it is, so nobody can agree (R3, R23),
-    /// but the answers name the leader.
+    /// R4, R5: handles the election timeout. A wiped replica requests a pre-vote too. The request marks it as wiped, so no voter grants it
+    /// (R3, R23), but the responses name the leader.
     /// </summary>
     private void TimedOut()
     {
@@ -76,10 +76,10 @@ public sealed partial class RaftCore
         SendToVoters(new VoteRequest(Epoch, AppendedPosition, IsPreVote: false, IsReadmitted: true));
     }
 
-    /// <summary>R34, S47: in a later epoch somebody may have finished the change already.</summary>
+    /// <summary>R34, S47: in a later epoch another leader may have completed the change already.</summary>
     private bool MayTakeBackIn(Epoch epoch) => epoch == Table.LastEpoch.Next && MayTakeBack && Lists.Voters.Contains(_config.Self);
 
-    /// <summary>R2: the own vote comes when it is durable.</summary>
+    /// <summary>R2: the candidate's own vote counts once it is durable.</summary>
     private void TakeVote(NodeId voter)
     {
         _ballot.Grant(voter);
@@ -94,7 +94,7 @@ public sealed partial class RaftCore
         bool isMine = result.CandidateDirectory == _config.SelfDirectory;
         if (!isMine)
         {
-            return; // R4, S26: it answers a disk that is lost
+            return; // R4, S26: the response is for a lost data directory
         }
 
         if (result.IsGranted && result.IsPreVote)
@@ -118,7 +118,7 @@ public sealed partial class RaftCore
         }
         else if (result.Leader == from.Node)
         {
-            // It leads an epoch that this voter cannot go back to: told so, it resigns, and one that serves both is elected.
+            // The sender leads an epoch that this voter cannot return to. This response makes it resign, so a new leader is elected.
             Send(from.Node, new VoteResult(Epoch, result.Epoch, false, false, KnownLeader, from.Directory));
         }
     }

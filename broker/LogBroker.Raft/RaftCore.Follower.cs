@@ -2,7 +2,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Raft;
 
-/// <summary>The follower, which every replica is at first: it fetches, takes answers and cuts its log.</summary>
+/// <summary>The follower role, in which every replica starts: fetches, applies responses and truncates its log.</summary>
 public sealed partial class RaftCore
 {
     private const int DroppedRetryTicks = 2;
@@ -10,8 +10,8 @@ public sealed partial class RaftCore
 
     private long _seenRound;
     private bool _fetchDue;
-    private LogPosition? _wished; // items were asked for at this position
-    private (int Ticks, LogPosition? At) _retry; // fetches again after so many ticks; with a position, only if it still stands there
+    private LogPosition? _wished; // log entries were requested at this position
+    private (int Ticks, LogPosition? At) _retry; // fetches again after this many ticks; with a position, only if the log still ends there
     private bool _isRefusing;
     private bool _isHeldBack;
     private long _madeFor;
@@ -25,20 +25,19 @@ public sealed partial class RaftCore
     private bool _storeReadmittedNext;
     private bool _isStoringReadmission;
 
-    /// <summary>Set while nobody reads from this follower: its leader need not hurry with high watermarks (R13).</summary>
+    /// <summary>Set while no consumer reads from this follower, so its leader may defer high watermark updates (R13).</summary>
     public bool IsPatient { get; set; }
 
-    /// <summary>True while the driver changes the log. Until it has reported, no answer is taken, and the position is not sent.</summary>
+    /// <summary>
+    /// True while the driver changes the log. Until it has reported, responses are ignored, and the position is not sent.
+    /// </summary>
     private bool IsLogChanging => _isTaking || _cut is not null || _reset is not null || _isGivenUp;
 
-    /// <summary>
-    /// The leader that this replica names to others: itself, or one that it hears. A leader that is not heard must not keep a candidate
-    /// from being elected (R5).
-    /// </summary>
+    /// <summary>The leader reported to peers: itself, or a reachable one. An unreachable one must not block an election (R5).</summary>
     private NodeId KnownLeader => IsLeader || _isLeaderHeard ? Leader : NodeId.None;
 
     /// <summary>
-    /// Takes a leader's answer. When it returns true, the driver appends the items that came with it, if any, and must then call
+    /// Handles a fetch response. If it returns true, the driver appends the response's log entries, if any, and must then call
     /// <see cref="ItemsTaken"/>.
     /// </summary>
     public bool Receive(in RaftSender from, FetchResult result)
@@ -54,7 +53,7 @@ public sealed partial class RaftCore
             return false;
         }
 
-        // R16: of exactly this epoch and this leader.
+        // R16: accept only responses from this epoch's leader.
         if (Role != RaftRole.Follower || from.Node != Leader)
         {
             return false;
@@ -62,7 +61,7 @@ public sealed partial class RaftCore
 
         if (result.Round > _seenRound)
         {
-            _seenRound = result.Round; // R22: also of a result that is dropped for its position
+            _seenRound = result.Round; // R22: even from a response that is dropped for its position
             _fetchDue = true;
         }
 
@@ -74,7 +73,7 @@ public sealed partial class RaftCore
         bool isHere = result.Echoed == AppendedPosition;
         if (!isHere)
         {
-            // R16, S13: both parts. Fetched anew unless what is on its way comes first, so that copies do not breed.
+            // R16, S13: epoch and offset must match. Refetch unless an in-flight response comes first, so duplicates do not multiply.
             RetryIn(DroppedRetryTicks, AppendedPosition);
             return false;
         }
@@ -82,13 +81,11 @@ public sealed partial class RaftCore
         return Take(result);
     }
 
-    /// <summary>
-    /// The items of a result are in the log.
-    /// </summary>
-    /// <param name="result">The result that <see cref="Receive(in RaftSender, FetchResult)"/> let in.</param>
-    /// <param name="rows">Rows appended, in order, without restated ones (R9 c).</param>
+    /// <summary>Reports that the log entries of a fetch response were appended.</summary>
+    /// <param name="result">The result that <see cref="Receive(in RaftSender, FetchResult)"/> accepted.</param>
+    /// <param name="rows">The epoch markers appended, in order, without restated ones (R9 c).</param>
     /// <param name="end">The end of the log now.</param>
-    /// <param name="isRefused">The log could not take all that came: the rest is asked for later, not at once.</param>
+    /// <param name="isRefused">The log could not append all entries; the rest is requested after a delay.</param>
     public void ItemsTaken(FetchResult result, IReadOnlyList<EpochRow> rows, Offset end, bool isRefused)
     {
         Invariant.Require(_isTaking);
@@ -103,7 +100,7 @@ public sealed partial class RaftCore
 
         Invariant.RequireAtMost(End, end);
         End = end;
-        RaiseHighWatermark(Offset.Min(result.HighWatermark, End)); // R13: as far as the own log goes
+        RaiseHighWatermark(Offset.Min(result.HighWatermark, End)); // R13: capped at the local log end
         HasAllCommitted = HighWatermark == result.HighWatermark && Table.LastEpoch == Epoch && HighWatermark >= Table.LastStart;
         _asksWatermark &= !HasAllCommitted;
         _fetchDue |= AppendedPosition != before;
@@ -114,14 +111,12 @@ public sealed partial class RaftCore
         }
     }
 
-    /// <summary>
-    /// A <see cref="RaftReady.Truncate"/> was carried out (R17).
-    /// </summary>
+    /// <summary>A <see cref="RaftReady.Truncate"/> was carried out (R17).</summary>
     /// <param name="appended">The appended position now.</param>
     /// <param name="durable">The durable position now, a prefix of it.</param>
     public void Truncated(LogPosition appended, LogPosition durable)
     {
-        Invariant.Require(_cut is { } ordered && appended <= ordered); // lower where a batch of several records lies across the cut
+        Invariant.Require(_cut is { } ordered && appended <= ordered); // lower if a batch spans the truncation point
         Invariant.RequireAtMost(HighWatermark, appended.Offset);
         Invariant.RequireAtMost(durable, appended);
         _cut = null;
@@ -156,24 +151,23 @@ public sealed partial class RaftCore
         _fetchDue = true;
     }
 
-    /// <summary>It is stored that a later wish keeps this replica (R39). Its leader is told, for a change waits for that (R38).</summary>
+    /// <summary>
+    /// Reports that a later reassignment durably keeps this replica (R39). Notifies the leader, which waits for it (R38).
+    /// </summary>
     public void KeptFor(long change)
     {
         _madeFor = change;
         _fetchDue = true;
     }
 
-    /// <summary>While it is held back, a replica reports its position and asks for no more items.</summary>
+    /// <summary>While it is held back, a replica reports its position and requests no more log entries.</summary>
     public void HoldBack(bool isHeldBack)
     {
         _fetchDue |= _isHeldBack && !isHeldBack;
         _isHeldBack = isHeldBack;
     }
 
-    /// <summary>
-    /// Sends the present fetch again, because a connection came back or nothing was heard for long. A leader that resigned repeats that
-    /// (R18).
-    /// </summary>
+    /// <summary>Resends the fetch after a reconnect or a long idle time. A leader that resigned resends its resignation (R18).</summary>
     public void Refresh()
     {
         AskAnew();
@@ -184,7 +178,8 @@ public sealed partial class RaftCore
     }
 
     /// <summary>
-    /// Asks the leader for its high watermark, even if this follower has the same one. The answer shows whether this replica has everything
+    /// Asks the leader for its high watermark, even if this follower has the same one. The response shows whether this replica has
+    /// everything
     /// that is committed (<see cref="HasAllCommitted"/>).
     /// </summary>
     public void AskForWatermark()
@@ -222,7 +217,7 @@ public sealed partial class RaftCore
         }
     }
 
-    /// <summary>R17. The high watermark of such a result is not taken (R13, S12).</summary>
+    /// <summary>R17: requests a truncation. The high watermark of a diverging response is ignored (R13, S12).</summary>
     private void OrderCut(LogPosition target)
     {
         bool isLost = CountsAppended && IsCommittedBehind(target);
@@ -238,9 +233,9 @@ public sealed partial class RaftCore
         {
             Invariant.Require(
                 false,
-                $"node {Leader} leads epoch {Epoch} without the records from offset {cut.Offset} on, and those in front of "
-                + $"{HighWatermark} were committed: another node came back with an old copy of its disk, or without it, while this one "
-                + "was away; copy this data directory before you change it, for it has them");
+                $"node {Leader} leads epoch {Epoch} without the records from offset {cut.Offset} on, and those before "
+                + $"{HighWatermark} were committed: another node came back with a stale or empty data directory, while this one "
+                + "was away; back up this data directory before you change it, because it has those records");
         }
 
         Invariant.Require(cut < AppendedPosition);
@@ -248,22 +243,20 @@ public sealed partial class RaftCore
         _truncateNext = target;
     }
 
-    /// <summary>True when a cut there would remove something that is known to be committed, or reach before the files.</summary>
+    /// <summary>True when truncating there would remove committed records, or reach before the first segment.</summary>
     private bool IsCommittedBehind(LogPosition target) =>
         target.Epoch < Table.First.Epoch
         || target.Offset < Table.First.Start
         || Table.CutAt(target.Epoch, target.Offset, End).Offset < HighWatermark;
 
-    /// <summary>
-    /// Gives the log up: records that were committed in memory alone were lost with the power elsewhere, and only the leader's log counts.
-    /// </summary>
+    /// <summary>Abandons the log: other replicas lost memory-only commits in a power failure, and the leader's log wins.</summary>
     private void GiveUp()
     {
         _isGivenUp = true;
         _giveUpNext = true;
     }
 
-    /// <summary>The supposed leader answers that it does not lead. By R6 it never will in this epoch.</summary>
+    /// <summary>The supposed leader responds that it does not lead. By R6 it never will in this epoch.</summary>
     private void ReceiveNotLeader(NodeId from, FetchResult result)
     {
         if (result.Epoch != Epoch)
@@ -283,14 +276,14 @@ public sealed partial class RaftCore
     {
         if (FollowSender(from))
         {
-            AskAnew(); // it is repeated because no fetch was heard
+            AskAnew(); // the leader repeats it because no fetch arrived
         }
     }
 
-    /// <summary>A node says itself that it leads the present epoch. False when that cannot be so.</summary>
+    /// <summary>Follows a node that itself claims to lead the current epoch. False if that is impossible.</summary>
     private bool FollowSender(NodeId leader)
     {
-        _goneLeader = NodeId.None; // it knows best
+        _goneLeader = NodeId.None; // its own claim overrides what was assumed
         if (Leader != NodeId.None && Leader != leader)
         {
             Breaches++; // OneLeaderPerEpoch
@@ -301,9 +294,7 @@ public sealed partial class RaftCore
         return Leader == leader;
     }
 
-    /// <summary>
-    /// Follows a leader that another replica names, if none is known. That replica may not know yet that the leader is gone.
-    /// </summary>
+    /// <summary>Follows a leader named by another replica, if none is known. That replica may not know the leader is gone.</summary>
     private void FollowIfLeaderless(NodeId leader)
     {
         bool isOver = _endedEpoch == Epoch || leader == _goneLeader;
@@ -322,7 +313,7 @@ public sealed partial class RaftCore
     {
         if (IsInOffice)
         {
-            _leadershipLost = true; // R18: producers that wait are told
+            _leadershipLost = true; // R18: waiting producers are notified
             _rowNext = null;
             _timer.Restart();
         }
@@ -357,9 +348,7 @@ public sealed partial class RaftCore
         }
     }
 
-    /// <summary>
-    /// Sends a fetch with the present state; at most one is in flight. It shows the epoch, which must be durable first (R2).
-    /// </summary>
+    /// <summary>Sends a fetch with the current state; at most one is in flight. Its epoch must be durable first (R2).</summary>
     private void AddFetch()
     {
         if (!_fetchDue || Role != RaftRole.Follower || Leader == NodeId.None || IsLogChanging || !_persisted.Covers(HardState))
@@ -370,7 +359,7 @@ public sealed partial class RaftCore
         bool wantsItems = !_isRefusing && !_isHeldBack && _wished != AppendedPosition;
         _wished = wantsItems ? AppendedPosition : _wished;
         _fetchDue = false;
-        Offset known = _asksWatermark ? LogStart : HighWatermark; // a leader is silent about what is known already
+        Offset known = _asksWatermark ? LogStart : HighWatermark; // the leader sends only a high watermark above this
         Send(Leader, new FetchRequest(Epoch, AppendedPosition, Durable, known, _seenRound, IsReadmitted, wantsItems, LogStart)
         {
             MadeFor = _madeFor,

@@ -2,7 +2,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Raft;
 
-/// <summary>The leader: starts its epoch with a row, appends, counts, and raises the high watermark.</summary>
+/// <summary>The leader role: starts its epoch with a marker, appends, tracks replicas, and advances the high watermark.</summary>
 public sealed partial class RaftCore
 {
     private Followers _followers; // of the last epoch that it led
@@ -11,32 +11,32 @@ public sealed partial class RaftCore
     /// <summary>True when this replica leads its epoch.</summary>
     public bool IsLeader => Role == RaftRole.Leader;
 
-    /// <summary>True when it leads, or led until now and asks for its next epoch (R33).</summary>
+    /// <summary>True when it leads, or is a leader campaigning for its next epoch (R33).</summary>
     public bool IsInOffice => IsLeader || IsRenewing;
 
-    /// <summary>The newest epoch whose row this replica has committed as its leader, since it was started.</summary>
+    /// <summary>The newest epoch whose marker this replica has committed as its leader, since it was started.</summary>
     public Epoch CommittedEpoch { get; private set; }
 
-    /// <summary>True when it leads, and a majority of each list has its row. Only then may it change the lists (R33).</summary>
+    /// <summary>True when it leads, and a majority of each voter set has its marker. Only then may it change the voters (R33).</summary>
     public bool IsRowCommitted => IsLeader && CommittedEpoch == Epoch;
 
     /// <summary>
-    /// True when the leader may accept appends and serve fetches: its epoch row is in the log (R8). A lone voter's row must also be
-    /// durable: otherwise, after a loss of the state store, an epoch that somebody has seen could be used again (R30, R40, S28, S44).
+    /// True when the leader may accept appends and serve fetches: its epoch marker is in the log (R8). A sole voter's marker must also be
+    /// durable, or an epoch that clients or peers have seen could be reused after a loss of the state store (R30, R40, S28, S44).
     /// </summary>
     public bool MayServe => IsLeader && Table.LastEpoch == Epoch && (!_office.MustFlushFirst || Durable.Epoch == Epoch);
 
     /// <summary>
     /// True when the high watermark has reached the start of the leader's epoch. Before that it may be below what an earlier leader showed,
-    /// so requests for "latest" and for offsets beyond it are not answered (R29). A leader that renews its epoch knows it at once (R33).
+    /// so requests for "latest" and for offsets beyond it are not served (R29). A leader that renews its epoch knows it at once (R33).
     /// </summary>
     public bool KnowsHighWatermark => MayServe && (HighWatermark >= Table.LastStart || _office.KnewHighWatermark);
 
-    /// <summary>The row of a <see cref="RaftReady"/> is in the log (R8).</summary>
+    /// <summary>The epoch marker of a <see cref="RaftReady"/> is in the log (R8).</summary>
     public void RowAppended(EpochRow row)
     {
         Invariant.Require(IsLeader && row.Epoch == Epoch && row.Start == End);
-        Invariant.Require(_persisted.Epoch >= row.Epoch); // R2: an epoch is stored before its row is written
+        Invariant.Require(_persisted.Epoch >= row.Epoch); // R2: an epoch is stored before its marker is written
         Table.Append(row);
         TakeLists();
         CountSelf();
@@ -71,14 +71,14 @@ public sealed partial class RaftCore
         _rowNext = new EpochRow(Epoch, End) { Lists = rowLists }; // R8: once in the life of the cluster, by R2 and R6
     }
 
-    /// <summary>Announces the epoch, and answers the fetches that came before this leader could serve.</summary>
+    /// <summary>Announces the epoch, and handles the fetches that arrived before this leader could serve.</summary>
     private void BeginToServe()
     {
         SendBeginEpoch(toLearners: true);
         JudgeWaiting();
     }
 
-    /// <summary>R8: announces the epoch to those that have not fetched in it. Not before the row is in the log (R30: durable).</summary>
+    /// <summary>R8: announces the epoch to replicas that have not fetched in it, once the marker is in the log (R30: durable).</summary>
     private void SendBeginEpoch(bool toLearners)
     {
         for (int i = 0; i < Peers.Count && MayServe; i++)
@@ -91,8 +91,9 @@ public sealed partial class RaftCore
     }
 
     /// <summary>
-    /// R12: the leader counts itself by its durable offset, never by its end, and only once the row of this epoch is durable. Topics with
-    /// durability=memory count the end, but need the durable row too.
+    /// R12: the leader counts itself by its durable offset, never by its end, and only once the marker of this epoch is durable. Topics
+    /// with
+    /// durability=memory count the end, but need the durable marker too.
     /// </summary>
     private void CountSelf()
     {
@@ -106,8 +107,8 @@ public sealed partial class RaftCore
     }
 
     /// <summary>
-    /// R11: a voter counts by its durable offset, provided that the row of this epoch is durable there. An offset alone proves nothing,
-    /// because the row takes none (S2, S3, S4). Of a learner the same says how far it is behind (R38).
+    /// R11: a voter counts by its durable offset, provided that this epoch's marker is durable there. An offset alone proves nothing,
+    /// because a marker occupies no offset (S2, S3, S4). For a learner, the same position measures its lag (R38).
     /// </summary>
     private void CountPeer(Progress peer, FetchRequest fetch)
     {

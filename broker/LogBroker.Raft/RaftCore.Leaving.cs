@@ -2,7 +2,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Raft;
 
-/// <summary>Giving up leadership: at a shutdown, for a hand-over, or without a majority (R18).</summary>
+/// <summary>Giving up leadership: at a shutdown, for a leadership transfer, or without a majority (R18).</summary>
 public sealed partial class RaftCore
 {
     private EndEpoch? _farewell;
@@ -14,12 +14,12 @@ public sealed partial class RaftCore
     public bool IsCaughtUp(NodeId node) => FindPeer(node) is { } peer && IsCaughtUp(peer);
 
     /// <summary>
-    /// Gives up the leadership. Appends end, waiting producers get an unknown outcome, and the voters are told who should follow. This
-    /// replica leads again only in a higher epoch (R6, R18). Does nothing on a replica that is not in office.
+    /// Gives up the leadership. Appends stop, waiting producers get an unknown outcome, and the voters receive a list of successors. This
+    /// replica leads again only in a higher epoch (R6, R18). Does nothing unless it is leading or renewing its epoch.
     /// </summary>
     public void Resign() => Resign(NodeId.None);
 
-    /// <summary>As <see cref="Resign()"/>, with a successor that is asked first.</summary>
+    /// <summary>As <see cref="Resign()"/>, with a preferred successor.</summary>
     public void Resign(NodeId successor)
     {
         if (!IsInOffice)
@@ -46,12 +46,12 @@ public sealed partial class RaftCore
 
         if (_endedEpoch == Epoch)
         {
-            return; // said before
+            return; // a duplicate
         }
 
         if (Table.LastEpoch == Epoch && !IsLogChanging)
         {
-            RaiseHighWatermark(Offset.Min(end.HighWatermark, End)); // R13: with the row of this epoch, the log is a prefix of the leader's
+            RaiseHighWatermark(Offset.Min(end.HighWatermark, End)); // R13: with this epoch's marker, the log is a prefix of the leader's
         }
 
         _endedEpoch = Epoch;

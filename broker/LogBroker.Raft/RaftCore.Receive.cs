@@ -8,7 +8,7 @@ public sealed partial class RaftCore
     /// <summary>A message whose epoch is further ahead than this is ignored: so many elections take years.</summary>
     private const int EpochJumpMax = 1_000_000;
 
-    /// <summary>Takes a message other than a <see cref="FetchResult"/>. It may be late, repeated or out of order.</summary>
+    /// <summary>Handles a message other than a <see cref="FetchResult"/>. It may be late, repeated or out of order.</summary>
     public void Receive(in RaftSender from, RaftMessage message)
     {
         Invariant.Require(message is not FetchResult);
@@ -38,8 +38,8 @@ public sealed partial class RaftCore
     }
 
     /// <summary>
-    /// R1: adopts a higher epoch, and answers a lower one. False when the message has no other effect. Pre-votes are let
-    /// through, because they show an epoch that nobody has yet. So are the answers to them, which may come from a voter that is behind.
+    /// R1: adopts a higher epoch, and fences a lower one. False when the message has no other effect. Pre-votes pass, because no replica is
+    /// in their epoch yet. So do pre-vote responses, which may come from a voter in an older epoch.
     /// </summary>
     private bool Admit(in RaftSender from, RaftMessage message)
     {
@@ -61,7 +61,7 @@ public sealed partial class RaftCore
         if (message.Epoch > Epoch && !MovesEpoch(from.Node, message))
         {
             _office.NoteEpochAbove(message.Epoch); // R41
-            return message is FetchRequest; // R14: it is told who leads
+            return message is FetchRequest; // R14: the response names the leader
         }
 
         if (message.Epoch > Epoch)
@@ -82,7 +82,7 @@ public sealed partial class RaftCore
         return true;
     }
 
-    /// <summary>R35: the epoch of a voter counts, and that of whoever leads or campaigns. That of a learner deposes nobody (R41).</summary>
+    /// <summary>R35: only a voter, a leader or a candidate can raise the epoch. A learner cannot depose a leader (R41).</summary>
     private bool MovesEpoch(NodeId from, RaftMessage message) =>
         Lists.Contains(from) || from == Leader || message is VoteRequest or BeginEpoch or EndEpoch;
 
@@ -101,7 +101,7 @@ public sealed partial class RaftCore
     {
         switch (message)
         {
-            case FetchRequest fetch when Role != RaftRole.Candidate: // R14: it may lead before the answer arrives
+            case FetchRequest fetch when Role != RaftRole.Candidate: // R14: it may lead before the response arrives
                 Send(from.Node, NotLeader(from, fetch));
                 break;
             case VoteRequest or BeginEpoch or EndEpoch:

@@ -2,18 +2,18 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Raft;
 
-/// <summary>The leader's side of fetching: judges positions (R14, R15), counts rounds (R22), gives votes (R24, R37).</summary>
+/// <summary>The leader's side of fetching: validation (R14, R15), leadership checks (R22), readmission (R24, R37).</summary>
 public sealed partial class RaftCore
 {
     /// <summary>The other voters in order of preference, then learners. Empty on a replica that does not lead.</summary>
     public IReadOnlyList<Progress> Peers => IsLeader ? _followers.Peers : [];
 
-    /// <summary>The greatest round of this epoch that a majority has echoed, the leader among them; 0 for none (R22).</summary>
+    /// <summary>The latest leadership check of this epoch echoed by a majority, including the leader; 0 for none (R22).</summary>
     public long ConfirmedRound => IsLeader ? _followers.ConfirmedRound : 0;
 
     /// <summary>
-    /// Begins a round. When <see cref="ConfirmedRound"/> reaches it, this leader was still the leader after the call (R22). Only in
-    /// office; rounds go on when a leader renews its epoch (R33).
+    /// Starts a leadership check (Raft's ReadIndex). Once <see cref="ConfirmedRound"/> reaches it, this replica was still the leader after
+    /// the call (R22). Call only while leading or renewing; check numbers continue when a leader renews its epoch (R33).
     /// </summary>
     public long BeginRound()
     {
@@ -22,8 +22,8 @@ public sealed partial class RaftCore
     }
 
     /// <summary>
-    /// R38: true for a learner that may come into a list. It has a vote, was made for this change or a later one, and has all that this
-    /// leader had so many ticks ago; more than one election timeout is never enough.
+    /// R38: true for a learner that may join a voter set. It has a vote, was created for this reassignment or a later one, and lags by at
+    /// most this many ticks. A lag above one election timeout never qualifies.
     /// </summary>
     public bool IsReady(NodeId node, long change, int ticksMax) =>
         FindPeer(node) is { IsReadmitted: true, IsParked: true, IsNear: true } learner
@@ -34,8 +34,8 @@ public sealed partial class RaftCore
     public Progress? FindPeer(NodeId node) => IsLeader ? _followers.Find(node) : null;
 
     /// <summary>
-    /// True when a parked fetch can be answered: with items, a high watermark (R13), a log start, a round (R22), or the peer's readmission,
-    /// unless that has to wait (R24).
+    /// True when a parked fetch has something to return: log entries, a high watermark (R13), a log start, a leadership check (R22), or the
+    /// peer's readmission, unless that has to wait (R24).
     /// </summary>
     public bool IsAnswerDue(Progress peer, bool mayReadmit = true)
     {
@@ -68,13 +68,14 @@ public sealed partial class RaftCore
     /// </summary>
     public Offset PeersLogStart => IsLeader ? _followers.GreatestLogStart : Offset.Zero;
 
-    /// <summary>True when a peer may be readmitted and was not told so since its last fetch (R24).</summary>
+    /// <summary>True when a peer may be readmitted and was not notified since its last fetch (R24).</summary>
     public bool IsReadmissionOwed(Progress peer) =>
         MayServe && peer.IsParked && !peer.IsInFlight && !peer.IsReadmissionShown && IsReadmissionDue(peer);
 
     /// <summary>
-    /// The header of an answer at the peer's position. With items the fetch is used up; without it stays parked, and later items at the
-    /// same position are taken too (R16). When the log start has overtaken the position the answer is a reset: send no items with it.
+    /// Builds the response header for the peer's position. A response with entries consumes the fetch; without, the fetch stays parked, and
+    /// later entries at the same position are accepted too (R16). If the log start has passed the position, the response is a reset and
+    /// must carry no entries.
     /// </summary>
     public FetchResult Answer(Progress peer, bool withItems, bool mayReadmit = true)
     {
@@ -95,10 +96,10 @@ public sealed partial class RaftCore
         return result;
     }
 
-    /// <summary>The connection to a node was lost: forgets what is in flight to it. Its next fetch says everything.</summary>
+    /// <summary>The connection to a node was lost: forgets what is in flight to it. Its next fetch restores its state.</summary>
     public void PeerLost(NodeId node) => _followers.Lose(node);
 
-    /// <summary>True when a peer should hear the log start. An idle follower keeps deleted records until then.</summary>
+    /// <summary>True when a peer should be sent the log start. An idle follower keeps deleted records until then.</summary>
     private bool IsLogStartNew(Progress peer) => LogStart > peer.ShownLogStart;
 
     private void ReceiveFetch(in RaftSender from, FetchRequest fetch)
@@ -123,7 +124,7 @@ public sealed partial class RaftCore
         }
     }
 
-    /// <summary>Answers the fetches that came before this leader could serve them.</summary>
+    /// <summary>Handles the fetches that arrived before this leader could serve them.</summary>
     private void JudgeWaiting()
     {
         for (int i = 0; i < Peers.Count && MayServe; i++)
@@ -149,7 +150,7 @@ public sealed partial class RaftCore
             return;
         }
 
-        // R11: a durable row of this epoch implies that the whole log matches.
+        // R11: a durable marker of this epoch implies that the whole log matches.
         Breaches += outcome == FetchOutcome.Diverging && fetch.Durable.Epoch == Epoch ? 1 : 0;
         peer.Unpark();
         Send(peer.Voter, Result(outcome, fetch.Appended, peer.Directory, target, readmit: false));
@@ -157,7 +158,7 @@ public sealed partial class RaftCore
 
     private FetchOutcome Judge(LogPosition position, out LogPosition target) => Table.Judge(position, _itemStart, End, out target);
 
-    /// <summary>The log start moved: peers whose parked fetch is before it are told to begin anew (R15 d).</summary>
+    /// <summary>The log start moved: peers whose parked fetch is before it are reset (R15 d).</summary>
     private void ResetPeersLeftBehind()
     {
         for (int i = 0; i < Peers.Count && MayServe; i++)

@@ -5,18 +5,14 @@ namespace LogBroker.Raft;
 /// <summary>Ticks, and what is known about which nodes are alive (R28).</summary>
 public sealed partial class RaftCore
 {
-    /// <summary>
-    /// Ticks between two candidates of a partition when the leader's process has ended, so that they do not split the vote.
-    /// </summary>
+    /// <summary>Ticks between the campaigns of a partition's candidates after its leader died, to avoid a split vote.</summary>
     private const int StaggerTicks = 6;
 
     private bool _isLeaderHeard;
-    private Epoch _endedEpoch = new(-1); // its leader said that it is over
-    private NodeId _goneLeader; // of the present epoch: others may still believe in it
+    private Epoch _endedEpoch = new(-1); // its leader resigned
+    private NodeId _goneLeader; // of the current epoch; other replicas may still name it as leader
 
-    /// <summary>
-    /// False when a tick would change nothing as long as the leader and all voters are heard. Such ticks may be left out.
-    /// </summary>
+    /// <summary>False when a tick would change nothing while the leader and all voters are reachable, so it may be skipped.</summary>
     public bool NeedsTick
     {
         get
@@ -31,13 +27,13 @@ public sealed partial class RaftCore
         }
     }
 
-    /// <summary>Time passes for a lone voter.</summary>
+    /// <summary>Advances a sole voter by one tick.</summary>
     public void Tick() => Tick(new RaftTick(IsLeaderHeard: false, VotersHeard: 1));
 
     /// <summary>
-    /// Time passes. A follower whose leader is not heard counts up to its election timeout (R4, R5); a leader without a majority
-    /// resigns (R7). A lone voter without a leader campaigns at once: nobody else can lead. A candidate that has the old list of a change
-    /// for it takes the change back when the new list is not heard, or has not answered in time (R34).
+    /// Advances one tick. A follower whose leader is unreachable counts toward its election timeout (R4, R5); a leader without a majority
+    /// resigns (R7). A sole voter without a leader campaigns immediately. In a joint configuration, a candidate that has won the old voter
+    /// set rolls the change back if the new set is unreachable or does not respond in time (R34).
     /// </summary>
     public void Tick(in RaftTick tick)
     {
@@ -103,8 +99,8 @@ public sealed partial class RaftCore
     }
 
     /// <summary>
-    /// A node says that it leads this epoch: its heartbeats list what it leads (R28). It has the effect of <see cref="BeginEpoch"/>, but
-    /// comes regularly. It is believed whatever the own lists say (R35).
+    /// Handles a node's claim to lead this epoch, learned from its heartbeats (R28). Acts like <see cref="BeginEpoch"/>, but arrives
+    /// periodically. The claim is accepted regardless of the local voter sets (R35).
     /// </summary>
     public void LeaderHeard(NodeId leader, Epoch epoch)
     {
@@ -137,7 +133,7 @@ public sealed partial class RaftCore
                 Campaign(Epoch.Next, Lists with { Next = [] });
                 break;
             case OfficeVerdict.TakeBack or OfficeVerdict.Resign:
-                Resign(); // one of the old list takes it back
+                Resign(); // a voter of the old set rolls the change back
                 break;
             case OfficeVerdict.Raise:
                 Campaign(_office.EpochAbove.Next);

@@ -9,7 +9,7 @@ public sealed partial class RaftCore
     {
         if (request.IsPreVote && request.Epoch > Epoch && from.Node == Leader)
         {
-            LeaderGone(from.Node); // R6: who asks for a higher epoch has left office
+            LeaderGone(from.Node); // R6: a leader that pre-votes has stepped down
         }
 
         bool isGranted = request.IsPreVote ? WouldGrant(request) : Grants(from, request);
@@ -22,7 +22,7 @@ public sealed partial class RaftCore
         }
         else if (!isGranted && !HasAll(request.Appended) && KnownLeader == NodeId.None && MayCampaign && !IsRenewing)
         {
-            _timer.Shorten(1); // nobody can be elected without this log, or a longer one
+            _timer.Shorten(1); // a candidate needs this log, or a longer one
         }
 
         Send(from.Node, new VoteResult(Epoch, request.Epoch, isGranted, request.IsPreVote, KnownLeader, from.Directory));
@@ -35,8 +35,8 @@ public sealed partial class RaftCore
     private bool HasAll(LogPosition candidate) => candidate >= AppendedPosition;
 
     /// <summary>
-    /// R3. The last row counts even when no record follows it (S5, S6). The own lists do not: this log may lack the row that made the
-    /// candidate a voter, or this replica (R35, S35, S36).
+    /// R3. The last epoch marker counts even when no record follows it (S5, S6). The local voter sets are ignored: this log may lack the
+    /// marker that made the candidate, or this replica, a voter (R35, S35, S36).
     /// </summary>
     private bool Grants(in RaftSender from, VoteRequest request)
     {
@@ -50,9 +50,7 @@ public sealed partial class RaftCore
         return isFree && HasAll(request.Appended);
     }
 
-    /// <summary>
-    /// R5: whether it would vote. The comparison is the same, but a leader refuses, and so does a replica that hears one.
-    /// </summary>
+    /// <summary>R5: the pre-vote. Same log comparison, but a leader refuses, and so does a replica with a reachable leader.</summary>
     private bool WouldGrant(VoteRequest request) =>
         MayVote && request.IsReadmitted && request.Epoch > Epoch && HasAll(request.Appended) && KnownLeader == NodeId.None && !IsRenewing;
 }

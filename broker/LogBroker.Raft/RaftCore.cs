@@ -4,13 +4,13 @@ namespace LogBroker.Raft;
 
 /// <summary>
 /// The consensus of one replica of one partition, as a pure state machine: events go in, effects come out of <see cref="TakeReady"/>. It
-/// reads no clock, does no I/O and never sees records. It owns hard state, epoch rows, positions and role as values. Rules are cited by
+/// reads no clock, does no I/O and never sees records. It owns hard state, epoch markers, positions and role. Rules are cited by
 /// their numbers in docs/replication.md. There is a partial file for each role, and for time, messages, serving and leaving.
 /// <para>
 /// Failure policy: an event that contradicts the state is a bug of the driver and breaks an invariant. There are no expected failures here,
-/// because a failed write or flush ends the process before it is reported (R10). A message may say anything: a stale one is fenced or
-/// dropped, an impossible one is counted and ignored. One message ends the process: the order of this epoch's leader to cut committed
-/// records (R17, R26). Where commits are in memory alone it does not, for a power cut may have taken them from the others.
+/// because a failed write or flush ends the process before it is reported (R10). Messages are untrusted: a stale one is fenced or
+/// dropped, an impossible one is counted and ignored. One message is fatal: this epoch's leader ordering the truncation of committed
+/// records (R17, R26). With memory durability it is not, because the other replicas may have lost them in a power failure.
 /// </para>
 /// Ownership: one driver, one thread at a time.
 /// </summary>
@@ -53,7 +53,7 @@ public sealed partial class RaftCore
         HardState = InitialHardState(recovered, Table.LastEpoch);
         _persisted = HardState;
         _shown = (Role, Leader, Epoch);
-        Invariant.RequireAtMost(Table.LastEpoch, HardState.Epoch); // R20 (2): no row is newer than what was stored
+        Invariant.RequireAtMost(Table.LastEpoch, HardState.Epoch); // R20 (2): no marker is newer than what was stored
         RequireBoundsOrdered();
     }
 
@@ -69,13 +69,13 @@ public sealed partial class RaftCore
     /// <summary>The newest epoch known.</summary>
     public Epoch Epoch => HardState.Epoch;
 
-    /// <summary>The rows of the log.</summary>
+    /// <summary>The epoch markers of the log.</summary>
     public EpochTable Table { get; }
 
-    /// <summary>Who votes, by the last row of this log, committed or not (R31). The same object until a row changes them.</summary>
+    /// <summary>The voter sets of this log's last marker, committed or not (R31). The same object until a marker changes them.</summary>
     public VoterLists Lists { get; private set; }
 
-    /// <summary>True when this replica is in its own lists; else it is a learner, as far as it knows.</summary>
+    /// <summary>True when this replica is in one of its voter sets; else it is a learner, as far as it knows.</summary>
     public bool IsVoter => Lists.Contains(_config.Self);
 
     /// <summary>First offset kept.</summary>
@@ -84,10 +84,10 @@ public sealed partial class RaftCore
     /// <summary>The offset after the last record appended.</summary>
     public Offset End { get; private set; }
 
-    /// <summary>The position after all appended items.</summary>
+    /// <summary>The position after all appended log entries.</summary>
     public LogPosition AppendedPosition => new(Table.LastEpoch, End);
 
-    /// <summary>The position after the items that are known to be flushed.</summary>
+    /// <summary>The position after the log entries that are known to be flushed.</summary>
     public LogPosition Durable { get; private set; }
 
     /// <summary>Everything before it is committed. It may be above this replica's durable offset (R12).</summary>
@@ -100,7 +100,7 @@ public sealed partial class RaftCore
     public bool HasAllCommitted { get; private set; }
 
     /// <summary>
-    /// True when appended items count like durable ones: topics with durability=memory. The row of an epoch must still be durable before
+    /// True when appended entries count as durable, for topics with durability=memory. An epoch's marker must still be durable before
     /// anything of that epoch counts.
     /// </summary>
     public bool CountsAppended { get; private set; }
@@ -111,9 +111,7 @@ public sealed partial class RaftCore
     /// <summary>Messages that were ignored because their epoch is implausibly far ahead: their sender is faulty.</summary>
     public long ImplausibleEpochs { get; private set; }
 
-    /// <summary>
-    /// Messages that were ignored because they contradict what this replica knows for certain: a bug somewhere, to be logged (R11).
-    /// </summary>
+    /// <summary>Messages ignored because they contradict what this replica knows for certain: a bug, to be logged (R11).</summary>
     public long Breaches { get; private set; }
 
     /// <summary>Takes the effects since the last call.</summary>
@@ -160,22 +158,20 @@ public sealed partial class RaftCore
         }
     }
 
-    /// <summary>
-    /// A flush ended that began when <paramref name="position"/> was the appended position (R10). Flushes may end out of order.
-    /// </summary>
+    /// <summary>Reports a completed flush that began at this appended position (R10). Flushes may complete out of order.</summary>
     public void Flushed(LogPosition position)
     {
         Invariant.RequireAtMost(position, AppendedPosition);
         if (position > Durable)
         {
-            Invariant.Require(Table.Names(position, End)); // of a flush that a cut overtook the driver says nothing
+            Invariant.Require(Table.Names(position, End)); // the driver does not report a flush that a truncation overtook
             bool served = MayServe;
             Durable = position;
             _fetchDue |= Role == RaftRole.Follower; // the report
             CountSelf();
             if (!served)
             {
-                BeginToServe(); // R30: it waited until its row was durable
+                BeginToServe(); // R30: it waited until its marker was durable
             }
         }
     }
@@ -199,7 +195,7 @@ public sealed partial class RaftCore
 
     /// <summary>The log start is stored (R26).</summary>
     /// <param name="start">The log start.</param>
-    /// <param name="filesBegin">The row that the files left begin with.</param>
+    /// <param name="filesBegin">The epoch marker that the remaining files begin with.</param>
     /// <param name="itemStart">Base offset of the batch that the start lies in; null where that is the start itself.</param>
     public void LogStartAdvanced(LogPosition start, EpochRow filesBegin, Offset? itemStart = null)
     {
@@ -221,7 +217,7 @@ public sealed partial class RaftCore
             return stored;
         }
 
-        // R30, R40: a lone voter that lost its state store goes on above every epoch that its log shows; R23 otherwise.
+        // R30, R40: a sole voter that lost its state store continues above every epoch in its log; R23 otherwise.
         Epoch epoch = IsReadmitted && Lists.IsOnly(_config.Self) && lastRow > Epoch.None ? lastRow.Next : lastRow;
         return new HardState(epoch, NodeId.None, default);
     }
@@ -237,7 +233,7 @@ public sealed partial class RaftCore
         }
     }
 
-    /// <summary>R31: rows came or went.</summary>
+    /// <summary>R31: updates the voter sets after markers were added or removed.</summary>
     private void TakeLists()
     {
         VoterLists lists = Table.LastLists ?? VoterLists.Of(_config.Voters);

@@ -2,7 +2,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Raft;
 
-/// <summary>The sender of a message: the node, and the disk that it speaks for. A wiped node has another directory id.</summary>
+/// <summary>The sender of a message: the node and its data directory. A wiped node has another directory id.</summary>
 public readonly record struct RaftSender(NodeId Node, DirectoryId Directory);
 
 /// <summary>
@@ -16,31 +16,31 @@ public abstract record RaftMessage(Epoch Epoch);
 /// <param name="Epoch">The epoch to lead.</param>
 /// <param name="Appended">The candidate's appended position.</param>
 /// <param name="IsPreVote">True when nothing is to change.</param>
-/// <param name="IsReadmitted">What the candidate says of itself; it must be true (R3).</param>
+/// <param name="IsReadmitted">Whether the candidate is readmitted; a vote requires it (R3).</param>
 public sealed record VoteRequest(Epoch Epoch, LogPosition Appended, bool IsPreVote, bool IsReadmitted) : RaftMessage(Epoch);
 
-/// <summary>The answer to a <see cref="VoteRequest"/>.</summary>
+/// <summary>The response to a <see cref="VoteRequest"/>.</summary>
 /// <param name="Epoch">The epoch of the voter.</param>
-/// <param name="AskedEpoch">The epoch that was asked for.</param>
+/// <param name="AskedEpoch">The epoch that was requested.</param>
 /// <param name="IsGranted">The vote.</param>
 /// <param name="IsPreVote">As in the request.</param>
 /// <param name="Leader">The leader of <paramref name="Epoch"/> as the voter knows it, or none.</param>
-/// <param name="CandidateDirectory">The directory id that asked: a grant for another one does not count (R4, S26).</param>
+/// <param name="CandidateDirectory">The candidate's directory id: a grant for another one does not count (R4, S26).</param>
 public sealed record VoteResult(
     Epoch Epoch, Epoch AskedEpoch, bool IsGranted, bool IsPreVote, NodeId Leader, DirectoryId CandidateDirectory) : RaftMessage(Epoch);
 
 /// <summary>The sender leads this epoch; repeated until the receiver fetches in it.</summary>
 public sealed record BeginEpoch(Epoch Epoch) : RaftMessage(Epoch);
 
-/// <summary>Reports the position of a follower or learner, and asks for the items after it.</summary>
+/// <summary>Reports the position of a follower or learner, and requests the log entries after it.</summary>
 /// <param name="Epoch">The follower's epoch.</param>
 /// <param name="Appended">Its appended position.</param>
 /// <param name="Durable">Its durable position, a prefix of the other.</param>
 /// <param name="HighWatermark">The high watermark it knows.</param>
-/// <param name="SeenRound">The greatest round it has seen in this epoch (R22).</param>
+/// <param name="SeenRound">The latest leadership check it has seen in this epoch (R22).</param>
 /// <param name="IsReadmitted">False while it is a wiped replica (R23).</param>
-/// <param name="WantsItems">False for a mere report: items for this position are in flight, or cannot be taken now.</param>
-/// <param name="LogStart">First offset it keeps; 0 also when it does not say.</param>
+/// <param name="WantsItems">False for a report only: entries for this position are in flight, or cannot be appended now.</param>
+/// <param name="LogStart">First offset it keeps; 0 also if not sent.</param>
 public sealed record FetchRequest(
     Epoch Epoch,
     LogPosition Appended,
@@ -51,38 +51,36 @@ public sealed record FetchRequest(
     bool WantsItems,
     Offset LogStart = default) : RaftMessage(Epoch)
 {
-    /// <summary>The change number of the wish that the replica was made for (R37, R38).</summary>
+    /// <summary>The id of the reassignment that the replica was created for (R37, R38).</summary>
     public long MadeFor { get; init; } = VoterLists.NoChange;
 
-    /// <summary>True when a new high watermark may wait for the next items, or the next tick (R13).</summary>
+    /// <summary>True when a new high watermark may wait for the next log entries, or the next tick (R13).</summary>
     public bool IsPatient { get; init; }
 }
 
-/// <summary>What a <see cref="FetchResult"/> says.</summary>
+/// <summary>The kind of a <see cref="FetchResult"/>.</summary>
 public enum FetchOutcome
 {
-    /// <summary>The position matches; the items after it follow, if any (R15 e).</summary>
+    /// <summary>The position matches; the log entries after it follow, if any (R15 e).</summary>
     Items = 0,
 
-    /// <summary>The logs part at <see cref="FetchResult.Target"/> (R15 b, c).</summary>
+    /// <summary>The logs diverge at <see cref="FetchResult.Target"/> (R15 b, c).</summary>
     Diverging = 1,
 
-    /// <summary>
-    /// The leader's log begins after the position: the follower begins anew at <see cref="FetchResult.Target"/> (R15 a, d).
-    /// </summary>
+    /// <summary>The leader's log starts after the position: the follower resets to <see cref="FetchResult.Target"/> (R15 a, d).</summary>
     Reset = 2,
 
-    /// <summary>The fetch was of a lower epoch, or the receiver does not lead; epoch and leader say where to ask (R14).</summary>
+    /// <summary>The fetch was of a lower epoch, or the receiver does not lead; epoch and leader redirect the fetch (R14).</summary>
     NotLeader = 3,
 }
 
-/// <summary>A leader's answer to a <see cref="FetchRequest"/>.</summary>
+/// <summary>A leader's response to a <see cref="FetchRequest"/>.</summary>
 /// <param name="Epoch">The leader's epoch.</param>
-/// <param name="Outcome">What it says.</param>
-/// <param name="Echoed">The appended position that was answered (R16).</param>
-/// <param name="RequesterDirectory">The directory id that was answered (R16).</param>
+/// <param name="Outcome">The kind of response.</param>
+/// <param name="Echoed">The appended position from the request (R16).</param>
+/// <param name="RequesterDirectory">The directory id of the requester (R16).</param>
 /// <param name="Target">The position of <see cref="FetchOutcome.Diverging"/> and <see cref="FetchOutcome.Reset"/>.</param>
-/// <param name="Round">The leader's present round (R22).</param>
+/// <param name="Round">The leader's current leadership check (R22).</param>
 /// <param name="HighWatermark">The leader's high watermark.</param>
 /// <param name="LogStart">First offset the leader keeps.</param>
 /// <param name="Readmit">True when the requester is readmitted (R24).</param>
@@ -99,14 +97,14 @@ public sealed record FetchResult(
     bool Readmit,
     NodeId Leader) : RaftMessage(Epoch)
 {
-    /// <summary>With <see cref="FetchOutcome.Reset"/>: the lists of the epoch of <see cref="Target"/>, if it has any (R31).</summary>
+    /// <summary>With <see cref="FetchOutcome.Reset"/>: the voter sets of the epoch of <see cref="Target"/>, if it has any (R31).</summary>
     public VoterLists? TargetLists { get; init; }
 }
 
 /// <summary>The sender gives up its leadership; the first of <paramref name="Successors"/> campaigns at once (R18).</summary>
 public sealed record EndEpoch(Epoch Epoch, IReadOnlyList<NodeId> Successors) : RaftMessage(Epoch)
 {
-    /// <summary>The high watermark of this epoch's leader; zero when the sender does not say.</summary>
+    /// <summary>The high watermark of this epoch's leader; zero if not sent.</summary>
     public Offset HighWatermark { get; init; }
 }
 

@@ -18,17 +18,18 @@ public readonly record struct RaftReady
     public HardState? Persist { get; init; }
 
     /// <summary>
-    /// Append this row to the log, then report <see cref="RaftCore.RowAppended"/>, and flush the log whatever the durability of the topic
+    /// Append this epoch marker to the log, then report <see cref="RaftCore.RowAppended"/>, and flush the log whatever the durability of
+    /// the topic
     /// (R8, R30). A failed append may be repeated until the leadership is lost.
     /// </summary>
     public EpochRow? AppendRow { get; init; }
 
-    /// <summary>Publish this high watermark: answer producers (R19) and parked fetches (R29).</summary>
+    /// <summary>Publish this high watermark: acknowledge producers (R19) and complete parked fetches (R29).</summary>
     public Offset? HighWatermark { get; init; }
 
     /// <summary>
-    /// The leadership was lost. Forget a row that is still to be appended, and answer every waiting producer with
-    /// <see cref="ErrorCode.OutcomeUnknown"/> (R18). A leader that asks for its next epoch loses it only if it does not win (R33).
+    /// The leadership was lost. Drop any marker that is still to be appended, and fail every waiting producer with
+    /// <see cref="ErrorCode.OutcomeUnknown"/> (R18). A leader that campaigns for its next epoch loses it only if it does not win (R33).
     /// </summary>
     public bool LeadershipLost { get; init; }
 
@@ -40,31 +41,31 @@ public readonly record struct RaftReady
     }
 
     /// <summary>
-    /// Cut the log to this position, as the leader's answer says (R17), durably. Then report <see cref="RaftCore.Truncated"/>. No answer is
-    /// taken before that.
+    /// Durably truncate the log to this position from the leader's response (R17), then report <see cref="RaftCore.Truncated"/>. Fetch
+    /// responses are ignored until then.
     /// </summary>
     public LogPosition? Truncate { get; init; }
 
     /// <summary>
-    /// Empty the log and begin it at this log start (R26, reset), durably. Then report <see cref="RaftCore.ResetDone"/>. No answer is taken
-    /// before that.
+    /// Durably empty the log and restart it at this log start (R26), then report <see cref="RaftCore.ResetDone"/>. Fetch responses are
+    /// ignored until then.
     /// </summary>
     public LogPosition? Reset { get; init; }
 
-    /// <summary>With <see cref="Reset"/>: the lists of the restated row that the log begins with, if it has any (R31).</summary>
+    /// <summary>With <see cref="Reset"/>: the voter sets of the restated marker that the log begins with, if it has any (R31).</summary>
     public VoterLists? ResetLists { get; init; }
 
     /// <summary>
-    /// Only for topics that count appended records. A power cut took records from a majority that this replica knows to be committed, and
-    /// the leader goes on without them. Close this replica and open it again without its high watermark. If that does not help, open it
-    /// empty and with another directory id (R23). Until then nothing is taken or requested.
+    /// Only for topics with memory durability: in a power failure a majority lost records that this replica knows to be committed, and the
+    /// leader continues without them. Close this replica and reopen it without its high watermark. If that does not help, open it empty and
+    /// with a new directory id (R23). Until then it accepts and requests nothing.
     /// </summary>
     public bool GiveUp { get; init; }
 
     /// <summary>Store, synced, that this replica is readmitted, then report <see cref="RaftCore.ReadmissionStored"/> (R24).</summary>
     public bool StoreReadmitted { get; init; }
 
-    /// <summary>Role, leader or epoch changed: publish a new view.</summary>
+    /// <summary>Role, leader or epoch changed: publish the new leader state.</summary>
     public bool LeaderChanged { get; init; }
 
     /// <summary>True when there is nothing to do.</summary>

@@ -3,14 +3,11 @@ using LogBroker.Protocol;
 namespace LogBroker.Raft;
 
 /// <summary>
-/// What recovery found (R20), and so the state in which a <see cref="RaftCore"/> starts. The log was verified and cut, and after an unclean
-/// end its tail was written again and flushed. So its durable position is its appended position.
+/// The result of log recovery (R20), and the initial state of a <see cref="RaftCore"/>. The log was verified and truncated, and after an
+/// unclean shutdown its tail was rewritten and flushed. So its durable position is its appended position.
 /// </summary>
 /// <param name="HardState">As stored, or null when the state store has none for this replica.</param>
-/// <param name="Rows">
-/// The rows of the log in order. The first one is the row its files begin with: the restated row, or (0, 0) where the files begin
-/// at offset 0.
-/// </param>
+/// <param name="Rows">The log's epoch markers in order. The first is the restated marker, or (0, 0) if the files begin at offset 0.</param>
 /// <param name="LogStart">First offset kept.</param>
 /// <param name="End">The offset after the last record.</param>
 /// <param name="HighWatermarkCheckpoint">The last high watermark that was stored, a hint.</param>

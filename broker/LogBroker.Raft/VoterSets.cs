@@ -2,10 +2,10 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Raft;
 
-/// <summary>Lists of voters as sets of nodes. Pure and thread-safe.</summary>
+/// <summary>Set operations on voters. Pure and thread-safe.</summary>
 public static class VoterSets
 {
-    /// <summary>True for one list with this node alone (R40).</summary>
+    /// <summary>True for a single voter set that holds only this node (R40).</summary>
     public static bool IsOnly(this VoterLists lists, NodeId node) => !lists.IsJoint && lists.Voters.Count == 1 && lists.Voters[0] == node;
 
     /// <summary>True when two lists have the same nodes, in any order.</summary>
@@ -17,8 +17,8 @@ public static class VoterSets
         list.Count(condition) >= Quorum.Majority(list.Count);
 
     /// <summary>
-    /// R33: true when one epoch may follow another with these lists. One list keeps its nodes, and may get a new list beside it. Of two
-    /// lists either one stays alone.
+    /// R33: true for a valid transition between consecutive epochs. A single voter set keeps its nodes, and may gain a new set to form a
+    /// joint configuration. A joint configuration must end with just its old or its new set.
     /// </summary>
     public static bool MayFollow(VoterLists before, VoterLists next) => before.IsJoint
         ? !next.IsJoint && (AreSame(before.Voters, next.Voters) || AreSame(before.Next, next.Voters))

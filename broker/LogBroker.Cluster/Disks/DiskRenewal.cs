@@ -73,7 +73,7 @@ internal sealed class DiskRenewal(
         foreach (PartitionReplica replica in cluster.Hosted.Replicas.ToArray())
         {
             HostedTopic topic = cluster.Hosted.Find(replica.Topic.Name)!;
-            await Reopen(topic, replica, "the data directory is a stale copy: reopening the replica under a new directory id", damage: null);
+            await Reopen(topic, replica, "the data directory is stale: reopening the replica under a new directory id", damage: null);
         }
 
         disk.Renew(env.Disk);

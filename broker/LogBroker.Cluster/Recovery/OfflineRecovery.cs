@@ -97,7 +97,7 @@ public sealed class OfflineRecovery(IDisk disk, string path)
             ? Refusal($"node {both} is in --lost and in --survivors: name it in one of them")
         : members is not null && lost.Except(members).ToArray() is [var stranger, ..]
             ? Refusal(
-                $"--lost: node {stranger} is not a member; the directory knows the nodes {string.Join(',', members)}. If its list is out of "
+                $"--lost: node {stranger} is not a member; the directory knows nodes {string.Join(',', members)}. If its list is out of "
                 + "date, name all surviving nodes with --survivors")
         : null;
 
