@@ -1,19 +1,16 @@
 namespace LogBroker.Client;
 
-/// <summary>Consumers of groups, and tables.</summary>
+/// <summary>Creates group consumers and opens tables.</summary>
 public sealed partial class LogBrokerClient
 {
-    /// <summary>
-    /// Makes a member of a group that reads topics with the other members. It does nothing before its first request for records. Dispose of
-    /// it to leave the group at once.
-    /// </summary>
+    /// <summary>Creates a group consumer. It joins on its first request for records; dispose of it to leave the group promptly.</summary>
     /// <param name="group">The group: 1 to 1,024 bytes.</param>
     /// <param name="topics">At least one; they need not exist yet.</param>
     /// <exception cref="ArgumentException">The group or the topics are not well-formed.</exception>
     public Consumer CreateConsumer(string group, params string[] topics) =>
         CreateConsumer(new ConsumerOptions { GroupId = group, Topics = topics });
 
-    /// <summary>As the other, with options.</summary>
+    /// <summary>Creates a group consumer with these options.</summary>
     /// <exception cref="ArgumentException">An option is out of its range.</exception>
     public Consumer CreateConsumer(ConsumerOptions options)
     {
@@ -29,7 +26,7 @@ public sealed partial class LogBrokerClient
     public Consumer<TKey, TValue> CreateConsumer<TKey, TValue>(string group, params string[] topics) =>
         CreateConsumer<TKey, TValue>(new ConsumerOptions { GroupId = group, Topics = topics });
 
-    /// <summary>As the other, with options and deserializers; null means the default of <see cref="Serde"/>.</summary>
+    /// <summary>Creates a typed group consumer. A null deserializer selects the default of <see cref="Serde"/>.</summary>
     /// <exception cref="ArgumentException">An option is out of its range.</exception>
     /// <exception cref="NotSupportedException">A deserializer is missing and there is no default for its type.</exception>
     public Consumer<TKey, TValue> CreateConsumer<TKey, TValue>(
@@ -38,14 +35,11 @@ public sealed partial class LogBrokerClient
         keyDeserializer ?? Serde.Default<TKey>(),
         valueDeserializer ?? Serde.Default<TValue>());
 
-    /// <summary>
-    /// Opens a compacted topic (<c>cleanup.policy=compact</c>) to read it by key. Without formats the defaults of <see cref="Serde"/>
-    /// apply.
-    /// </summary>
+    /// <summary>Opens a compacted topic (<c>cleanup.policy=compact</c>) for reads by key.</summary>
     /// <param name="topic">The topic.</param>
-    /// <param name="keys">The format of keys.</param>
-    /// <param name="values">The format of values.</param>
-    /// <param name="options">How it is read unless a call says otherwise.</param>
+    /// <param name="keys">The key format; null for the default of <see cref="Serde"/>.</param>
+    /// <param name="values">The value format; null for the default of <see cref="Serde"/>.</param>
+    /// <param name="options">The default read options, which a call can override.</param>
     /// <exception cref="ArgumentException">The options contradict each other.</exception>
     /// <exception cref="NotSupportedException">A format is missing and there is no default for its type.</exception>
     /// <exception cref="LogBrokerException">The topic name is not well-formed.</exception>

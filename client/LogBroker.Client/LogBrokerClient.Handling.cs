@@ -1,12 +1,12 @@
 namespace LogBroker.Client;
 
-/// <summary>Handlers of records.</summary>
+/// <summary>Runs record handlers and replays dead letters.</summary>
 public sealed partial class LogBrokerClient
 {
     /// <summary>
-    /// Joins a group and calls a handler for each record, until it is cancelled. Different keys are handled in parallel, the records of one
-    /// key in order. A record whose handler throws is retried, and at last written to a dead-letter topic. An offset is committed only when
-    /// all records before it are handled, or acknowledged as dead letters. So each record is handled at least once.
+    /// Joins a group and calls a handler for each record until it is cancelled. Different keys are handled in parallel, and the records of
+    /// one key in order. A record whose handler throws is retried and finally written to a dead-letter topic. An offset is committed only
+    /// when all earlier records are handled or acknowledged as dead letters, so delivery is at least once.
     /// </summary>
     /// <remarks>Slow handlers and long retries do not count against <see cref="ConsumerOptions.MaxPollInterval"/>.</remarks>
     /// <param name="consumer">The group and its topics.</param>
@@ -14,15 +14,15 @@ public sealed partial class LogBrokerClient
     /// Handles a record, and throws when it cannot. Its token is cancelled after <see cref="HandlerOptions.AttemptTimeout"/> or
     /// <see cref="HandlerOptions.DrainTimeout"/>, and when the membership is lost.
     /// </param>
-    /// <param name="options">Parallel work, retries and dead letters; null for the defaults.</param>
+    /// <param name="options">Concurrency, retries and dead letters; null for the defaults.</param>
     /// <param name="keyDeserializer">Null for the default of <see cref="Serde"/>.</param>
     /// <param name="valueDeserializer">Null for the default of <see cref="Serde"/>.</param>
     /// <param name="cancellationToken">
-    /// Ends it: begun work is finished and committed, the group is left, and <see cref="OperationCanceledException"/> is thrown.
+    /// Stops handling: finishes and commits in-flight work, leaves the group, and throws <see cref="OperationCanceledException"/>.
     /// </param>
     /// <exception cref="ArgumentException">An option is out of its range.</exception>
     /// <exception cref="NotSupportedException">A deserializer is missing and there is no default for its type.</exception>
-    /// <exception cref="LogBrokerException">Reading failed for good, or the group refuses the member.</exception>
+    /// <exception cref="LogBrokerException">Reading failed permanently, or the group rejects the member.</exception>
     public Task HandleAsync<TKey, TValue>(
         ConsumerOptions consumer,
         Func<Record<TKey, TValue>, CancellationToken, Task> handler,
@@ -41,9 +41,9 @@ public sealed partial class LogBrokerClient
     }
 
     /// <summary>
-    /// Calls a handler for the dead letters that one group has written for one topic and that no earlier replay has taken, and then
-    /// returns. The handler sees the topic, partition, offset and timestamp of the original record. A record that fails again goes back to
-    /// the dead-letter topic, for the next replay. Each dead letter is handled at least once.
+    /// Calls a handler for a group's dead letters of one topic that have not been replayed yet, then returns. The handler sees the topic,
+    /// partition, offset and timestamp of the original record. A record that fails again goes back to the dead-letter topic for the next
+    /// replay. Each dead letter is handled at least once.
     /// </summary>
     /// <param name="topic">The topic of the original records, not the dead-letter topic.</param>
     /// <param name="group">The group whose handler failed. Its members may keep running.</param>
@@ -53,7 +53,7 @@ public sealed partial class LogBrokerClient
     /// <param name="valueDeserializer">Null for the default of <see cref="Serde"/>.</param>
     /// <param name="cancellationToken">Stops it early. The next replay resumes there.</param>
     /// <exception cref="ArgumentException">An option is out of its range.</exception>
-    /// <exception cref="LogBrokerException">The cluster is unavailable, or refuses a request. The call is safe to repeat.</exception>
+    /// <exception cref="LogBrokerException">The cluster is unavailable, or rejects a request. The call is safe to repeat.</exception>
     public Task<ReplayResult> ReplayDeadLettersAsync<TKey, TValue>(
         string topic,
         string group,
@@ -73,7 +73,7 @@ public sealed partial class LogBrokerClient
     }
 
     /// <summary>
-    /// Reads the dead letters that <see cref="ReplayDeadLettersAsync"/> would take now, and changes nothing.
+    /// Reads the dead letters that <see cref="ReplayDeadLettersAsync"/> would replay now, without changing anything.
     /// <see cref="DeadLetter.From"/> returns their origin and reason.
     /// </summary>
     /// <param name="topic">The topic of the original records.</param>

@@ -1,8 +1,8 @@
 namespace LogBroker.Client;
 
 /// <summary>
-/// The connection to a broker or a cluster. Make one per program and share it: it is thread-safe, and remembers topics and leaders. It
-/// connects when first used. Dispose of producers and end readers before it.
+/// The connection to a broker or a cluster. Create one per program and share it: it is thread-safe and caches topic and leader metadata. It
+/// connects on first use. Dispose of producers and stop readers before you dispose of the client.
 /// </summary>
 /// <example><code>
 /// await using var client = new LogBrokerClient("localhost:7070");
@@ -17,16 +17,16 @@ public sealed partial class LogBrokerClient : IAsyncDisposable
     private readonly ClusterCalls _clusterCalls;
     private readonly NodeRefresh _nodeRefresh;
 
-    /// <summary>A client of the servers <c>host:port,host:port</c> with default options.</summary>
-    /// <exception cref="FormatException">The list is empty or an entry is no <c>host:port</c>.</exception>
+    /// <summary>Creates a client for the bootstrap servers <c>host:port,host:port</c> with default options.</summary>
+    /// <exception cref="FormatException">The list is empty or an entry is not <c>host:port</c>.</exception>
     public LogBrokerClient(string servers = "localhost:7070")
         : this(new LogBrokerClientOptions { Servers = servers })
     {
     }
 
-    /// <summary>A client with these options.</summary>
-    /// <exception cref="ArgumentException">An option is out of its range, or a file of certificates cannot be used.</exception>
-    /// <exception cref="FormatException">The list of servers is empty or an entry is no <c>host:port</c>.</exception>
+    /// <summary>Creates a client with these options.</summary>
+    /// <exception cref="ArgumentException">An option is out of its range, or a certificate file cannot be used.</exception>
+    /// <exception cref="FormatException">The list of servers is empty or an entry is not <c>host:port</c>.</exception>
     public LogBrokerClient(LogBrokerClientOptions options)
     {
         ArgumentNullException.ThrowIfNull(options);
@@ -43,19 +43,19 @@ public sealed partial class LogBrokerClient : IAsyncDisposable
         _nodeRefresh = new NodeRefresh(_calls);
     }
 
-    /// <summary>What it was made with.</summary>
+    /// <summary>The options that the client was created with.</summary>
     public LogBrokerClientOptions Options { get; }
 
     /// <summary>Creates, describes and changes topics.</summary>
     public TopicsAdmin Topics { get; }
 
-    /// <summary>Asks about nodes, leaders, health and configuration.</summary>
+    /// <summary>Describes and manages nodes, leaders, health and configuration.</summary>
     public ClusterAdmin Cluster { get; }
 
     /// <summary>Lists, describes and changes consumer groups.</summary>
     public GroupsAdmin Groups { get; }
 
-    /// <summary>Lists and changes users, access rules and quotas.</summary>
+    /// <summary>Lists and changes users, ACLs and quotas.</summary>
     public AccessAdmin Access { get; }
 
     internal BrokerCalls Calls => _calls;
@@ -64,12 +64,12 @@ public sealed partial class LogBrokerClient : IAsyncDisposable
 
     internal TableCalls TableCalls { get; }
 
-    /// <summary>Makes a producer of bytes for any number of topics. One per program is enough. Dispose of it to flush it.</summary>
+    /// <summary>Creates a producer of bytes for any number of topics. One per program is enough. Dispose of it to flush it.</summary>
     /// <exception cref="ArgumentException">An option is out of its range.</exception>
     public Producer CreateProducer(ProducerOptions? options = null) => new(this, options ?? new ProducerOptions());
 
     /// <summary>
-    /// Makes a producer of keys and values for one topic. Without serializers the defaults of <see cref="Serde"/> apply to byte[],
+    /// Creates a typed producer for one topic. Without serializers the defaults of <see cref="Serde"/> apply to byte[],
     /// ReadOnlyMemory, string, int, long and <see cref="Nothing"/>. For other types pass one, such as <c>Serde.Json</c>.
     /// </summary>
     /// <exception cref="ArgumentException">An option is out of its range.</exception>
@@ -89,7 +89,7 @@ public sealed partial class LogBrokerClient : IAsyncDisposable
             valueSerializer ?? Serde.Default<TValue>());
     }
 
-    /// <summary>Translates a position to offsets, for some partitions of a topic or (null) all of them.</summary>
+    /// <summary>Resolves a position to offsets in the given partitions of a topic, or in all of them if null.</summary>
     /// <exception cref="LogBrokerException">For the first partition that fails.</exception>
     public Task<IReadOnlyList<ListedOffset>> ListOffsetsAsync(
         string topic, Position position, IReadOnlyCollection<int>? partitions = null, CancellationToken cancellationToken = default)
@@ -100,20 +100,19 @@ public sealed partial class LogBrokerClient : IAsyncDisposable
 
     /// <summary>
     /// Reads the records of a topic from one position to another. Without an end it waits for new records until it is cancelled. The
-    /// records of a partition come in order. After a restart of the broker it continues with the next record.
+    /// records of a partition arrive in order. After a broker restart it resumes at the next record.
     /// </summary>
     /// <param name="topic">The topic.</param>
     /// <param name="from">Where to begin, in every partition.</param>
     /// <param name="until">
-    /// Where to end, in every partition, as it is when reading begins; <see cref="Position.End"/> reads what is there now. A time selects
-    /// the records with an earlier timestamp (and, when <paramref name="from"/> is a time, not before that one), in whatever order they
-    /// lie.
+    /// Where to stop in every partition, resolved when reading starts; <see cref="Position.End"/> reads the existing records. A time
+    /// selects all records with an earlier timestamp (and not before <paramref name="from"/>, if that is a time), in any log order.
     /// </param>
-    /// <param name="partitions">Some partitions, or (null) all.</param>
+    /// <param name="partitions">The partitions to read; null for all.</param>
     /// <param name="options">Prefetching and limits.</param>
-    /// <param name="cancellationToken">Ends it, with <see cref="OperationCanceledException"/>.</param>
+    /// <param name="cancellationToken">Stops the enumeration with <see cref="OperationCanceledException"/>.</param>
     /// <returns>Records whose bytes are valid until the next <c>MoveNextAsync</c>; see <see cref="ConsumedRecord.Copy"/>.</returns>
-    /// <exception cref="LogBrokerException">While enumerating, when reading cannot go on.</exception>
+    /// <exception cref="LogBrokerException">While enumerating, when reading cannot continue.</exception>
     public IAsyncEnumerable<ConsumedRecord> ReadAsync(
         string topic,
         Position from,
@@ -123,10 +122,7 @@ public sealed partial class LogBrokerClient : IAsyncDisposable
         CancellationToken cancellationToken = default) =>
         Sequence([topic], from, until, partitions, options, cancellationToken).RecordsOnly();
 
-    /// <summary>
-    /// As <see cref="ReadAsync(string, Position, Position?, IReadOnlyCollection{int}?, ReadOptions?, CancellationToken)"/>, of several
-    /// topics.
-    /// </summary>
+    /// <summary>Reads several topics from one position to another. Otherwise it behaves like the single-topic overload.</summary>
     public IAsyncEnumerable<ConsumedRecord> ReadAsync(
         IReadOnlyCollection<string> topics,
         Position from,
@@ -137,9 +133,8 @@ public sealed partial class LogBrokerClient : IAsyncDisposable
         Sequence(topics, from, until, partitions, options, cancellationToken).RecordsOnly();
 
     /// <summary>
-    /// As <see cref="ReadAsync(string, Position, Position?, IReadOnlyCollection{int}?, ReadOptions?, CancellationToken)"/>, with what
-    /// happens between the records:
-    /// caught up, truncated, gaps, ends of partitions.
+    /// Like <see cref="ReadAsync(string, Position, Position?, IReadOnlyCollection{int}?, ReadOptions?, CancellationToken)"/>, but also
+    /// returns the events between records: caught up, truncated, gap, and end of partition.
     /// </summary>
     public IAsyncEnumerable<ReadEvent> ReadEventsAsync(
         IReadOnlyCollection<string> topics,
@@ -151,9 +146,8 @@ public sealed partial class LogBrokerClient : IAsyncDisposable
         Sequence(topics, from, until, partitions, options, cancellationToken);
 
     /// <summary>
-    /// As <see cref="ReadAsync(string, Position, Position?, IReadOnlyCollection{int}?, ReadOptions?, CancellationToken)"/>, with keys
-    /// and values
-    /// deserialized. Without deserializers the defaults of <see cref="Serde"/> hold.
+    /// Like <see cref="ReadAsync(string, Position, Position?, IReadOnlyCollection{int}?, ReadOptions?, CancellationToken)"/>, but
+    /// deserializes keys and values. A null deserializer selects the default of <see cref="Serde"/>.
     /// </summary>
     /// <exception cref="LogBrokerException">While enumerating: also when a record cannot be deserialized, naming its offset.</exception>
     public IAsyncEnumerable<Record<TKey, TValue>> ReadAsync<TKey, TValue>(
@@ -171,7 +165,7 @@ public sealed partial class LogBrokerClient : IAsyncDisposable
             valueDeserializer ?? Serde.Default<TValue>(),
             cancellationToken);
 
-    /// <summary>Closes the connections. Calls that run fail.</summary>
+    /// <summary>Closes the connections. Calls in flight fail.</summary>
     public ValueTask DisposeAsync()
     {
         _nodeRefresh.Dispose();

@@ -5,25 +5,25 @@ using LogBroker.Rpc;
 namespace LogBroker.Client;
 
 /// <summary>
-/// Users, access rules and quotas. The controller makes a change whole or not at all; other nodes know it a moment later. Every call
-/// throws <see cref="LogBrokerException"/> when it is refused. Thread-safe.
+/// Manages users, ACLs and quotas. The controller applies each change atomically; other nodes see it shortly afterwards. Every call throws
+/// <see cref="LogBrokerException"/> if it is rejected. Thread-safe.
 /// </summary>
 public sealed class AccessAdmin
 {
-    // Questions go to the controller too: what it has just changed, others may not have heard of yet.
+    // Reads go to the controller too, because other nodes may not have its latest changes yet.
     private static readonly CallRules Question =
         new(null, IsRepeatable: true, NeedsController: true, AttemptTimeout: CallRules.WorkTimeout);
 
     private static readonly CallRules Change = Question with { IsChange = true };
 
-    // A second attempt would answer that there was nothing to delete.
+    // A retry would report that there was nothing to delete.
     private static readonly CallRules Deletion = Change with { IsRepeatable = false };
 
     private readonly BrokerCalls _calls;
 
     internal AccessAdmin(BrokerCalls calls) => _calls = calls;
 
-    /// <summary>Who this client is to the broker. Needs no right.</summary>
+    /// <summary>Returns the principal that the broker sees for this client. Needs no permission.</summary>
     public async Task<CallerDescription> WhoAmIAsync(CancellationToken cancellationToken = default)
     {
         WhoAmIResponse said = await AskAsync(AccessMethods.WhoAmI, new(), Question, cancellationToken).ConfigureAwait(false);
@@ -38,22 +38,22 @@ public sealed class AccessAdmin
         return AskAsync(AccessMethods.SetUser, new() { Name = name, Password = password }, Change, cancellationToken);
     }
 
-    /// <summary>Deletes a user's password, and ends the calls that it let in. The user's rules stay.</summary>
-    /// <exception cref="LogBrokerException">With <see cref="ErrorCode.UnknownUser"/> when there is none.</exception>
+    /// <summary>Deletes a user's password, and ends the calls that authenticated with it. The user's ACLs remain.</summary>
+    /// <exception cref="LogBrokerException">With <see cref="ErrorCode.UnknownUser"/> if the user does not exist.</exception>
     public Task DeleteUserAsync(string name, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(name);
         return AskAsync(AccessMethods.DeleteUser, new() { Name = name }, Deletion, cancellationToken);
     }
 
-    /// <summary>The users who have a password, by name.</summary>
+    /// <summary>Lists the users who have a password, ordered by name.</summary>
     public async Task<IReadOnlyList<UserDescription>> ListUsersAsync(CancellationToken cancellationToken = default)
     {
         ListUsersResponse said = await AskAsync(AccessMethods.ListUsers, new(), Question, cancellationToken).ConfigureAwait(false);
         return [.. said.Users.Select(static u => new UserDescription(u.Name, [.. u.Mechanisms]))];
     }
 
-    /// <summary>Adds rules. One that exists already is no error.</summary>
+    /// <summary>Creates ACLs. An ACL that already exists is not an error.</summary>
     /// <exception cref="ArgumentException">The host of a rule is empty.</exception>
     public Task CreateRulesAsync(IEnumerable<AccessRule> rules, CancellationToken cancellationToken = default)
     {
@@ -61,8 +61,8 @@ public sealed class AccessAdmin
         return AskAsync(AccessMethods.CreateAcls, new() { Rules = { rules.Select(MessageOf) } }, Change, cancellationToken);
     }
 
-    /// <summary>Deletes the rules that match, and returns them. A filter that says nothing matches all.</summary>
-    /// <exception cref="ArgumentException">A text of the filter is empty.</exception>
+    /// <summary>Deletes the matching ACLs and returns them. A filter with no fields set matches all.</summary>
+    /// <exception cref="ArgumentException">A string in the filter is empty.</exception>
     public Task<IReadOnlyList<AccessRule>> DeleteRulesAsync(AccessRuleFilter filter, CancellationToken cancellationToken = default) =>
         DeleteRulesMatchingAnyAsync([filter], cancellationToken);
 
@@ -76,8 +76,8 @@ public sealed class AccessAdmin
         return [.. said.Deleted.Select(AccessMessages.RuleOf)];
     }
 
-    /// <summary>The rules that match, or (null) all, by principal, resource and name.</summary>
-    /// <exception cref="ArgumentException">A text of the filter is empty.</exception>
+    /// <summary>Lists the matching ACLs (all if the filter is null), ordered by principal, resource and name.</summary>
+    /// <exception cref="ArgumentException">A string in the filter is empty.</exception>
     public async Task<IReadOnlyList<AccessRule>> ListRulesAsync(
         AccessRuleFilter? filter = null, CancellationToken cancellationToken = default)
     {
@@ -107,14 +107,14 @@ public sealed class AccessAdmin
         return AskAsync(AccessMethods.AlterQuota, request, Change, cancellationToken);
     }
 
-    /// <summary>All quotas.</summary>
+    /// <summary>Lists all quotas.</summary>
     public async Task<IReadOnlyList<QuotaDescription>> ListQuotasAsync(CancellationToken cancellationToken = default)
     {
         ListQuotasResponse said = await AskAsync(AccessMethods.ListQuotas, new(), Question, cancellationToken).ConfigureAwait(false);
         return [.. said.Quotas.Select(static q => new QuotaDescription(AccessMessages.EntityOf(q.Subject), q.Values.ToDictionary()))];
     }
 
-    // On the wire an empty text stands for everything, which nobody means whose variable was empty.
+    // On the wire an empty string matches everything. A caller whose variable was accidentally empty does not want that.
     private static Acl MessageOf(AccessRule rule) => rule.Host is ""
         ? throw new ArgumentException($"the Host of a rule for {ShownValue.Of(rule.Principal)} is empty; give an IP address, or *")
         : AccessMessages.ToMessage(rule);

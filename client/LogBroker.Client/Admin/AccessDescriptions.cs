@@ -2,10 +2,10 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Client;
 
-/// <summary>Who the caller is to a broker.</summary>
+/// <summary>The caller's identity as a broker sees it.</summary>
 /// <param name="Principal"><c>User:NAME</c>; <c>User:ANONYMOUS</c> on a node without authentication.</param>
 /// <param name="Method"><c>certificate</c>, <c>password</c>, <c>token</c> or <c>none</c>.</param>
-/// <param name="IsUnrestricted">True for a super user, and for anybody on a node without authentication.</param>
+/// <param name="IsUnrestricted">True for a super user, and for every caller on a node without authentication.</param>
 public sealed record CallerDescription(string Principal, string Method, bool IsUnrestricted);
 
 /// <summary>A user who has a password.</summary>
@@ -14,6 +14,6 @@ public sealed record CallerDescription(string Principal, string Method, bool IsU
 public sealed record UserDescription(string Name, IReadOnlyList<string> Mechanisms);
 
 /// <summary>The quotas of a user, client id or address.</summary>
-/// <param name="Entity">Whom they are for.</param>
+/// <param name="Entity">The entity that they apply to.</param>
 /// <param name="Values">The limits by <see cref="QuotaKeys"/>.</param>
 public sealed record QuotaDescription(QuotaEntity Entity, IReadOnlyDictionary<string, double> Values);

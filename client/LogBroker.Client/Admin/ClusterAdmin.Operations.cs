@@ -6,7 +6,7 @@ public sealed partial class ClusterAdmin
     /// <summary>The servers of <see cref="LogBrokerClientOptions.Servers"/>, each as <c>host:port</c>.</summary>
     public IReadOnlyList<string> Servers => _calls.Servers;
 
-    /// <summary>The health as one server sees it, which is asked once.</summary>
+    /// <summary>Returns the cluster's health as one server sees it, without retries.</summary>
     /// <param name="server">The server, as <c>host:port</c>.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     public Task<ClusterStatus> GetStatusAsync(string server, CancellationToken cancellationToken = default)
@@ -16,17 +16,17 @@ public sealed partial class ClusterAdmin
     }
 
     /// <summary>All nodes of the cluster as one node sees them.</summary>
-    /// <param name="server">The server to ask, once, as <c>host:port</c>; null for any that answers.</param>
+    /// <param name="server">The server to query, without retries, as <c>host:port</c>; null for any reachable one.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     public Task<ClusterNodes> ListNodesAsync(string? server = null, CancellationToken cancellationToken = default) =>
         _calls.ListNodesAsync(server, cancellationToken);
 
     /// <summary>
-    /// Partitions as one node sees them. Only the leader of a partition knows how far its replicas are: to know that of all partitions, ask
-    /// every node and believe the leaders.
+    /// Lists partitions as one node sees them. Only a partition's leader knows the progress of its replicas: to get it for all partitions,
+    /// query every node and use the leaders' responses.
     /// </summary>
-    /// <param name="topic">Those of this topic only, or (null) all, internal ones included.</param>
-    /// <param name="server">The server to ask, once, as <c>host:port</c>; null for any that answers.</param>
+    /// <param name="topic">The topic; null for all, including internal ones.</param>
+    /// <param name="server">The server to query, without retries, as <c>host:port</c>; null for any reachable one.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     public Task<IReadOnlyList<ClusterPartition>> ListPartitionsAsync(
         string? topic = null, string? server = null, CancellationToken cancellationToken = default)
@@ -40,12 +40,12 @@ public sealed partial class ClusterAdmin
     }
 
     /// <summary>
-    /// Hands the leadership of a partition to another of its replicas, and returns the node that leads now. The present leader is found by
-    /// itself, also when it changes meanwhile.
+    /// Transfers the leadership of a partition to another of its replicas and returns the new leader. The client finds the current leader
+    /// automatically, even if it changes during the call.
     /// </summary>
     /// <param name="topic">The topic.</param>
     /// <param name="partition">The partition.</param>
-    /// <param name="toNodeId">The node that is to lead; 0 for the preferred one.</param>
+    /// <param name="toNodeId">The new leader; 0 for the preferred leader.</param>
     /// <param name="cancellationToken">Ends the wait; the leadership may still move.</param>
     public Task<int> TransferLeaderAsync(string topic, int partition, int toNodeId = 0, CancellationToken cancellationToken = default)
     {
@@ -56,11 +56,11 @@ public sealed partial class ClusterAdmin
     }
 
     /// <summary>
-    /// Drains a node, so that it leads nothing, or lets it lead again. The change is committed in the metadata log when the task completes;
-    /// leaders move after that.
+    /// Moves all partition leaders off a node, or allows it to lead again. The task completes when the change is committed in the metadata
+    /// log; the leaders move afterwards.
     /// </summary>
     /// <param name="nodeId">The node.</param>
-    /// <param name="isDraining">True when it is to lead nothing.</param>
+    /// <param name="isDraining">True to drain the node, false to allow it to lead again.</param>
     /// <param name="cancellationToken">Ends the wait; the change may still be made.</param>
     public Task SetDrainingAsync(int nodeId, bool isDraining, CancellationToken cancellationToken = default)
     {

@@ -1,49 +1,49 @@
 namespace LogBroker.Client;
 
 /// <summary>A broker.</summary>
-/// <param name="NodeId">Its number, from 1.</param>
+/// <param name="NodeId">Its id, from 1.</param>
 /// <param name="Address">Where clients reach it, as <c>host:port</c>.</param>
 /// <param name="Rack">Its rack, or empty.</param>
 public sealed record BrokerNode(int NodeId, string Address, string Rack)
 {
-    /// <summary>The version of its program, or empty.</summary>
+    /// <summary>Its software version, or empty.</summary>
     public string Version { get; init; } = "";
 }
 
 /// <summary>The nodes of a cluster and the leaders of partitions.</summary>
 /// <param name="ClusterId">The cluster.</param>
-/// <param name="NodeId">The node that answered.</param>
+/// <param name="NodeId">The responding node.</param>
 /// <param name="Nodes">All nodes.</param>
 /// <param name="Topics">The requested topics that exist.</param>
 public sealed record ClusterMetadata(string ClusterId, int NodeId, IReadOnlyList<BrokerNode> Nodes, IReadOnlyList<TopicMetadata> Topics);
 
-/// <summary>A topic as clients need it.</summary>
+/// <summary>The client-facing metadata of a topic.</summary>
 /// <param name="Name">Its name.</param>
 /// <param name="TopicId">32 lower-case hex digits.</param>
 /// <param name="Partitions">Its partitions, by number.</param>
 /// <param name="MessageBytesMax">
-/// The largest batch that it takes, in bytes: max.message.bytes, or less when a segment or a request cannot hold as much.
+/// The largest batch that it accepts, in bytes: max.message.bytes, or less when a segment or a request cannot hold as much.
 /// </param>
 public sealed record TopicMetadata(string Name, string TopicId, IReadOnlyList<PartitionMetadata> Partitions, int MessageBytesMax);
 
-/// <summary>A partition as clients need it.</summary>
+/// <summary>The client-facing metadata of a partition.</summary>
 /// <param name="Partition">Its number, from 0.</param>
 /// <param name="LeaderNodeId">The node that leads it; 0 for none.</param>
 /// <param name="LeaderEpoch">The leader epoch.</param>
-/// <param name="ReplicaNodeIds">The nodes that have a copy.</param>
+/// <param name="ReplicaNodeIds">The nodes that host a replica.</param>
 public sealed record PartitionMetadata(int Partition, int LeaderNodeId, int LeaderEpoch, IReadOnlyList<int> ReplicaNodeIds)
 {
-    /// <summary>Why a replica cannot serve until somebody repairs it, as its node says; or null.</summary>
+    /// <summary>The error that a node reports for a replica that needs an operator's repair; or null.</summary>
     internal Google.Rpc.Status? Refusal { get; init; }
 }
 
-/// <summary>The health of a cluster, as the node that answered sees it.</summary>
+/// <summary>The health of a cluster, as the responding node sees it.</summary>
 public sealed record ClusterStatus
 {
     /// <summary>The cluster.</summary>
     public required string ClusterId { get; init; }
 
-    /// <summary>The node that answered.</summary>
+    /// <summary>The responding node.</summary>
     public required int NodeId { get; init; }
 
     /// <summary>Its version.</summary>
@@ -55,7 +55,7 @@ public sealed record ClusterStatus
     /// <summary>True when nothing needs attention.</summary>
     public required bool IsHealthy { get; init; }
 
-    /// <summary>One sentence for a person.</summary>
+    /// <summary>A human-readable one-sentence summary.</summary>
     public required string Summary { get; init; }
 
     /// <summary>Topics, without internal ones.</summary>
@@ -67,16 +67,16 @@ public sealed record ClusterStatus
     /// <summary>Partitions without a leader.</summary>
     public required int PartitionsLeaderless { get; init; }
 
-    /// <summary>Partitions that the node that answered leads and that have a replica which is not in sync.</summary>
+    /// <summary>Partitions that the responding node leads and that have a replica which is not in sync.</summary>
     public int PartitionsUnderReplicated { get; init; }
 
-    /// <summary>False until the configured nodes have agreed on being a cluster.</summary>
+    /// <summary>False until the cluster bootstrap has completed.</summary>
     public bool IsFormed { get; init; } = true;
 
-    /// <summary>The leader of the metadata log, which alone changes topics; 0 when the node that answered knows none.</summary>
+    /// <summary>The leader of the metadata log, which alone changes topics; 0 when the responding node knows none.</summary>
     public int ControllerNodeId { get; init; }
 
-    /// <summary>Nodes of the cluster that the node that answered does not hear, or that do not hear it.</summary>
+    /// <summary>Nodes that the responding node cannot reach, or that cannot reach it.</summary>
     public IReadOnlyList<int> NodeIdsUnheard { get; init; } = [];
 
     /// <summary>Damaged partitions.</summary>
@@ -85,7 +85,7 @@ public sealed record ClusterStatus
     /// <summary>Free bytes of the data disk.</summary>
     public required long DiskFreeBytes { get; init; }
 
-    /// <summary>All bytes of the data disk.</summary>
+    /// <summary>Total bytes of the data disk.</summary>
     public required long DiskTotalBytes { get; init; }
 
     /// <summary>Bytes of all logs.</summary>
@@ -94,7 +94,7 @@ public sealed record ClusterStatus
     /// <summary>All nodes.</summary>
     public required IReadOnlyList<BrokerNode> Nodes { get; init; }
 
-    /// <summary>What needs attention.</summary>
+    /// <summary>The problems that need attention.</summary>
     public required IReadOnlyList<ClusterProblem> Problems { get; init; }
 
     /// <summary>The node's ports that other machines reach without encryption or authentication, each in a sentence.</summary>
@@ -102,13 +102,11 @@ public sealed record ClusterStatus
 }
 
 /// <summary>Something that needs attention.</summary>
-/// <param name="Sentence">What it is.</param>
+/// <param name="Sentence">A one-sentence description.</param>
 /// <param name="Command">A command line that shows more.</param>
 public sealed record ClusterProblem(string Sentence, string Command)
 {
-    /// <summary>
-    /// True when the problem is the answering node's own; false when it is one of the cluster, which another node may see differently.
-    /// </summary>
+    /// <summary>True for a problem of the responding node; false for a cluster problem, which other nodes may see differently.</summary>
     public bool IsOfNode { get; init; }
 
     /// <summary>True when something does not work now.</summary>
@@ -119,16 +117,16 @@ public sealed record ClusterProblem(string Sentence, string Command)
 /// <param name="Key">The key.</param>
 /// <param name="Value">The value.</param>
 /// <param name="Origin">Where it comes from: default, file, environment or flag.</param>
-/// <param name="Documentation">What it is for.</param>
+/// <param name="Documentation">Its description.</param>
 /// <param name="Unit">The unit of the value, or empty.</param>
 public sealed record NodeConfigEntry(string Key, string Value, string Origin, string Documentation, string Unit);
 
-/// <summary>Where a position lies in a partition.</summary>
+/// <summary>The offset that a position resolves to in a partition.</summary>
 /// <param name="Topic">The topic.</param>
 /// <param name="Partition">The partition.</param>
 /// <param name="Offset">The offset.</param>
-/// <param name="Timestamp">Of the record there, when the position was a time and there is such a record; else null.</param>
-/// <param name="LeaderEpoch">The leader epoch of the answer.</param>
+/// <param name="Timestamp">The record's timestamp, if the position was a time and a record matched; else null.</param>
+/// <param name="LeaderEpoch">The leader epoch of the response.</param>
 public sealed record ListedOffset(string Topic, int Partition, long Offset, DateTimeOffset? Timestamp, int LeaderEpoch)
 {
     /// <summary>How long the first record there has been in the partition; null when it was not requested or is not known.</summary>

@@ -2,10 +2,10 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Client;
 
-/// <summary>What a group is doing; numbers as on the wire.</summary>
+/// <summary>The state of a group; numbers as on the wire.</summary>
 public enum GroupState
 {
-    /// <summary>A broker that this version does not understand.</summary>
+    /// <summary>A value that this version of the client does not know.</summary>
     Unspecified = 0,
 
     /// <summary>It has no members.</summary>
@@ -21,10 +21,10 @@ public enum GroupState
     Stable = 4,
 }
 
-/// <summary>What a member is doing; numbers as on the wire.</summary>
+/// <summary>The state of a group member; numbers as on the wire.</summary>
 public enum GroupMemberState
 {
-    /// <summary>A broker that this version does not understand.</summary>
+    /// <summary>A value that this version of the client does not know.</summary>
     Unspecified = 0,
 
     /// <summary>It has its assigned partitions.</summary>
@@ -37,49 +37,47 @@ public enum GroupMemberState
     Waiting = 3,
 }
 
-/// <summary>Who shares out the partitions of a group; numbers as on the wire.</summary>
+/// <summary>The kind of group, which decides where partitions are assigned; numbers as on the wire.</summary>
 public enum GroupKind
 {
-    /// <summary>Nobody, in a group that has only commits; or a broker that does not say.</summary>
+    /// <summary>The group only has committed offsets, or the broker does not report the kind.</summary>
     Unspecified = 0,
 
-    /// <summary>One of the members, by Kafka's classic protocol.</summary>
+    /// <summary>One of the members assigns partitions, in Kafka's classic protocol.</summary>
     Classic = 1,
 
-    /// <summary>The broker, for members of the SDK and of Kafka's clients.</summary>
+    /// <summary>The broker assigns partitions, to members that use this SDK or a Kafka client.</summary>
     Consumer = 2,
 }
 
-/// <summary>How a member speaks with the broker; numbers as on the wire.</summary>
+/// <summary>The group protocol that a member uses; numbers as on the wire.</summary>
 public enum GroupMemberProtocol
 {
-    /// <summary>A broker that does not say.</summary>
+    /// <summary>The broker does not report it.</summary>
     Unspecified = 0,
 
-    /// <summary>By the API of LogBroker, as this SDK does.</summary>
+    /// <summary>LogBroker's own API, which this SDK uses.</summary>
     LogBroker = 1,
 
-    /// <summary>By Kafka's new protocol (<c>group.protocol=consumer</c>).</summary>
+    /// <summary>Kafka's new protocol (<c>group.protocol=consumer</c>).</summary>
     Consumer = 2,
 
-    /// <summary>By Kafka's classic protocol (<c>group.protocol=classic</c>).</summary>
+    /// <summary>Kafka's classic protocol (<c>group.protocol=classic</c>).</summary>
     Classic = 3,
 }
 
 /// <summary>An entry of the list of groups.</summary>
 /// <param name="Group">Its id.</param>
-/// <param name="State">What it is doing.</param>
+/// <param name="State">Its state.</param>
 /// <param name="Members">How many members it has.</param>
-/// <param name="Epoch">The number of its last change.</param>
+/// <param name="Epoch">The group epoch.</param>
 /// <param name="CoordinatorNodeId">The node that coordinates it.</param>
 public sealed record GroupSummary(string Group, GroupState State, int Members, int Epoch, int CoordinatorNodeId)
 {
-    /// <summary>Who shares out its partitions.</summary>
+    /// <summary>The kind of group.</summary>
     public GroupKind Kind { get; init; }
 
-    /// <summary>
-    /// <c>consumer</c>, or what else the members of a classic group are, such as <c>connect</c>; empty for a group that has only commits.
-    /// </summary>
+    /// <summary><c>consumer</c>, or a classic group's own type such as <c>connect</c>; empty if it only has committed offsets.</summary>
     public string ProtocolType { get; init; } = "";
 }
 
@@ -89,18 +87,16 @@ public sealed record GroupDescription
     /// <summary>Its id.</summary>
     public required string Group { get; init; }
 
-    /// <summary>What it is doing.</summary>
+    /// <summary>Its state.</summary>
     public required GroupState State { get; init; }
 
-    /// <summary>The number of its last change: members or topics.</summary>
+    /// <summary>The group epoch, which increases when members or topics change.</summary>
     public required int Epoch { get; init; }
 
     /// <summary>The epoch for which the assignment was computed.</summary>
     public required int AssignmentEpoch { get; init; }
 
-    /// <summary>
-    /// How partitions are assigned: <c>uniform</c> or <c>range</c>; in a classic group what its members have agreed on.
-    /// </summary>
+    /// <summary>The assignor: <c>uniform</c> or <c>range</c>; in a classic group, the one that its members agreed on.</summary>
     public required string Assignor { get; init; }
 
     /// <summary>The node that coordinates it.</summary>
@@ -112,16 +108,16 @@ public sealed record GroupDescription
     /// <summary>Every partition that is assigned, or about to be, or has a committed offset, by topic and number.</summary>
     public required IReadOnlyList<GroupPartition> Partitions { get; init; }
 
-    /// <summary>What is being waited for, in one sentence; empty when nothing is.</summary>
+    /// <summary>What the group is waiting for, in one sentence; empty if it is not waiting.</summary>
     public required string WaitingFor { get; init; }
 
-    /// <summary>How long that has been waited for.</summary>
+    /// <summary>How long the group has been waiting.</summary>
     public required TimeSpan Waiting { get; init; }
 
     /// <summary>How often the assignment has changed since this coordinator took over.</summary>
     public required long Rebalances { get; init; }
 
-    /// <summary>Who shares out its partitions.</summary>
+    /// <summary>The kind of group.</summary>
     public GroupKind Kind { get; init; }
 
     /// <summary>As <see cref="GroupSummary.ProtocolType"/>.</summary>
@@ -137,7 +133,7 @@ public sealed record GroupMember
     /// <summary>Its <see cref="ConsumerOptions.GroupInstanceId"/>, or empty.</summary>
     public required string InstanceId { get; init; }
 
-    /// <summary>The program, as <see cref="LogBrokerClientOptions.ClientId"/> says.</summary>
+    /// <summary>Its <see cref="LogBrokerClientOptions.ClientId"/>.</summary>
     public required string ClientId { get; init; }
 
     /// <summary>Its rack, or empty.</summary>
@@ -146,52 +142,52 @@ public sealed record GroupMember
     /// <summary>The address from which it last connected.</summary>
     public required string Address { get; init; }
 
-    /// <summary>The number of the last assignment that it has taken over.</summary>
+    /// <summary>The member epoch: that of the last assignment that it adopted.</summary>
     public required int Epoch { get; init; }
 
-    /// <summary>What it is doing.</summary>
+    /// <summary>Its state.</summary>
     public required GroupMemberState State { get; init; }
 
-    /// <summary>The topics that it asked for by name.</summary>
+    /// <summary>The topics that it subscribed to by name.</summary>
     public required IReadOnlyList<string> Topics { get; init; }
 
-    /// <summary>The topics that it asked for by a regular expression; empty for none.</summary>
+    /// <summary>The regular expression that it subscribed with; empty for none.</summary>
     public required string TopicRegex { get; init; }
 
-    /// <summary>The partitions that it holds.</summary>
+    /// <summary>The partitions that it currently owns.</summary>
     public required IReadOnlyList<TopicPartition> Held { get; init; }
 
-    /// <summary>The partitions that are assigned to it.</summary>
+    /// <summary>Its target assignment.</summary>
     public required IReadOnlyList<TopicPartition> Target { get; init; }
 
     /// <summary>The partitions that it has to give up.</summary>
     public required IReadOnlyList<TopicPartition> Revoking { get; init; }
 
-    /// <summary>How long ago it was last heard.</summary>
+    /// <summary>The time since the coordinator last received a message from it.</summary>
     public required TimeSpan Silence { get; init; }
 
-    /// <summary>How long it may be silent before it counts as dead.</summary>
+    /// <summary>How long the coordinator waits for a heartbeat before it removes the member.</summary>
     public required TimeSpan SessionTimeout { get; init; }
 
-    /// <summary>How it speaks with the broker.</summary>
+    /// <summary>The group protocol that it uses.</summary>
     public GroupMemberProtocol Protocol { get; init; }
 
-    /// <summary>Why it has no partitions, or which of its topics do not exist, in a sentence for people; else empty.</summary>
+    /// <summary>Why it has no partitions, or which of its topics do not exist, as a human-readable sentence; else empty.</summary>
     public string WaitReason { get; init; } = "";
 }
 
 /// <summary>A partition of a group.</summary>
 /// <param name="Topic">The topic.</param>
 /// <param name="Partition">Its number, from 0.</param>
-/// <param name="MemberId">Who has it; empty for nobody.</param>
+/// <param name="MemberId">The member that owns it; empty for none.</param>
 /// <param name="Committed">The next offset to read; -1 when nothing is committed.</param>
-/// <param name="HighWatermark">The end of the partition; -1 when its leader could not be asked.</param>
+/// <param name="HighWatermark">The end of the partition; -1 when its leader was unavailable.</param>
 /// <param name="CommittedAt">When it was committed; null when nothing is.</param>
-/// <param name="Metadata">What was said with the commit.</param>
+/// <param name="Metadata">The metadata that was stored with the commit.</param>
 public sealed record GroupPartition(
     string Topic, int Partition, string MemberId, long Committed, long HighWatermark, DateTimeOffset? CommittedAt, string Metadata)
 {
-    /// <summary>The log start of the partition; -1 when its leader could not be asked.</summary>
+    /// <summary>The log start of the partition; -1 when its leader was unavailable.</summary>
     public long LogStart { get; init; } = -1;
 
     /// <summary>
@@ -205,47 +201,45 @@ public sealed record GroupPartition(
     internal TopicPartition Id => new(Topic, Partition);
 }
 
-/// <summary>How far a group is behind.</summary>
+/// <summary>The lag of a group.</summary>
 /// <param name="Group">Its id.</param>
 /// <param name="Partitions">Every partition that is assigned, or about to be, or has a committed offset, by topic and number.</param>
 public sealed record GroupLag(string Group, IReadOnlyList<PartitionLag> Partitions)
 {
-    /// <summary>Records in all partitions; null when one of them is not known.</summary>
+    /// <summary>The total lag in records; null if that of any partition is not known.</summary>
     public long? Records => Partitions.Any(static p => p.Records is null) ? null : Partitions.Sum(static p => p.Records);
 
-    /// <summary>
-    /// The longest time of any partition; zero when none is behind, null when one is not known or times were not requested.
-    /// </summary>
+    /// <summary>The largest time lag of any partition; zero without lag, null if one is unknown or times were not requested.</summary>
     public TimeSpan? Time => Partitions.Count == 0 ? TimeSpan.Zero
         : Partitions.Any(static p => p.Time is null) ? null
         : Partitions.Max(static p => p.Time);
 }
 
-/// <summary>How far a group is behind in one partition.</summary>
+/// <summary>The lag of a group in one partition.</summary>
 /// <param name="Topic">The topic.</param>
 /// <param name="Partition">Its number, from 0.</param>
 /// <param name="Committed">The next offset to read; -1 when nothing is committed.</param>
-/// <param name="HighWatermark">The end of the partition; -1 when its leader could not be asked.</param>
+/// <param name="HighWatermark">The end of the partition; -1 when its leader was unavailable.</param>
 /// <param name="Records">
 /// Records between the two, or from the start of the partition when nothing is committed or the committed record was deleted; null when one
 /// of them is not known.
 /// </param>
 /// <param name="Time">
-/// How long the first of them has been in the partition, whatever its timestamp says; zero when there is none, null when it is not known.
+/// How long the oldest unread record has been in the partition, regardless of its timestamp; zero if there is none, null if unknown.
 /// </param>
-/// <param name="MemberId">Who has it; empty for nobody.</param>
+/// <param name="MemberId">The member that owns it; empty for none.</param>
 public sealed record PartitionLag(
     string Topic, int Partition, long Committed, long HighWatermark, long? Records, TimeSpan? Time, string MemberId);
 
-/// <summary>What a group has committed for one partition.</summary>
+/// <summary>A group's committed offset of one partition.</summary>
 /// <param name="Topic">The topic.</param>
 /// <param name="Partition">Its number, from 0.</param>
 /// <param name="Offset">The next offset to read.</param>
 /// <param name="CommittedAt">When it was committed.</param>
-/// <param name="Metadata">What was said with it.</param>
+/// <param name="Metadata">The metadata that was stored with the commit.</param>
 public sealed record GroupOffset(string Topic, int Partition, long Offset, DateTimeOffset CommittedAt, string Metadata);
 
-/// <summary>A group and how far it is behind.</summary>
+/// <summary>A group and its lag.</summary>
 /// <param name="Summary">The group.</param>
 /// <param name="Lag">Its lag; null when the group was deleted meanwhile, or its coordinator cannot be reached.</param>
 public sealed record GroupWithLag(GroupSummary Summary, GroupLag? Lag);

@@ -15,7 +15,7 @@ public sealed class GroupsAdmin
         _calls = calls;
     }
 
-    /// <summary>All groups by id, from all nodes that answer. The groups of a node that does not answer are missing.</summary>
+    /// <summary>Lists all groups, ordered by id. Groups whose coordinator does not respond are missing.</summary>
     public Task<IReadOnlyList<GroupSummary>> ListAsync(CancellationToken cancellationToken = default) =>
         _calls.ListAsync(cancellationToken);
 
@@ -25,8 +25,8 @@ public sealed class GroupsAdmin
     public Task<IReadOnlyList<GroupWithLag>> ListWithLagAsync(bool withTime = true, CancellationToken cancellationToken = default) =>
         _calls.ListWithLagAsync(withTime, cancellationToken);
 
-    /// <summary>The members of a group, their partitions, what is being waited for, and the committed offsets.</summary>
-    /// <exception cref="LogBrokerException">With <see cref="ErrorCode.UnknownGroup"/> when there is none.</exception>
+    /// <summary>Describes a group: its members, their partitions, what it is waiting for, and its committed offsets.</summary>
+    /// <exception cref="LogBrokerException">With <see cref="ErrorCode.UnknownGroup"/> if the group does not exist.</exception>
     public Task<GroupDescription> DescribeAsync(string group, CancellationToken cancellationToken = default)
     {
         Check.Group(group);
@@ -34,7 +34,7 @@ public sealed class GroupsAdmin
     }
 
     /// <summary>
-    /// How far a group is behind, in records and in time. Times that are not found within
+    /// Returns a group's lag in records and in time. Times that are not found within
     /// <see cref="LogBrokerClientOptions.RequestTimeout"/> are null.
     /// </summary>
     /// <param name="group">The group.</param>
@@ -42,23 +42,23 @@ public sealed class GroupsAdmin
     /// False leaves out times, which cost one read per partition: <see cref="PartitionLag.Time"/> is then null where there is lag.
     /// </param>
     /// <param name="cancellationToken">Ends the wait.</param>
-    /// <exception cref="LogBrokerException">With <see cref="ErrorCode.UnknownGroup"/> when there is none.</exception>
+    /// <exception cref="LogBrokerException">With <see cref="ErrorCode.UnknownGroup"/> if the group does not exist.</exception>
     public Task<GroupLag> GetLagAsync(string group, bool withTime = true, CancellationToken cancellationToken = default)
     {
         Check.Group(group);
         return _calls.GetLagAsync(group, withTime, cancellationToken);
     }
 
-    /// <summary>What a group has committed, by topic and partition; empty when there is no such group.</summary>
+    /// <summary>Returns a group's committed offsets, by topic and partition; empty if the group does not exist.</summary>
     public Task<IReadOnlyList<GroupOffset>> GetCommittedAsync(string group, CancellationToken cancellationToken = default)
     {
         Check.Group(group);
         return _calls.GetCommittedAsync(group, cancellationToken);
     }
 
-    /// <summary>Plans to set a group to a position, such as <see cref="Position.Start"/> or a time; nothing changes yet.</summary>
+    /// <summary>Plans an offset reset to a position, such as <see cref="Position.Start"/> or a time; nothing changes yet.</summary>
     /// <param name="group">The group; it need not exist.</param>
-    /// <param name="to">The position, in every partition. A position outside a partition becomes its start or end.</param>
+    /// <param name="to">The position, in every partition. A position outside a partition is clamped to its start or end.</param>
     /// <param name="topics">The topics; null means those for which the group has committed something.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     public Task<OffsetPlan> PlanResetAsync(
@@ -69,14 +69,14 @@ public sealed class GroupsAdmin
         return _calls.PlanAsync(group, to, topics, cancellationToken);
     }
 
-    /// <summary>Plans to set a group to a time: the first record with that time or a later one.</summary>
+    /// <summary>Plans an offset reset to a time: the first record with that time or a later one.</summary>
     public Task<OffsetPlan> PlanResetAsync(
         string group, DateTimeOffset to, IReadOnlyCollection<string>? topics = null, CancellationToken cancellationToken = default) =>
         PlanResetAsync(group, Position.At(to), topics, cancellationToken);
 
-    /// <summary>Plans to set a group to what another one has committed.</summary>
+    /// <summary>Plans an offset reset to the committed offsets of another group.</summary>
     /// <param name="group">The group; it need not exist.</param>
-    /// <param name="otherGroup">The one to follow.</param>
+    /// <param name="otherGroup">The group whose offsets are copied.</param>
     /// <param name="topics">The topics; null means all for which the other one has committed something.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     public Task<OffsetPlan> PlanResetToGroupAsync(
@@ -89,12 +89,10 @@ public sealed class GroupsAdmin
     }
 
     /// <summary>
-    /// Plans to set a group to an offset for each partition; -1 deletes the committed one. If the records of an offset were deleted
-    /// meanwhile, the log start takes its place: see <see cref="OffsetChange.DeletedOffset"/>.
+    /// Plans an offset reset to a given offset per partition; -1 deletes the committed offset. If the records at an offset have been
+    /// deleted, the log start is used instead: see <see cref="OffsetChange.DeletedOffset"/>.
     /// </summary>
-    /// <exception cref="LogBrokerException">
-    /// A topic or partition does not exist, or an offset is after the end of its partition.
-    /// </exception>
+    /// <exception cref="LogBrokerException">A topic or partition does not exist, or an offset is after its partition's end.</exception>
     public Task<OffsetPlan> PlanResetAsync(
         string group, IReadOnlyDictionary<TopicPartition, long> to, CancellationToken cancellationToken = default)
     {
@@ -109,7 +107,7 @@ public sealed class GroupsAdmin
     /// <param name="validateOnly">Checks everything, changes nothing.</param>
     /// <param name="cancellationToken">Ends the wait; the group may still be deleted.</param>
     /// <exception cref="LogBrokerException">
-    /// With <see cref="ErrorCode.UnknownGroup"/> when there is none, <see cref="ErrorCode.GroupNotEmpty"/> when it has members.
+    /// With <see cref="ErrorCode.UnknownGroup"/> if it does not exist, <see cref="ErrorCode.GroupNotEmpty"/> when it has members.
     /// </exception>
     public Task DeleteAsync(string group, bool validateOnly = false, CancellationToken cancellationToken = default)
     {

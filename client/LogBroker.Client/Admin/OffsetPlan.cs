@@ -1,9 +1,6 @@
 namespace LogBroker.Client;
 
-/// <summary>
-/// A plan for the committed offsets of a group; made by <see cref="GroupsAdmin"/>. Nothing changes before <see cref="ApplyAsync"/>.
-/// Immutable.
-/// </summary>
+/// <summary>An immutable offset reset plan from <see cref="GroupsAdmin"/>. Nothing changes until <see cref="ApplyAsync"/>.</summary>
 public sealed class OffsetPlan
 {
     private readonly GroupsCalls _calls;
@@ -18,15 +15,15 @@ public sealed class OffsetPlan
     /// <summary>The group.</summary>
     public string Group { get; }
 
-    /// <summary>All partitions of the plan, by topic and number, also those that stay where they are.</summary>
+    /// <summary>All partitions of the plan, by topic and number, including those whose offset does not change.</summary>
     public IReadOnlyList<OffsetChange> Changes { get; }
 
     /// <summary>Returns a plan with only some of the changes, such as those of one partition.</summary>
     public OffsetPlan Where(Func<OffsetChange, bool> predicate) => new(_calls, Group, [.. Changes.Where(predicate)]);
 
     /// <summary>
-    /// Sets the offsets, durably, and returns the changes. Up to 10,000 are set at once. More are first checked together and then set
-    /// 10,000 at a time: a failure may leave some set, and its message says so.
+    /// Durably sets the offsets and returns the changes. Up to 10,000 are set in one request. Larger plans are validated as a whole and
+    /// then applied 10,000 at a time: a failure may leave some offsets set, and its message says so.
     /// </summary>
     /// <param name="validateOnly">The coordinator checks everything and changes nothing.</param>
     /// <param name="cancellationToken">Ends the wait; the change may still be made.</param>
@@ -40,7 +37,7 @@ public sealed class OffsetPlan
 /// <summary>The change of one committed offset.</summary>
 /// <param name="Topic">The topic.</param>
 /// <param name="Partition">Its number, from 0.</param>
-/// <param name="Before">The next offset to read, as it is committed; -1 when nothing is.</param>
+/// <param name="Before">The committed offset before the change; -1 if there is none.</param>
 /// <param name="After">The next offset to read after the change; -1 deletes the committed offset.</param>
 public sealed record OffsetChange(string Topic, int Partition, long Before, long After)
 {

@@ -1,6 +1,6 @@
 namespace LogBroker.Client;
 
-/// <summary>A topic, at the moment of the call.</summary>
+/// <summary>A snapshot of a topic.</summary>
 /// <param name="Name">Its name.</param>
 /// <param name="TopicId">32 lower-case hex digits; another one when a topic is deleted and created again.</param>
 /// <param name="Partitions">Its partitions, by number.</param>
@@ -15,15 +15,15 @@ public sealed record TopicDescription(
     bool IsInternal,
     int ReplicationFactor);
 
-/// <summary>A partition, at the moment of the call.</summary>
+/// <summary>A snapshot of a partition.</summary>
 /// <param name="Partition">Its number, from 0.</param>
 /// <param name="LeaderNodeId">The node that leads it; 0 for none.</param>
 /// <param name="LeaderEpoch">The leader epoch.</param>
-/// <param name="ReplicaNodeIds">The nodes that have a copy.</param>
+/// <param name="ReplicaNodeIds">The nodes that host a replica.</param>
 /// <param name="LogStartOffset">The oldest record that is still there.</param>
 /// <param name="HighWatermark">The offset after the last record that can be read.</param>
 /// <param name="SizeBytes">Bytes of its log.</param>
-/// <param name="State">Whether it serves.</param>
+/// <param name="State">Its availability.</param>
 /// <param name="Detail">What is wrong, in one sentence; empty when it is online.</param>
 public sealed record PartitionDescription(
     int Partition,
@@ -36,36 +36,36 @@ public sealed record PartitionDescription(
     PartitionState State,
     string Detail);
 
-/// <summary>Whether a partition serves; numbers as on the wire.</summary>
+/// <summary>The availability of a partition; numbers as on the wire.</summary>
 public enum PartitionState
 {
-    /// <summary>A broker that this version does not understand.</summary>
+    /// <summary>A value that this version of the client does not know.</summary>
     Unspecified = 0,
 
-    /// <summary>It has a leader and serves.</summary>
+    /// <summary>It has a leader and serves requests.</summary>
     Online = 1,
 
     /// <summary>It has no leader.</summary>
     Leaderless = 2,
 
-    /// <summary>Damaged records were found; it serves nothing until an operator decides.</summary>
+    /// <summary>Damaged records were found; it serves nothing until an operator intervenes.</summary>
     Quarantined = 3,
 }
 
 /// <summary>One entry of a topic's configuration.</summary>
 /// <param name="Key">The key, such as <c>retention.ms</c>.</param>
 /// <param name="Value">The value.</param>
-/// <param name="Origin">Who set it.</param>
-/// <param name="Documentation">What it is for.</param>
+/// <param name="Origin">The source of the value.</param>
+/// <param name="Documentation">Its description.</param>
 public sealed record TopicConfigEntry(string Key, string Value, ConfigOrigin Origin, string Documentation);
 
-/// <summary>Who set a configuration value; numbers as on the wire.</summary>
+/// <summary>The source of a configuration value; numbers as on the wire.</summary>
 public enum ConfigOrigin
 {
-    /// <summary>A broker that this version does not understand.</summary>
+    /// <summary>A value that this version of the client does not know.</summary>
     Unspecified = 0,
 
-    /// <summary>Nobody: the built-in default.</summary>
+    /// <summary>The built-in default.</summary>
     Default = 1,
 
     /// <summary>The broker's configuration.</summary>

@@ -1,9 +1,9 @@
 namespace LogBroker.Client;
 
-/// <summary>Asks one server about topics. Of a partition that it does not lead it may know less than the leader, or nothing.</summary>
+/// <summary>Queries one server about topics. Its data on partitions that it does not lead may be stale or missing.</summary>
 public sealed partial class TopicsAdmin
 {
-    /// <summary>Describes one topic as one server sees it, which is asked once.</summary>
+    /// <summary>Describes one topic as one server sees it, without retries.</summary>
     /// <param name="name">The topic.</param>
     /// <param name="server">The server, as <c>host:port</c>.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
@@ -14,9 +14,9 @@ public sealed partial class TopicsAdmin
         return _calls.GetAsync(name, server, cancellationToken);
     }
 
-    /// <summary>All topics by name as one server sees them, which is asked once for each page.</summary>
+    /// <summary>Lists all topics by name as one server sees them, page by page and without retries.</summary>
     /// <param name="server">The server, as <c>host:port</c>.</param>
-    /// <param name="includeInternal">Those of the broker as well.</param>
+    /// <param name="includeInternal">True to include the broker's internal topics.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     public IAsyncEnumerable<TopicDescription> ListAsync(
         string server, bool includeInternal = false, CancellationToken cancellationToken = default)

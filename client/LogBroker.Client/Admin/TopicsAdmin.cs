@@ -14,8 +14,8 @@ public sealed partial class TopicsAdmin
     }
 
     /// <summary>Creates a topic.</summary>
-    /// <param name="name">[a-zA-Z0-9._-]{1,249}, not "." or ".."; a few names that begin with "__" are the broker's.</param>
-    /// <param name="configure">Sets partitions, replicas and configuration; without it the broker's defaults hold.</param>
+    /// <param name="name">[a-zA-Z0-9._-]{1,249}, not "." or ".."; a few names that begin with "__" are reserved.</param>
+    /// <param name="configure">Sets partitions, replicas and configuration; without it the broker's defaults apply.</param>
     /// <param name="validateOnly">
     /// Checks everything and creates nothing. The result is the topic as it would be, with its partitions and their leaders.
     /// </param>
@@ -30,9 +30,7 @@ public sealed partial class TopicsAdmin
         return _calls.CreateAsync(name, spec, validateOnly, cancellationToken);
     }
 
-    /// <summary>
-    /// Creates a topic unless it exists, and returns it. An existing topic is not changed, whatever <paramref name="configure"/> says.
-    /// </summary>
+    /// <summary>Creates a topic unless it exists, and returns it. An existing topic is never changed.</summary>
     public async Task<TopicDescription> EnsureAsync(
         string name, Action<TopicSpec>? configure = null, CancellationToken cancellationToken = default)
     {
@@ -46,7 +44,7 @@ public sealed partial class TopicsAdmin
         }
         catch (LogBrokerException refusal) when (refusal.Reason == Protocol.ErrorCode.NotAuthorized)
         {
-            // Only a topic that is missing needs the right to create it.
+            // The permission to create is needed only if the topic does not exist.
             try
             {
                 return await GetAsync(name, cancellationToken).ConfigureAwait(false);
@@ -59,14 +57,14 @@ public sealed partial class TopicsAdmin
     }
 
     /// <summary>Describes one topic.</summary>
-    /// <exception cref="LogBrokerException">With <see cref="Protocol.ErrorCode.UnknownTopicOrPartition"/> when there is none.</exception>
+    /// <exception cref="LogBrokerException">With <see cref="Protocol.ErrorCode.UnknownTopicOrPartition"/> if it does not exist.</exception>
     public Task<TopicDescription> GetAsync(string name, CancellationToken cancellationToken = default)
     {
         Check.Topic(name);
         return _calls.GetAsync(name, cancellationToken);
     }
 
-    /// <summary>All topics by name, page by page; internal ones, which belong to the broker, only when asked for.</summary>
+    /// <summary>Lists all topics by name, page by page. The broker's internal topics are included only on request.</summary>
     public IAsyncEnumerable<TopicDescription> ListAsync(bool includeInternal = false, CancellationToken cancellationToken = default) =>
         _calls.ListAsync(includeInternal, cancellationToken);
 
@@ -88,9 +86,7 @@ public sealed partial class TopicsAdmin
         return _calls.UpdateAsync(name, set, unset ?? [], validateOnly, cancellationToken);
     }
 
-    /// <summary>
-    /// Raises the number of partitions to <paramref name="partitions"/> in total. Afterwards keys may map to other partitions.
-    /// </summary>
+    /// <summary>Increases the partition count to <paramref name="partitions"/>. Keys may then map to other partitions.</summary>
     public Task<TopicDescription> AddPartitionsAsync(
         string name, int partitions, bool validateOnly = false, CancellationToken cancellationToken = default)
     {
@@ -107,8 +103,8 @@ public sealed partial class TopicsAdmin
     }
 
     /// <summary>
-    /// Deletes the records before an offset in each partition, for good, and returns the new log starts. -1 means everything that is there
-    /// now.
+    /// Permanently deletes the records before an offset in each partition, and returns the new log start offsets. The offset -1 deletes all
+    /// existing records.
     /// </summary>
     /// <param name="name">The topic.</param>
     /// <param name="beforeOffsets">The new log start by partition.</param>

@@ -4,7 +4,7 @@ using LogBroker.Rpc;
 
 namespace LogBroker.Client;
 
-/// <summary>The methods of the service Access.</summary>
+/// <summary>The methods of the Access service.</summary>
 internal static class AccessMethods
 {
     public static readonly Method<WhoAmIRequest, WhoAmIResponse> WhoAmI =

@@ -4,13 +4,10 @@ using Microsoft.Extensions.Logging;
 
 namespace LogBroker.Client;
 
-/// <summary>
-/// Makes unary calls to any server that can be reached, or to the controller, with retries. Owns the channels and the book of servers.
-/// Thread-safe.
-/// </summary>
+/// <summary>Makes unary calls to any reachable server or to the controller, with retries. Owns the channels. Thread-safe.</summary>
 internal sealed class BrokerCalls : IDisposable
 {
-    /// <summary>How many times in one round a server may send the call on to the controller.</summary>
+    /// <summary>The maximum number of redirects to the controller in one round.</summary>
     private const int HopsMax = 4;
 
     private readonly LogBrokerClientOptions _options;
@@ -27,7 +24,6 @@ internal sealed class BrokerCalls : IDisposable
         Channels = new ChannelPool(options, _log);
     }
 
-    /// <summary>Which servers there are.</summary>
     public ServerBook Servers { get; }
 
     public ChannelPool Channels { get; }
@@ -39,12 +35,12 @@ internal sealed class BrokerCalls : IDisposable
     public ILogger Log => _log;
 
     /// <summary>
-    /// Asks one server after the other until one answers. When none does, it starts again after a wait, for as long as
+    /// Tries one server after another until one responds. If none does, it backs off and starts over, for as long as
     /// <see cref="LogBrokerClientOptions.ConnectTimeout"/> allows while servers are unreachable, and
-    /// <see cref="LogBrokerClientOptions.RequestTimeout"/> while answers are retriable.
+    /// <see cref="LogBrokerClientOptions.RequestTimeout"/> while errors are retriable.
     /// </summary>
-    /// <exception cref="OutcomeUnknownException">The answer was lost and repeating the request may do harm.</exception>
-    /// <exception cref="LogBrokerException">It was refused, or nobody can be asked.</exception>
+    /// <exception cref="OutcomeUnknownException">The response was lost and repeating the request may do harm.</exception>
+    /// <exception cref="LogBrokerException">The request was rejected, or no server is reachable.</exception>
     public async Task<(TResponse Response, string Server)> AskAsync<TRequest, TResponse>(
         Method<TRequest, TResponse> method, TRequest request, CallRules rules, CancellationToken cancellation)
     {
@@ -77,8 +73,8 @@ internal sealed class BrokerCalls : IDisposable
                 }
             }
 
-            // What a server said in time says more than that the rest of the time was too short for another answer; and that none could
-            // be reached says more than that it was too short for another connection.
+            // If the last round timed out only because little time was left, report the more informative earlier error instead: a server's
+            // response, or that no server was reachable.
             bool isRest = _options.TimeProvider.GetElapsedTime(roundBegin) < _options.NodeConnectTimeout;
             LogBrokerException why = round.Failure!;
             if (why.Reason == ErrorCode.Timeout && said is not null && (said is not ServerUnreachableException || isRest))
@@ -100,13 +96,7 @@ internal sealed class BrokerCalls : IDisposable
         }
     }
 
-    /// <summary>Asks one server once.</summary>
-    /// <param name="server">HOST:PORT.</param>
-    /// <param name="method">The method.</param>
-    /// <param name="request">The request.</param>
-    /// <param name="timeout">How long; at least a millisecond is given.</param>
-    /// <param name="cancellation">Ends it.</param>
-    /// <exception cref="RpcException">It failed, in whatever way.</exception>
+    /// <summary>Sends one request to one server, with a timeout of at least 1 ms. Any failure is an <see cref="RpcException"/>.</summary>
     public async Task<TResponse> OnceAsync<TRequest, TResponse>(
         string server, Method<TRequest, TResponse> method, TRequest request, TimeSpan timeout, CancellationToken cancellation)
     {
@@ -125,14 +115,12 @@ internal sealed class BrokerCalls : IDisposable
             : left;
     }
 
-    /// <summary>
-    /// Notes the failure of a server, and throws when the request must not be repeated. True when the server may have carried it out.
-    /// </summary>
+    /// <summary>Records a server's failure; throws if a retry is not allowed. True if the server may have applied the request.</summary>
     private bool Judge(RpcException e, LogBrokerException failure, CallRules rules)
     {
         if (CallErrors.IsTlsRefusal(e))
         {
-            // That is about one node: the others are still asked, once.
+            // A TLS failure concerns one node: the others are still tried once.
             Servers.Failed(failure.Endpoint!);
             return false;
         }
@@ -147,7 +135,7 @@ internal sealed class BrokerCalls : IDisposable
             Servers.Doubt(failure.Endpoint!);
         }
 
-        // A deadline without details passed here: the server may have gone on.
+        // A timeout without details expired on the client, so the server may have continued.
         bool isLost = isUnreachable ? !CallErrors.WasNeverSent(e) : failure.Reason == ErrorCode.Timeout && e.RpcStatus is null;
         if (isLost && !rules.IsRepeatable)
         {
@@ -160,7 +148,7 @@ internal sealed class BrokerCalls : IDisposable
     }
 
     private static OutcomeUnknownException Unknown(LogBrokerException failure) =>
-        new($"what was asked for may or may not have been done: {failure.Message}", failure)
+        new($"the request may or may not have been applied: {failure.Message}", failure)
         {
             Topic = failure.Topic,
             Endpoint = failure.Endpoint,
@@ -168,7 +156,7 @@ internal sealed class BrokerCalls : IDisposable
             Elapsed = failure.Elapsed,
         };
 
-    /// <summary>The controller that a refusal names, or null. It may be a new node, so the book of servers learns it.</summary>
+    /// <summary>The controller that an error names, or null. It may be a new node, so it is added to the known servers.</summary>
     private string? AddressOfController(LogBrokerException failure)
     {
         if (!LeaderHint.TryRead(failure, out LeaderHint hint))
@@ -213,10 +201,7 @@ internal sealed class BrokerCalls : IDisposable
 
     private static TimeSpan Min(TimeSpan a, TimeSpan b) => a < b ? a : b;
 
-    /// <summary>
-    /// One round over the servers: each is asked at most once, and those that were left alone only when no other has answered. Owned by its
-    /// call.
-    /// </summary>
+    /// <summary>One call's pass over the servers. Each is tried at most once; those in backoff only if no other has responded.</summary>
     private sealed class Round(List<string> servers, string? first)
     {
         private readonly HashSet<string> _asked = new(StringComparer.OrdinalIgnoreCase);
@@ -225,7 +210,7 @@ internal sealed class BrokerCalls : IDisposable
         private int _hops;
         private bool _isAnswered;
 
-        /// <summary>The most useful failure: an answer of a server counts more than a server that cannot be reached.</summary>
+        /// <summary>The most useful failure: a server's error response takes precedence over an unreachable server.</summary>
         public LogBrokerException? Failure { get; private set; }
 
         public IReadOnlyCollection<string> Asked => _asked;

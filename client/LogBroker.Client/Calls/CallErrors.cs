@@ -4,7 +4,7 @@ using StatusDetails = LogBroker.Protocol.StatusDetails;
 
 namespace LogBroker.Client;
 
-/// <summary>What an exception says about a failed call.</summary>
+/// <summary>The context of a failed call, which is copied into its exception.</summary>
 internal readonly record struct CallStory(
     string? Endpoint = null, string? Topic = null, int? Partition = null, int Attempts = 1, TimeSpan Elapsed = default);
 
@@ -13,13 +13,9 @@ internal static class CallErrors
 {
     private static readonly Dictionary<string, string> NoDetails = [];
 
-    /// <summary>
-    /// The reason in the details; without details the closest one for the status code. None when the code only says that the server could
-    /// not be asked.
-    /// </summary>
+    /// <summary>The reason in the details, or else the closest one for the status code. None if the server was unreachable.</summary>
     public static ErrorCode ReasonOf(Google.Rpc.Status status) => ReasonOf(status, StatusDetails.InfoOf(status));
 
-    /// <summary>The exception for a failed item or call.</summary>
     public static LogBrokerException ToException(Google.Rpc.Status status, CallStory story, Exception? cause = null)
     {
         Google.Rpc.ErrorInfo? info = StatusDetails.InfoOf(status);
@@ -27,7 +23,7 @@ internal static class CallErrors
         IReadOnlyDictionary<string, string> details = info is null ? NoDetails : new Dictionary<string, string>(info.Metadata);
         if (reason == ErrorCode.NotAuthorized && "topic".Equals(details.GetValueOrDefault("resource"), StringComparison.OrdinalIgnoreCase))
         {
-            // A call about several topics is refused for one of them, and only that one is to fail.
+            // A call for several topics was rejected because of one of them. Only that topic must fail.
             story = story with { Topic = details.GetValueOrDefault("name") ?? story.Topic };
         }
 
@@ -66,7 +62,6 @@ internal static class CallErrors
         };
     }
 
-    /// <summary>The exception for a failed call.</summary>
     public static LogBrokerException ToException(RpcException e, CallStory story) => ToException(StatusOf(e), story, e);
 
     /// <summary>The status of a failed call, with the details if there are any.</summary>
@@ -74,7 +69,7 @@ internal static class CallErrors
         ? new Google.Rpc.Status { Code = (int)StatusCode.Unauthenticated, Message = Lowered(e.Status.Detail) }
         : e.RpcStatus ?? new Google.Rpc.Status { Code = (int)e.StatusCode, Message = e.Status.Detail };
 
-    /// <summary>True when the server's certificate is not trusted, or the server takes only TLS and the client has none.</summary>
+    /// <summary>True when the server's certificate is not trusted, or the server requires TLS and the client has none.</summary>
     public static bool IsTlsRefusal(Exception? e) =>
         e is not null && (e is UntrustedServerException or TlsRequiredException || IsTlsRefusal(e.InnerException));
 

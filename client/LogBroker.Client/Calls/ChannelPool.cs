@@ -8,7 +8,7 @@ namespace LogBroker.Client;
 /// <summary>What a connection is used for. Bulk traffic has its own, so that it does not delay other calls.</summary>
 internal enum ChannelUse
 {
-    /// <summary>Short questions and answers.</summary>
+    /// <summary>Short requests and responses.</summary>
     Control,
 
     /// <summary>Record batches to readers.</summary>
@@ -18,12 +18,12 @@ internal enum ChannelUse
     Produce,
 }
 
-/// <summary>One channel per server and use, made when first asked for. Thread-safe.</summary>
+/// <summary>One channel per server and use, created on first use. Thread-safe.</summary>
 internal sealed class ChannelPool : IDisposable
 {
     /// <summary>
-    /// The window has room for a whole answer of the default size. Brokers of the first release may lose the answer that follows one which
-    /// used up the window (dotnet/aspnetcore#53736). This costs no speed.
+    /// The HTTP/2 window fits a whole response of the default size. Brokers of the first release may lose the response that follows one
+    /// which exhausted the window (dotnet/aspnetcore#53736). This costs no throughput.
     /// </summary>
     private const int FetchWindowBytes = Limits.FetchBytesDefault + (64 * 1024);
 

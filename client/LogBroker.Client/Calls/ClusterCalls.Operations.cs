@@ -4,7 +4,7 @@ using LogBroker.Rpc;
 
 namespace LogBroker.Client;
 
-/// <summary>Nodes and partitions, and what an operator does with them.</summary>
+/// <summary>Lists nodes and partitions, transfers leadership and drains nodes.</summary>
 internal sealed partial class ClusterCalls
 {
     private readonly LeaderCalls _leaders = new(calls);
@@ -90,7 +90,7 @@ internal sealed partial class ClusterCalls
             ? await _leaders.OneAsync(server, method, request, cancellation).ConfigureAwait(false)
             : (await calls.AskAsync(method, request, Question(null), cancellation).ConfigureAwait(false)).Response;
 
-    /// <summary>Where the leader of a partition is, as some server says; null when it knows none.</summary>
+    /// <summary>The address of a partition's leader according to any server; null if that server knows none.</summary>
     private async Task<string?> LeaderAsync(string topic, int partition, CancellationToken cancellation)
     {
         (ClusterMetadata metadata, string server) = await AskMetadataAsync([topic], cancellation).ConfigureAwait(false);
@@ -115,14 +115,14 @@ internal sealed partial class ClusterCalls
             : metadata.Nodes.FirstOrDefault(n => n.NodeId == found.LeaderNodeId)?.Address is { Length: > 0 } address ? address : null;
     }
 
-    /// <summary>Where a node is, as some server says; null when it does not know.</summary>
+    /// <summary>The address of a node according to any server; null if that server does not know it.</summary>
     private async Task<string?> AddressAsync(int nodeId, CancellationToken cancellation)
     {
         (ListNodesResponse nodes, string server) = await LearnNodesAsync(cancellation).ConfigureAwait(false);
         return nodeId == nodes.NodeId ? server : AddressOf(nodes, nodeId);
     }
 
-    /// <summary>The nodes as some server sees them, and that server; the book of servers learns them.</summary>
+    /// <summary>Lists the nodes at any server, which is returned too, and updates the known servers.</summary>
     private async Task<(ListNodesResponse Nodes, string Server)> LearnNodesAsync(CancellationToken cancellation)
     {
         (ListNodesResponse said, string server) = await calls.AskAsync(

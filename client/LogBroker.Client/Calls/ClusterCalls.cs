@@ -2,7 +2,7 @@ using LogBroker.Protocol.V1;
 
 namespace LogBroker.Client;
 
-/// <summary>The calls of the service Cluster, in the client's own types. Thread-safe.</summary>
+/// <summary>The calls of the Cluster service, in the client's own types. Thread-safe.</summary>
 internal sealed partial class ClusterCalls(BrokerCalls calls)
 {
     public MoveCalls Moves { get; } = new(calls);
@@ -17,7 +17,7 @@ internal sealed partial class ClusterCalls(BrokerCalls calls)
     public async Task<ClusterMetadata> GetMetadataAsync(IReadOnlyCollection<string> topics, CancellationToken cancellation) =>
         (await AskMetadataAsync(topics, cancellation).ConfigureAwait(false)).Metadata;
 
-    /// <summary>Metadata and the server that gave it; the book of servers learns the nodes.</summary>
+    /// <summary>Returns the metadata and the responding server, and updates the known servers.</summary>
     public async Task<(ClusterMetadata Metadata, string Server)> AskMetadataAsync(
         IReadOnlyCollection<string> topics, CancellationToken cancellation, bool isElsewhere = false)
     {

@@ -3,9 +3,9 @@ using System.Runtime.CompilerServices;
 namespace LogBroker.Client;
 
 /// <summary>
-/// Lets the caller that a response completes continue on the thread that has received the response. Waking another thread costs more
-/// than everything else that a small response needs. The caller's code may block, so it must not run inside the receive loop: it runs after
-/// the loop has begun its next wait, and can be resumed on any other thread. Owned by one receive loop.
+/// Runs a caller's continuation on the thread that received its response, because waking another thread costs more than all other work for
+/// a small response. The caller's code may block, so it must not run inside the receive loop: it runs after the loop has begun its next
+/// wait, from which any other thread can resume the loop. Owned by one receive loop.
 /// </summary>
 /// <remarks>
 /// The loop must have yielded once, so that the code that started it is not on its stack. One continuation is kept for each wait; further
@@ -34,7 +34,7 @@ internal sealed class DeferredContinuation
     /// <summary>Awaited by code that may have been resumed inside a receive loop, before it returns to the caller.</summary>
     public static YieldAwaiter Yield() => default;
 
-    /// <summary>Stops collecting on this thread, because a callback of the user follows, which may block.</summary>
+    /// <summary>Stops collecting on this thread, because a user callback follows and may block.</summary>
     public static void Release()
     {
         _collecting?.QueueKept();
@@ -93,7 +93,7 @@ internal sealed class DeferredContinuation
 
         public void UnsafeOnCompleted(Action continuation)
         {
-            // Taken first: from the next line on, the loop may run on another thread.
+            // Take it first: from the next line on, the loop may run on another thread.
             IThreadPoolWorkItem? kept = loop.TakeKept();
             next.UnsafeOnCompleted(continuation);
             kept?.Execute();

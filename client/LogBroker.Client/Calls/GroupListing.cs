@@ -20,7 +20,7 @@ internal sealed class GroupListing(BrokerCalls calls, ClusterCalls cluster)
                 await Task.WhenAll(known.Nodes.Select(n => ListAsync(n, withDescriptions, cancellation))).ConfigureAwait(false);
             if (responses.Length == 0 || responses.Any(static r => r.Failure is null))
             {
-                // While a coordinator moves two nodes may name a group: the later epoch counts.
+                // While a coordinator moves, two nodes may list the same group. The later epoch wins.
                 return
                 [
                     .. responses.SelectMany(static r => r.Groups)
@@ -30,7 +30,7 @@ internal sealed class GroupListing(BrokerCalls calls, ClusterCalls cluster)
                 ];
             }
 
-            // A node that has not joined its cluster names only itself, and refuses.
+            // A node that has not joined its cluster lists only itself, and rejects the request.
             if (responses[0].Failure!.Reason != Protocol.ErrorCode.NotLeader || attempt >= calls.Servers.Bootstrap.Count)
             {
                 throw responses[0].Failure!;

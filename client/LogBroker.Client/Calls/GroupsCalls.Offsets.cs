@@ -2,7 +2,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Client;
 
-/// <summary>Lag, and plans of where offsets are to be set.</summary>
+/// <summary>Computes lag and plans offset resets.</summary>
 internal sealed partial class GroupsCalls
 {
     private const int ReadsAtATimeMax = 8;
@@ -35,7 +35,7 @@ internal sealed partial class GroupsCalls
         return listed;
     }
 
-    /// <summary>Older brokers need a call for each group. Null when it was deleted meanwhile, or its coordinator moves.</summary>
+    /// <summary>Older brokers need a call for each group. Null when it was deleted meanwhile, or its coordinator is moving.</summary>
     private async Task<GroupPartition[]?> PartitionsOfAsync(ListedGroup group, CancellationToken cancellation)
     {
         try
@@ -133,7 +133,7 @@ internal sealed partial class GroupsCalls
                 }),
         ]);
 
-    /// <summary>How long the oldest record that a group has not read has been in its partition, as the leaders say.</summary>
+    /// <summary>How long the oldest record that a group has not read has been in its partition, as the leaders report it.</summary>
     private async Task<Dictionary<(TopicPartition, Position), TimeSpan>> AgesOfAsync(
         IReadOnlyList<GroupPartition> partitions, CancellationToken cancellation)
     {
@@ -152,7 +152,7 @@ internal sealed partial class GroupsCalls
         }
     }
 
-    /// <summary>Where retention is at work the start may be further on in a moment.</summary>
+    /// <summary>Uses the symbolic start where possible, because retention may advance the log start at any moment.</summary>
     private static Position FromOf(GroupPartition partition) =>
         partition.LagFrom == partition.LogStart ? Position.Start : Position.At(partition.LagFrom);
 
@@ -222,7 +222,7 @@ internal sealed partial class GroupsCalls
                 ErrorCode.UnknownGroup, $"group {ShownValue.Of(group)} has committed nothing; name the topics");
     }
 
-    /// <summary>An offset that is not in a partition means its nearest end.</summary>
+    /// <summary>Resolves a position in every partition, clamping an out-of-range offset.</summary>
     private async Task<IReadOnlyList<ListedOffset>> PlacesAsync(string topic, Position to, CancellationToken cancellation)
     {
         if (to.Kind != PositionKind.Offset)

@@ -6,7 +6,7 @@ using WirePartition = LogBroker.Protocol.V1.GroupPartition;
 
 namespace LogBroker.Client;
 
-/// <summary>The calls of the service Groups that administer groups, in the client's own types. Thread-safe.</summary>
+/// <summary>The calls of the Groups service that administer groups, in the client's own types. Thread-safe.</summary>
 internal sealed partial class GroupsCalls(BrokerCalls calls, MetadataCache metadata, ClusterCalls cluster)
 {
     private readonly GroupListing _listing = new(calls, cluster);
@@ -65,7 +65,7 @@ internal sealed partial class GroupsCalls(BrokerCalls calls, MetadataCache metad
         OffsetChange[][] requests = [.. changes.Chunk(CoordinatorCalls.OffsetsPerRequestMax)];
         if (requests.Length > 1 && !validateOnly)
         {
-            // What can be refused is refused before anything is changed.
+            // Validate all chunks before changing anything.
             await AlterAsync(group, changes, validateOnly: true, cancellation).ConfigureAwait(false);
         }
 
@@ -117,16 +117,13 @@ internal sealed partial class GroupsCalls(BrokerCalls calls, MetadataCache metad
             .OrderBy(static p => p.Topic, StringComparer.Ordinal).ThenBy(static p => p.Partition),
     ];
 
-    /// <summary>
-    /// Partitions that are assigned to a member, but that nobody holds and for which nothing is committed. The coordinator does not list
-    /// them.
-    /// </summary>
+    /// <summary>Assigned partitions that have no owner yet and no committed offset. The coordinator does not list them.</summary>
     private static IEnumerable<GroupPartition> Waiting(DescribeGroupResponse said) => said.Members
         .SelectMany(static m => Flat(m.Target))
         .Except(said.Partitions.Select(static p => new TopicPartition(p.Topic, p.Partition)))
         .Select(static p => new GroupPartition(p.Topic, p.Partition, string.Empty, -1, -1, null, string.Empty));
 
-    /// <summary>Adds the log start and the end of each partition, as far as the leaders can be asked.</summary>
+    /// <summary>Adds the log start and the end of each partition, if its leader is available.</summary>
     private async Task<GroupPartition[]> MeasureAsync(GroupPartition[] partitions, CancellationToken cancellation)
     {
         Dictionary<TopicPartition, long>[] bounds = await Task.WhenAll(
@@ -142,7 +139,7 @@ internal sealed partial class GroupsCalls(BrokerCalls calls, MetadataCache metad
         ];
     }
 
-    /// <summary>Where partitions begin or end, as far as their leaders can be asked.</summary>
+    /// <summary>The start or end offsets of the partitions whose leaders are available.</summary>
     private async Task<Dictionary<TopicPartition, long>> BoundsAsync(
         IEnumerable<GroupPartition> partitions, Position position, CancellationToken cancellation)
     {

@@ -3,33 +3,26 @@ using LogBroker.Rpc;
 
 namespace LogBroker.Client;
 
-/// <summary>
-/// Makes unary calls to one server, or to the one that leads something: the answer NOT_LEADER says where that is. Thread-safe; the channels
-/// belong to <see cref="BrokerCalls"/>.
-/// </summary>
+/// <summary>Makes unary calls to one server, or to a leader by following NOT_LEADER redirects. Owns no channels. Thread-safe.</summary>
 internal sealed class LeaderCalls(BrokerCalls calls)
 {
-    /// <summary>
-    /// How many times in a row a call follows the leader that a node names. Then it waits, for two nodes may name each other.
-    /// </summary>
+    /// <summary>The number of consecutive redirects before a call backs off, because two nodes may redirect to each other.</summary>
     private const int HopsMax = 3;
 
-    /// <summary>Asks one server once, within <see cref="LogBrokerClientOptions.RequestTimeout"/>.</summary>
-    /// <exception cref="LogBrokerException">It refuses or cannot be asked.</exception>
+    /// <summary>Sends one request to one server, within <see cref="LogBrokerClientOptions.RequestTimeout"/>.</summary>
+    /// <exception cref="LogBrokerException">The server rejects it or is unreachable.</exception>
     public Task<TResponse> OneAsync<TRequest, TResponse>(
         string server, Method<TRequest, TResponse> method, TRequest request, CancellationToken cancellation) =>
         OneAsync(server, method, request, new CallStory(server), calls.Options.RequestTimeout, cancellation);
 
-    /// <summary>
-    /// Asks the leader of something until <see cref="LogBrokerClientOptions.RequestTimeout"/> is over, and follows it when it changes.
-    /// </summary>
+    /// <summary>Calls a leader, following leader changes, until <see cref="LogBrokerClientOptions.RequestTimeout"/> expires.</summary>
     /// <param name="method">The method; repeating it must be harmless.</param>
     /// <param name="request">The request.</param>
-    /// <param name="find">Says where the leader is likely to be; null when nobody knows one.</param>
-    /// <param name="addressOf">Says where a node is, when an answer names only its number.</param>
-    /// <param name="what">What is led, for the message when nobody leads it.</param>
-    /// <param name="cancellation">Ends it.</param>
-    /// <exception cref="LogBrokerException">The leader refuses, or none was found in time.</exception>
+    /// <param name="find">Returns the likely leader's address; null if no leader is known.</param>
+    /// <param name="addressOf">Returns a node's address when a response names only its id.</param>
+    /// <param name="what">The name of the partition, for the error when it has no leader.</param>
+    /// <param name="cancellation">Cancels the call.</param>
+    /// <exception cref="LogBrokerException">The leader rejects the request, or none was found in time.</exception>
     public async Task<TResponse> AtLeaderAsync<TRequest, TResponse>(
         Method<TRequest, TResponse> method,
         TRequest request,
@@ -99,7 +92,7 @@ internal sealed class LeaderCalls(BrokerCalls calls)
         }
         catch (LogBrokerException)
         {
-            // Nobody can say it now: it is looked for anew after a wait.
+            // The address cannot be resolved now. The leader is looked up again after the backoff.
             return null;
         }
     }

@@ -3,13 +3,10 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Client;
 
-/// <summary>What a refusal says about who leads.</summary>
-/// <param name="NodeId">The leader; 0 when it is not named.</param>
-/// <param name="Address">Where clients reach it, or null.</param>
-/// <param name="Epoch">The number of its leadership; 0 when it is not named.</param>
+/// <summary>The leader that a NOT_LEADER error names. Fields that the error lacks are 0 or null.</summary>
 internal readonly record struct LeaderHint(int NodeId, string? Address, int Epoch)
 {
-    /// <summary>Reads the metadata of <see cref="ErrorCode.NotLeader"/>; false when it names nobody.</summary>
+    /// <summary>Reads the metadata of <see cref="ErrorCode.NotLeader"/>; false when it names no leader.</summary>
     public static bool TryRead(LogBrokerException error, out LeaderHint hint)
     {
         hint = default;
@@ -24,7 +21,7 @@ internal readonly record struct LeaderHint(int NodeId, string? Address, int Epoc
         return hint.NodeId > 0;
     }
 
-    /// <summary>A number of the error's metadata; 0 when it is missing or none.</summary>
+    /// <summary>A number from the error's metadata; 0 if it is missing or malformed.</summary>
     public static int NumberOf(LogBrokerException error, string key) =>
         int.TryParse(error.Details.GetValueOrDefault(key), NumberStyles.None, CultureInfo.InvariantCulture, out int number) ? number : 0;
 }

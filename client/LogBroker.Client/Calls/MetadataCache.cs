@@ -3,16 +3,13 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Client;
 
-/// <summary>Where a partition's leader, or a replica of it, is.</summary>
-/// <param name="Server">Its address.</param>
-/// <param name="NodeId">Its number.</param>
-/// <param name="Epoch">The number of the leadership.</param>
+/// <summary>The address and node id of a partition's leader or of another replica, with the leader epoch.</summary>
 internal readonly record struct LeaderPlace(string Server, int NodeId, int Epoch);
 
 /// <summary>
-/// Remembers topics and leaders. It asks when something is first needed, is old, or proved wrong; simultaneous questions about a topic
-/// share one answer. A leader is replaced only by one of a later epoch, whoever says so: slow nodes and late answers do not bring an old
-/// one back. Thread-safe: leaders change under one lock and are read without it.
+/// Caches topics and leaders. It fetches metadata on first use and when an entry is expired or wrong; concurrent lookups of a topic share
+/// one request. A leader is replaced only by one with a later epoch, so slow nodes and late responses cannot bring an old one back.
+/// Thread-safe: leaders change under one lock and are read without it.
 /// </summary>
 internal sealed class MetadataCache(BrokerCalls calls, ClusterCalls cluster)
 {
@@ -21,21 +18,18 @@ internal sealed class MetadataCache(BrokerCalls calls, ClusterCalls cluster)
     private readonly Lock _lock = new();
     private readonly int _seed = Random.Shared.Next(1024);
 
-    /// <summary>A partition has another leader. Raised outside of any lock, after the leader can be read.</summary>
+    /// <summary>Raised outside of any lock, after a partition's new leader is visible in the cache.</summary>
     public event Action<TopicPartition>? LeaderChanged;
 
-    /// <summary>The topic, from memory unless that is too old.</summary>
-    /// <exception cref="LogBrokerException">It does not exist, or nobody can be asked.</exception>
+    /// <summary>Returns the cached topic, or refreshes it if it has expired.</summary>
+    /// <exception cref="LogBrokerException">It does not exist, or no broker is reachable.</exception>
     public ValueTask<TopicMetadata> GetAsync(string topic, CancellationToken cancellation) =>
         _topics.TryGetValue(topic, out Entry? known) && !IsOld(known)
             ? new(known.Topic)
             : new(RefreshAsync(topic, cancellation));
 
-    /// <summary>Asks anew.</summary>
-    /// <param name="topic">The topic.</param>
-    /// <param name="cancellation">Ends the wait.</param>
-    /// <param name="isElsewhere">True to ask another node than the last time: what that one said did not help.</param>
-    /// <exception cref="LogBrokerException">It does not exist, or nobody can be asked.</exception>
+    /// <summary>Fetches the metadata. <paramref name="isElsewhere"/> picks another node because the last response did not help.</summary>
+    /// <exception cref="LogBrokerException">The topic does not exist, or no broker is reachable.</exception>
     public async Task<TopicMetadata> RefreshAsync(string topic, CancellationToken cancellation, bool isElsewhere = false)
     {
         Task<Entry>? asking;
@@ -52,15 +46,15 @@ internal sealed class MetadataCache(BrokerCalls calls, ClusterCalls cluster)
         return entry.Topic;
     }
 
-    /// <summary>Where the leader of a partition is by what is known; null when there is none or the partition is not known.</summary>
+    /// <summary>The cached leader of a partition; null if it has none or the partition is unknown.</summary>
     public LeaderPlace? LeaderOf(string topic, int partition) =>
         Find(topic, partition) is { LeaderNodeId: not 0 } p && calls.Servers.AddressOf(p.LeaderNodeId) is { } server
             ? new LeaderPlace(server, p.LeaderNodeId, p.LeaderEpoch)
             : null;
 
     /// <summary>
-    /// Why nobody can be asked for a partition without a leader. When a lone node has a damaged replica, that is final. Of several nodes
-    /// another one may lead the next moment.
+    /// The error for a partition without a leader. A damaged replica is a permanent error in a single-node cluster. With several nodes it
+    /// is retriable, because another node may become leader at any moment.
     /// </summary>
     public LogBrokerException NoLeader(TopicPartition partition)
     {
@@ -71,7 +65,7 @@ internal sealed class MetadataCache(BrokerCalls calls, ClusterCalls cluster)
         return refusal is not null && !calls.Servers.HasSeveral
             ? refusal
             : new LogBrokerException(
-                ErrorCode.NotLeader, $"{partition} has no leader that is known" + (refusal is null ? "" : ", and " + refusal.Message))
+                ErrorCode.NotLeader, $"{partition} has no known leader" + (refusal is null ? "" : ", and " + refusal.Message))
             {
                 Topic = partition.Topic,
                 Partition = partition.Partition,
@@ -80,8 +74,8 @@ internal sealed class MetadataCache(BrokerCalls calls, ClusterCalls cluster)
     }
 
     /// <summary>
-    /// Where to read a partition when any replica will do: one of the client's rack, else any other, and the same one as long as it can be
-    /// reached. The leader when no other replica is known.
+    /// Picks a replica for follower fetching: one in the client's rack if possible, and the same one as long as it is reachable. Falls back
+    /// to the leader if no other replica is known.
     /// </summary>
     public LeaderPlace? ReplicaOf(string topic, int partition)
     {
@@ -100,8 +94,8 @@ internal sealed class MetadataCache(BrokerCalls calls, ClusterCalls cluster)
         return some.Length > 0 ? some[(partition + _seed) % some.Length] : LeaderOf(topic, partition);
     }
 
-    /// <summary>Learns from a refusal who leads. Older news than the known leader is ignored, and so is news without an epoch.</summary>
-    /// <returns>True when the leader is now another one than before, or a later one of the same node.</returns>
+    /// <summary>Applies the leader hint of an error. Ignores a hint without an epoch or older than the cached leader.</summary>
+    /// <returns>True if the leader or its epoch changed.</returns>
     public bool TakeHint(string topic, int partition, LogBrokerException refusal)
     {
         PartitionMetadata? known = Find(topic, partition);
@@ -122,7 +116,7 @@ internal sealed class MetadataCache(BrokerCalls calls, ClusterCalls cluster)
         }
         else if (refusal.Reason == ErrorCode.FencedEpoch && node != 0 && calls.Servers.AddressOf(node) == refusal.Endpoint)
         {
-            // It says so as the leader, of a later epoch than we know.
+            // The error comes from the cached leader itself, which is in a later epoch.
             epoch = LeaderHint.NumberOf(refusal, "leaderEpoch");
         }
 
@@ -154,10 +148,7 @@ internal sealed class MetadataCache(BrokerCalls calls, ClusterCalls cluster)
         }
     }
 
-    /// <summary>
-    /// True for a leader of a later epoch, or for any when none is known. A node that knows no leader proves nothing: it may be a candidate
-    /// that nobody hears.
-    /// </summary>
+    // A node that knows no leader does not invalidate the cached one: it may be an isolated candidate.
     private static bool IsLater(int node, int epoch, PartitionMetadata known) =>
         node != 0 && (known.LeaderNodeId == 0 || epoch > known.LeaderEpoch);
 
@@ -172,7 +163,7 @@ internal sealed class MetadataCache(BrokerCalls calls, ClusterCalls cluster)
             int nodes = 1;
             for (int asked = 0; found is null && asked < nodes; asked++)
             {
-                // A node that has just started, or is cut off, may not have heard of the topic yet, nor of the other nodes.
+                // A node that has just started or is isolated may not know the topic or the other nodes yet.
                 (ClusterMetadata metadata, server) = await cluster.AskMetadataAsync(
                     [topic], CancellationToken.None, isElsewhere || asked > 0).ConfigureAwait(false);
                 found = metadata.Topics.FirstOrDefault(t => t.Name == topic);
@@ -239,8 +230,6 @@ internal sealed class MetadataCache(BrokerCalls calls, ClusterCalls cluster)
         Endpoint = server,
     };
 
-    /// <param name="Topic">As it is handed out.</param>
-    /// <param name="Partitions">The same list, whose elements are replaced by later ones.</param>
-    /// <param name="AskedAt">A timestamp of the clock.</param>
+    /// <summary><c>Partitions</c> is the array inside <c>Topic</c>; its elements are replaced in place on leader changes.</summary>
     private sealed record Entry(TopicMetadata Topic, PartitionMetadata[] Partitions, long AskedAt);
 }

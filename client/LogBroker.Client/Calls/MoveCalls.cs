@@ -7,7 +7,7 @@ namespace LogBroker.Client;
 /// <summary>The calls that change the nodes of a cluster and move replicas, in the client's own types. Thread-safe.</summary>
 internal sealed class MoveCalls(BrokerCalls calls)
 {
-    /// <summary>A move that gains a few bytes a second may need longer than a <see cref="TimeSpan"/> can say.</summary>
+    /// <summary>A move that gains a few bytes a second may need longer than a <see cref="TimeSpan"/> can hold.</summary>
     private const long TimeLeftMsMax = long.MaxValue / TimeSpan.TicksPerMillisecond;
 
     private static readonly Method<AddNodeRequest, AddNodeResponse> AddNode =
@@ -78,7 +78,7 @@ internal sealed class MoveCalls(BrokerCalls calls)
             await calls.AskAsync(ListMoves, new ListMovesRequest(), rules, cancellation).ConfigureAwait(false);
         if (said.ControllerNodeId == 0)
         {
-            // It may be cut off, or removed: the next question goes to another node.
+            // The node may be isolated or removed, so the next request goes to another one.
             calls.Servers.Doubt(server);
         }
         else if (said.ControllerNodeId != said.NodeId)
@@ -98,7 +98,7 @@ internal sealed class MoveCalls(BrokerCalls calls)
             IsFromController: said.ControllerNodeId == said.NodeId);
     }
 
-    /// <summary>Asks the controller that another node has named, once; null when it does not answer.</summary>
+    /// <summary>Queries the controller that another node named, once; null if it does not respond.</summary>
     private async Task<ListMovesResponse?> OfControllerAsync(ListMovesResponse other, CancellationToken cancellation)
     {
         calls.Servers.Learn(other.ControllerNodeId, other.ControllerAddress);
@@ -122,7 +122,7 @@ internal sealed class MoveCalls(BrokerCalls calls)
         }
     }
 
-    /// <summary>The node that leaves may be the only one that this client knows, so the others are learned first.</summary>
+    /// <summary>The node that leaves may be the only one that this client knows, so the others are discovered first.</summary>
     private async Task<MovePlan> LetGoAsync<TRequest>(
         Method<TRequest, MovePlanInfo> method, TRequest request, bool isChange, CancellationToken cancellation)
     {

@@ -1,12 +1,11 @@
 namespace LogBroker.Client;
 
 /// <summary>
-/// Asks for the nodes of the cluster now and then. A client that is idle while all nodes that it knows are replaced would have nobody left
-/// to ask. It begins when a server has answered, and ends with the client, also with one that is not disposed of. Thread-safe.
+/// Refreshes the node list periodically. Otherwise a client that is idle while all its known nodes are replaced would have no server left.
+/// It starts after the first response and ends with the client, even one that is not disposed of. Thread-safe.
 /// </summary>
 internal sealed class NodeRefresh : IDisposable
 {
-    /// <summary>How old the list of nodes gets.</summary>
     public static readonly TimeSpan Period = TimeSpan.FromSeconds(30);
 
     private readonly BrokerCalls _calls;
@@ -17,12 +16,12 @@ internal sealed class NodeRefresh : IDisposable
     {
         _calls = calls;
 
-        // The timer is not to keep the trace of whoever made the client, nor the client itself.
+        // The timer must keep neither the creator's trace context nor the client alive.
         using AsyncFlowControl detached = ExecutionContext.SuppressFlow();
         _timer = calls.Options.TimeProvider.CreateTimer(OnTime, new WeakReference<NodeRefresh>(this), Period, Period);
     }
 
-    /// <summary>Asks now, and has the book of servers learn the answer. A failure is left to the next call that needs a server.</summary>
+    /// <summary>Refreshes the known servers now. A failure is only logged; the next call that needs a server reports it.</summary>
     public static async Task LearnAsync(BrokerCalls calls, CancellationToken cancellation)
     {
         try

@@ -5,8 +5,8 @@ using LogBroker.Rpc;
 namespace LogBroker.Client;
 
 /// <summary>
-/// One deletion of records: asks the leader of each partition, with retries while leaders change. What was deleted stays deleted when
-/// another partition fails. Owned by its call.
+/// One DeleteRecords operation: calls the leader of each partition and retries while leaders change. Completed deletions are not undone
+/// when another partition fails. Owned by its call.
 /// </summary>
 internal sealed class RecordsDeletion(
     BrokerCalls calls, MetadataCache metadata, string topic, IReadOnlyDictionary<int, long> beforeOffsets, bool validateOnly)
@@ -14,7 +14,7 @@ internal sealed class RecordsDeletion(
     private readonly Dictionary<int, long> _done = [];
 
     /// <summary>The new log start of each partition.</summary>
-    /// <exception cref="LogBrokerException">For the first partition that fails for good.</exception>
+    /// <exception cref="LogBrokerException">For the first partition that fails permanently.</exception>
     public async Task<IReadOnlyDictionary<int, long>> RunAsync(CancellationToken cancellation)
     {
         long begin = calls.Options.TimeProvider.GetTimestamp();
@@ -58,7 +58,7 @@ internal sealed class RecordsDeletion(
         return failure;
     }
 
-    /// <exception cref="LogBrokerException">It failed for good.</exception>
+    /// <exception cref="LogBrokerException">It failed permanently.</exception>
     private async Task<LogBrokerException?> AskAsync(string server, int[] some, CallStory story, CancellationToken cancellation)
     {
         var request = new DeleteRecordsRequest { Topic = topic, ValidateOnly = validateOnly };
@@ -74,14 +74,14 @@ internal sealed class RecordsDeletion(
 
             return some.All(_done.ContainsKey)
                 ? null
-                : throw new LogBrokerException(ErrorCode.Internal, $"{server} did not answer for all partitions") { Endpoint = server };
+                : throw new LogBrokerException(ErrorCode.Internal, $"{server} did not return a result for all partitions") { Endpoint = server };
         }
         catch (RpcException e)
         {
             cancellation.ThrowIfCancellationRequested();
             LogBrokerException failure = CallErrors.ToException(e, story);
 
-            // Repeating is harmless for a named offset, but "everything that is there now" may be more the second time.
+            // A retry is harmless with an explicit offset, but "all existing records" may cover more the second time.
             bool isLost = failure is ServerUnreachableException ? !CallErrors.WasNeverSent(e) : failure.Reason == ErrorCode.Timeout;
             bool mayRepeat = failure.IsRetriable && (!isLost || some.All(p => beforeOffsets[p] >= 0));
             if (failure is ServerUnreachableException)

@@ -1,8 +1,8 @@
 namespace LogBroker.Client;
 
 /// <summary>
-/// How long to wait before a retry: doubling from <paramref name="min"/> to <paramref name="max"/>, each wait drawn from the upper half
-/// of its range so that many clients do not come back at once. Thread-safe.
+/// Exponential backoff from <paramref name="min"/> to <paramref name="max"/>. Each wait is drawn from the upper half of its range so that
+/// clients do not retry in lockstep. Thread-safe.
 /// </summary>
 internal sealed class RetryPolicy(TimeSpan min, TimeSpan max, Func<double> random)
 {
@@ -11,7 +11,7 @@ internal sealed class RetryPolicy(TimeSpan min, TimeSpan max, Func<double> rando
     {
     }
 
-    /// <summary>The wait before the retry after so many failed attempts, from 1; at least what the server asks for.</summary>
+    /// <summary>The backoff after this many failed attempts (from 1); at least the delay that the server requests.</summary>
     public TimeSpan Wait(int failedAttempts, TimeSpan? serverAsks = null)
     {
         int doublings = Math.Clamp(failedAttempts - 1, 0, 30);

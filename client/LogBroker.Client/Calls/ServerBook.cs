@@ -3,10 +3,10 @@ using System.Collections.Concurrent;
 namespace LogBroker.Client;
 
 /// <summary>
-/// The known servers, and the order in which to ask them: those of the options, and every node that metadata named. A server that could not
-/// be reached is left alone for a while, so that a dead node costs its connect timeout once and not at every call. A node is
-/// forgotten only when it was removed; when none answers, the servers of the options are asked again. Thread-safe: state under one lock,
-/// except for the addresses of nodes, which are read without it.
+/// The known servers and the order in which to try them: the bootstrap servers and every node from metadata. An unreachable server is put
+/// in backoff, so that a dead node costs its connect timeout once and not on every call. A node is forgotten only when it was removed from
+/// the cluster; if none responds, the bootstrap servers are tried again. Thread-safe: all state is under one lock, but node addresses are
+/// read without it.
 /// </summary>
 internal sealed class ServerBook
 {
@@ -30,26 +30,23 @@ internal sealed class ServerBook
         _clock = clock;
     }
 
-    /// <summary>The servers of the options.</summary>
     public IReadOnlyList<string> Bootstrap => _bootstrap;
 
-    /// <summary>True when there is somebody else to ask.</summary>
+    /// <summary>True when there is more than one server to try.</summary>
     public bool HasSeveral => _nodes.Count > 1 || _bootstrap.Length > 1;
 
-    /// <summary>True once any server has answered.</summary>
+    /// <summary>True once any server has responded.</summary>
     public bool HasAnswered { get; private set; }
 
-    /// <summary>
-    /// Where a node is reached: the address at which it answered, else the one it advertises; null when it is not known.
-    /// </summary>
+    /// <summary>The address at which a node last responded, or else the one it advertises; null if unknown.</summary>
     public string? AddressOf(int nodeId) => _nodes.TryGetValue(nodeId, out NodePlace? place) ? place.Address : null;
 
     /// <summary>The rack of a node, or empty.</summary>
     public string RackOf(int nodeId) => _nodes.TryGetValue(nodeId, out NodePlace? place) ? place.Rack : string.Empty;
 
     /// <summary>
-    /// Learns the nodes of an answer. The address that a broker advertises may not be reachable from here. So the node that just answered
-    /// keeps the address at which it did, until it advertises another one.
+    /// Updates the nodes from a metadata response. An advertised address may be unreachable from here, so the responding node keeps the
+    /// address that worked until it advertises a different one.
     /// </summary>
     public void Learn(int answeringNode, string answeredAt, IReadOnlyList<BrokerNode> nodes)
     {
@@ -67,7 +64,7 @@ internal sealed class ServerBook
         }
     }
 
-    /// <summary>Takes over the address of one node, as another one named it.</summary>
+    /// <summary>Stores a node's address as another node reported it.</summary>
     public void Learn(int nodeId, string address)
     {
         if (ServerList.TryParseOne(address) is not { } parsed)
@@ -101,8 +98,8 @@ internal sealed class ServerBook
         }
     }
 
-    /// <summary>All servers in the order to ask them: those in trouble last.</summary>
-    /// <param name="isElsewhere">True to begin with another one than the last time: its answer did not help.</param>
+    /// <summary>All servers in the order to try them, with those in backoff last.</summary>
+    /// <param name="isElsewhere">True to start with a different server, because the last one's response did not help.</param>
     public List<string> InOrder(bool isElsewhere = false)
     {
         lock (_lock)
@@ -124,7 +121,7 @@ internal sealed class ServerBook
         }
     }
 
-    /// <summary>True while a server is left alone.</summary>
+    /// <summary>True while a server is in backoff.</summary>
     public bool IsTroubled(string server)
     {
         lock (_lock)
@@ -133,7 +130,6 @@ internal sealed class ServerBook
         }
     }
 
-    /// <summary>A server answered.</summary>
     public void Answered(string server)
     {
         lock (_lock)
@@ -144,7 +140,7 @@ internal sealed class ServerBook
         }
     }
 
-    /// <summary>Notes that a server cannot be reached. It is left alone for a while, longer each time.</summary>
+    /// <summary>Puts an unreachable server in backoff, for longer after each failure.</summary>
     public void Failed(string server)
     {
         lock (_lock)
@@ -155,7 +151,7 @@ internal sealed class ServerBook
         }
     }
 
-    /// <summary>Notes that a server does not answer, or that a connection to it broke. Others are asked first.</summary>
+    /// <summary>Briefly prefers other servers after a timeout or a broken connection.</summary>
     public void Doubt(string server)
     {
         lock (_lock)

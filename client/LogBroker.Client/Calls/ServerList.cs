@@ -3,11 +3,11 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Client;
 
-/// <summary>Parses the list of servers to ask first.</summary>
+/// <summary>Parses the list of bootstrap servers.</summary>
 internal static class ServerList
 {
-    /// <summary>Splits <c>host:port,host:port</c>; IPv6 addresses stand in brackets.</summary>
-    /// <exception cref="FormatException">The list is empty or an entry is no <c>host:port</c>.</exception>
+    /// <summary>Splits <c>host:port,host:port</c>; IPv6 addresses are written in brackets.</summary>
+    /// <exception cref="FormatException">The list is empty or an entry is not <c>host:port</c>.</exception>
     public static IReadOnlyList<string> Parse(string servers)
     {
         ArgumentNullException.ThrowIfNull(servers);
@@ -26,7 +26,7 @@ internal static class ServerList
             : throw new FormatException("the list of servers is empty; expected HOST:PORT, for example localhost:7070");
     }
 
-    /// <summary>One <c>host:port</c> in its usual form, or null when it is none.</summary>
+    /// <summary>Normalizes one <c>host:port</c>; returns null if it is invalid.</summary>
     public static string? TryParseOne(string text)
     {
         try

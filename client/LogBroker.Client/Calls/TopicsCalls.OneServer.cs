@@ -3,7 +3,7 @@ using LogBroker.Protocol.V1;
 
 namespace LogBroker.Client;
 
-/// <summary>What one server says about topics.</summary>
+/// <summary>Queries one specific server about topics.</summary>
 internal sealed partial class TopicsCalls
 {
     private readonly LeaderCalls _servers = new(calls);

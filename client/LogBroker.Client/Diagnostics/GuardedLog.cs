@@ -2,10 +2,7 @@ using Microsoft.Extensions.Logging;
 
 namespace LogBroker.Client;
 
-/// <summary>
-/// The application's log. Its exceptions end here, because lines are written in the middle of work that must be finished. As thread-safe as
-/// the log itself.
-/// </summary>
+/// <summary>Swallows exceptions of the application's logger, because the work that logs must finish. As thread-safe as it is.</summary>
 internal sealed class GuardedLog(ILogger log) : ILogger
 {
     public IDisposable? BeginScope<TState>(TState state)
@@ -32,7 +29,7 @@ internal sealed class GuardedLog(ILogger log) : ILogger
         }
         catch (Exception)
         {
-            // There is nobody left to tell.
+            // The logger itself failed, so there is nowhere to report this.
         }
     }
 }

@@ -4,7 +4,7 @@ using Microsoft.Extensions.Logging;
 namespace LogBroker.Client;
 
 /// <summary>
-/// Every line that the client logs. Event ids are stable: 1xx calls, 2xx producer, 3xx reader, 4xx consumer, 5xx TLS, 6xx handler.
+/// All client log messages. Event ids are stable: 1xx calls, 2xx producer, 3xx reader, 4xx consumer, 5xx TLS, 6xx handler.
 /// </summary>
 internal static partial class LogEvents
 {
@@ -17,20 +17,20 @@ internal static partial class LogEvents
     [LoggerMessage(102, LogLevel.Debug, "metadata of {Topic} could not be refreshed: {Message}")]
     public static partial void MetadataNotRefreshed(ILogger log, string topic, string message);
 
-    [LoggerMessage(103, LogLevel.Debug, "the offsets of {Partitions} partitions of {Topic} could not be asked for: {Message}")]
+    [LoggerMessage(103, LogLevel.Debug, "the offsets of {Partitions} partitions of {Topic} could not be listed: {Message}")]
     public static partial void OffsetsNotListed(ILogger log, int partitions, string topic, string message);
 
     [LoggerMessage(104, LogLevel.Error, "a listener of the client's metrics or spans threw; it must not")]
     public static partial void ListenerThrew(ILogger log, Exception exception);
 
-    [LoggerMessage(105, LogLevel.Debug, "the nodes of the cluster could not be asked for: {Message}")]
+    [LoggerMessage(105, LogLevel.Debug, "the nodes of the cluster could not be listed: {Message}")]
     public static partial void NodesNotRefreshed(ILogger log, string message);
 
-    [LoggerMessage(200, LogLevel.Information, "producer {ProducerId} with epoch {Epoch} began")]
+    [LoggerMessage(200, LogLevel.Information, "producer {ProducerId} with epoch {Epoch} started")]
     public static partial void ProducerBegan(ILogger log, long producerId, int epoch);
 
     [LoggerMessage(201, LogLevel.Warning,
-        "the produce stream to {Server} ended with {Batches} batches unanswered, which will be sent again: {Message}")]
+        "the produce stream to {Server} ended with {Batches} batches unacknowledged, which will be sent again: {Message}")]
     public static partial void ProduceStreamLost(ILogger log, string server, int batches, string message);
 
     [LoggerMessage(202, LogLevel.Information, "the produce stream to {Server} is open")]
@@ -43,7 +43,7 @@ internal static partial class LogEvents
     [LoggerMessage(204, LogLevel.Warning, "{Records} records of {Topic}/{Partition} failed: {Message}")]
     public static partial void BatchFailed(ILogger log, string topic, int partition, int records, string message);
 
-    [LoggerMessage(205, LogLevel.Warning, "{Topic}/{Partition} goes on with producer {ProducerId}, epoch {Epoch}, because a batch failed")]
+    [LoggerMessage(205, LogLevel.Warning, "{Topic}/{Partition} continues as producer {ProducerId}, epoch {Epoch}, because a batch failed")]
     public static partial void EpochBumped(ILogger log, string topic, int partition, long producerId, int epoch);
 
     [LoggerMessage(206, LogLevel.Error, "a delivery callback threw; it must not")]
@@ -53,62 +53,62 @@ internal static partial class LogEvents
     public static partial void SenderFailed(ILogger log, string server, Exception exception);
 
     [LoggerMessage(208, LogLevel.Warning,
-        "{Topic}/{Partition} leaves {Old}, which does not answer, for {New}: {Batches} batches will be sent again")]
+        "{Topic}/{Partition} switches from unresponsive {Old} to {New}: {Batches} batches will be sent again")]
     public static partial void LeaderLeft(ILogger log, string topic, int partition, string old, string @new, int batches);
 
-    [LoggerMessage(209, LogLevel.Information, "a quota on {Server} slows this producer down")]
+    [LoggerMessage(209, LogLevel.Information, "a quota on {Server} throttles this producer")]
     public static partial void ProducerThrottled(ILogger log, string server);
 
     [LoggerMessage(300, LogLevel.Warning, "reading {Topic} from {Server} was interrupted, trying again in {WaitMs} ms: {Message}")]
     public static partial void ReadInterrupted(ILogger log, string topic, string server, double waitMs, string message);
 
     [LoggerMessage(301, LogLevel.Warning,
-        "records {From} to {Until} of {Topic}/{Partition} were deleted before they were read; going on at {Until}")]
+        "records {From} to {Until} of {Topic}/{Partition} were deleted before they were read; continuing at {Until}")]
     public static partial void ReadTruncated(ILogger log, string topic, int partition, long from, long until);
 
     [LoggerMessage(302, LogLevel.Warning,
         "{Topic}/{Partition} has lost the records from {From} on, which the group had read up to {Until}; reading the new ones")]
     public static partial void TailLost(ILogger log, string topic, int partition, long from, long until);
 
-    [LoggerMessage(400, LogLevel.Information, "group {Group}: assigned {Added}; let go of {Revoked}")]
+    [LoggerMessage(400, LogLevel.Information, "group {Group}: assigned {Added}; revoked {Revoked}")]
     public static partial void PartitionsAssigned(ILogger log, string group, string added, string revoked);
 
-    [LoggerMessage(401, LogLevel.Warning, "group {Group}: the membership was lost with {Partitions}, joining anew")]
+    [LoggerMessage(401, LogLevel.Warning, "group {Group}: the membership was lost with {Partitions}, rejoining")]
     public static partial void PartitionsLost(ILogger log, string group, string partitions);
 
     [LoggerMessage(402, LogLevel.Debug, "group {Group}: the stream to {Server} ended, opening another one: {Message}")]
     public static partial void GroupStreamLost(ILogger log, string group, string server, string message);
 
     [LoggerMessage(403, LogLevel.Warning,
-        "group {Group}: it could not be left, its partitions go to others when the session ends: {Message}")]
+        "group {Group}: leaving failed; this member's partitions are reassigned when its session expires: {Message}")]
     public static partial void GroupNotLeft(ILogger log, string group, string message);
 
     [LoggerMessage(404, LogLevel.Warning, "group {Group}: offsets were not committed: {Message}")]
     public static partial void CommitFailed(ILogger log, string group, string message);
 
     [LoggerMessage(405, LogLevel.Warning,
-        "group {Group}: the place to begin could not be found, trying again in {WaitMs} ms: {Message}")]
+        "group {Group}: the start offsets could not be resolved, trying again in {WaitMs} ms: {Message}")]
     public static partial void PreparationRepeated(ILogger log, string group, double waitMs, string message);
 
-    [LoggerMessage(406, LogLevel.Warning, "group {Group}: nothing was asked for within {Interval}, leaving")]
+    [LoggerMessage(406, LogLevel.Warning, "group {Group}: no record was requested within {Interval}, leaving")]
     public static partial void PollIntervalExceeded(ILogger log, string group, TimeSpan interval);
 
-    [LoggerMessage(407, LogLevel.Warning, "group {Group}: reading stopped for a moment: {Message}")]
+    [LoggerMessage(407, LogLevel.Warning, "group {Group}: reading stalled: {Message}")]
     public static partial void PartitionStalled(ILogger log, string group, string message);
 
     [LoggerMessage(408, LogLevel.Warning,
-        "group {Group}: a rebalance callback did not end within {Seconds} s after it was told to; going on without it")]
+        "group {Group}: a rebalance callback did not end within {Seconds} s after it was cancelled; continuing without it")]
     public static partial void CallbackLeftBehind(ILogger log, string group, double seconds);
 
     [LoggerMessage(409, LogLevel.Warning,
-        "group {Group}: no broker has answered for {Seconds:0} s, trying again in {WaitMs} ms, and so on: {Message}")]
+        "group {Group}: no broker has responded for {Seconds:0} s, next retry in {WaitMs} ms: {Message}")]
     public static partial void GroupOut(ILogger log, string group, double seconds, double waitMs, string message);
 
-    [LoggerMessage(410, LogLevel.Information, "group {Group}: {Server} answers, after {Seconds:0} s")]
+    [LoggerMessage(410, LogLevel.Information, "group {Group}: {Server} is reachable again after {Seconds:0} s")]
     public static partial void GroupBack(ILogger log, string group, string server, double seconds);
 
     [LoggerMessage(411, LogLevel.Warning,
-        "group {Group}: {Offsets} were given up without being committed; what was handled since the last commit comes again")]
+        "group {Group}: {Offsets} were released without being committed; records processed since the last commit will be redelivered")]
     public static partial void CommitGivenUp(ILogger log, string group, string offsets);
 
     [LoggerMessage(EventId = 412, Message = "group {Group}: this member is waiting: {WaitReason}")]
@@ -138,7 +138,7 @@ internal static partial class LogEvents
 
     [LoggerMessage(604, LogLevel.Warning,
         "group {Group}: {Calls} calls of the handler did not end within {Seconds} s after their token was cancelled; "
-        + "their records come again, perhaps while they still run")]
+        + "their records will be redelivered, perhaps while they still run")]
     public static partial void HandlersLeftBehind(ILogger log, string group, int calls, double seconds);
 
     [LoggerMessage(605, LogLevel.Information,

@@ -3,7 +3,7 @@ using System.Globalization;
 
 namespace LogBroker.Client;
 
-/// <summary>A broker's address in the two attributes of telemetry, parsed once for each address. Thread-safe.</summary>
+/// <summary>A broker's address split into the two telemetry attributes, parsed once for each address. Thread-safe.</summary>
 /// <param name="Address">The host, an IPv6 address without its brackets.</param>
 /// <param name="Port">The port, boxed once; null when the text has none.</param>
 internal sealed record ServerPlace(string Address, object? Port)
@@ -12,7 +12,7 @@ internal sealed record ServerPlace(string Address, object? Port)
 
     private static readonly ConcurrentDictionary<string, ServerPlace> Known = new(StringComparer.Ordinal);
 
-    /// <summary>The parts of <c>host:port</c>; what cannot be taken apart is all address.</summary>
+    /// <summary>Splits <c>host:port</c>; text that cannot be split becomes the address.</summary>
     public static ServerPlace Of(string server)
     {
         if (Known.TryGetValue(server, out ServerPlace? place))

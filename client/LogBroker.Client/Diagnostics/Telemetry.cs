@@ -48,9 +48,7 @@ internal static class Telemetry
     public static readonly Counter<long> Rebalances = Meter.CreateCounter<long>(
         "logbroker.client.group.rebalances", "{rebalance}", "Times that partitions of a member of a group came or went.");
 
-    /// <summary>
-    /// Reports a measurement or a span. Listeners are foreign code: their exceptions are logged, and the measured work goes on.
-    /// </summary>
+    /// <summary>Reports a measurement or a span. An exception from a listener is logged and does not stop the measured work.</summary>
     public static void Report<T>(ILogger log, T state, Action<T> report)
     {
         try
@@ -63,13 +61,7 @@ internal static class Telemetry
         }
     }
 
-    /// <summary>The attributes that measurements and spans carry: at most eight, which fit into a <see cref="TagList"/>.</summary>
-    /// <param name="operation">What the client did.</param>
-    /// <param name="operationType">The kind of it, by the conventions.</param>
-    /// <param name="topic">The destination.</param>
-    /// <param name="partition">Its partition.</param>
-    /// <param name="server">The broker as <c>host:port</c>; null when none was asked.</param>
-    /// <param name="error">Why it failed, or null.</param>
+    /// <summary>The attributes of measurements and spans: at most eight, which fit inline in a <see cref="TagList"/>.</summary>
     public static TagList Tags(
         string operation, string operationType, string topic, int partition, string? server, string? error = null)
     {
@@ -99,7 +91,7 @@ internal static class Telemetry
         return tags;
     }
 
-    /// <summary>As <see cref="Tags"/>, of a member of a consumer group.</summary>
+    /// <summary>The <see cref="Tags"/> plus the consumer group.</summary>
     public static TagList GroupTags(
         string operation, string operationType, string group, string topic, int partition, string? server, string? error = null)
     {
@@ -108,7 +100,7 @@ internal static class Telemetry
         return tags;
     }
 
-    /// <summary>The attributes of what concerns a whole group.</summary>
+    /// <summary>The attributes of a group-wide operation.</summary>
     public static TagList GroupTags(string operation, string operationType, string group, string? error = null)
     {
         var tags = new TagList

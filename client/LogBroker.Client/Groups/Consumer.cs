@@ -3,18 +3,16 @@ using LogBroker.Protocol;
 namespace LogBroker.Client;
 
 /// <summary>
-/// A member of a consumer group, made by <see cref="LogBrokerClient.CreateConsumer(string, string[])"/>. It joins the group at the first
-/// request for records, shares the partitions of its topics with the other members, and continues where the group has committed. It
-/// survives restarts of brokers and changes of leaders and coordinators.
+/// A member of a consumer group, created by <see cref="LogBrokerClient.CreateConsumer(string, string[])"/>. It joins the group on the first
+/// request for records, shares the partitions of its topics with the other members, and resumes at the group's committed offsets. It
+/// survives broker restarts and leader and coordinator changes.
 /// <para>
-/// With <see cref="CommitMode.Auto"/>, the default, asking for the next record proves the previous one: it counts as handled and may be
-/// committed. If the handler throws or breaks out of the loop, its record stays unproven. It comes again, after a restart or in the next
-/// enumeration, and neither it nor a later record is committed. So each record is handled at least once.
+/// With <see cref="CommitMode.Auto"/>, the default, requesting the next record marks the previous one as processed ("proven"), so it may be
+/// committed. If your code throws or breaks out of the loop, the current record is not marked. It is redelivered after a restart or in the
+/// next enumeration, and neither it nor a later record is committed. Delivery is therefore at least once.
 /// </para>
 /// </summary>
-/// <remarks>
-/// Only one enumeration runs at a time. All other members are thread-safe. Do not dispose of the consumer in a rebalance callback.
-/// </remarks>
+/// <remarks>Only one enumeration may run at a time; all else is thread-safe. Do not dispose of it in a rebalance callback.</remarks>
 public sealed class Consumer : IAsyncDisposable
 {
     private readonly ConsumerCore _core;
@@ -24,62 +22,57 @@ public sealed class Consumer : IAsyncDisposable
         _core = new ConsumerCore(client, this, options);
     }
 
-    /// <summary>The options that it was made with.</summary>
+    /// <summary>The options that the consumer was created with.</summary>
     public ConsumerOptions Options => _core.Options;
 
-    /// <summary>The partitions that it holds now, by topic and number, without those that are being taken away.</summary>
+    /// <summary>The assigned partitions, ordered by topic and number, excluding those that are being revoked.</summary>
     public IReadOnlyList<AssignedPartition> Assignment => _core.Holdings.Describe();
 
-    /// <summary>Its id in the group; null before the first request for records.</summary>
+    /// <summary>The member id in the group; null before the first request for records.</summary>
     public string? MemberId => _core.Membership?.MemberId;
 
     internal ConsumerCore Core => _core;
 
     /// <summary>
-    /// Reads records and waits for new ones until it is cancelled. The records of a partition come in order. A second enumeration continues
-    /// after the last proven record.
+    /// Reads records, waiting for new ones, until it is cancelled. The records of a partition arrive in order. A second enumeration
+    /// continues after the last processed record.
     /// </summary>
-    /// <param name="cancellationToken">
-    /// Ends it, with <see cref="OperationCanceledException"/>. Records that were handled are proven.
-    /// </param>
+    /// <param name="cancellationToken">Throws <see cref="OperationCanceledException"/>. Finished records count as processed.</param>
     /// <returns>Records whose bytes are valid until the next <c>MoveNextAsync</c>; see <see cref="ConsumedRecord.Copy"/>.</returns>
     /// <exception cref="PollIntervalExceededException">
     /// While enumerating: the next record was requested too late, and the consumer left the group.
     /// </exception>
-    /// <exception cref="LogBrokerException">While enumerating: reading failed, or the group refuses the member.</exception>
+    /// <exception cref="LogBrokerException">While enumerating: reading failed, or the group rejects the member.</exception>
     /// <exception cref="InvalidOperationException">Another enumeration is not finished.</exception>
     public IAsyncEnumerable<ConsumedRecord> ConsumeAsync(CancellationToken cancellationToken = default) =>
         new ConsumeSequence(_core, cancellationToken);
 
     /// <summary>
-    /// Reads records in batches, from any of its partitions. Asking for the next batch proves the whole previous one; breaking out of the
-    /// loop leaves it unproven. When a failure comes while a batch is being filled, the batch is returned first, and the next request
-    /// throws.
+    /// Reads records in batches that may span partitions. Requesting the next batch marks the whole previous one as processed; breaking out
+    /// of the loop does not. If an error occurs while a batch is being filled, the batch is returned and the next request throws.
     /// </summary>
-    /// <param name="countMax">The most records of a batch, 1 to 1,000,000.</param>
+    /// <param name="countMax">The maximum number of records per batch, 1 to 1,000,000.</param>
     /// <param name="wait">
-    /// How long a batch waits for more records after its first one; zero takes what is there. It does not wait longer when the group takes
-    /// away a partition that is in the batch.
+    /// How long to wait for more records after the first of a batch; zero returns what is available. The wait ends early if a partition in
+    /// the batch is revoked.
     /// </param>
-    /// <param name="cancellationToken">Ends it, with <see cref="OperationCanceledException"/>.</param>
-    /// <returns>Batches of at least one record, with memory of their own.</returns>
+    /// <param name="cancellationToken">Stops the enumeration with <see cref="OperationCanceledException"/>.</param>
+    /// <returns>Non-empty batches whose records own their memory.</returns>
     public IAsyncEnumerable<IReadOnlyList<ConsumedRecord>> ConsumeBatchesAsync(
         int countMax, TimeSpan wait, CancellationToken cancellationToken = default) =>
         Batches(static record => record.Copy(), countMax, wait, cancellationToken);
 
     /// <summary>
-    /// Commits now, durably on a majority.
+    /// Commits offsets now and waits until they are durable on a majority of replicas.
     /// <para>
-    /// With <see cref="CommitMode.Manual"/> it proves and commits everything that the consumer has returned, the current record or batch
-    /// included. Call it in the code that handles records, after the handling. Records that are being gathered for the next batch do not
-    /// count.
+    /// With <see cref="CommitMode.Manual"/> it commits everything that the consumer has returned, including the current record or batch, so
+    /// call it after processing. Records that are being collected for the next batch are not included.
     /// </para>
     /// <para>
-    /// With <see cref="CommitMode.Auto"/>, and within a rebalance callback, it commits only what is proven, like
-    /// <see cref="CommitProvenAsync"/>.
+    /// With <see cref="CommitMode.Auto"/>, and inside a rebalance callback, it behaves like <see cref="CommitProvenAsync"/>.
     /// </para>
     /// </summary>
-    /// <exception cref="CommitFailedException">Some offsets were not stored, for example of partitions that were taken away.</exception>
+    /// <exception cref="CommitFailedException">Some offsets were not stored, for example those of revoked partitions.</exception>
     /// <exception cref="LogBrokerException">Nothing was stored.</exception>
     public async Task CommitAsync(CancellationToken cancellationToken = default)
     {
@@ -95,7 +88,7 @@ public sealed class Consumer : IAsyncDisposable
             failures = new(e.Failures);
         }
 
-        // What was lost while the caller had it in hand is committed by nobody: that must not look like success.
+        // A partition that was lost while the caller processed its record cannot be committed. Report that as a failure.
         foreach (PendingCommit gone in _core.Holdings.Gone(inHand))
         {
             failures.TryAdd(gone.Held.Id, NotHeld(gone.Held.Id));
@@ -108,17 +101,15 @@ public sealed class Consumer : IAsyncDisposable
     }
 
     /// <summary>
-    /// Commits what is proven, durably on a majority: records before the last request for more, and those that <see cref="CommitAsync"/>
-    /// has proven; never the current one. Use it from timers and other code that does not know how far the handling is.
+    /// Commits the processed ("proven") records durably on a majority: those returned before the latest request for more, and those that
+    /// <see cref="CommitAsync"/> has marked. It never commits the current record, so timers and other threads can call it safely.
     /// </summary>
-    /// <exception cref="CommitFailedException">Some offsets were not stored, for example of partitions that were taken away.</exception>
+    /// <exception cref="CommitFailedException">Some offsets were not stored, for example those of revoked partitions.</exception>
     /// <exception cref="LogBrokerException">Nothing was stored.</exception>
     public Task CommitProvenAsync(CancellationToken cancellationToken = default) => _core.Committer.CommitAsync(
         () => _core.Holdings.Uncommitted(), _core.Calls.Options.RequestTimeout, cancellationToken);
 
-    /// <summary>
-    /// Returns no more records of these partitions until <see cref="Resume"/>. Partitions that the consumer does not hold are ignored.
-    /// </summary>
+    /// <summary>Stops returning records of these partitions until <see cref="Resume"/>. Unassigned partitions are ignored.</summary>
     public void Pause(IEnumerable<TopicPartition> partitions)
     {
         ArgumentNullException.ThrowIfNull(partitions);
@@ -131,7 +122,7 @@ public sealed class Consumer : IAsyncDisposable
         }
     }
 
-    /// <summary>Continues with paused partitions, without a gap.</summary>
+    /// <summary>Resumes paused partitions without skipping any record.</summary>
     public void Resume(IEnumerable<TopicPartition> partitions)
     {
         ArgumentNullException.ThrowIfNull(partitions);
@@ -145,10 +136,10 @@ public sealed class Consumer : IAsyncDisposable
     }
 
     /// <summary>
-    /// Continues at another place of a partition that the consumer holds. That place is committed next. If the current record is of this
-    /// partition, the next request does not prove it.
+    /// Moves the position of an assigned partition. The new position is committed next. If the current record belongs to this partition,
+    /// the next request does not mark it as processed.
     /// </summary>
-    /// <exception cref="LogBrokerException">With <see cref="ErrorCode.NotAssigned"/> when it does not hold the partition.</exception>
+    /// <exception cref="LogBrokerException">With <see cref="ErrorCode.NotAssigned"/> if the partition is not assigned.</exception>
     public async Task SeekAsync(TopicPartition partition, Position position, CancellationToken cancellationToken = default)
     {
         HeldPartition held = _core.Holdings.Find(partition) ?? throw NotHeld(partition);
@@ -165,10 +156,10 @@ public sealed class Consumer : IAsyncDisposable
     }
 
     /// <summary>
-    /// Leaves the group at once, after committing what is proven with <see cref="CommitMode.Auto"/>. Others get its partitions without
-    /// waiting for the end of its session, unless it has a <see cref="ConsumerOptions.GroupInstanceId"/>.
+    /// Leaves the group immediately. With <see cref="CommitMode.Auto"/> it first commits the processed records. Its partitions are
+    /// reassigned without waiting for the session timeout, unless it has a <see cref="ConsumerOptions.GroupInstanceId"/>.
     /// <para>
-    /// When nobody answers it gives up after about 10 seconds, without an exception. A callback that ignores its cancellation adds 10 more.
+    /// If no broker responds, it gives up after about 10 seconds without throwing. A callback that ignores cancellation adds 10 more.
     /// </para>
     /// </summary>
     public ValueTask DisposeAsync() => new(_core.CloseAsync());

@@ -4,14 +4,14 @@ namespace LogBroker.Client;
 
 /// <summary>
 /// The next record was requested later than <see cref="ConsumerOptions.MaxPollInterval"/> allows. The consumer has left its group, and
-/// others have its partitions. The next request joins again and continues from what is committed.
+/// its partitions were reassigned. The next request rejoins the group and resumes at the committed offsets.
 /// </summary>
 public sealed class PollIntervalExceededException : LogBrokerException
 {
     internal PollIntervalExceededException(string group, TimeSpan interval)
         : base(
             ErrorCode.UnknownMember,
-            $"no record was asked for within {nameof(ConsumerOptions.MaxPollInterval)} = {interval}, so this member left group "
+            $"no record was requested within {nameof(ConsumerOptions.MaxPollInterval)} = {interval}, so this member left group "
             + $"{ShownValue.Of(group)}; handle records faster, or raise the interval")
     {
         Group = group;
@@ -22,13 +22,11 @@ public sealed class PollIntervalExceededException : LogBrokerException
     /// <summary>The group that was left.</summary>
     public string Group { get; }
 
-    /// <summary>The interval.</summary>
+    /// <summary>The interval that was exceeded.</summary>
     public TimeSpan Interval { get; }
 }
 
-/// <summary>
-/// The offsets of some partitions were not stored; <see cref="Failures"/> says which and why. All others of the same commit were.
-/// </summary>
+/// <summary>Some offsets of a commit were not stored; <see cref="Failures"/> lists which and why. The others were stored.</summary>
 public sealed class CommitFailedException : LogBrokerException
 {
     internal CommitFailedException(IReadOnlyDictionary<TopicPartition, LogBrokerException> failures)

@@ -2,7 +2,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Client;
 
-/// <summary>Where a group begins to read a partition without a committed offset.</summary>
+/// <summary>Selects where a group starts reading a partition that has no committed offset.</summary>
 public enum AutoOffsetReset
 {
     /// <summary>At the log start.</summary>
@@ -11,53 +11,47 @@ public enum AutoOffsetReset
     /// <summary>At the end: only what is written from now on.</summary>
     Latest = 1,
 
-    /// <summary>
-    /// Nowhere: each request for records throws <see cref="ErrorCode.OffsetOutOfRange"/> until <see cref="Consumer.SeekAsync"/> sets the
-    /// place.
-    /// </summary>
+    /// <summary>Requests throw <see cref="ErrorCode.OffsetOutOfRange"/> until <see cref="Consumer.SeekAsync"/> sets a position.</summary>
     None = 2,
 }
 
-/// <summary>When the offsets of a consumer are committed.</summary>
+/// <summary>Selects when a consumer commits offsets.</summary>
 public enum CommitMode
 {
     /// <summary>
-    /// Asking for the next record proves the previous one. What is proven is committed in the background every
-    /// <see cref="ConsumerOptions.CommitInterval"/>, when partitions are taken away, and at the end.
+    /// Requesting the next record marks the previous one as processed. Processed records are committed in the background every
+    /// <see cref="ConsumerOptions.CommitInterval"/>, when partitions are revoked, and on disposal.
     /// </summary>
     Auto = 0,
 
-    /// <summary>
-    /// Only by <see cref="Consumer.CommitAsync(CancellationToken)"/> and
-    /// <see cref="Consumer.CommitProvenAsync(CancellationToken)"/>.
-    /// </summary>
+    /// <summary>Only <see cref="Consumer.CommitAsync"/> and <see cref="Consumer.CommitProvenAsync"/> commit offsets.</summary>
     Manual = 1,
 }
 
-/// <summary>How the partitions of a group are assigned to its members.</summary>
+/// <summary>The strategy that assigns a group's partitions to its members.</summary>
 public enum Assignor
 {
-    /// <summary>What most of the members ask for; <see cref="Uniform"/> when none asks, or when votes are equal.</summary>
+    /// <summary>The assignor that most members request; <see cref="Uniform"/> if none requests one, or on a tie.</summary>
     Default = 0,
 
     /// <summary>Evenly over all topics. A member keeps its partitions where possible.</summary>
     Uniform = 1,
 
     /// <summary>
-    /// Topics with the same number of partitions are assigned alike: a member gets the same partition numbers in each. It keeps them where
-    /// possible; in a new group they are neighbours.
+    /// Co-partitions topics with the same partition count: a member gets the same partition numbers in each. It keeps them where possible;
+    /// in a new group they are consecutive.
     /// </summary>
     Range = 2,
 }
 
-/// <summary>Called when partitions come and go: awaited, one call at a time, on a thread of the consumer.</summary>
-/// <param name="consumer">The consumer; in a typed one this is its <see cref="Consumer{TKey, TValue}.Untyped"/>.</param>
+/// <summary>Called when partitions are assigned, revoked or lost. Calls are awaited one at a time on a consumer thread.</summary>
+/// <param name="consumer">The consumer; for a typed consumer, its <see cref="Consumer{TKey, TValue}.Untyped"/>.</param>
 /// <param name="partitions">The partitions, by topic and number.</param>
 /// <param name="cancellationToken">Cancelled when the consumer is disposed of or the membership is lost.</param>
 public delegate ValueTask RebalanceCallback(
     Consumer consumer, IReadOnlyList<TopicPartition> partitions, CancellationToken cancellationToken);
 
-/// <summary>What a <see cref="Consumer"/> reads and how it is a member of its group.</summary>
+/// <summary>The subscription and group membership settings of a <see cref="Consumer"/>.</summary>
 public sealed record ConsumerOptions
 {
     /// <summary>The group: 1 to 1,024 bytes of UTF-8.</summary>
@@ -69,27 +63,27 @@ public sealed record ConsumerOptions
     /// <summary>
     /// Also reads the topics whose whole name matches this regular expression, including those that are created later; null for none. The
     /// syntax is that of <see cref="System.Text.RegularExpressions.RegexOptions.NonBacktracking"/>: no back references, look-around or
-    /// atomic groups. At most 256 bytes, and at most 256 characters and classes when the counts in braces are written out:
+    /// atomic groups. At most 256 bytes, and at most 256 characters and classes after counted repetitions are expanded:
     /// <c>(a{8}-){4}</c> has 36.
     /// </summary>
     public string? TopicRegex { get; init; }
 
     /// <summary>
-    /// A name for the member that stays the same over restarts; null for none, at most 249 bytes. Its partitions are kept for it until its
-    /// session ends, so it has them back at once when it is started again, also after it was killed.
+    /// The static membership id (Kafka's group.instance.id); null for none, at most 249 bytes. The member's partitions are reserved until
+    /// its session expires, so it gets them back immediately after a restart, even if it was killed.
     /// <para>
-    /// It must be unique within the group. Of two live members with one name, the one that was started last has the place. The requests of
-    /// the other throw <see cref="ErrorCode.UnreleasedInstanceId"/>.
+    /// It must be unique within the group. If two live members share an id, the one that started last wins, and requests of the other throw
+    /// <see cref="ErrorCode.UnreleasedInstanceId"/>.
     /// </para>
     /// </summary>
     public string? GroupInstanceId { get; init; }
 
-    /// <summary>How partitions are assigned. Default: what most of the other members ask for, else uniform.</summary>
+    /// <summary>The assignment strategy. Default: the one that most other members request, otherwise uniform.</summary>
     public Assignor Assignor { get; init; }
 
     /// <summary>
-    /// How long a member may be silent before its group takes it for dead. Default 45 s; at most 30 min, and at least what the broker
-    /// allows: 6 s unless its <c>Groups:MinTimeout</c> says otherwise.
+    /// How long the coordinator waits for a heartbeat before it removes the member. Default 45 s; at most 30 min, and at least the broker's
+    /// <c>Groups:MinTimeout</c> (6 s by default).
     /// </summary>
     public TimeSpan SessionTimeout { get; init; } = TimeSpan.FromSeconds(45);
 
@@ -100,46 +94,46 @@ public sealed record ConsumerOptions
     public TimeSpan RebalanceTimeout { get; init; } = TimeSpan.FromMinutes(5);
 
     /// <summary>
-    /// The longest time between two requests for records. A member that takes longer commits what is proven and leaves the group, and its
-    /// next request throws <see cref="PollIntervalExceededException"/>. Default 5 min; 1 s to 1 day.
+    /// The maximum time between two requests for records. A member that exceeds it commits its processed records and leaves the group, and
+    /// its next request throws <see cref="PollIntervalExceededException"/>. Default 5 min; 1 s to 1 day.
     /// </summary>
     public TimeSpan MaxPollInterval { get; init; } = TimeSpan.FromMinutes(5);
 
     /// <summary>
-    /// How long the consumer keeps trying when no broker answers, from the first request on. Then the request throws
-    /// <see cref="ServerUnreachableException"/>. Default <see cref="Timeout.InfiniteTimeSpan"/>: it logs the outage and continues when a
-    /// broker answers. Up to 30 days.
+    /// How long the consumer retries while no broker responds, including on its first request, before it throws
+    /// <see cref="ServerUnreachableException"/>. Default <see cref="Timeout.InfiniteTimeSpan"/>: it logs the outage and resumes when a
+    /// broker responds. At most 30 days.
     /// </summary>
     public TimeSpan UnreachableTimeout { get; init; } = Timeout.InfiniteTimeSpan;
 
-    /// <summary>Where to begin without a committed offset. Default <see cref="AutoOffsetReset.Earliest"/>.</summary>
+    /// <summary>Where to start if there is no committed offset. Default <see cref="AutoOffsetReset.Earliest"/>.</summary>
     public AutoOffsetReset AutoOffsetReset { get; init; }
 
     /// <summary>When offsets are committed. Default <see cref="CommitMode.Auto"/>.</summary>
     public CommitMode CommitMode { get; init; }
 
-    /// <summary>How often what is proven is committed with <see cref="CommitMode.Auto"/>. Default 5 s; 10 ms to 1 h.</summary>
+    /// <summary>The commit interval of <see cref="CommitMode.Auto"/>. Default 5 s; 10 ms to 1 h.</summary>
     public TimeSpan CommitInterval { get; init; } = TimeSpan.FromSeconds(5);
 
     /// <summary>
-    /// How records are fetched ahead. <see cref="ReadOptions.UnreachableTimeout"/> counts for each partition: while one cannot be read, the
-    /// others continue. By default it never gives up.
+    /// The prefetch settings. <see cref="ReadOptions.UnreachableTimeout"/> applies per partition: while one cannot be read, the others
+    /// continue. By default the consumer never gives up.
     /// </summary>
     public ReadOptions Read { get; init; } = new() { UnreachableTimeout = Timeout.InfiniteTimeSpan };
 
-    /// <summary>Partitions were assigned and will be read next. An exception from it fails the next request for records.</summary>
+    /// <summary>Called before newly assigned partitions are read. If it throws, the next request for records fails.</summary>
     public RebalanceCallback? OnAssigned { get; init; }
 
     /// <summary>
-    /// Partitions are being taken away. No more of their records are returned, and their proven ones may still be committed here. A record
-    /// that the caller still works on is not proven: it is of another partition, or took too long. An exception from it fails the next
-    /// request for records; the partitions are given up all the same.
+    /// Called when partitions are being revoked. No more of their records are returned, and their processed records can still be committed
+    /// here. A record that the caller is still working on (it belongs to another partition, or took too long) does not count as processed.
+    /// If the callback throws, the next request for records fails, but the partitions are still released.
     /// </summary>
     public RebalanceCallback? OnRevoking { get; init; }
 
     /// <summary>
-    /// The membership was lost: its session ended, or it was replaced. Others may have the partitions already, so nothing can be committed
-    /// for them. The consumer joins again by itself.
+    /// Called when the membership was lost because the session expired or the member was replaced. Other members may already own the
+    /// partitions, so nothing can be committed for them. The consumer rejoins automatically.
     /// </summary>
     public RebalanceCallback? OnLost { get; init; }
 
@@ -178,7 +172,7 @@ public sealed record ConsumerOptions
         Read.Validate();
     }
 
-    /// <summary>The assignor as the broker names it.</summary>
+    /// <summary>The assignor's name on the wire.</summary>
     internal string AssignorName => Assignor switch
     {
         Assignor.Uniform => "uniform",

@@ -1,6 +1,6 @@
 namespace LogBroker.Client;
 
-/// <summary>What application code needs of a <see cref="Consumer{TKey, TValue}"/>. Whoever made the consumer disposes of it.</summary>
+/// <summary>The application-facing part of a <see cref="Consumer{TKey, TValue}"/>. The consumer's creator disposes of it.</summary>
 public interface IConsumer<TKey, TValue>
 {
     /// <inheritdoc cref="Consumer{TKey, TValue}.ConsumeAsync"/>

@@ -3,8 +3,8 @@ using LogBroker.Protocol;
 namespace LogBroker.Client;
 
 /// <summary>
-/// A <see cref="Consumer"/> with deserialized keys and values; what is said there holds here. A record that cannot be deserialized throws,
-/// with its offset, and stays unproven.
+/// A <see cref="Consumer"/> that deserializes keys and values, with the same guarantees. A record that cannot be deserialized throws an
+/// exception with its offset and is not marked as processed.
 /// </summary>
 public sealed class Consumer<TKey, TValue> : IConsumer<TKey, TValue>, IAsyncDisposable
 {
@@ -18,13 +18,13 @@ public sealed class Consumer<TKey, TValue> : IConsumer<TKey, TValue>, IAsyncDisp
         _values = values;
     }
 
-    /// <summary>The consumer of bytes that it uses; disposed of together with this one.</summary>
+    /// <summary>The underlying consumer of bytes; disposed of together with this one.</summary>
     public Consumer Untyped { get; }
 
-    /// <summary>The options that it was made with.</summary>
+    /// <summary>The options that the consumer was created with.</summary>
     public ConsumerOptions Options => Untyped.Options;
 
-    /// <summary>The partitions that it holds now; see <see cref="Consumer.Assignment"/>.</summary>
+    /// <summary>The assigned partitions; see <see cref="Consumer.Assignment"/>.</summary>
     public IReadOnlyList<AssignedPartition> Assignment => Untyped.Assignment;
 
     /// <summary>Reads records until it is cancelled; see <see cref="Consumer.ConsumeAsync"/>.</summary>
@@ -32,9 +32,9 @@ public sealed class Consumer<TKey, TValue> : IConsumer<TKey, TValue>, IAsyncDisp
         TypedReading.DeserializeAsync(Untyped.ConsumeAsync(cancellationToken), _keys, _values, CancellationToken.None);
 
     /// <summary>Reads records in batches; see <see cref="Consumer.ConsumeBatchesAsync"/>.</summary>
-    /// <param name="countMax">The most records of a batch, 1 to 1,000,000.</param>
-    /// <param name="wait">How long a batch waits for more after its first record; zero takes what is there.</param>
-    /// <param name="cancellationToken">Ends it, with <see cref="OperationCanceledException"/>.</param>
+    /// <param name="countMax">The maximum number of records per batch, 1 to 1,000,000.</param>
+    /// <param name="wait">How long a batch waits for more after its first record; zero returns what is available.</param>
+    /// <param name="cancellationToken">Stops the enumeration with <see cref="OperationCanceledException"/>.</param>
     public IAsyncEnumerable<IReadOnlyList<Record<TKey, TValue>>> ConsumeBatchesAsync(
         int countMax, TimeSpan wait, CancellationToken cancellationToken = default) =>
         Untyped.Batches(record => TypedReading.Deserialize(record, _keys, _values), countMax, wait, cancellationToken);
@@ -42,19 +42,19 @@ public sealed class Consumer<TKey, TValue> : IConsumer<TKey, TValue>, IAsyncDisp
     /// <summary>Commits now; see <see cref="Consumer.CommitAsync"/>.</summary>
     public Task CommitAsync(CancellationToken cancellationToken = default) => Untyped.CommitAsync(cancellationToken);
 
-    /// <summary>Commits what is proven; see <see cref="Consumer.CommitProvenAsync"/>.</summary>
+    /// <summary>Commits processed records; see <see cref="Consumer.CommitProvenAsync"/>.</summary>
     public Task CommitProvenAsync(CancellationToken cancellationToken = default) => Untyped.CommitProvenAsync(cancellationToken);
 
     /// <summary>Returns no more records of these partitions; see <see cref="Consumer.Pause"/>.</summary>
     public void Pause(IEnumerable<TopicPartition> partitions) => Untyped.Pause(partitions);
 
-    /// <summary>Continues with paused partitions; see <see cref="Consumer.Resume"/>.</summary>
+    /// <summary>Resumes paused partitions; see <see cref="Consumer.Resume"/>.</summary>
     public void Resume(IEnumerable<TopicPartition> partitions) => Untyped.Resume(partitions);
 
-    /// <summary>Continues at another place; see <see cref="Consumer.SeekAsync"/>.</summary>
+    /// <summary>Moves the position of a partition; see <see cref="Consumer.SeekAsync"/>.</summary>
     public Task SeekAsync(TopicPartition partition, Position position, CancellationToken cancellationToken = default) =>
         Untyped.SeekAsync(partition, position, cancellationToken);
 
-    /// <summary>Commits what is proven and leaves the group; see <see cref="Consumer.DisposeAsync"/>.</summary>
+    /// <summary>Commits the processed records and leaves the group; see <see cref="Consumer.DisposeAsync"/>.</summary>
     public ValueTask DisposeAsync() => Untyped.DisposeAsync();
 }

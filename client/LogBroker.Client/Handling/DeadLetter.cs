@@ -5,18 +5,18 @@ using LogBroker.Protocol;
 namespace LogBroker.Client;
 
 /// <summary>
-/// Where a record of a dead-letter topic came from, and why it is there. The record keeps its key, value and headers; this is in further
-/// headers, as text, with names that begin with <c>dead-letter.</c>.
+/// The origin of a dead letter and the reason for its failure. The record keeps its key, value and headers; this information is added as
+/// text headers whose names begin with <c>dead-letter.</c>.
 /// </summary>
 /// <param name="Topic">The topic that it was read from.</param>
-/// <param name="Partition">Its partition there.</param>
-/// <param name="Offset">Its offset there.</param>
-/// <param name="Timestamp">Its time there.</param>
+/// <param name="Partition">The original partition.</param>
+/// <param name="Offset">The original offset.</param>
+/// <param name="Timestamp">The original timestamp.</param>
 /// <param name="Group">The group whose handler gave up.</param>
 /// <param name="Attempts">How often the handler was called; 0 when the record could not be deserialized.</param>
 /// <param name="ErrorType">The full name of the type of the last exception.</param>
-/// <param name="Reason">Its message, cut after 1,000 characters.</param>
-/// <param name="Details">All of it, with inner exceptions and stack traces, cut after 8,000 characters.</param>
+/// <param name="Reason">The exception's message, truncated to 1,000 characters.</param>
+/// <param name="Details">The full exception, with inner exceptions and stack traces, truncated to 8,000 characters.</param>
 public sealed record DeadLetter(
     string Topic,
     int Partition,
@@ -30,7 +30,7 @@ public sealed record DeadLetter(
 {
     private const string Prefix = "dead-letter.";
 
-    /// <summary>Reads it from the headers of a record; null when that is no dead letter.</summary>
+    /// <summary>Parses a record's headers; returns null if the record is not a dead letter.</summary>
     public static DeadLetter? From(IReadOnlyList<RecordHeader> headers)
     {
         ArgumentNullException.ThrowIfNull(headers);
@@ -62,7 +62,7 @@ public sealed record DeadLetter(
     internal DeadLetter WithOriginOf(DeadLetter earlier) =>
         earlier with { Attempts = Attempts, ErrorType = ErrorType, Reason = Reason, Details = Details };
 
-    /// <summary>The record's headers with these. Those of an earlier failure are replaced, so that they do not pile up.</summary>
+    /// <summary>Adds the dead-letter headers, replacing those of an earlier failure so that they do not pile up.</summary>
     internal RecordHeader[] AddTo(IReadOnlyList<RecordHeader> original)
     {
         CultureInfo plain = CultureInfo.InvariantCulture;

@@ -3,36 +3,36 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Client;
 
-/// <summary>Which records of a partition wait for each other.</summary>
+/// <summary>Selects which records of a partition are handled in order.</summary>
 public enum HandlingOrder
 {
-    /// <summary>Those with the same key. Records without a key count as one key.</summary>
+    /// <summary>Records with the same key. Records without a key count as one key.</summary>
     Key = 0,
 
-    /// <summary>All of them. Only different partitions are handled in parallel.</summary>
+    /// <summary>All records. Only different partitions are handled in parallel.</summary>
     Partition = 1,
 
-    /// <summary>None.</summary>
+    /// <summary>No order is guaranteed.</summary>
     None = 2,
 }
 
-/// <summary>What becomes of a record that has used up its attempts, or cannot be deserialized.</summary>
+/// <summary>Selects what happens to a record that has used up its attempts or cannot be deserialized.</summary>
 public enum FailurePolicy
 {
     /// <summary>It is written to the dead-letter topic. Then the next record of its key is handled.</summary>
     DeadLetter = 0,
 
-    /// <summary>It is tried until it succeeds. Later records of its key wait, and the offset of its partition stays before it.</summary>
+    /// <summary>It is retried until it succeeds. Later records of its key wait, and the committed offset does not pass it.</summary>
     KeepTrying = 1,
 }
 
-/// <summary>How <see cref="LogBrokerClient.HandleAsync"/> runs a handler.</summary>
+/// <summary>The concurrency, retry and dead-letter settings of <see cref="LogBrokerClient.HandleAsync"/>.</summary>
 public sealed record HandlerOptions
 {
     /// <summary>How many calls of the handler may run at once. Default 8; 1 to 10,000.</summary>
     public int Concurrency { get; init; } = 8;
 
-    /// <summary>Which records wait for each other. Default <see cref="HandlingOrder.Key"/>.</summary>
+    /// <summary>The ordering guarantee. Default <see cref="HandlingOrder.Key"/>.</summary>
     public HandlingOrder Order { get; init; }
 
     /// <summary>True counts a record without a value as done, without calling the handler. Default false: the handler gets null.</summary>
@@ -42,39 +42,39 @@ public sealed record HandlerOptions
     public int Attempts { get; init; } = 5;
 
     /// <summary>
-    /// The wait after the first failure. It doubles with each further one, and is shortened at random by up to half. Default 1 s; 1 ms to
-    /// <see cref="RetryBackoffMax"/>.
+    /// The backoff after the first failure. It doubles after each further failure, and jitter shortens it by up to half. Default 1 s; 1 ms
+    /// to <see cref="RetryBackoffMax"/>.
     /// </summary>
     public TimeSpan RetryBackoff { get; init; } = TimeSpan.FromSeconds(1);
 
     /// <summary>The longest wait between two attempts. Default 30 s; at most 1 day.</summary>
     public TimeSpan RetryBackoffMax { get; init; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>Says false for an exception that another attempt cannot mend. Default null: every exception is retried.</summary>
+    /// <summary>Returns false for an exception that a retry cannot fix. Default null: every exception is retried.</summary>
     public Func<Exception, bool>? IsRetriable { get; init; }
 
-    /// <summary>What becomes of a record that fails for good. Default <see cref="FailurePolicy.DeadLetter"/>.</summary>
+    /// <summary>The policy for a record that fails permanently. Default <see cref="FailurePolicy.DeadLetter"/>.</summary>
     public FailurePolicy OnFailure { get; init; }
 
     /// <summary>
-    /// Where dead letters go. Default null: the record's topic with <c>.dead</c> at its end. A topic that is missing is created, with one
-    /// partition and no limit of age.
+    /// The dead-letter topic. Default null: the record's topic plus <c>.dead</c>. If it does not exist, it is created with one partition
+    /// and no retention time limit.
     /// </summary>
     public string? DeadLetterTopic { get; init; }
 
-    /// <summary>After this time the token of a call is cancelled; if it throws then, it has failed. Default 5 min; 1 ms to 1 day.</summary>
+    /// <summary>Cancels a call's token after this time; the attempt fails if the call then throws. Default 5 min; 1 ms to 1 day.</summary>
     public TimeSpan AttemptTimeout { get; init; } = TimeSpan.FromMinutes(5);
 
     /// <summary>
-    /// How long begun work may go on at a stop, or when its partition is taken away. Then its token is cancelled. Default 10 s; at most 30
-    /// min. At a rebalance three quarters of <see cref="ConsumerOptions.RebalanceTimeout"/> are a limit too.
+    /// How long in-flight work may continue after a stop or a revocation before its token is cancelled. Default 10 s; at most 30 min. In a
+    /// rebalance it is also limited to three quarters of <see cref="ConsumerOptions.RebalanceTimeout"/>.
     /// </summary>
     public TimeSpan DrainTimeout { get; init; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>Reading waits while so many records are read and not done. Default 1,000; 1 to 1,000,000.</summary>
+    /// <summary>Reading pauses while this many records are pending. Default 1,000; 1 to 1,000,000.</summary>
     public int PendingRecordsMax { get; init; } = 1_000;
 
-    /// <summary>Reading waits while those records have so many bytes. Default 32 MiB; at least 1.</summary>
+    /// <summary>Reading pauses while the pending records hold this many bytes. Default 32 MiB; at least 1.</summary>
     public long PendingBytesMax { get; init; } = 32 * 1024 * 1024;
 
     /// <summary>Checks all ranges.</summary>
@@ -98,8 +98,8 @@ public sealed record HandlerOptions
         }
     }
 
-    /// <summary>Checks these options, those of the consumer, and that they fit together.</summary>
-    /// <exception cref="ArgumentException">They do not; the message says why.</exception>
+    /// <summary>Checks these options, those of the consumer, and that they are compatible.</summary>
+    /// <exception cref="ArgumentException">An option is invalid or conflicts with another; the message says why.</exception>
     /// <exception cref="LogBrokerException">A topic name is not well-formed.</exception>
     public void Validate(ConsumerOptions consumer)
     {
@@ -108,7 +108,7 @@ public sealed record HandlerOptions
         consumer.Validate();
         if (consumer.CommitMode != CommitMode.Auto)
         {
-            throw new ArgumentException($"CommitMode is {consumer.CommitMode}; a handler's records are committed for it: leave it at Auto");
+            throw new ArgumentException($"CommitMode is {consumer.CommitMode}; handlers commit automatically, so leave it at Auto");
         }
 
         if (OnFailure == FailurePolicy.DeadLetter)

@@ -2,7 +2,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Client;
 
-/// <summary>What application code needs of a <see cref="Producer"/>. Whoever made the producer disposes of it.</summary>
+/// <summary>The application-facing part of a <see cref="Producer"/>. The producer's creator disposes of it.</summary>
 public interface IProducer
 {
     /// <inheritdoc cref="Producer.ProduceAsync"/>
@@ -15,7 +15,7 @@ public interface IProducer
     Task FlushAsync(CancellationToken cancellationToken = default);
 }
 
-/// <summary>What application code needs of a <see cref="Producer{TKey, TValue}"/>.</summary>
+/// <summary>The application-facing part of a <see cref="Producer{TKey, TValue}"/>.</summary>
 public interface IProducer<in TKey, in TValue>
 {
     /// <inheritdoc cref="Producer{TKey, TValue}.Topic"/>

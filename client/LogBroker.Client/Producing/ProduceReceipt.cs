@@ -1,13 +1,13 @@
 namespace LogBroker.Client;
 
-/// <summary>The acknowledgement of one record: its place, and how durable it was by then.</summary>
+/// <summary>The acknowledgement of one record: its partition and offset, and how durable it was at that point.</summary>
 /// <param name="Topic">The topic.</param>
 /// <param name="Partition">The partition.</param>
 /// <param name="Offset">The record's offset; -1 with <see cref="Acks.None"/>, or when the broker no longer knows it.</param>
 /// <param name="Timestamp">The record's time: the producer's, or the broker's on topics with LogAppendTime.</param>
 /// <param name="LeaderEpoch">The leader epoch in which it was written.</param>
 /// <param name="Durability">How durable it was when it was acknowledged.</param>
-/// <param name="IsDuplicate">True when a retry found it already written; offset and time are those of the first time.</param>
+/// <param name="IsDuplicate">True when a retry found it already written; offset and time are those of the first write.</param>
 public readonly record struct ProduceReceipt(
     string Topic,
     int Partition,
@@ -40,10 +40,10 @@ public enum Durability
 }
 
 /// <summary>
-/// Called when a record is acknowledged or has failed. With <paramref name="error"/> null the receipt is valid, otherwise the error is. It
-/// runs on threads of the producer, in order for the records of a partition: it must return quickly and not throw.
+/// Called when a record is acknowledged or has failed. The receipt is valid only if <paramref name="error"/> is null. It runs on the
+/// producer's threads, in order within a partition, and must return quickly and not throw.
 /// </summary>
-/// <param name="state">What was handed over with the record.</param>
+/// <param name="state">The state object that was passed with the record.</param>
 /// <param name="receipt">The acknowledgement.</param>
 /// <param name="error">The failure, or null.</param>
 public delegate void DeliveryCallback(object? state, in ProduceReceipt receipt, LogBrokerException? error);

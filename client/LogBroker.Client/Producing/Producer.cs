@@ -1,10 +1,10 @@
 namespace LogBroker.Client;
 
 /// <summary>
-/// Writes records to any number of topics; made by <see cref="LogBrokerClient.CreateProducer(ProducerOptions?)"/>. Thread-safe: share it.
+/// Writes records to any number of topics; created by <see cref="LogBrokerClient.CreateProducer(ProducerOptions?)"/>. Thread-safe: share
+/// it.
 /// With <see cref="ProducerOptions.EnableIdempotence"/>, the default, the records of a partition are written exactly once and in the order
-/// of the calls, through lost answers, refusals and restarts. Unanswered batches are sent again until
-/// <see cref="ProducerOptions.DeliveryTimeout"/>.
+/// of the calls, despite lost responses, errors and restarts. Batches are retried until <see cref="ProducerOptions.DeliveryTimeout"/>.
 /// </summary>
 /// <remarks>
 /// Nothing was written when a call fails, unless the failure is an <see cref="OutcomeUnknownException"/>.
@@ -23,7 +23,7 @@ public sealed class Producer : IProducer, IAsyncDisposable
         _core = new ProducerCore(client, options);
     }
 
-    /// <summary>The options that it was made with.</summary>
+    /// <summary>The options that the producer was created with.</summary>
     public ProducerOptions Options { get; }
 
     /// <summary>The memory held by records that are not yet acknowledged.</summary>
@@ -32,8 +32,8 @@ public sealed class Producer : IProducer, IAsyncDisposable
     private bool IsTraced => Telemetry.Source.HasListeners() && Options.PropagateTraceContext;
 
     /// <summary>
-    /// A view that writes keys and values to one topic. Views share this producer's buffer and connections, and cost next to nothing. They
-    /// need not be disposed of. Without serializers the defaults of <see cref="Serde"/> apply.
+    /// Returns a typed view that writes to one topic. Views share this producer's buffer and connections, are cheap, and need not be
+    /// disposed of. A null serializer selects the default of <see cref="Serde"/>.
     /// </summary>
     /// <exception cref="NotSupportedException">A serializer is missing and there is no default for its type.</exception>
     /// <exception cref="LogBrokerException">The topic name is not well-formed.</exception>
@@ -45,7 +45,7 @@ public sealed class Producer : IProducer, IAsyncDisposable
     }
 
     /// <summary>As <see cref="LogBrokerClient.OpenTable"/>, but it writes through this producer and need not be disposed of.</summary>
-    /// <exception cref="InvalidOperationException">The table would not find keys where its partitioner puts them.</exception>
+    /// <exception cref="InvalidOperationException">The table's partitioner does not match this producer's.</exception>
     public Table<TKey, TValue> OpenTable<TKey, TValue>(
         string topic, ISerde<TKey>? keys = null, ISerde<TValue>? values = null, TableReadOptions? options = null)
     {
@@ -57,9 +57,7 @@ public sealed class Producer : IProducer, IAsyncDisposable
                 + "or give both the same partitioner");
     }
 
-    /// <summary>
-    /// Writes a record and waits for its acknowledgement. Await the result once, as with every <see cref="ValueTask"/>.
-    /// </summary>
+    /// <summary>Writes a record and waits for its acknowledgement. Await the <see cref="ValueTask"/> only once.</summary>
     /// <param name="topic">The topic.</param>
     /// <param name="record">The record; its bytes may be reused when the call returns, unless the call had to wait for memory or
     /// metadata.</param>
@@ -73,21 +71,17 @@ public sealed class Producer : IProducer, IAsyncDisposable
             : _core.ProduceAsync(topic, record, cancellationToken);
 
     /// <summary>
-    /// Takes a record and waits only until there is memory for it and, for the first record of a topic, its metadata. If the record fails
-    /// later, the next <see cref="FlushAsync"/> throws. This is the fast way: it allocates nothing per record.
+    /// Buffers a record, waiting only for buffer space and, on the first record of a topic, for its metadata. If the record fails later,
+    /// the next <see cref="FlushAsync"/> throws. This is the fast path: it allocates nothing per record.
     /// </summary>
-    /// <exception cref="LogBrokerException">
-    /// The record was not taken: it is too large, or its topic or partition does not exist.
-    /// </exception>
+    /// <exception cref="LogBrokerException">The record is too large, or its topic or partition does not exist.</exception>
     /// <exception cref="ObjectDisposedException">The producer was disposed of.</exception>
     public ValueTask EnqueueAsync(string topic, ProducerRecord record, CancellationToken cancellationToken = default) =>
         IsTraced
             ? _core.EnqueueAsync(topic, TraceHeaders.AddTo(record), null, null, cancellationToken)
             : _core.EnqueueAsync(topic, record, null, null, cancellationToken);
 
-    /// <summary>
-    /// As the other overload, with a callback for the result. <see cref="FlushAsync"/> then does not throw for this record.
-    /// </summary>
+    /// <summary>Buffers a record and reports its result to a callback. <see cref="FlushAsync"/> does not throw for this record.</summary>
     public ValueTask EnqueueAsync(
         string topic,
         ProducerRecord record,
@@ -101,7 +95,7 @@ public sealed class Producer : IProducer, IAsyncDisposable
             : _core.EnqueueAsync(topic, record, onDelivered, state, cancellationToken);
     }
 
-    /// <summary>Sends everything now and waits until each record taken before is acknowledged or has failed.</summary>
+    /// <summary>Sends everything now and waits until every buffered record is acknowledged or has failed.</summary>
     /// <exception cref="LogBrokerException">Records that were enqueued without a callback failed since the last flush; this is the
     /// first failure, and its message says how many there were.</exception>
     public Task FlushAsync(CancellationToken cancellationToken = default) => _core.FlushAsync(cancellationToken);

@@ -2,7 +2,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Client;
 
-/// <summary>How a producer batches, waits and retries. The defaults are safe: idempotent, acknowledged by a quorum, durable.</summary>
+/// <summary>The batching and retry settings of a producer. The defaults are safe: idempotent, acknowledged by a quorum, durable.</summary>
 public sealed record ProducerOptions
 {
     /// <summary>When a record counts as acknowledged. Default <see cref="Acks.Quorum"/>.</summary>
@@ -15,21 +15,21 @@ public sealed record ProducerOptions
     public bool EnableIdempotence { get; init; } = true;
 
     /// <summary>
-    /// The longest time that a batch waits for more records while an earlier batch of its partition is in flight. With none in flight it is
-    /// sent at once: single records have no added latency, and many at a time form large batches. Default 5 ms, at most 10 s; zero never
-    /// waits.
+    /// The maximum time that a batch waits for more records while an earlier batch of its partition is in flight. With none in flight it is
+    /// sent immediately, so single records get no added latency and heavy traffic forms large batches. Default 5 ms, at most 10 s; zero
+    /// never waits.
     /// </summary>
     public TimeSpan Linger { get; init; } = TimeSpan.FromMilliseconds(5);
 
     /// <summary>
-    /// A batch of this size is sent. A record larger than this is a batch of its own, up to the topic's max.message.bytes.
+    /// A batch is sent when it reaches this size. A larger record gets its own batch, up to the topic's max.message.bytes.
     /// Default 256 KiB; 1 KiB to 32 MiB.
     /// </summary>
     public int BatchBytes { get; init; } = 256 * 1024;
 
     /// <summary>
     /// Memory for records that are not yet acknowledged; when it is full, <c>EnqueueAsync</c> and <c>ProduceAsync</c> wait.
-    /// At least one batch is always let in. Default 64 MiB; 64 KiB to 16 GiB.
+    /// At least one batch is always admitted. Default 64 MiB; 64 KiB to 16 GiB.
     /// </summary>
     public long BufferBytes { get; init; } = 64L * 1024 * 1024;
 
@@ -37,27 +37,26 @@ public sealed record ProducerOptions
     public int BatchesInFlightMax { get; init; } = Limits.ProducerWindowBatches;
 
     /// <summary>
-    /// The time in which each record is acknowledged or fails, with all waiting, sending and retrying. After it, a record that was sent and
-    /// not answered fails with <see cref="OutcomeUnknownException"/>; any other was not written. Default 2 minutes, at most 1 day.
-    /// It starts again whenever the broker reports that a quota holds the record back.
+    /// The total time in which a record is acknowledged or fails, including queueing and retries. After it, a record that was sent but not
+    /// acknowledged fails with <see cref="OutcomeUnknownException"/>; any other was not written. Default 2 minutes, at most 1 day. The
+    /// timeout restarts whenever the broker reports that a quota throttles the record.
     /// </summary>
     public TimeSpan DeliveryTimeout { get; init; } = TimeSpan.FromMinutes(2);
 
     /// <summary>
-    /// How long the broker may wait for the replicas of one batch before it answers that the outcome is unknown. Default 30 s; 1 ms to 5
-    /// min.
+    /// How long the broker waits for a batch's replicas before it reports an unknown outcome. Default 30 s; 1 ms to 5 min.
     /// </summary>
     public TimeSpan AckTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
     /// <summary>
-    /// The codec of batches. Default none. Brokers and consumers of the first release read gzip only: while a node of the cluster is one of
-    /// them, other batches fail with <see cref="ErrorCode.UnsupportedCompression"/>.
+    /// The compression codec. Default none. Brokers and consumers of the first release support only gzip: while the cluster has such a
+    /// node, other codecs fail with <see cref="ErrorCode.UnsupportedCompression"/>.
     /// </summary>
     public Compression Compression { get; init; }
 
     /// <summary>
-    /// How hard the codec tries, as in Kafka's settings: 1 to 9 for gzip, 1 to 17 for LZ4, -131,072 to 22 for Zstandard; snappy has no
-    /// levels. Default null: the codec's usual one.
+    /// The compression level, as in Kafka: 1 to 9 for gzip, 1 to 17 for LZ4, -131,072 to 22 for Zstandard; snappy has no levels. Default
+    /// null: the codec's default level.
     /// </summary>
     public int? CompressionLevel { get; init; }
 
@@ -74,7 +73,7 @@ public sealed record ProducerOptions
     public IPartitioner Partitioner { get; init; } = KeyPartitioner.Instance;
 
     /// <summary>
-    /// True, the default: while somebody listens to the client's spans, a record that is produced within a span gets the headers
+    /// If true (the default) and the client's spans have a listener, a record produced within a span gets the headers
     /// <c>traceparent</c> and <c>tracestate</c>, unless it has them. A handler continues that trace.
     /// </summary>
     public bool PropagateTraceContext { get; init; } = true;
@@ -128,18 +127,18 @@ public enum Acks
 /// <summary>The codec of record batches; numbers as in the batch header.</summary>
 public enum Compression
 {
-    /// <summary>As they are.</summary>
+    /// <summary>No compression.</summary>
     None = 0,
 
     /// <summary>gzip.</summary>
     Gzip = 1,
 
-    /// <summary>snappy: quick, and shrinks little.</summary>
+    /// <summary>snappy: fast, with a low compression ratio.</summary>
     Snappy = 2,
 
-    /// <summary>LZ4: quicker to read than all others.</summary>
+    /// <summary>LZ4: the fastest to decompress.</summary>
     Lz4 = 3,
 
-    /// <summary>Zstandard: shrinks most for its time.</summary>
+    /// <summary>Zstandard: the best compression ratio for its CPU time.</summary>
     Zstd = 4,
 }

@@ -4,8 +4,8 @@ using LogBroker.Protocol;
 namespace LogBroker.Client;
 
 /// <summary>
-/// A <see cref="Producer"/> of keys and values for one topic; what is said there holds here. Serializers run on the caller's thread, and
-/// their exceptions reach the caller.
+/// A typed <see cref="Producer"/> for one topic, with the same guarantees. Serializers run on the caller's thread, and their exceptions
+/// reach the caller.
 /// </summary>
 public sealed class Producer<TKey, TValue> : IProducer<TKey, TValue>, IAsyncDisposable
 {
@@ -25,7 +25,7 @@ public sealed class Producer<TKey, TValue> : IProducer<TKey, TValue>, IAsyncDisp
     /// <summary>The topic.</summary>
     public string Topic { get; }
 
-    /// <summary>The producer of bytes that it uses; disposed of together with this one, unless this is a view of it.</summary>
+    /// <summary>The underlying producer of bytes; disposed of together with this one, unless this is a view of it.</summary>
     public Producer Untyped { get; }
 
     /// <summary>Writes a record and waits for its acknowledgement; see <see cref="Producer.ProduceAsync"/>.</summary>
@@ -42,9 +42,7 @@ public sealed class Producer<TKey, TValue> : IProducer<TKey, TValue>, IAsyncDisp
         return await Untyped.ProduceAsync(Topic, record, cancellationToken).ConfigureAwait(false);
     }
 
-    /// <summary>
-    /// Takes a record and waits only for memory; see <see cref="Producer.EnqueueAsync(string, ProducerRecord, CancellationToken)"/>.
-    /// </summary>
+    /// <summary>Buffers a record; see <see cref="Producer.EnqueueAsync(string, ProducerRecord, CancellationToken)"/>.</summary>
     public ValueTask EnqueueAsync(
         TKey key,
         TValue value,

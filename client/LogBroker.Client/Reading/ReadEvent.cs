@@ -1,15 +1,12 @@
 namespace LogBroker.Client;
 
-/// <summary>What happens while a partition is read.</summary>
+/// <summary>The kind of a <see cref="ReadEvent"/>.</summary>
 public enum ReadEventKind
 {
     /// <summary>A record: <see cref="ReadEvent.Record"/>.</summary>
     Record,
 
-    /// <summary>
-    /// Everything that can be read now has been returned; <see cref="ReadEvent.Offset"/> is the next one. It comes each time the reader has
-    /// caught up.
-    /// </summary>
+    /// <summary>Raised whenever the reader has returned all available records; <see cref="ReadEvent.Offset"/> is the next offset.</summary>
     CaughtUp,
 
     /// <summary>
@@ -24,9 +21,7 @@ public enum ReadEventKind
     /// </summary>
     Gap,
 
-    /// <summary>
-    /// The partition was read to the end of the range; <see cref="ReadEvent.Offset"/> is the offset after the last record.
-    /// </summary>
+    /// <summary>The partition was read to the end of the range; <see cref="ReadEvent.Offset"/> follows the last record.</summary>
     End,
 }
 
@@ -43,7 +38,7 @@ public readonly struct ReadEvent
         Record = record;
     }
 
-    /// <summary>What it is.</summary>
+    /// <summary>The kind of event.</summary>
     public ReadEventKind Kind { get; }
 
     /// <summary>The topic.</summary>
@@ -52,16 +47,14 @@ public readonly struct ReadEvent
     /// <summary>The partition.</summary>
     public int Partition { get; }
 
-    /// <summary>The record's offset, or as <see cref="ReadEventKind"/> says.</summary>
+    /// <summary>The record's offset, or the offset described in <see cref="ReadEventKind"/>.</summary>
     public long Offset { get; }
 
-    /// <summary>
-    /// For <see cref="ReadEventKind.Truncated"/> and <see cref="ReadEventKind.Gap"/>: the first offset that is missing; else -1.
-    /// </summary>
+    /// <summary>The first missing offset of <see cref="ReadEventKind.Truncated"/> or <see cref="ReadEventKind.Gap"/>; else -1.</summary>
     public long PreviousOffset { get; }
 
     /// <summary>
-    /// The record; only with <see cref="ReadEventKind.Record"/>. Its bytes are valid until the next <c>MoveNextAsync</c>.
+    /// The record of a <see cref="ReadEventKind.Record"/> event. Its bytes are valid until the next <c>MoveNextAsync</c>.
     /// </summary>
     public ConsumedRecord Record { get; }
 

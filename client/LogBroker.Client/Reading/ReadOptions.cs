@@ -2,29 +2,27 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Client;
 
-/// <summary>How a reader fetches ahead, and when it gives up.</summary>
+/// <summary>The prefetch and timeout settings of a reader.</summary>
 public sealed record ReadOptions
 {
-    /// <summary>
-    /// How many bytes are fetched ahead of the caller, over all partitions; at least one batch always is. Default 16 MiB; 64 KiB to 1 GiB.
-    /// </summary>
+    /// <summary>The prefetch limit over all partitions; at least one batch is always fetched. Default 16 MiB; 64 KiB to 1 GiB.</summary>
     public int PrefetchBytes { get; init; } = 16 * 1024 * 1024;
 
     /// <summary>The most bytes that one broker may have in flight to this reader. Default 4 MiB; 1 KiB to 32 MiB.</summary>
     public int FetchMaxBytes { get; init; } = Limits.FetchBytesDefault;
 
-    /// <summary>The most to ask of one partition at a time. Default 1 MiB; 1 KiB to 32 MiB.</summary>
+    /// <summary>The maximum bytes per partition in one fetch. Default 1 MiB; 1 KiB to 32 MiB.</summary>
     public int PartitionMaxBytes { get; init; } = Limits.FetchPartitionBytesDefault;
 
-    /// <summary>The broker answers when this much is there. Default 1 byte: at once.</summary>
+    /// <summary>The broker responds as soon as this many bytes are available. Default 1.</summary>
     public int FetchMinBytes { get; init; } = 1;
 
-    /// <summary>The broker answers after this time even if there is nothing. Default 5 s, at most 60 s.</summary>
+    /// <summary>The broker responds after this time even if there are no records. Default 5 s, at most 60 s.</summary>
     public TimeSpan FetchMaxWait { get; init; } = TimeSpan.FromSeconds(5);
 
     /// <summary>
-    /// The largest size to which a compressed batch may inflate. It may also not grow more than 500 times, but is always allowed 4 MiB.
-    /// Beyond that reading fails with <see cref="ErrorCode.RecordTooLarge"/>. Default 64 MiB.
+    /// The maximum decompressed size of a batch. A batch may also expand at most 500 times, although 4 MiB is always allowed. Beyond these
+    /// limits, reading fails with <see cref="ErrorCode.RecordTooLarge"/>. Default 64 MiB.
     /// </summary>
     public int InflatedBytesMax { get; init; } = InflationBounds.BytesMax;
 
@@ -42,9 +40,9 @@ public sealed record ReadOptions
     public bool FailOnTruncation { get; init; }
 
     /// <summary>
-    /// True: a replica that does not lead may answer, one of the client's rack (<see cref="LogBrokerClientOptions.Rack"/>) if possible.
-    /// Records come in the same order and none is missed, but later: <see cref="ReadEventKind.CaughtUp"/> then means caught up with that
-    /// replica. While it cannot be reached, the leader answers. Default false: leaders only.
+    /// Allows fetching from followers, preferably in the client's <see cref="LogBrokerClientOptions.Rack"/>. Records arrive in the same
+    /// order and none is missed, but they arrive later: <see cref="ReadEventKind.CaughtUp"/> then means caught up with that replica. While
+    /// it is unreachable, the reader uses the leader. Default false: leaders only.
     /// </summary>
     public bool AllowFollowers { get; init; }
 

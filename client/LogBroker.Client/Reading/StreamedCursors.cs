@@ -4,8 +4,8 @@ using LogBroker.Protocol.V1;
 namespace LogBroker.Client;
 
 /// <summary>
-/// The partitions that the server has in one fetch stream, by their ids. An id is never used again, so a response that was in flight
-/// during a seek cannot be taken for one of the new position. Thread-safe.
+/// The partitions of one fetch stream, by id. Ids are never reused, so a response that was in flight during a seek cannot be mistaken for
+/// one of the new position. Thread-safe.
 /// </summary>
 internal sealed class StreamedCursors(Fetcher fetcher, FetchLane lane)
 {
@@ -22,7 +22,7 @@ internal sealed class StreamedCursors(Fetcher fetcher, FetchLane lane)
         }
     }
 
-    /// <summary>Notes that the server has dropped a partition. If the lane still has it, the next update adds it again.</summary>
+    /// <summary>Records that the server has dropped a partition. If the lane still has it, the next update adds it again.</summary>
     public void OnDropped(long id)
     {
         lock (_lock)
@@ -31,7 +31,7 @@ internal sealed class StreamedCursors(Fetcher fetcher, FetchLane lane)
         }
     }
 
-    /// <summary>Puts the differences to the lane into a request, and returns the lane's partitions.</summary>
+    /// <summary>Adds the differences between stream and lane to a request, and returns the lane's partitions.</summary>
     public PartitionCursor[] Update(StreamFetchRequest request)
     {
         // The lane is read under the lock: a partition that has just moved to another server must not be added again.

@@ -3,8 +3,8 @@ using LogBroker.Protocol;
 namespace LogBroker.Client;
 
 /// <summary>
-/// A record that was read. Its key, value and headers lie in a buffer of the reader and are valid until the next <c>MoveNextAsync</c>. Call
-/// <see cref="Copy"/> to keep them longer.
+/// A record that was read. Its key, value and headers point into the reader's buffer and are valid until the next <c>MoveNextAsync</c>.
+/// Call <see cref="Copy"/> to keep them longer.
 /// </summary>
 public readonly struct ConsumedRecord
 {
@@ -33,7 +33,7 @@ public readonly struct ConsumedRecord
     /// <summary>The record's time, limited to the years 1 to 9999.</summary>
     public DateTimeOffset Timestamp => RecordTime.Of(TimestampMs);
 
-    /// <summary>The key; null is none.</summary>
+    /// <summary>The key; null if the record has none.</summary>
     public ReadOnlyMemory<byte>? Key => Topic is null ? null : _record.Key;
 
     /// <summary>The value; null is a tombstone.</summary>
@@ -42,7 +42,7 @@ public readonly struct ConsumedRecord
     /// <summary>The headers, in order; keys may repeat. Each call decodes them.</summary>
     public IReadOnlyList<RecordHeader> Headers => _record.Headers.Count == 0 ? [] : [.. _record.Headers];
 
-    /// <summary>A copy of the record with memory of its own.</summary>
+    /// <summary>Returns a copy of the record that owns its memory.</summary>
     public ConsumedRecord Copy() => new(Topic, Partition, _record.Copy());
 
     internal RecordHeader[] CopyHeaders() =>
@@ -70,8 +70,6 @@ public readonly record struct Record<TKey, TValue>(
     TValue Value,
     IReadOnlyList<RecordHeader> Headers)
 {
-    /// <summary>
-    /// In a handler, the number of this attempt, from 1; elsewhere 0. The count restarts after a crash or a rebalance, and in a replay.
-    /// </summary>
+    /// <summary>The attempt number in a handler, from 1; otherwise 0. Restarts after a crash or a rebalance, and in a replay.</summary>
     public int Attempt { get; init; }
 }

@@ -20,21 +20,21 @@ public enum PositionKind
 }
 
 /// <summary>
-/// A place in a partition; the default is the start. The broker turns it into an offset when a read begins. As text:
+/// A position in a partition; the default is the start. The broker resolves it to an offset when a read begins. As text:
 /// <list type="bullet">
 /// <item><c>start</c> or <c>earliest</c>, <c>end</c> or <c>latest</c>;</item>
 /// <item><c>47</c> (an offset), <c>+10</c> (ten records after the start), <c>-10</c> (ten before the end);</item>
 /// <item><c>2026-02-14</c>, <c>2026-02-14 08:30</c> or <c>2026-02-14T08:30:00+02:00</c>: a time, UTC unless it names its zone; an <c>@</c>
-/// may stand in front;</item>
+/// prefix is allowed;</item>
 /// <item><c>@1771027200000</c>: milliseconds since 1970-01-01, or seconds when it has at most 10 digits;</item>
 /// <item><c>@-1h</c>: a duration ago (ms, s, m, h, d, w).</item>
 /// </list>
 /// </summary>
 public readonly record struct Position
 {
-    /// <summary>The forms, for messages.</summary>
+    /// <summary>The accepted forms, for error messages.</summary>
     internal const string Forms =
-        "start, end, an offset such as 47, +10 behind the start, -10 in front of the end, 2026-02-14, '2026-02-14 08:30' (UTC; or with a "
+        "start, end, an offset such as 47, +10 after the start, -10 before the end, 2026-02-14, '2026-02-14 08:30' (UTC; or with a "
         + "zone, 2026-02-14T08:30+02:00) or @-1h";
 
     private Position(PositionKind kind, long value)
@@ -49,10 +49,10 @@ public readonly record struct Position
     /// <summary>The end at the time of the call: the offset of the next record to be written.</summary>
     public static Position End => new(PositionKind.BeforeEnd, 0);
 
-    /// <summary>What kind of place it is.</summary>
+    /// <summary>The kind of position.</summary>
     public PositionKind Kind { get; }
 
-    /// <summary>Records, an offset, or milliseconds since 1970-01-01, by <see cref="Kind"/>.</summary>
+    /// <summary>A record count, an offset, or milliseconds since 1970-01-01, depending on <see cref="Kind"/>.</summary>
     public long Value { get; }
 
     /// <summary>An offset, from 0.</summary>
@@ -68,14 +68,14 @@ public readonly record struct Position
     /// <summary>The first record with this time, in milliseconds since 1970-01-01, or a later one.</summary>
     public static Position AtTimestampMs(long timestampMs) => new(PositionKind.Timestamp, timestampMs);
 
-    /// <summary>So many records after the log start, from 0; at most the end.</summary>
+    /// <summary>This many records after the log start, from 0; at most the end.</summary>
     public static Position AfterStart(long records)
     {
         ArgumentOutOfRangeException.ThrowIfNegative(records);
         return new(PositionKind.AfterStart, records);
     }
 
-    /// <summary>So many records before the end, from 0; at least the log start.</summary>
+    /// <summary>This many records before the end, from 0; at least the log start.</summary>
     public static Position BeforeEnd(long records)
     {
         ArgumentOutOfRangeException.ThrowIfNegative(records);
@@ -83,14 +83,14 @@ public readonly record struct Position
     }
 
     /// <summary>Parses the text form; <paramref name="time"/> is the clock that <c>@-1h</c> counts from.</summary>
-    /// <exception cref="FormatException">It is none of the forms; the message lists them.</exception>
+    /// <exception cref="FormatException">The text has none of the accepted forms; the message lists them.</exception>
     public static Position Parse(string text, TimeProvider? time = null) =>
         TryParse(text, out Position position, time)
             ? position
             : throw new FormatException(
                 $"{ShownValue.Of(text ?? string.Empty)} is not a position; expected {Forms}");
 
-    /// <summary>Parses the text form; false when it is none.</summary>
+    /// <summary>Parses the text form; returns false if the text is not a position.</summary>
     public static bool TryParse(string? text, out Position position, TimeProvider? time = null)
     {
         position = default;

@@ -3,22 +3,22 @@ using LogBroker.Protocol;
 namespace LogBroker.Client;
 
 /// <summary>
-/// From one position up to, but not including, another; without the other it has no end. As text <c>A:B</c>, <c>A</c> or <c>A:</c> (no
-/// end), <c>:B</c> (from the start), where A and B are written as in <see cref="Position"/>.
+/// A half-open range of positions, optionally without an end. As text: <c>A:B</c>, <c>A</c> or <c>A:</c> (no end), <c>:B</c> (from the
+/// start), where A and B are written as in <see cref="Position"/>.
 /// </summary>
 /// <param name="From">Where it begins.</param>
 /// <param name="Until">Where it ends, or null.</param>
 public readonly record struct PositionRange(Position From, Position? Until)
 {
     /// <summary>Parses the text form; <paramref name="time"/> is the clock that <c>@-1h</c> counts from.</summary>
-    /// <exception cref="FormatException">It is no range.</exception>
+    /// <exception cref="FormatException">The text is not a range.</exception>
     public static PositionRange Parse(string text, TimeProvider? time = null) =>
         TryParse(text, out PositionRange range, time)
             ? range
             : throw new FormatException(
                 $"{ShownValue.Of(text ?? string.Empty)} is not a range of positions; expected A:B, for example 10:20 or @-1h:end");
 
-    /// <summary>Parses the text form; false when it is none. A time has colons too, so the first split that fits counts.</summary>
+    /// <summary>Parses the text form; returns false if it is invalid. Times contain colons too, so the first valid split wins.</summary>
     public static bool TryParse(string? text, out PositionRange range, TimeProvider? time = null)
     {
         range = default;

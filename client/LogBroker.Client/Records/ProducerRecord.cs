@@ -2,9 +2,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Client;
 
-/// <summary>
-/// A record to write. Do not change its key and value before the call or the returned task completes: they are copied until then.
-/// </summary>
+/// <summary>A record to write. Do not modify its key or value until the returned task completes: they may not be copied yet.</summary>
 public readonly record struct ProducerRecord
 {
     /// <summary>A record with a value and no key.</summary>
@@ -13,7 +11,7 @@ public readonly record struct ProducerRecord
         Value = value;
     }
 
-    /// <summary>As the other overload; a null array is a null value, not an empty one.</summary>
+    /// <summary>A record with a value and no key; a null array is a null value, not an empty one.</summary>
     public ProducerRecord(byte[]? value)
         : this(null, value)
     {
@@ -26,14 +24,14 @@ public readonly record struct ProducerRecord
         Value = value;
     }
 
-    /// <summary>As the other overload; null arrays are null, not empty.</summary>
+    /// <summary>A record with a key and a value; a null array is null, not empty.</summary>
     public ProducerRecord(byte[]? key, byte[]? value)
     {
         Key = key is null ? default(ReadOnlyMemory<byte>?) : key;
         Value = value is null ? default(ReadOnlyMemory<byte>?) : value;
     }
 
-    /// <summary>The key; null is none, which is not the same as an empty one.</summary>
+    /// <summary>The key; null means no key, which is not the same as an empty one.</summary>
     public ReadOnlyMemory<byte>? Key { get; init; }
 
     /// <summary>The value; null is a tombstone, which is not the same as an empty one.</summary>
@@ -42,15 +40,15 @@ public readonly record struct ProducerRecord
     /// <summary>The partition; null lets the producer choose.</summary>
     public int? Partition { get; init; }
 
-    /// <summary>The record's time; null is the time at which the producer takes it.</summary>
+    /// <summary>The record's time; null for the time at which the producer accepts it.</summary>
     public DateTimeOffset? Timestamp { get; init; }
 
     /// <summary>
-    /// The time as <see cref="ConsumedRecord.TimestampMs"/> has it, which may lie outside the calendar. Overrides <see cref="Timestamp"/>.
+    /// The raw <see cref="ConsumedRecord.TimestampMs"/>, which may exceed the date range. Overrides <see cref="Timestamp"/>.
     /// </summary>
     public long? TimestampMs { get; init; }
 
-    /// <summary>Headers, in order; keys may repeat. At most 1,000; null is none.</summary>
+    /// <summary>Headers, in order; keys may repeat. At most 1,000; null for none.</summary>
     public IReadOnlyList<RecordHeader>? Headers { get; init; }
 
     /// <summary>
@@ -62,7 +60,7 @@ public readonly record struct ProducerRecord
 
     /// <summary>
     /// For records with a key in compacted topics: the offset of the newest record of the key, or -1 if there must be none; null for any.
-    /// If that is not so, nothing is written, and the call fails with <see cref="ErrorCode.KeyVersionMismatch"/> and <c>expected</c> and
+    /// On a mismatch, nothing is written, and the call fails with <see cref="ErrorCode.KeyVersionMismatch"/> and <c>expected</c> and
     /// <c>actual</c> in its details. The record is sent in a batch of its own.
     /// </summary>
     public long? ExpectedKeyVersion { get; init; }

@@ -1,6 +1,6 @@
 namespace LogBroker.Client;
 
-/// <summary>Milliseconds since 1970-01-01 as a date; beyond the years 1 to 9999 cut to them.</summary>
+/// <summary>Converts milliseconds since 1970-01-01 to a date, clamped to the years 1 to 9999.</summary>
 internal static class RecordTime
 {
     private static readonly long MsMin = DateTimeOffset.MinValue.ToUnixTimeMilliseconds();

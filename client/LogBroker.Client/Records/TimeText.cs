@@ -24,7 +24,7 @@ internal static class TimeText
     private static readonly long DateMsMin = DateTimeOffset.MinValue.ToUnixTimeMilliseconds();
     private static readonly long DateMsMax = DateTimeOffset.MaxValue.ToUnixTimeMilliseconds();
 
-    /// <summary>What may stand after <c>@</c>: a date, a number since 1970, or <c>-1h</c>.</summary>
+    /// <summary>Parses the text after <c>@</c>: a date, a number since 1970, or <c>-1h</c>.</summary>
     public static bool TryParse(ReadOnlySpan<char> text, TimeProvider time, out long timestampMs)
     {
         if (text.StartsWith('-') && HumanUnits.TryParseMilliseconds(text[1..], 1_000, out long agoMs) && agoMs is >= 0 and <= AgoMsMax)

@@ -1,9 +1,8 @@
 namespace LogBroker.Client;
 
 /// <summary>
-/// Selects records between two positions by their timestamps. It applies only when the end is a time, because timestamps in a partition
-/// need not rise: one record with a clock that was ahead would hide everything after it. Then a beginning that is a time counts the same
-/// way. Immutable.
+/// Filters records by timestamp. It applies only when the end is a time, because timestamps in a partition need not increase: one record
+/// from a fast clock would hide all later ones. A start that is a time is then filtered the same way. Immutable.
 /// </summary>
 internal readonly record struct TimeWindow(long FromMs, long UntilMs)
 {

@@ -11,7 +11,7 @@ internal static class TraceHeaders
     private const string Parent = "traceparent";
     private const string State = "tracestate";
 
-    /// <summary>The record with the caller's span. It stays as it is outside a span, and when it has a context of its own.</summary>
+    /// <summary>Adds the caller's trace context, unless there is no current span or the record already has a context.</summary>
     [MethodImpl(MethodImplOptions.NoInlining)]
     public static ProducerRecord AddTo(in ProducerRecord record)
     {

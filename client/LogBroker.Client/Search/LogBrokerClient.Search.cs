@@ -2,21 +2,19 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Client;
 
-/// <summary>Finding records.</summary>
+/// <summary>Searches topics.</summary>
 public sealed partial class LogBrokerClient
 {
     /// <summary>
-    /// Finds records. The brokers look through their logs, several partitions at once, and send the matches only. Those of a partition
-    /// come in order. When a leader changes, the search goes on where it was: no match is missed or comes twice.
+    /// Finds records. The brokers scan their logs, several partitions in parallel, and send only the matches. The matches of a partition
+    /// arrive in order. After a leader change the search resumes where it was, so no match is missed or duplicated.
     /// </summary>
     /// <param name="topic">The topic.</param>
     /// <param name="query">What to look for, and where.</param>
-    /// <param name="cancellationToken">Ends it, with <see cref="OperationCanceledException"/>. Leaving the loop ends it too.</param>
-    /// <returns>
-    /// Records whose bytes stay valid. They share buffers: <see cref="ConsumedRecord.Copy"/> those that you keep when you drop the others.
-    /// </returns>
-    /// <exception cref="SearchSyntaxException">At once, when a condition cannot be parsed.</exception>
-    /// <exception cref="ArgumentException">At once, when the query is beyond a limit.</exception>
+    /// <param name="cancellationToken">Throws <see cref="OperationCanceledException"/>. Leaving the loop also stops the search.</param>
+    /// <returns>Records whose bytes stay valid. They share buffers, so <see cref="ConsumedRecord.Copy"/> them if you keep few.</returns>
+    /// <exception cref="SearchSyntaxException">Immediately, if a condition cannot be parsed.</exception>
+    /// <exception cref="ArgumentException">Immediately, if the query exceeds a limit.</exception>
     /// <exception cref="LogBrokerException">
     /// While enumerating, when a partition cannot be searched; with <see cref="ErrorCode.UnsupportedVersion"/> for a broker without search.
     /// </exception>
@@ -27,9 +25,7 @@ public sealed partial class LogBrokerClient
     public IAsyncEnumerable<ConsumedRecord> SearchAsync(string topic, SearchQuery query, CancellationToken cancellationToken = default) =>
         SearchEventsAsync(topic, query, cancellationToken).Where(static e => e.Match is not null).Select(static e => e.Match!.Value);
 
-    /// <summary>
-    /// As <see cref="SearchAsync"/>, with progress. An event without a match comes first, then up to ten times a second, and last.
-    /// </summary>
+    /// <summary>Like <see cref="SearchAsync"/>, with progress events: one first, up to ten per second, and one last.</summary>
     public IAsyncEnumerable<SearchEvent> SearchEventsAsync(string topic, SearchQuery query, CancellationToken cancellationToken = default)
     {
         Check.Topic(topic);

@@ -8,8 +8,8 @@ using LogBroker.Rpc;
 namespace LogBroker.Client;
 
 /// <summary>
-/// The calls of one search: one to each leader, all at once. What a round of calls leaves undone is asked of the new leaders in the next
-/// one, from the offsets that the last responses named.
+/// The calls of one search: one per leader, in parallel. Unfinished partitions are retried at their new leaders in the next round, from the
+/// offsets in the latest responses.
 /// </summary>
 internal sealed class SearchCalls
 {
@@ -91,7 +91,7 @@ internal sealed class SearchCalls
         }
     }
 
-    /// <summary>One call. Returns why it left partitions open, if it says so.</summary>
+    /// <summary>Makes one call. Returns the error, if any, that left partitions unfinished.</summary>
     private async Task<LogBrokerException?> AskAsync(SearchPartition[] partitions, CallStory story, CancellationToken cancellation)
     {
         if (story.Endpoint is not { } server)
@@ -151,7 +151,7 @@ internal sealed class SearchCalls
         return Judge(refusal);
     }
 
-    /// <summary>A failure that is for good ends the responses at once, not when the other calls are over.</summary>
+    /// <summary>A permanent failure ends the responses immediately, without waiting for the other calls.</summary>
     private LogBrokerException Judge(LogBrokerException failure)
     {
         if (!failure.IsRetriable)

@@ -4,7 +4,7 @@ using LogBroker.Protocol.V1;
 
 namespace LogBroker.Client;
 
-/// <summary>Turns a query into offsets, and the answers of the brokers into matches and progress. Thread-safe: no state.</summary>
+/// <summary>Turns a query into offsets, and the brokers' responses into matches and progress. Thread-safe: no state.</summary>
 internal sealed class TopicSearch(BrokerCalls calls, MetadataCache metadata, string topic, SearchQuery query)
 {
     private static readonly TimeSpan ProgressInterval = TimeSpan.FromMilliseconds(100);
@@ -70,7 +70,7 @@ internal sealed class TopicSearch(BrokerCalls calls, MetadataCache metadata, str
         return request;
     }
 
-    /// <summary>Offsets are not looked up, for the broker would refuse those outside of a partition: they are cut to its ends.</summary>
+    /// <summary>Explicit offsets are clamped here instead of being looked up, because the broker rejects out-of-range ones.</summary>
     private async Task<IEnumerable<SearchPartition>> RangesAsync(int[] partitions, CancellationToken cancellation)
     {
         long untilOffset = query.Until.Kind == PositionKind.Offset ? query.Until.Value : long.MaxValue;
@@ -80,7 +80,7 @@ internal sealed class TopicSearch(BrokerCalls calls, MetadataCache metadata, str
             : query.From.Kind == PositionKind.Offset ? query.From.Value
             : null;
 
-        // The ends come first: a time that no record has reached means the end, and must not come to lie in front of it.
+        // List the ends first: a time that no record has reached resolves to the end, and must not land before the end listed here.
         var lookup = new OffsetLookup(calls, metadata);
         IReadOnlyList<ListedOffset> ends = await lookup.ListAsync(topic, until, partitions, cancellation).ConfigureAwait(false);
         IReadOnlyList<ListedOffset> starts = await lookup.ListAsync(

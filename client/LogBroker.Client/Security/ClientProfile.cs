@@ -3,21 +3,21 @@ using LogBroker.Protocol;
 namespace LogBroker.Client;
 
 /// <summary>
-/// Where a cluster is and who one is there, as text says it: an entry of <see cref="ProfileFile"/>, or the environment variables that
-/// the properties name. What is null is not said.
+/// A cluster's address, TLS files and credentials as text: an entry of <see cref="ProfileFile"/>, or the environment variables that each
+/// property names. A null property is unset.
 /// </summary>
 public sealed record ClientProfile
 {
     /// <summary><see cref="LogBrokerClientOptions.Servers"/>; <c>LOGBROKER_SERVERS</c>.</summary>
     public string? Servers { get; init; }
 
-    /// <summary>Whether TLS is used; without it, whenever files or credentials are named. <c>LOGBROKER_TLS</c>.</summary>
+    /// <summary>Whether TLS is used; if unset, whenever files or credentials are given. <c>LOGBROKER_TLS</c>.</summary>
     public bool? Tls { get; init; }
 
     /// <summary><see cref="LogBrokerClientOptions.SaslPlaintext"/>: credentials imply no TLS. <c>LOGBROKER_SASL_PLAINTEXT</c>.</summary>
     public bool? SaslPlaintext { get; init; }
 
-    /// <summary>For <see cref="TlsOptions.FromDirectory"/>; a file that is named wins. <c>LOGBROKER_TLS_DIR</c>.</summary>
+    /// <summary>For <see cref="TlsOptions.FromDirectory"/>; an explicitly named file takes precedence. <c>LOGBROKER_TLS_DIR</c>.</summary>
     public string? TlsDirectory { get; init; }
 
     /// <summary><see cref="TlsOptions.AuthorityFile"/>; <c>LOGBROKER_TLS_CA</c>.</summary>
@@ -44,19 +44,17 @@ public sealed record ClientProfile
     /// <summary>For <see cref="Credentials.TokenFile"/>; <c>LOGBROKER_TOKEN_FILE</c>.</summary>
     public string? TokenFile { get; init; }
 
-    /// <summary>
-    /// Adds what the environment says, and then what a profile says, where this says nothing. A profile is used only for its own servers.
-    /// </summary>
+    /// <summary>Fills unset properties from the environment, then from a profile. A profile applies only to its own servers.</summary>
     /// <param name="profile">The profile's name; null for <c>LOGBROKER_PROFILE</c>, else the current one, if there is one.</param>
     /// <param name="environment">Reads a variable; null for those of the process.</param>
-    /// <exception cref="ArgumentException">A variable is wrong, or the named profile is not there or is for other servers.</exception>
-    /// <exception cref="FormatException">A list of servers is none.</exception>
+    /// <exception cref="ArgumentException">A variable is invalid, or the named profile does not exist or is for other servers.</exception>
+    /// <exception cref="FormatException">A list of servers is malformed.</exception>
     /// <exception cref="InvalidDataException">The profile file cannot be used.</exception>
     public ClientProfile Complete(string? profile = null, Func<string, string?>? environment = null) =>
         ProfileLayers.Complete(this, profile, environment ?? Environment.GetEnvironmentVariable);
 
-    /// <summary>Options with these servers, files and credentials.</summary>
-    /// <exception cref="ArgumentException">Something is missing, contradicts itself or cannot be read.</exception>
+    /// <summary>Creates client options with these servers, files and credentials.</summary>
+    /// <exception cref="ArgumentException">A setting is missing, conflicts with another or cannot be read.</exception>
     public LogBrokerClientOptions ToOptions()
     {
         Credentials? credentials = ToCredentials();
@@ -84,7 +82,7 @@ public sealed record ClientProfile
         return Servers is null ? options : options with { Servers = Servers };
     }
 
-    /// <summary>The servers, and no secret.</summary>
+    /// <summary>Returns the servers, without any secret.</summary>
     public override string ToString() => $"profile for {Servers ?? "the default servers"}";
 
     private Credentials? ToCredentials() => (User, Password, PasswordFile, Token, TokenFile) switch

@@ -5,8 +5,8 @@ using LogBroker.Rpc;
 namespace LogBroker.Client;
 
 /// <summary>
-/// A password or a token that goes with every call, and only inside TLS. The broker prefers it to a client certificate. Nothing here
-/// shows the secret. Thread-safe.
+/// A password or token that is sent with every call, and only over TLS unless <see cref="LogBrokerClientOptions.SaslPlaintext"/> is set.
+/// The broker prefers it to a client certificate. No member reveals the secret. Thread-safe.
 /// </summary>
 public sealed class Credentials
 {
@@ -18,11 +18,11 @@ public sealed class Credentials
         Header = header;
     }
 
-    /// <summary>Gives the value of the header <c>authorization</c>, or throws <see cref="RpcException"/>.</summary>
+    /// <summary>Returns the value of the header <c>authorization</c>, or throws <see cref="RpcException"/>.</summary>
     internal Func<CancellationToken, ValueTask<string>> Header { get; }
 
-    /// <summary>A user of <see cref="AccessAdmin.SetUserAsync"/>.</summary>
-    /// <exception cref="ArgumentException">No user can have this name or this password.</exception>
+    /// <summary>The password of a user that was created with <see cref="AccessAdmin.SetUserAsync"/>.</summary>
+    /// <exception cref="ArgumentException">The name or the password is invalid.</exception>
     public static Credentials Password(string user, string password)
     {
         ArgumentNullException.ThrowIfNull(user);
@@ -44,7 +44,7 @@ public sealed class Credentials
     }
 
     /// <summary>An access token of the brokers' identity provider.</summary>
-    /// <exception cref="ArgumentException">It is empty, or has characters that no token has.</exception>
+    /// <exception cref="ArgumentException">It is empty, or contains invalid characters.</exception>
     public static Credentials Token(string token)
     {
         string header = Bearer(token, "the token");
@@ -52,7 +52,7 @@ public sealed class Credentials
     }
 
     /// <summary>A token in a file, which is read for each call. While it is missing or empty, the last token is used.</summary>
-    /// <exception cref="ArgumentException">The file has no token now.</exception>
+    /// <exception cref="ArgumentException">The file does not contain a token.</exception>
     public static Credentials TokenFile(string file)
     {
         ArgumentException.ThrowIfNullOrEmpty(file);
@@ -75,8 +75,8 @@ public sealed class Credentials
     }
 
     /// <summary>
-    /// Tokens from a function. It is asked for each call, by several threads at once, so it keeps its token until shortly before that
-    /// expires. When it throws, the call fails with <see cref="ErrorCode.Unauthenticated"/>.
+    /// Gets tokens from a function. It is called for every request, concurrently, so it should cache its token until shortly before it
+    /// expires. If it throws, the request fails with <see cref="ErrorCode.Unauthenticated"/>.
     /// </summary>
     public static Credentials TokenProvider(Func<CancellationToken, ValueTask<string>> provider)
     {
@@ -89,14 +89,14 @@ public sealed class Credentials
             }
             catch (Exception e) when (!cancellation.IsCancellationRequested)
             {
-                // Its message stays out of ours, which is logged: it may quote an answer that has a token.
+                // Our message is logged, so it omits the provider's message, which may quote a response that contains a token.
                 string message = $"the token provider gave no token: {e.GetType().Name}, which is among the inner exceptions";
                 throw new RpcException(new Status(StatusCode.Unauthenticated, message), [], e);
             }
         });
     }
 
-    /// <summary>Which kind it is, without the secret.</summary>
+    /// <summary>Returns the kind of credentials, without the secret.</summary>
     public override string ToString() => _shown;
 
     private static string Bearer(string? token, string what) =>

@@ -3,14 +3,14 @@ using System.Text;
 namespace LogBroker.Client;
 
 /// <summary>
-/// Writes files beside their places, and renames them when all are written: a reader sees a whole file, and a full disk changes none.
-/// The command line compiles this too.
+/// Writes temporary files next to their targets and renames them once all are written: a reader sees a complete file, and a full disk
+/// changes none. Also compiled into the CLI.
 /// </summary>
 internal sealed class FileReplacement : IDisposable
 {
     private readonly Queue<(string Draft, string File)> _drafts = new();
 
-    /// <summary>Writes the draft of a file. That of a secret is its owner's alone from the first moment.</summary>
+    /// <summary>Writes the temporary file. A secret is readable only by its owner from the moment it is created.</summary>
     public void Add(string file, string text, bool isSecret)
     {
         var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write, Options = FileOptions.WriteThrough };
@@ -26,7 +26,7 @@ internal sealed class FileReplacement : IDisposable
         stream.Write(Encoding.UTF8.GetBytes(text));
     }
 
-    /// <summary>Puts the drafts into their places, in order.</summary>
+    /// <summary>Renames the temporary files to their targets, in order.</summary>
     public void Commit()
     {
         while (_drafts.TryPeek(out (string Draft, string File) next))
@@ -36,7 +36,7 @@ internal sealed class FileReplacement : IDisposable
         }
     }
 
-    /// <summary>Removes the drafts that are left.</summary>
+    /// <summary>Deletes the remaining temporary files.</summary>
     public void Dispose()
     {
         while (_drafts.TryDequeue(out (string Draft, string File) left))

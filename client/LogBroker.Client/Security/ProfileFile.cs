@@ -21,9 +21,9 @@ public sealed partial class ProfileFile
     /// <summary>The profiles by name. Each names its servers.</summary>
     public IDictionary<string, ClientProfile> Profiles { get; } = new Dictionary<string, ClientProfile>(StringComparer.Ordinal);
 
-    /// <summary>Reads the file. One that is not there has no profiles.</summary>
+    /// <summary>Reads the file. A missing file has no profiles.</summary>
     /// <param name="environment">Reads a variable; null for those of the process.</param>
-    /// <exception cref="InvalidDataException">It cannot be read, is damaged, or has secrets that everybody can read.</exception>
+    /// <exception cref="InvalidDataException">It cannot be read, is damaged, or contains secrets and is world-readable.</exception>
     public static ProfileFile Load(Func<string, string?>? environment = null)
     {
         var file = new ProfileFile(Locate(environment ?? Environment.GetEnvironmentVariable));
@@ -36,15 +36,15 @@ public sealed partial class ProfileFile
     }
 
     /// <summary>The profile of this name.</summary>
-    /// <exception cref="ArgumentException">There is none.</exception>
+    /// <exception cref="ArgumentException">No such profile exists.</exception>
     public ClientProfile Get(string name) => Profiles.TryGetValue(name, out ClientProfile? profile) ? profile : throw new ArgumentException(
         $"there is no profile {ShownValue.Of(name)} in {Location ?? "any file"}; "
         + (Profiles.Count == 0 ? "logbroker profile set makes one" : $"there are: {string.Join(", ", Profiles.Keys)}"));
 
-    /// <summary>Replaces the file in one step, by one that only its owner can read.</summary>
+    /// <summary>Replaces the file atomically with one that only its owner can read.</summary>
     /// <exception cref="InvalidDataException">A profile names no servers.</exception>
     /// <exception cref="IOException">It cannot be written.</exception>
-    /// <exception cref="UnauthorizedAccessException">It may not be written.</exception>
+    /// <exception cref="UnauthorizedAccessException">Write access is denied.</exception>
     public void Save()
     {
         var file = new FileInfo(Location ?? throw new IOException("HOME is not set; name a file for profiles in LOGBROKER_PROFILES"));
@@ -78,7 +78,7 @@ public sealed partial class ProfileFile
         }
         catch (JsonException e)
         {
-            // Not passed on: its message quotes the text, which has passwords.
+            // No inner exception: its message quotes the text, which contains passwords.
             throw new InvalidDataException(
                 $"{file}, line {e.LineNumber + 1}: wrong JSON, or an unknown or repeated key, at {e.Path}; correct or delete the file");
         }

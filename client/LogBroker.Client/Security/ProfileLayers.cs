@@ -2,14 +2,14 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Client;
 
-/// <summary>Lays what a caller says over the environment, and that over a profile. No secret gets another user or other servers.</summary>
+/// <summary>Layers the caller's settings over the environment and a profile. No secret is used for another user or server.</summary>
 internal static class ProfileLayers
 {
     public static ClientProfile Complete(ClientProfile given, string? name, Func<string, string?> environment)
     {
         ClientProfile variables = FromVariables(environment);
 
-        // Variables that name servers are about these, and not about the profile that the caller has chosen.
+        // Variables that name servers belong to those servers, not to the profile that the caller chose.
         ClientProfile upper = name is not null && variables.Servers is not null ? given : Over(given, variables);
         var file = ProfileFile.Load(environment);
         if ((name ?? Text(environment, "LOGBROKER_PROFILE") ?? file.Current) is not { } chosen)
@@ -25,7 +25,7 @@ internal static class ProfileLayers
                 $"profile {ShownValue.Of(name)} is for {profile.Servers}, not for {servers}; add these to it with logbroker profile set");
         }
 
-        // The broker would prefer the profile's password to the certificate that was asked for.
+        // The broker would prefer the profile's password to the certificate that was requested.
         bool asksForCertificate = (upper.TlsDirectory ?? upper.CertificateFile) is not null && upper.User is null && !HasSecret(upper);
         return Over(upper, asksForCertificate ? WithoutCredentials(profile) : profile);
     }

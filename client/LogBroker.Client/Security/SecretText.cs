@@ -2,7 +2,7 @@ using System.Text;
 
 namespace LogBroker.Client;
 
-/// <summary>Reads a password or a token from a file or a pipe, also as Windows saves text. The command line compiles this too.</summary>
+/// <summary>Reads a password or token from a file or pipe, accepting a byte order mark and CRLF. Also compiled into the CLI.</summary>
 internal static class SecretText
 {
     private const int CharsMax = 64 * 1024;
@@ -24,7 +24,7 @@ internal static class SecretText
         }
     }
 
-    /// <summary>The one line of a stream, without its end.</summary>
+    /// <summary>Reads the only line of a stream, without its line ending.</summary>
     /// <exception cref="ArgumentException">It is not one line of text.</exception>
     public static string Read(Stream stream, string what)
     {

@@ -46,7 +46,7 @@ internal sealed class TlsFiles
 
         return new SslClientAuthenticationOptions
         {
-            // A resumed session would go on with the certificates of the one before.
+            // A resumed session would keep the certificates of the previous one.
             AllowTlsResume = false,
             CertificateChainPolicy = _authorities is { } authorities ? CertificateChecks.PolicyOf(authorities) : null,
             ClientCertificateContext = _identity,
@@ -72,7 +72,7 @@ internal sealed class TlsFiles
         throw new UntrustedServerException($"{problem}; {advice}");
     }
 
-    /// <summary>Takes over what is good, and returns what is wrong or null.</summary>
+    /// <summary>Loads the valid files, and returns the problem with the others or null.</summary>
     private string? Read()
     {
         string? ofAuthorities = ProblemOf(_files.AuthorityFile, file => _authorities = PemFiles.ReadCertificates(file));

@@ -3,12 +3,12 @@ using LogBroker.Protocol;
 namespace LogBroker.Client;
 
 /// <summary>
-/// Whom a client trusts, and its own certificate, as PEM files. They are read anew for each connection, so they can be renewed while the
-/// program runs. While they are missing or half replaced, the last good ones are used.
+/// The trusted CAs and the client certificate, as PEM files. They are re-read for each connection, so they can be renewed at run time.
+/// While they are missing or partly replaced, the last good ones are used.
 /// </summary>
 public sealed record TlsOptions
 {
-    /// <summary>The authorities that issue the brokers' certificates. Default null: those of the system.</summary>
+    /// <summary>The certificate authorities (CAs) that issue the brokers' certificates. Default null: those of the system.</summary>
     public string? AuthorityFile { get; init; }
 
     /// <summary>The client's certificate, followed by intermediate ones. Its common name is the user. Default null: none.</summary>
@@ -35,7 +35,7 @@ public sealed record TlsOptions
             (true, false) => new TlsOptions { AuthorityFile = all.AuthorityFile },
             (false, true) => all with { AuthorityFile = null },
             _ => throw new ArgumentException(
-                $"{directory} is no readable directory with {PemFiles.AuthorityName}, {PemFiles.CertificateName} or {PemFiles.KeyName}; "
+                $"{directory} is not a readable directory with {PemFiles.AuthorityName}, {PemFiles.CertificateName} or {PemFiles.KeyName}; "
                 + "logbroker certs create makes such directories"),
         };
     }

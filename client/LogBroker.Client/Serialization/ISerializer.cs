@@ -13,7 +13,8 @@ public interface ISerializer<in T>
 public interface IDeserializer<out T>
 {
     /// <summary>
-    /// Reads a value. <paramref name="isNull"/> tells null (no key, a tombstone) from empty. The bytes are valid only during the call. It
+    /// Reads a value. <paramref name="isNull"/> distinguishes null (no key, a tombstone) from empty. The bytes are valid only during the
+    /// call. It
     /// may throw any exception for bytes that it does not understand; the reader adds topic, partition and offset.
     /// </summary>
     T Deserialize(ReadOnlySpan<byte> bytes, bool isNull);

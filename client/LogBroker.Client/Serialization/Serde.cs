@@ -4,7 +4,7 @@ using System.Text.Json.Serialization.Metadata;
 
 namespace LogBroker.Client;
 
-/// <summary>The formats that come with the client. All are thread-safe.</summary>
+/// <summary>The built-in serializers. All are thread-safe.</summary>
 public static class Serde
 {
     private const string NeedsReflection = "JSON by reflection is not safe for trimming or AOT; pass a JsonTypeInfo<T> instead.";
@@ -15,7 +15,7 @@ public static class Serde
     /// <summary>Bytes without conversion; null is read as empty. Reading copies them.</summary>
     public static ISerde<ReadOnlyMemory<byte>> Memory { get; } = new MemorySerde();
 
-    /// <summary>UTF-8; null stays null. Bytes that are no UTF-8 are refused.</summary>
+    /// <summary>UTF-8; null stays null. Invalid UTF-8 is rejected.</summary>
     public static ISerde<string?> String { get; } = new StringSerde();
 
     /// <summary>Four bytes, big-endian.</summary>

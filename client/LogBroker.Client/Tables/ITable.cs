@@ -1,6 +1,6 @@
 namespace LogBroker.Client;
 
-/// <summary>What application code needs of a <see cref="Table{TKey, TValue}"/>. Whoever opened the table disposes of it.</summary>
+/// <summary>The application-facing part of a <see cref="Table{TKey, TValue}"/>. The code that opened it disposes of it.</summary>
 public interface ITable<TKey, TValue>
 {
     /// <inheritdoc cref="Table{TKey, TValue}.Topic"/>

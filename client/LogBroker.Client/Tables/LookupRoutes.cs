@@ -16,7 +16,7 @@ internal sealed class LookupRoutes(BrokerCalls calls)
     /// <summary>The server that responded to the last look-up in each partition, unless that look-up failed.</summary>
     private readonly ConcurrentDictionary<TopicPartition, string> _readyAt = new();
 
-    /// <exception cref="Rpc.RpcException">It failed, in whatever way.</exception>
+    /// <exception cref="Rpc.RpcException">Any failure.</exception>
     public async ValueTask<TableGetResponse> GetAsync(
         string server, TableGetRequest request, TimeSpan timeout, CancellationToken cancellation)
     {

@@ -19,7 +19,7 @@ internal sealed class LookupStream
         Marshaller.Protobuf(TableGetRequest.Parser),
         Marshaller.Protobuf(TableStreamGetResponse.Parser));
 
-    /// <summary>The least time between two streams to one server, which may be too old to have them.</summary>
+    /// <summary>The minimum time between two streams to one server, which may be too old to support them.</summary>
     private static readonly TimeSpan ReopenInterval = TimeSpan.FromSeconds(10);
 
     private readonly Channel<Pending> _unsent = Channel.CreateUnbounded<Pending>();
@@ -40,7 +40,7 @@ internal sealed class LookupStream
     public bool IsReplaceable => _end.IsCancellationRequested && _clock.GetElapsedTime(_openedAt) >= ReopenInterval;
 
     /// <summary>Sends a request, and returns its response. Returns null when the stream has ended without one.</summary>
-    /// <exception cref="RpcException">The server has refused the request, or has not responded in time.</exception>
+    /// <exception cref="RpcException">The server has rejected the request, or has not responded in time.</exception>
     public async ValueTask<TableGetResponse?> TryGetAsync(TableGetRequest request, TimeSpan timeout, CancellationToken cancellation)
     {
         var pending = new Pending(request);
@@ -87,7 +87,7 @@ internal sealed class LookupStream
         }
         catch (Exception e) when (e is RpcException or ObjectDisposedException)
         {
-            // If the cause lasts, the unary calls report it.
+            // If the cause persists, the unary calls report it.
         }
         finally
         {

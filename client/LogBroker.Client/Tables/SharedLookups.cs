@@ -7,20 +7,20 @@ namespace LogBroker.Client;
 internal delegate Task<TableAnswer[]> KeysRequest(byte[][] keys, long begin, CancellationToken cancellation);
 
 /// <summary>
-/// Lets concurrent look-ups in one partition share requests. A look-up is sent at once if no request is in flight. Otherwise it
-/// waits for that request to end, and goes with all others that waited. No look-up joins a request that was sent before it began, so a
-/// linearizable read stays linearizable. Thread-safe.
+/// Coalesces concurrent look-ups in one partition. A look-up is sent immediately if no request is in flight; otherwise it waits for that
+/// request and is batched with all other waiters. No look-up joins a request that was sent before it began, so a linearizable read stays
+/// linearizable. Thread-safe.
 /// </summary>
 internal sealed class SharedLookups(KeysRequest request, TimeProvider clock)
 {
-    /// <summary>Keeps a shared request far below any broker's size limit, so that no key fails for the size of another.</summary>
+    /// <summary>Keeps a shared request far below any broker's size limit, so that no key fails because of the size of another.</summary>
     private const int KeyBytesMax = 32 * 1024;
 
     private readonly Lock _lock = new();
     private readonly Queue<Lookup> _waiting = new();
     private bool _isInFlight;
 
-    /// <summary>Looks up one key. Cancelling it leaves the look-ups that share its request alone.</summary>
+    /// <summary>Looks up one key. Cancelling it does not affect the look-ups that share its request.</summary>
     public Task<TableAnswer> GetAsync(byte[] key, CancellationToken cancellation)
     {
         long begin = clock.GetTimestamp();
@@ -67,7 +67,7 @@ internal sealed class SharedLookups(KeysRequest request, TimeProvider clock)
         }
     }
 
-    /// <summary>Sends one request, within the time of the oldest look-up. Returns how many look-ups have ended.</summary>
+    /// <summary>Sends one request, with the deadline of the oldest look-up. Returns how many look-ups have ended.</summary>
     private async Task<int> SendAsync(List<Lookup> lookups)
     {
         long begin = lookups[0].Begin;
@@ -82,7 +82,7 @@ internal sealed class SharedLookups(KeysRequest request, TimeProvider clock)
         }
         catch (Exception e)
         {
-            // When the time has run out, the look-ups that began much later still have some of theirs.
+            // After a timeout, look-ups that began much later have time left and are retried.
             bool isTimeOver = e is ServerUnreachableException or LogBrokerException { IsRetriable: true };
             long lastBegin = isTimeOver ? begin + ((clock.GetTimestamp() - begin) / 20) : long.MaxValue;
             while (ended < lookups.Count && lookups[ended].Begin <= lastBegin)

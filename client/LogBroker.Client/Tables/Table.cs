@@ -7,8 +7,8 @@ using WireFreshness = LogBroker.Protocol.V1.TableFreshness;
 namespace LogBroker.Client;
 
 /// <summary>
-/// A compacted topic that is read by key; made by <see cref="LogBrokerClient.OpenTable{TKey, TValue}"/>. It reads the newest value of a key
-/// from the views that brokers keep, and writes through a producer. Thread-safe: share it. Dispose of it to flush what was written.
+/// A compacted topic that is read by key; created by <see cref="LogBrokerClient.OpenTable{TKey, TValue}"/>. It reads the latest value of a
+/// key from the brokers' materialized tables and writes through a producer. Thread-safe: share it. Dispose of it to flush writes.
 /// </summary>
 /// <remarks>
 /// It finds keys whichever of the <see cref="StockPartitioners"/> wrote them. Writers of the same key must use the same partitioner,
@@ -41,9 +41,9 @@ public sealed class Table<TKey, TValue> : ITable<TKey, TValue>, IAsyncDisposable
     /// <summary>The topic.</summary>
     public string Topic { get; }
 
-    /// <summary>The newest value of a key. Concurrent callers share requests.</summary>
+    /// <summary>Returns the latest value of a key. Concurrent callers share requests.</summary>
     /// <param name="key">The key; not null.</param>
-    /// <param name="options">How to read; null for the table's own.</param>
+    /// <param name="options">The read options; null for the table's defaults.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <exception cref="LogBrokerException">For example with <see cref="ErrorCode.NotATable"/>.</exception>
     public async ValueTask<TableEntry<TKey, TValue>> GetAsync(
@@ -56,8 +56,8 @@ public sealed class Table<TKey, TValue> : ITable<TKey, TValue>, IAsyncDisposable
     }
 
     /// <summary>
-    /// The newest values of several keys, in the order of the keys. Partitions are asked in parallel, so their answers are of slightly
-    /// different moments.
+    /// Returns the latest values of several keys, in the order of the keys. Partitions are queried in parallel, so their responses reflect
+    /// slightly different moments.
     /// </summary>
     /// <exception cref="LogBrokerException">For the first partition that fails.</exception>
     public async Task<IReadOnlyList<TableEntry<TKey, TValue>>> GetManyAsync(
@@ -72,13 +72,13 @@ public sealed class Table<TKey, TValue> : ITable<TKey, TValue>, IAsyncDisposable
     }
 
     /// <summary>
-    /// All keys and values, one partition after the other, each in the order of the keys' bytes. Each answer of a broker is a snapshot of
-    /// its partition; several answers are not.
+    /// Returns all keys and values, one partition after another, each in byte order of the keys. Each broker response is a snapshot of its
+    /// partition; a sequence of responses is not.
     /// </summary>
-    /// <param name="prefix">What the bytes of the keys begin with; empty for all.</param>
-    /// <param name="options">How to read; null for the table's own.</param>
-    /// <param name="cancellationToken">Ends it, with <see cref="OperationCanceledException"/>.</param>
-    /// <exception cref="LogBrokerException">While enumerating: it cannot go on.</exception>
+    /// <param name="prefix">The prefix of the serialized keys; empty for all.</param>
+    /// <param name="options">The read options; null for the table's defaults.</param>
+    /// <param name="cancellationToken">Stops the enumeration with <see cref="OperationCanceledException"/>.</param>
+    /// <exception cref="LogBrokerException">While enumerating: the scan cannot continue.</exception>
     public async IAsyncEnumerable<TableEntry<TKey, TValue>> ScanAsync(
         ReadOnlyMemory<byte> prefix = default,
         TableReadOptions? options = null,
@@ -93,12 +93,12 @@ public sealed class Table<TKey, TValue> : ITable<TKey, TValue>, IAsyncDisposable
         }
     }
 
-    /// <summary>As the other, with a prefix of text, as <see cref="Serde.String"/> writes it.</summary>
+    /// <summary>Scans the keys with a text prefix, encoded as <see cref="Serde.String"/> writes it.</summary>
     public IAsyncEnumerable<TableEntry<TKey, TValue>> ScanAsync(
         string prefix, TableReadOptions? options = null, CancellationToken cancellationToken = default) =>
         ScanAsync(System.Text.Encoding.UTF8.GetBytes(prefix), options, cancellationToken);
 
-    /// <summary>Sets the value of a key. It is as durable as <see cref="Producer.ProduceAsync"/> says when the task completes.</summary>
+    /// <summary>Sets the value of a key. The write has the durability of <see cref="Producer.ProduceAsync"/>.</summary>
     public ValueTask<ProduceReceipt> PutAsync(TKey key, TValue value, CancellationToken cancellationToken = default) =>
         _producer.Value.ProduceAsync(key, value, cancellationToken: cancellationToken);
 
@@ -123,11 +123,11 @@ public sealed class Table<TKey, TValue> : ITable<TKey, TValue>, IAsyncDisposable
         }
         catch (LogBrokerException e) when (e.Reason is ErrorCode.NotAuthorized or ErrorCode.NotATable)
         {
-            // A tombstone needs only the right to write, and any topic accepts it.
+            // A tombstone needs only write permission, and any topic accepts it.
         }
         catch (LogBrokerException e)
         {
-            // Any other exception would say that nothing was written.
+            // Any other exception would imply that nothing was written.
             throw new OutcomeUnknownException(
                 $"the key is deleted in partition {receipt.Partition} of {Topic}, but may remain where another partitioner puts it: "
                 + $"{e.Message}. Delete it again, or name the table's partitioner in TableReadOptions.Partitioner",

@@ -9,10 +9,10 @@ using WireFreshness = LogBroker.Protocol.V1.TableFreshness;
 
 namespace LogBroker.Client;
 
-/// <summary>An entry as a partition's view has it.</summary>
+/// <summary>An entry of a partition's materialized table.</summary>
 internal readonly record struct TableAnswer(int Partition, WireEntry Entry, WireFreshness Freshness);
 
-/// <summary>Asks the views of partitions, at their leaders or replicas. One for each client. Thread-safe.</summary>
+/// <summary>Queries the materialized tables of partitions at their leaders or followers. One per client. Thread-safe.</summary>
 internal sealed class TableCalls(BrokerCalls calls, MetadataCache metadata)
 {
     private const int KeysMax = 1_000;
@@ -35,7 +35,7 @@ internal sealed class TableCalls(BrokerCalls calls, MetadataCache metadata)
             with.Self.Clock),
         (Self: this, Options: options));
 
-    /// <summary>One answer per key, in order.</summary>
+    /// <summary>One result per key, in order.</summary>
     public async Task<TableAnswer[]> GetAsync(
         string topic, (byte[] Key, int Partition)[] keys, TableReadOptions options, CancellationToken cancellation)
     {
@@ -117,7 +117,7 @@ internal sealed class TableCalls(BrokerCalls calls, MetadataCache metadata)
         }
     }
 
-    /// <summary>Asks for some of the keys at a time. Only the server knows whether one answer has room for all values.</summary>
+    /// <summary>Splits the keys in half while the response is too large. Only the server knows whether all values fit.</summary>
     private async Task<TableAnswer[]> AskInPartsAsync(
         TopicPartition partition, byte[][] keys, TableReadOptions options, long begin, CancellationToken cancellation)
     {
@@ -158,7 +158,7 @@ internal sealed class TableCalls(BrokerCalls calls, MetadataCache metadata)
                 if (response.Entries.Count != keys.Length)
                 {
                     throw new LogBrokerException(
-                        ErrorCode.Internal, $"{server} answered {response.Entries.Count} of {keys.Length} keys")
+                        ErrorCode.Internal, $"{server} returned {response.Entries.Count} of {keys.Length} keys")
                     {
                         Endpoint = server,
                     };
@@ -175,7 +175,7 @@ internal sealed class TableCalls(BrokerCalls calls, MetadataCache metadata)
         }
     }
 
-    /// <summary>One question, sent to one server after the other until its time is over.</summary>
+    /// <summary>The retry state of one request, which tries one server after another until its deadline.</summary>
     private sealed class Walk(
         TableCalls owner, TopicPartition partition, TableReadOptions options, long begin, CancellationToken cancellation)
     {
@@ -208,7 +208,7 @@ internal sealed class TableCalls(BrokerCalls calls, MetadataCache metadata)
             }
         }
 
-        /// <summary>What fails from now on has all the time again.</summary>
+        /// <summary>Restarts the timeout and the attempt count.</summary>
         public void Succeeded()
         {
             _begin = _calls.Options.TimeProvider.GetTimestamp();
@@ -232,7 +232,7 @@ internal sealed class TableCalls(BrokerCalls calls, MetadataCache metadata)
                 _calls.Servers.Doubt(slow);
             }
 
-            // A replica that cannot be reached is left alone by everybody; one that refuses is asked no more by this question.
+            // All calls skip an unreachable replica. If a replica returns an error, only this request falls back to the leader.
             _isLeaderOnly |= failure is not ServerUnreachableException && failure.Reason != ErrorCode.Timeout;
             if (owner.Metadata.TakeHint(partition.Topic, partition.Partition, failure) && _hops++ < HopsMax)
             {

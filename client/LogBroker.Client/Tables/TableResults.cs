@@ -1,15 +1,15 @@
 namespace LogBroker.Client;
 
-/// <summary>How a table is read. By default the leader answers, from a view that may be a moment behind.</summary>
+/// <summary>The read options of a table. By default the leader responds from a materialized table that may lag slightly.</summary>
 public sealed record TableReadOptions
 {
     /// <summary>
-    /// True: the answer has everything that was acknowledged before the call. The leader proves that it leads, and its view catches up. Not
-    /// together with <see cref="AllowFollowers"/>. Default false.
+    /// If true, the result reflects every write that was acknowledged before the call: the leader confirms its leadership with a majority
+    /// and waits for its table to catch up. Cannot be combined with <see cref="AllowFollowers"/>. Default false.
     /// </summary>
     public bool Linearizable { get; init; }
 
-    /// <summary>True: a replica that does not lead may answer, one of the client's rack if possible. Default false.</summary>
+    /// <summary>Allows reads from followers, preferably in the client's rack. Default false.</summary>
     public bool AllowFollowers { get; init; }
 
     /// <summary>
@@ -19,25 +19,25 @@ public sealed record TableReadOptions
     public IPartitioner? Partitioner { get; init; }
 
     /// <summary>Checks that the options do not contradict each other.</summary>
-    /// <exception cref="ArgumentException">They do.</exception>
+    /// <exception cref="ArgumentException">Two options conflict.</exception>
     public void Validate()
     {
         if (Linearizable && AllowFollowers)
         {
             throw new ArgumentException(
-                $"{nameof(Linearizable)} and {nameof(AllowFollowers)} contradict each other: only a leader can prove that it has all",
+                $"{nameof(Linearizable)} and {nameof(AllowFollowers)} contradict each other: only the leader serves linearizable reads",
                 nameof(AllowFollowers));
         }
     }
 }
 
-/// <summary>How fresh an answer of a table is.</summary>
-/// <param name="Partition">The partition that answered.</param>
-/// <param name="AppliedOffset">The view has everything before this offset.</param>
-/// <param name="HighWatermark">The end of the partition, as the replica that answered knows it.</param>
+/// <summary>The freshness of a table read.</summary>
+/// <param name="Partition">The partition that was read.</param>
+/// <param name="AppliedOffset">The materialized table contains every record before this offset.</param>
+/// <param name="HighWatermark">The end of the partition, as the responding replica knows it.</param>
 /// <param name="Behind">
-/// How long ago the view was last known to have everything that was committed; zero when it has. The leader of a cluster counts from the
-/// last heartbeat that a majority answered, and says zero while that is not older than a quarter of a second.
+/// The time since the table was last known to contain all committed records; zero if it does now. In a cluster, the leader counts from the
+/// last heartbeat that a majority acknowledged, and reports zero while that is at most 250 ms old.
 /// </param>
 public readonly record struct TableFreshness(int Partition, long AppliedOffset, long HighWatermark, TimeSpan Behind);
 
@@ -46,8 +46,8 @@ public readonly record struct TableFreshness(int Partition, long AppliedOffset, 
 /// <param name="HasValue">False when the table has no such key.</param>
 /// <param name="Value">The value; the default of the type when there is none.</param>
 /// <param name="Partition">The partition that the key belongs to.</param>
-/// <param name="Offset">Of the record, which is also the version of the key; -1 when there is none.</param>
-/// <param name="Timestamp">Of the record; null when there is none.</param>
-/// <param name="Freshness">How fresh the answer is.</param>
+/// <param name="Offset">The record's offset, which is also the version of the key; -1 when there is none.</param>
+/// <param name="Timestamp">The record's timestamp; null when there is none.</param>
+/// <param name="Freshness">How fresh the result is.</param>
 public readonly record struct TableEntry<TKey, TValue>(
     TKey Key, bool HasValue, TValue? Value, int Partition, long Offset, DateTimeOffset? Timestamp, TableFreshness Freshness);
