@@ -74,7 +74,7 @@ internal sealed class RecordsDeletion(
 
             return some.All(_done.ContainsKey)
                 ? null
-                : throw new LogBrokerException(ErrorCode.Internal, $"{server} did not return a result for all partitions") { Endpoint = server };
+                : throw new LogBrokerException(ErrorCode.Internal, $"{server} returned too few partitions") { Endpoint = server };
         }
         catch (RpcException e)
         {

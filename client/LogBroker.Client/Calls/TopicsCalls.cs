@@ -4,7 +4,7 @@ using LogBroker.Rpc;
 
 namespace LogBroker.Client;
 
-/// <summary>The calls of the service Topics, in the client's own types; changes are made by the controller. Thread-safe.</summary>
+/// <summary>The calls of the Topics service, in the client's own types; changes are made by the controller. Thread-safe.</summary>
 internal sealed partial class TopicsCalls(BrokerCalls calls, MetadataCache metadata)
 {
     public async Task<TopicDescription> CreateAsync(string name, TopicSpec spec, bool validateOnly, CancellationToken cancellation)
@@ -104,7 +104,7 @@ internal sealed partial class TopicsCalls(BrokerCalls calls, MetadataCache metad
         Method<TRequest, TResponse> method, TRequest request, string? topic, bool isRepeatable, CancellationToken cancellation,
         bool isChange = false)
     {
-        // Questions go there too: what it has just changed, others may not have heard of yet.
+        // Reads go to the controller too, because other nodes may not have its latest changes yet.
         var rules = new CallRules(topic, isRepeatable, NeedsController: true, AttemptTimeout: CallRules.WorkTimeout, IsChange: isChange);
         (TResponse response, _) = await calls.AskAsync(method, request, rules, cancellation).ConfigureAwait(false);
         return response;

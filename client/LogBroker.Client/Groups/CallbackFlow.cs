@@ -1,17 +1,14 @@
 namespace LogBroker.Client;
 
-/// <summary>
-/// Knows whether code runs within a rebalance callback, on any thread. A commit there says nothing about the record that the caller works
-/// on.
-/// </summary>
+/// <summary>Tracks whether code runs inside a rebalance callback, where a commit must not include the caller's current record.</summary>
 internal sealed class CallbackFlow
 {
     private readonly AsyncLocal<Call?> _current = new();
 
-    /// <summary>True within a callback and what it started, until the callback is over.</summary>
+    /// <summary>True inside a callback and in tasks that it started, until the callback completes.</summary>
     public bool IsInside => _current.Value is { IsOver: false };
 
-    /// <summary>Runs a callback. Code that awaits it is not within it: an asynchronous method restores the flow of its caller.</summary>
+    /// <summary>Runs a callback. The awaiting code is not inside it, because an async method restores its caller's context.</summary>
     public async Task RunAsync(Func<ValueTask> callback)
     {
         var call = new Call();

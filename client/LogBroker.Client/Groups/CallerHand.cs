@@ -3,37 +3,33 @@ using System.Runtime.InteropServices;
 namespace LogBroker.Client;
 
 /// <summary>
-/// The record or batch that the caller works on, and has not proven yet by requesting more. It shares the lock of <see cref="Holdings"/>,
-/// which its methods take themselves unless they say otherwise.
+/// The record or batch that the caller is processing. It becomes proven (processed) when the caller requests more. Shares the lock of
+/// <see cref="Holdings"/>; methods take it themselves unless documented otherwise.
 /// </summary>
 internal sealed class CallerHand(Lock gate, HeldReading reading)
 {
-    /// <summary>The record, when it is a single one.</summary>
+    /// <summary>The partition of the current record, when records are returned one by one.</summary>
     private HeldPartition? _hand;
     private long _handNext;
     private int _handEpoch;
 
-    /// <summary>The batch: by partition where it ends.</summary>
+    /// <summary>The end of the current batch in each partition.</summary>
     private readonly Dictionary<HeldPartition, (long Next, int LeaderEpoch)> _batch = [];
 
-    /// <summary>The batch that is being gathered. The caller has not seen it, so nothing that the caller does proves it.</summary>
+    /// <summary>The batch that is being collected. The caller has not seen it, so nothing that the caller does proves it.</summary>
     private readonly Dictionary<HeldPartition, (long Next, int LeaderEpoch)> _gathering = [];
 
-    /// <summary>
-    /// The offset that the gathered batch had reached in this partition before the last record; null when the batch had none of it.
-    /// </summary>
+    /// <summary>The collected batch's end in the last record's partition before that record was added; null if it had none.</summary>
     private (long Next, int LeaderEpoch)? _gatheredBefore;
     private TaskCompletionSource? _freed;
 
-    /// <summary>True when the caller has something of it, or is about to. Called with the lock.</summary>
+    /// <summary>True if the caller has, or is about to get, a record of this partition. Called under the lock.</summary>
     public bool Has(HeldPartition held) => _hand == held || _batch.ContainsKey(held) || _gathering.ContainsKey(held);
 
-    /// <summary>True when the gathered batch has something of it. Called with the lock.</summary>
+    /// <summary>True if the batch that is being collected has a record of this partition. Called under the lock.</summary>
     public bool Gathers(HeldPartition held) => _gathering.ContainsKey(held);
 
-    /// <summary>
-    /// Returns a record to the caller, which proves the one before. False when no more records of the partition may be returned.
-    /// </summary>
+    /// <summary>Makes a record the current one, which proves the previous one. False if its cursor was stopped or replaced.</summary>
     public bool TryHand(PartitionCursor cursor, long next, int leaderEpoch)
     {
         lock (gate)
@@ -58,7 +54,7 @@ internal sealed class CallerHand(Lock gate, HeldReading reading)
         }
     }
 
-    /// <summary>Adds a record to the gathered batch. False when no more records of the partition may be returned.</summary>
+    /// <summary>Adds a record to the batch that is being collected. False if its cursor was stopped or replaced.</summary>
     public bool TryGather(PartitionCursor cursor, long next, int leaderEpoch)
     {
         lock (gate)
@@ -78,7 +74,6 @@ internal sealed class CallerHand(Lock gate, HeldReading reading)
         }
     }
 
-    /// <summary>True when the batch that is being gathered has something.</summary>
     public bool HasGathered
     {
         get
@@ -90,7 +85,7 @@ internal sealed class CallerHand(Lock gate, HeldReading reading)
         }
     }
 
-    /// <summary>Removes the last record from the gathered batch. It is the next one of its partition again.</summary>
+    /// <summary>Removes the last record from the collected batch, which makes it the next record of its partition again.</summary>
     public void PutBack(PartitionCursor cursor, long offset)
     {
         lock (gate)
@@ -98,7 +93,7 @@ internal sealed class CallerHand(Lock gate, HeldReading reading)
             HeldPartition held = cursor.Held!;
             if (!_gathering.Remove(held))
             {
-                // It goes on elsewhere since.
+                // A seek has moved the partition since.
                 return;
             }
 
@@ -118,7 +113,7 @@ internal sealed class CallerHand(Lock gate, HeldReading reading)
         }
     }
 
-    /// <summary>True when the gathered batch should be returned now, because one of its partitions is to be given up.</summary>
+    /// <summary>True when the collected batch should be returned now, because one of its partitions is being revoked.</summary>
     public bool GathersGivenUp
     {
         get
@@ -130,7 +125,7 @@ internal sealed class CallerHand(Lock gate, HeldReading reading)
         }
     }
 
-    /// <summary>Returns the gathered batch to the caller.</summary>
+    /// <summary>Makes the collected batch the caller's current batch.</summary>
     public void HandOut()
     {
         lock (gate)
@@ -144,7 +139,7 @@ internal sealed class CallerHand(Lock gate, HeldReading reading)
         }
     }
 
-    /// <summary>Drops the gathered batch; its records come again. True when it had any.</summary>
+    /// <summary>Drops the collected batch, so that its records are redelivered. True when it had any.</summary>
     public bool Ungather()
     {
         lock (gate)
@@ -156,7 +151,7 @@ internal sealed class CallerHand(Lock gate, HeldReading reading)
         }
     }
 
-    /// <summary>Proves what the caller works on, because it requests more.</summary>
+    /// <summary>Proves the current record or batch, because the caller requests more.</summary>
     public void Prove()
     {
         lock (gate)
@@ -165,9 +160,7 @@ internal sealed class CallerHand(Lock gate, HeldReading reading)
         }
     }
 
-    /// <summary>
-    /// Takes back what the caller works on, because it stopped the enumeration: those records come again. True when there were any.
-    /// </summary>
+    /// <summary>Rewinds the unproven records for redelivery, because the enumeration stopped. True if there were any.</summary>
     public bool Abandon()
     {
         lock (gate)
@@ -186,9 +179,7 @@ internal sealed class CallerHand(Lock gate, HeldReading reading)
         }
     }
 
-    /// <summary>
-    /// Proves what the caller works on, without a request for more. Returns the offsets where it ends, those of lost partitions included.
-    /// </summary>
+    /// <summary>Proves the current record or batch for a manual commit. Returns its end offsets, including lost partitions.</summary>
     public List<PendingCommit> ProveInHand()
     {
         lock (gate)
@@ -204,7 +195,7 @@ internal sealed class CallerHand(Lock gate, HeldReading reading)
         }
     }
 
-    /// <summary>Completes when the caller works on nothing of these partitions any more.</summary>
+    /// <summary>Completes when the caller no longer has a record of these partitions.</summary>
     public async Task FreedAsync(IReadOnlyCollection<HeldPartition> partitions, CancellationToken cancellation)
     {
         while (true)
@@ -225,7 +216,7 @@ internal sealed class CallerHand(Lock gate, HeldReading reading)
         }
     }
 
-    /// <summary>Forgets a partition: the next request proves nothing of it. Called with the lock.</summary>
+    /// <summary>Forgets a partition, so that the next request proves none of its records. Called under the lock.</summary>
     public void Drop(HeldPartition held)
     {
         if (_hand == held)
@@ -238,7 +229,7 @@ internal sealed class CallerHand(Lock gate, HeldReading reading)
         WakeWaiters();
     }
 
-    /// <summary>Wakes those that wait in <see cref="FreedAsync"/>, because the hand has changed. Called with the lock.</summary>
+    /// <summary>Wakes the callers of <see cref="FreedAsync"/> after the current record has changed. Called under the lock.</summary>
     public void WakeWaiters()
     {
         if (_freed is { } freed)
@@ -278,7 +269,7 @@ internal sealed class CallerHand(Lock gate, HeldReading reading)
         }
     }
 
-    /// <summary>Continues reading after the last proven record. What a commit has proven meanwhile does not come again.</summary>
+    /// <summary>Resumes reading after the last proven record. Records that a manual commit has proven are not redelivered.</summary>
     private void Rewind(List<HeldPartition> partitions)
     {
         foreach (HeldPartition held in partitions)

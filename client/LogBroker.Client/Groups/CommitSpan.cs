@@ -3,7 +3,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Client;
 
-/// <summary>The telemetry of one commit: its duration, and a span when somebody listens.</summary>
+/// <summary>The telemetry of one commit: its duration, and a span if there is a listener.</summary>
 internal sealed class CommitSpan : IDisposable
 {
     private readonly BrokerCalls _calls;

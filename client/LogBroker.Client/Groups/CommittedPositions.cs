@@ -3,10 +3,10 @@ using LogBroker.Protocol.V1;
 
 namespace LogBroker.Client;
 
-/// <summary>What a committed offset means, also where a Kafka client committed a <see cref="LogicalOffset"/>.</summary>
+/// <summary>Interprets committed offsets, including those that a Kafka client committed as a <see cref="LogicalOffset"/>.</summary>
 internal static class CommittedPositions
 {
-    /// <summary>True if the commit says where to read.</summary>
+    /// <summary>True if the commit specifies a position.</summary>
     public static bool IsUsable(CommittedOffset commit) =>
         commit.Offset >= 0 || LogicalOffset.IsCommitted(commit.Offset, commit.CommittedAtMs);
 
@@ -32,7 +32,7 @@ internal static class CommittedPositions
         return usable;
     }
 
-    /// <summary>The same for a partition whose ends are known.</summary>
+    /// <summary>Resolves a logical offset in a partition whose start and end are known.</summary>
     public static GroupPartition Resolve(GroupPartition partition) => partition switch
     {
         { Committed: LogicalOffset.Earliest } => partition with { Committed = partition.LogStart },

@@ -64,13 +64,7 @@ internal sealed class ConsumeSequence(ConsumerCore core, CancellationToken cance
 }
 
 /// <summary>The records of a consumer in batches.</summary>
-/// <param name="core">The consumer.</param>
-/// <param name="convert">Converts a record to something that outlives the next one.</param>
-/// <param name="countMax">The most records of a batch.</param>
-/// <param name="wait">
-/// How long a batch waits for more after its first record; not for longer when a partition that is in it is to be let go of.
-/// </param>
-/// <param name="cancellation">Ends it.</param>
+/// <remarks><paramref name="convert"/> must return a value that outlives the reader's buffer.</remarks>
 internal sealed class BatchSequence<T>(
     ConsumerCore core, Func<ConsumedRecord, T> convert, int countMax, TimeSpan wait, CancellationToken cancellation)
     : IAsyncEnumerable<IReadOnlyList<T>>

@@ -4,18 +4,15 @@ using LogBroker.Protocol;
 namespace LogBroker.Client;
 
 /// <summary>
-/// The parts of a consumer, and its memberships. It joins the group at the first request for records. It leaves when it is disposed of,
-/// when its caller requests nothing for too long, and when it is refused for good. The next request then joins again.
+/// Owns a consumer's components and memberships. It joins the group on the first request for records. It leaves on disposal, when the
+/// caller exceeds the poll interval, and on a permanent error; in the last two cases the next request rejoins.
 /// </summary>
 internal sealed class ConsumerCore
 {
-    /// <summary>
-    /// How long leaving may take when nobody answers. Together with the last callback and the last commit it stays well within the 30 s
-    /// that a host gives all its services.
-    /// </summary>
+    /// <summary>The timeout for leaving. With the last callback and commit, it stays well within a host's 30 s shutdown limit.</summary>
     private static readonly TimeSpan GoodbyeMax = TimeSpan.FromSeconds(5);
 
-    /// <summary>How long a callback may take at the end before it is cancelled.</summary>
+    /// <summary>How long a callback may take during disposal before it is cancelled.</summary>
     private static readonly TimeSpan LastCallbackMax = TimeSpan.FromSeconds(4);
 
     private static readonly TimeSpan LastCommitMax = TimeSpan.FromSeconds(5);
@@ -36,8 +33,7 @@ internal sealed class ConsumerCore
     private Exception? _fault;
 
     /// <summary>
-    /// Set when a newer member with the same instance id has its place. Every request then throws this, because joining again would take
-    /// the place back.
+    /// Set when a newer member has taken this instance id. Every request then throws it: a rejoin would fence that member.
     /// </summary>
     private Exception? _replaced;
     private int _enumerating;
@@ -81,16 +77,16 @@ internal sealed class ConsumerCore
 
     public CallbackFlow Callbacks { get; } = new();
 
-    /// <summary>True once the group has given it partitions, and no newer member has its instance id.</summary>
+    /// <summary>True once the group has sent it an assignment, as long as no newer member has taken its instance id.</summary>
     public bool HadPlace { get; set; }
 
-    /// <summary>Null until the first ask.</summary>
+    /// <summary>Null until the first request for records.</summary>
     public Membership? Membership => Volatile.Read(ref _membership);
 
     /// <summary>Fires when the consumer is disposed of.</summary>
     public CancellationToken Stopping => _stop.Token;
 
-    /// <summary>One enumeration begins.</summary>
+    /// <summary>Begins an enumeration.</summary>
     /// <exception cref="InvalidOperationException">Another one is not finished.</exception>
     /// <exception cref="ObjectDisposedException">The consumer was disposed of.</exception>
     public void Enter()
@@ -102,7 +98,7 @@ internal sealed class ConsumerCore
         }
     }
 
-    /// <summary>The enumeration ends; what it has in hand comes again.</summary>
+    /// <summary>Ends the enumeration. Its unproven records are redelivered.</summary>
     public void Exit()
     {
         if (!_stop.IsCancellationRequested)
@@ -118,14 +114,14 @@ internal sealed class ConsumerCore
     }
 
     /// <summary>
-    /// The caller requests a record: the current one is proven, and the membership is started if needed. It waits only until the last
-    /// membership has left.
+    /// Called when the caller requests a record: proves the current one and starts a membership if needed. It waits only for the previous
+    /// membership to leave.
     /// </summary>
     public ValueTask AskedAsync(CancellationToken cancellation)
     {
         ObjectDisposedException.ThrowIf(_stop.IsCancellationRequested, typeof(Consumer));
         Holdings.Hand.Prove();
-        Answered(); // an ask that throws is one, too
+        Answered(); // a request that throws also resets the poll timer
         ThrowIfFaulted();
         Task leaving = Volatile.Read(ref _leaving);
         if (!leaving.IsCompleted)
@@ -155,7 +151,7 @@ internal sealed class ConsumerCore
         Preparation.BeginAgain();
         lock (_lock)
         {
-            // Who is about to be told that the membership is over does not begin another one by the same ask.
+            // A request that is about to throw because the membership ended must not start a new one.
             if (_membershipStop is null && _closing is null && !IsFaulted)
             {
                 Start();
@@ -165,17 +161,17 @@ internal sealed class ConsumerCore
         }
     }
 
-    /// <summary>The caller has what it asked for.</summary>
+    /// <summary>Restarts the poll interval, because the caller's request has completed.</summary>
     public void Answered() => Volatile.Read(ref _watch)?.Answered();
 
-    /// <summary>Tells the caller at its next ask, or now if it waits.</summary>
+    /// <summary>Fails the caller's pending request, or else its next one.</summary>
     public void Fail(Exception why)
     {
         Interlocked.CompareExchange(ref _fault, why, null);
         Fetcher.Nudge();
     }
 
-    /// <summary>As <see cref="Fail(Exception)"/>, and a membership ends with it; nothing of one that is over already.</summary>
+    /// <summary>Like <see cref="Fail(Exception)"/>, and ends the membership. Does nothing if that membership has already ended.</summary>
     public void Fail(Exception why, Membership ended)
     {
         lock (_lock)
@@ -187,7 +183,7 @@ internal sealed class ConsumerCore
                     Volatile.Write(ref _replaced, why);
                 }
 
-                HadPlace = false; // who has it, if the group has not noticed yet, is this one
+                HadPlace = false; // the group may still list this consumer's own old membership
 
                 EndMembership();
                 Fail(why);
@@ -195,7 +191,7 @@ internal sealed class ConsumerCore
         }
     }
 
-    /// <summary>True when the next ask throws.</summary>
+    /// <summary>True when the next request throws.</summary>
     public bool IsFaulted => Volatile.Read(ref _fault) is not null;
 
     public void ThrowIfFaulted()
@@ -211,7 +207,7 @@ internal sealed class ConsumerCore
         }
     }
 
-    /// <summary>Reads what has stalled after a while, also when the caller only waits.</summary>
+    /// <summary>Restarts stalled partitions after a delay, even if the caller is only waiting.</summary>
     public void RestartLater(LogBrokerException why)
     {
         LogEvents.PartitionStalled(Calls.Log, Options.GroupId, why.Message);
@@ -231,7 +227,7 @@ internal sealed class ConsumerCore
         }
     }
 
-    /// <summary>Commits what is proven and leaves; further calls wait for the first.</summary>
+    /// <summary>Commits the proven offsets and leaves the group; further calls wait for the first.</summary>
     public Task CloseAsync()
     {
         lock (_lock)
@@ -284,7 +280,7 @@ internal sealed class ConsumerCore
                 return;
             }
 
-            // The caller is told first: an ask while this one says goodbye would begin another one, which would then be told.
+            // Fail the caller first. Otherwise a request during the leave would start a new membership, which would get this error.
             CancellationTokenSource stop = TakeMembership()!;
             var ended = Task.WhenAll(_running, _committing);
             Volatile.Write(ref _leaving, Task.Run(() => LeaveIdleAsync(membership, stop, ended)));
@@ -296,7 +292,7 @@ internal sealed class ConsumerCore
     {
         LogEvents.PollIntervalExceeded(Calls.Log, Options.GroupId, Options.MaxPollInterval);
 
-        // What the caller still has in hand goes to others with everything else; what was proven before is committed.
+        // Commit the proven records. The caller's current record is redelivered to the partition's next owner.
         TimeSpan callbackMax = Options.RebalanceTimeout * Rebalancer.ShareOfHandling;
         TimeSpan commitMax = Options.RebalanceTimeout - callbackMax;
         try
@@ -340,8 +336,7 @@ internal sealed class ConsumerCore
     }
 
     /// <summary>
-    /// Closes the pump, once: at the end of the close or of the enumeration, whichever is later, because the caller may use its record
-    /// until then.
+    /// Closes the pump once, after both the close and the enumeration have ended, because the caller may use its record until then.
     /// </summary>
     private void ClosePump()
     {

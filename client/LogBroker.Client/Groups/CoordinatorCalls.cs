@@ -5,23 +5,19 @@ using LogBroker.Rpc;
 
 namespace LogBroker.Client;
 
-/// <summary>
-/// Makes calls to the coordinator of one group and follows it when it changes. Any node names the coordinator. Thread-safe.
-/// </summary>
+/// <summary>Calls the coordinator of one group and follows it when it moves. Any node can locate it. Thread-safe.</summary>
 internal sealed class CoordinatorCalls(BrokerCalls calls, string group)
 {
-    /// <summary>
-    /// How many times in a row a call follows the coordinator that a node names. Then it waits, for two nodes may name each other.
-    /// </summary>
+    /// <summary>The number of consecutive redirects before a call backs off, because two nodes may redirect to each other.</summary>
     private const int HopsMax = 3;
 
-    /// <summary>The most offsets that a coordinator takes, or is asked for, in one request; more are split over several.</summary>
+    /// <summary>The maximum number of offsets to commit or fetch in one request; more are split over several.</summary>
     public const int OffsetsPerRequestMax = 10_000;
 
     private volatile string? _server;
 
-    /// <summary>The address of the coordinator; asks for it when it is not known.</summary>
-    /// <exception cref="LogBrokerException">Nobody knows it, or nobody can be asked.</exception>
+    /// <summary>Returns the coordinator's address, and looks it up if it is not cached.</summary>
+    /// <exception cref="LogBrokerException">No node knows it, or no node is reachable.</exception>
     public async ValueTask<string> FindAsync(CancellationToken cancellation)
     {
         if (_server is { } known)
@@ -34,7 +30,7 @@ internal sealed class CoordinatorCalls(BrokerCalls calls, string group)
             GroupMethods.FindCoordinator, new FindCoordinatorRequest { Group = group }, rules, cancellation).ConfigureAwait(false);
         if (calls.Servers.AddressOf(found.NodeId) is null)
         {
-            // What it advertises may not be reachable from here; metadata say which node it is that answers where we ask.
+            // The advertised address may be unreachable from here. Metadata reveals which node is at the address that we already use.
             await new ClusterCalls(calls).GetMetadataAsync([], cancellation).ConfigureAwait(false);
         }
 
@@ -46,9 +42,7 @@ internal sealed class CoordinatorCalls(BrokerCalls calls, string group)
         return server;
     }
 
-    /// <summary>
-    /// Learns from a failure where the coordinator is, or that it is no longer there. True when another one is known now.
-    /// </summary>
+    /// <summary>Updates or clears the cached coordinator after a failure. True if the failure named a different one.</summary>
     public bool TakeHint(LogBrokerException failure)
     {
         string? failed = failure.Endpoint;
@@ -80,14 +74,12 @@ internal sealed class CoordinatorCalls(BrokerCalls calls, string group)
         return isOther;
     }
 
-    /// <summary>
-    /// Asks the coordinator, and repeats that while it changes or loads, until a time is over. Repeating the request must be harmless.
-    /// </summary>
+    /// <summary>Calls the coordinator, retrying until a timeout while it moves or loads. The request must be safe to repeat.</summary>
     /// <param name="method">The method.</param>
-    /// <param name="request">Makes the request, anew for each attempt.</param>
-    /// <param name="limit">The time; at most <see cref="LogBrokerClientOptions.RequestTimeout"/>.</param>
-    /// <param name="cancellation">Ends it.</param>
-    /// <exception cref="LogBrokerException">The coordinator refuses, or was not found in time.</exception>
+    /// <param name="request">Builds the request for each attempt.</param>
+    /// <param name="limit">The timeout; at most <see cref="LogBrokerClientOptions.RequestTimeout"/>.</param>
+    /// <param name="cancellation">Cancels the call.</param>
+    /// <exception cref="LogBrokerException">The coordinator rejects the request, or was not found in time.</exception>
     public async Task<TResponse> AskAsync<TRequest, TResponse>(
         Method<TRequest, TResponse> method, Func<TRequest> request, TimeSpan limit, CancellationToken cancellation)
     {
@@ -128,7 +120,7 @@ internal sealed class CoordinatorCalls(BrokerCalls calls, string group)
         }
     }
 
-    /// <summary>True when the same request may succeed in a moment, without a person changing something first.</summary>
+    /// <summary>True when the same request may succeed shortly, without an operator's intervention.</summary>
     public static bool MayRepeat(LogBrokerException failure) =>
         failure.Reason is ErrorCode.NotCoordinator or ErrorCode.CoordinatorLoading or ErrorCode.OutcomeUnknown
         || (failure.IsRetriable && failure.Reason is not (
@@ -166,8 +158,8 @@ internal sealed class CoordinatorCalls(BrokerCalls calls, string group)
     }
 
     /// <summary>
-    /// The address for a node that was named with one. A new address is believed, because the node may have been restarted with it.
-    /// Otherwise the address counts at which the node answered before.
+    /// Resolves the address of a node that a response named. A new address is trusted, because the node may have restarted with it.
+    /// Otherwise the address at which the node last responded is used.
     /// </summary>
     private string? PlaceOf(int node, string address)
     {

@@ -4,7 +4,7 @@ using LogBroker.Rpc;
 
 namespace LogBroker.Client;
 
-/// <summary>The methods of the services Groups and Tables.</summary>
+/// <summary>The methods of the Groups and Tables services.</summary>
 internal static class GroupMethods
 {
     public static readonly Method<FindCoordinatorRequest, FindCoordinatorResponse> FindCoordinator =

@@ -4,8 +4,8 @@ using LogBroker.Rpc;
 namespace LogBroker.Client;
 
 /// <summary>
-/// One open Join stream. The task that serves it reads it. A loop of its own writes heartbeats, at the interval that the server requests
-/// and whenever the held partitions have changed.
+/// One open Join stream, read by the membership's task. A separate loop writes heartbeats, at the interval that the server requests and
+/// whenever the owned partitions have changed.
 /// </summary>
 internal sealed class GroupStream : IAsyncDisposable
 {
@@ -34,14 +34,13 @@ internal sealed class GroupStream : IAsyncDisposable
         _stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
     }
 
-    /// <summary>HOST:PORT.</summary>
     public string Server { get; }
 
     /// <summary>Opens a stream and sends the first message.</summary>
     /// <param name="calls">Channels and clock.</param>
     /// <param name="server">HOST:PORT of the coordinator.</param>
     /// <param name="open">The first message.</param>
-    /// <param name="heartbeat">Makes a heartbeat from the number of the last assignment acted on, and what is held at that moment.</param>
+    /// <param name="heartbeat">Builds a heartbeat from the number of the last applied assignment and the owned partitions.</param>
     /// <param name="cancellation">Ends the stream.</param>
     public static async Task<GroupStream> OpenAsync(
         BrokerCalls calls, string server, JoinOpen open, Func<int, JoinHeartbeat> heartbeat, CancellationToken cancellation)
@@ -55,7 +54,7 @@ internal sealed class GroupStream : IAsyncDisposable
         }
         catch (RpcException)
         {
-            // Why the call failed is told where its responses are read.
+            // The read side reports why the call failed.
         }
         catch
         {
@@ -67,8 +66,8 @@ internal sealed class GroupStream : IAsyncDisposable
     }
 
     /// <summary>The next message of the server; null when it ended the stream.</summary>
-    /// <param name="silence">How long the server may say nothing.</param>
-    /// <exception cref="LogBrokerException">The stream broke, was refused, or the server is silent.</exception>
+    /// <param name="silence">The read timeout.</param>
+    /// <exception cref="LogBrokerException">The stream broke, was rejected, or timed out.</exception>
     public async Task<JoinResponse?> ReadAsync(TimeSpan silence)
     {
         Task<bool> moving = _call.ResponseStream.MoveNext(_stop.Token).AsTask();
@@ -86,11 +85,11 @@ internal sealed class GroupStream : IAsyncDisposable
         catch (TimeoutException e)
         {
             _ = moving.ContinueWith(static late => _ = late.Exception, TaskScheduler.Default);
-            throw new ServerUnreachableException($"{Server} has said nothing for {silence.TotalSeconds:0.#} s", e) { Endpoint = Server };
+            throw new ServerUnreachableException($"{Server} has sent nothing for {silence.TotalSeconds:0.#} s", e) { Endpoint = Server };
         }
     }
 
-    /// <summary>The server has answered: heartbeats begin, or go on at another interval.</summary>
+    /// <summary>Starts the heartbeats after the server's first response, or changes their interval.</summary>
     public void BeatEvery(TimeSpan interval)
     {
         Volatile.Write(ref _intervalMs, interval > TimeSpan.Zero ? (int)interval.TotalMilliseconds : IntervalMsDefault);
@@ -100,7 +99,7 @@ internal sealed class GroupStream : IAsyncDisposable
         }
     }
 
-    /// <summary>An assignment of this stream was acted on: a heartbeat says so now.</summary>
+    /// <summary>Sends a heartbeat now to acknowledge that an assignment of this stream was applied.</summary>
     public void Acted(int number)
     {
         Volatile.Write(ref _seen, number);
@@ -134,7 +133,7 @@ internal sealed class GroupStream : IAsyncDisposable
         }
         catch (Exception e) when (e is RpcException or OperationCanceledException or InvalidOperationException)
         {
-            // The reading side says why the stream ended.
+            // The read side reports why the stream ended.
         }
     }
 }

@@ -1,6 +1,6 @@
 namespace LogBroker.Client;
 
-/// <summary>Begins and ends the reading of held partitions. Guarded by the lock of <see cref="Holdings"/>.</summary>
+/// <summary>Starts and stops the cursors of owned partitions. Guarded by the lock of <see cref="Holdings"/>.</summary>
 internal sealed class HeldReading(Fetcher fetcher)
 {
     /// <summary>Reads a partition from its position on, if it may be read and is not being read.</summary>
@@ -27,7 +27,7 @@ internal sealed class HeldReading(Fetcher fetcher)
         }
     }
 
-    /// <summary>Reads a partition from its position on, also when it is being read elsewhere.</summary>
+    /// <summary>Replaces a partition's cursor with one at its current position.</summary>
     public void Restart(HeldPartition held)
     {
         Stop(held);

@@ -3,9 +3,9 @@ using LogBroker.Protocol;
 namespace LogBroker.Client;
 
 /// <summary>
-/// The partitions that a member holds, their positions, and what the caller works on. Requests of the caller and changes by the membership
-/// meet here, under one lock that is never held during an await. A partition that goes and comes back is a new <see cref="HeldPartition"/>,
-/// so nothing of its former life can affect it.
+/// The partitions that a member owns, their positions, and the caller's current record. One lock, never held across an await, orders the
+/// caller's requests and the membership's changes. A partition that is revoked and assigned again gets a new <see cref="HeldPartition"/>,
+/// so no old state can affect it.
 /// </summary>
 internal sealed class Holdings
 {
@@ -14,10 +14,10 @@ internal sealed class Holdings
     private readonly Lock _lock = new();
     private readonly Dictionary<PartitionKey, HeldPartition> _held = [];
 
-    /// <summary>The same by name. When a topic was deleted and created again, the newer one counts.</summary>
+    /// <summary>The same partitions by name. If a topic was re-created, the newer one wins.</summary>
     private readonly Dictionary<TopicPartition, HeldPartition> _byName = [];
 
-    /// <summary>Counts the streams to coordinators, and losses. An assignment is valid only until the next of them.</summary>
+    /// <summary>Incremented for each Join stream and each lost membership. An assignment is valid only until it changes.</summary>
     private int _stream;
 
     public Holdings(Fetcher fetcher)
@@ -27,10 +27,9 @@ internal sealed class Holdings
         Hand = new CallerHand(_lock, _reading);
     }
 
-    /// <summary>What the caller works on.</summary>
     public CallerHand Hand { get; }
 
-    /// <summary>All partitions, including those that are being given up.</summary>
+    /// <summary>All partitions, including those that are being revoked.</summary>
     public List<HeldPartition> All
     {
         get
@@ -50,7 +49,7 @@ internal sealed class Holdings
         }
     }
 
-    /// <summary>The number of the present stream, for <see cref="Take"/>.</summary>
+    /// <summary>The number of the current stream, for <see cref="Take"/>.</summary>
     public int Stream
     {
         get
@@ -62,9 +61,7 @@ internal sealed class Holdings
         }
     }
 
-    /// <summary>
-    /// Begins a stream, which reports the partitions that are held now. Assignments of earlier streams are ignored from then on.
-    /// </summary>
+    /// <summary>Returns the owned partitions for a new stream to report. Assignments of earlier streams are then ignored.</summary>
     public List<HeldPartition> BeginStream()
     {
         lock (_lock)
@@ -74,7 +71,7 @@ internal sealed class Holdings
         }
     }
 
-    /// <summary>The partitions as the user sees them: without those that are being taken away.</summary>
+    /// <summary>The partitions as the user sees them: without those that are being revoked.</summary>
     public List<AssignedPartition> Describe()
     {
         lock (_lock)
@@ -90,8 +87,8 @@ internal sealed class Holdings
     }
 
     /// <summary>
-    /// Adds the new partitions of an assignment; the others stay as they are. Null, and no change, when the assignment is not of the
-    /// present stream: the coordinator was told of fewer partitions since, or others may have them.
+    /// Adds the new partitions of an assignment. Returns null and changes nothing if it came from an earlier stream: the member has since
+    /// reported fewer partitions to the coordinator, or other members may own them.
     /// </summary>
     public List<HeldPartition>? Take(IReadOnlyCollection<PartitionKey> target, int stream)
     {
@@ -118,9 +115,7 @@ internal sealed class Holdings
         return added;
     }
 
-    /// <summary>
-    /// Stops returning records of partitions that are not in an assignment. Returns all partitions that are to be given up.
-    /// </summary>
+    /// <summary>Stops returning records of partitions that are not in the assignment. Returns all that are being revoked.</summary>
     public List<HeldPartition> GiveUpAllBut(IReadOnlySet<PartitionKey> target)
     {
         HashSet<TopicPartition>? names = null;
@@ -135,7 +130,7 @@ internal sealed class Holdings
                     held.IsGivenUp = true;
                     _reading.Stop(held);
 
-                    // Its topic was deleted and made again: an offset of the old one must not be committed for the new one.
+                    // Its topic was re-created: an offset of the old one must not be committed for the new one.
                     names ??= [.. target.Select(static k => k.Id)];
                     held.IsLost |= names.Contains(held.Id);
                     endsBatch |= Hand.Gathers(held);
@@ -147,14 +142,13 @@ internal sealed class Holdings
 
         if (endsBatch)
         {
-            // Its caller waits for more records, and the others for the caller.
+            // The caller is waiting to fill a batch, and other members are waiting for the caller.
             _fetcher.Nudge();
         }
 
         return givenUp;
     }
 
-    /// <summary>Lets go of partitions.</summary>
     public void Release(IEnumerable<HeldPartition> partitions)
     {
         lock (_lock)
@@ -177,7 +171,7 @@ internal sealed class Holdings
         }
     }
 
-    /// <summary>Gives up everything, because the group may have given it to others. Earlier assignments are ignored.</summary>
+    /// <summary>Drops all partitions, because the group may have reassigned them. Earlier assignments are ignored.</summary>
     public List<HeldPartition> LoseAll()
     {
         lock (_lock)
@@ -197,7 +191,7 @@ internal sealed class Holdings
         }
     }
 
-    /// <summary>Sets where a new partition begins, unless a seek came first.</summary>
+    /// <summary>Sets the start position of a new partition, unless a seek came first.</summary>
     public void Begin(HeldPartition held, long position, long committed)
     {
         lock (_lock)
@@ -215,9 +209,7 @@ internal sealed class Holdings
         }
     }
 
-    /// <summary>
-    /// Continues at another place. If the caller works on a record of this partition, the next request does not prove it.
-    /// </summary>
+    /// <summary>Moves the position. If the current record belongs to this partition, the next request does not prove it.</summary>
     public void Seek(HeldPartition held, long position)
     {
         lock (_lock)
@@ -266,7 +258,7 @@ internal sealed class Holdings
         }
     }
 
-    /// <summary>Stops reading a partition after a failure. <see cref="Restart"/> continues from the same place.</summary>
+    /// <summary>Stops reading a partition after a failure. <see cref="Restart"/> resumes at the same position.</summary>
     public void Stall(HeldPartition held)
     {
         lock (_lock)
@@ -276,7 +268,7 @@ internal sealed class Holdings
         }
     }
 
-    /// <summary>Reads what had stalled.</summary>
+    /// <summary>Resumes the stalled partitions.</summary>
     public void Restart()
     {
         lock (_lock)
@@ -292,7 +284,7 @@ internal sealed class Holdings
         }
     }
 
-    /// <summary>The proven offsets that are not committed yet, of some partitions or (null) all.</summary>
+    /// <summary>The proven offsets that are not committed yet, of the given partitions or, if null, of all.</summary>
     public List<PendingCommit> Uncommitted(IReadOnlyCollection<HeldPartition>? some = null)
     {
         lock (_lock)
@@ -305,7 +297,7 @@ internal sealed class Holdings
         }
     }
 
-    /// <summary>The commits whose partitions have been held without a break since they were requested.</summary>
+    /// <summary>The commits whose partitions the member has owned continuously since they were requested.</summary>
     public PendingCommit[] StillHeld(PendingCommit[] commits)
     {
         lock (_lock)
@@ -314,7 +306,7 @@ internal sealed class Holdings
         }
     }
 
-    /// <summary>The offsets of partitions that were given up before their offsets were stored.</summary>
+    /// <summary>The offsets of partitions that were released before their offsets were stored.</summary>
     public List<PendingCommit> Gone(List<PendingCommit> inHand)
     {
         lock (_lock)
@@ -323,7 +315,6 @@ internal sealed class Holdings
         }
     }
 
-    /// <summary>The group has stored an offset.</summary>
     public void SetCommitted(HeldPartition held, long offset)
     {
         lock (_lock)

@@ -5,8 +5,8 @@ using LogBroker.Rpc;
 namespace LogBroker.Client;
 
 /// <summary>
-/// One membership of the group. It keeps a Join stream open to the coordinator, with the same member id when the coordinator changes. When
-/// the member is fenced or forgotten, it loses its partitions and joins again. It runs until it is stopped or refused for good.
+/// One membership in the group. It keeps a Join stream open to the coordinator, and keeps its member id when the coordinator changes. If it
+/// is fenced or unknown to the coordinator, it drops its partitions and rejoins. It runs until it is stopped or fails permanently.
 /// </summary>
 internal sealed class Membership
 {
@@ -38,7 +38,7 @@ internal sealed class Membership
 
     public Rebalancer Rebalancer => _rebalancer;
 
-    /// <summary>Of the last assignment; 0 while it has not joined.</summary>
+    /// <summary>The member epoch of the last assignment; 0 while it has not joined.</summary>
     public int Epoch => Volatile.Read(ref _epoch);
 
     private TimeProvider Clock => _core.Calls.Options.TimeProvider;
@@ -61,7 +61,7 @@ internal sealed class Membership
         await reporting.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    /// <summary>Leaves for good, or for as long as the session of a static member lasts; once. Best effort.</summary>
+    /// <summary>Leaves the group once, best effort. A static member leaves temporarily and keeps its partitions for its session.</summary>
     public async Task LeaveAsync(TimeSpan limit)
     {
         if (Volatile.Read(ref _streams) == 0 || Interlocked.Exchange(ref _hasLeft, true))
@@ -83,12 +83,12 @@ internal sealed class Membership
         }
         catch (LogBrokerException e) when (e.Reason is ErrorCode.UnknownMember or ErrorCode.FencedMemberEpoch)
         {
-            // The group has forgotten it already.
+            // The group has already removed it.
         }
         catch (Exception e) when (e is LogBrokerException or ObjectDisposedException or OperationCanceledException)
         {
-            _core.HadPlace = false; // who has it may be this one, as the group still knows it
-            string why = late.IsCancellationRequested ? $"nobody answered within {limit.TotalSeconds:0.#} s" : e.Message;
+            _core.HadPlace = false; // the group may still list this consumer's own old membership
+            string why = late.IsCancellationRequested ? $"no broker responded within {limit.TotalSeconds:0.#} s" : e.Message;
             LogEvents.GroupNotLeft(_core.Calls.Log, _core.Options.GroupId, why);
         }
 
@@ -146,7 +146,7 @@ internal sealed class Membership
 
     private TimeSpan Silence => Clock.GetElapsedTime(Volatile.Read(ref _heardAt));
 
-    /// <summary>True when no broker has answered for as long as the options allow.</summary>
+    /// <summary>True when no broker has responded within the unreachable timeout.</summary>
     private bool IsOutTooLong(LogBrokerException why) => Outage.Is(why)
         && _core.Options.UnreachableTimeout != Timeout.InfiniteTimeSpan
         && Silence >= _core.Options.UnreachableTimeout;
@@ -159,13 +159,11 @@ internal sealed class Membership
         }
         catch (OperationCanceledException)
         {
-            // The loop looks whether it is to go on.
+            // The loop checks whether to continue.
         }
     }
 
-    /// <summary>
-    /// Runs one stream to its end. Returns why it ended, and whether the coordinator said anything on it. Null when it was stopped.
-    /// </summary>
+    /// <summary>Runs one stream. Returns why it ended (null if it was stopped) and whether the coordinator sent anything.</summary>
     private async Task<(LogBrokerException? Why, bool WasHeard)> ServeOnceAsync(CancellationToken stop)
     {
         bool wasHeard = false;
@@ -184,7 +182,7 @@ internal sealed class Membership
                 Volatile.Write(ref _heardAt, Clock.GetTimestamp());
                 if (message.GoAway is not null)
                 {
-                    // The group is about to have another coordinator: looked for at once, whatever wait this one asks for.
+                    // The coordinator is about to move. Look for the new one immediately, ignoring any delay that this one requests.
                     return (
                         new LogBrokerException(ErrorCode.NotCoordinator, $"{server} is about to end the stream") { Endpoint = server },
                         wasHeard);
@@ -205,7 +203,7 @@ internal sealed class Membership
         }
         catch (OperationCanceledException) when (open.IsCancellationRequested && !stop.IsCancellationRequested)
         {
-            string what = $"{server ?? "the coordinator"} has said nothing for a whole session";
+            string what = $"{server ?? "the coordinator"} has sent nothing for a whole session";
             return (new ServerUnreachableException(what) { Endpoint = server }, wasHeard);
         }
         catch (Exception e) when (e is OperationCanceledException or ObjectDisposedException)
@@ -253,7 +251,7 @@ internal sealed class Membership
         }
     }
 
-    /// <summary>How long a server may be silent: three heartbeats when it answers those, else the session timeout.</summary>
+    /// <summary>The read timeout: two thirds of the session timeout, or three heartbeats if the server responds to them sooner.</summary>
     private TimeSpan SilenceMax()
     {
         TimeSpan session = _core.Options.SessionTimeout * (2.0 / 3);
@@ -289,13 +287,13 @@ internal sealed class Membership
         return open;
     }
 
-    /// <summary>Makes a heartbeat. It reads the held partitions after the number, so they are at least as new.</summary>
+    /// <summary>Builds a heartbeat. The owned partitions are read after the assignment number, so they are at least as recent.</summary>
     private JoinHeartbeat Heartbeat(int seen) =>
         new() { MemberEpoch = Epoch, HasHeld = true, Seen = seen, Held = { Wire(_core.Holdings.All) } };
 
     /// <summary>
-    /// Ends the stream when the coordinator was silent for a whole session: others have the partitions then, and no more records are
-    /// returned. The coordinator may still count on this member. It learns from the next stream that nothing is held, and assigns anew.
+    /// Drops all partitions and ends the stream if the coordinator sent nothing for a whole session, because other members may own them by
+    /// then. If the coordinator still lists this member, the next stream reports that it owns nothing, and it gets a new assignment.
     /// </summary>
     private void LookAtSession()
     {

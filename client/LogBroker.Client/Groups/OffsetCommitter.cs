@@ -6,12 +6,12 @@ namespace LogBroker.Client;
 /// <summary>Stores offsets with the coordinator, one commit at a time, so that an older one never follows a newer one.</summary>
 internal sealed class OffsetCommitter(ConsumerCore core)
 {
-    /// <summary>The least time for a commit whose time was over before it began.</summary>
+    /// <summary>The minimum timeout, for a commit whose deadline passed before it started.</summary>
     private static readonly TimeSpan LimitMin = TimeSpan.FromMilliseconds(1);
 
     private readonly SemaphoreSlim _turn = new(1, 1);
 
-    /// <summary>Commits what is proven every interval, until it is stopped. Failures are logged: the next turn tries again.</summary>
+    /// <summary>Commits the proven offsets every interval until it is stopped. Failures are logged and retried on the next tick.</summary>
     public async Task RunAsync(CancellationToken stop)
     {
         using var timer = new PeriodicTimer(core.Options.CommitInterval, core.Calls.Options.TimeProvider);
@@ -28,7 +28,7 @@ internal sealed class OffsetCommitter(ConsumerCore core)
         }
     }
 
-    /// <summary>Commits what is proven of some partitions or (null) all, if that is the consumer's to do. Failures are logged.</summary>
+    /// <summary>In auto mode, commits the proven offsets of the given partitions (null for all). Failures are logged.</summary>
     public async Task CommitProvenAsync(IReadOnlyCollection<HeldPartition>? some, TimeSpan limit, CancellationToken cancellation)
     {
         if (core.Options.CommitMode != CommitMode.Auto)
@@ -50,7 +50,7 @@ internal sealed class OffsetCommitter(ConsumerCore core)
         }
     }
 
-    /// <summary>Commits offsets, which are read only when it is their turn. The wait for that counts against the limit.</summary>
+    /// <summary>Commits offsets. They are read only after earlier commits have finished, and that wait counts against the limit.</summary>
     /// <exception cref="CommitFailedException">Some were not stored.</exception>
     /// <exception cref="LogBrokerException">None was stored.</exception>
     public async Task CommitAsync(Func<List<PendingCommit>> what, TimeSpan limit, CancellationToken cancellation)
@@ -101,7 +101,7 @@ internal sealed class OffsetCommitter(ConsumerCore core)
         {
             throw new LogBrokerException(
                 ErrorCode.Timeout,
-                $"an earlier commit of group {ShownValue.Of(core.Options.GroupId)} was not answered within {limit.TotalSeconds:0.###} s",
+                $"an earlier commit of group {ShownValue.Of(core.Options.GroupId)} got no response within {limit.TotalSeconds:0.###} s",
                 e);
         }
     }
@@ -147,8 +147,8 @@ internal sealed class OffsetCommitter(ConsumerCore core)
     }
 
     /// <summary>
-    /// Sends one request. Each attempt has only partitions that are still held without a break: one that was taken away may be with another
-    /// member that is further.
+    /// Sends one request. Each attempt includes only partitions that the member has owned continuously: a revoked one may belong to another
+    /// member that has advanced further.
     /// </summary>
     private async Task AskAsync(PendingCommit[] asked, Outcome outcome, TimeSpan limit, CancellationToken cancellation)
     {
@@ -159,7 +159,7 @@ internal sealed class OffsetCommitter(ConsumerCore core)
                 GroupMethods.CommitOffsets,
                 () =>
                 {
-                    // The epoch first: one that is younger than the look at what is held would let old offsets pass.
+                    // Read the epoch first. An epoch newer than the ownership check would let stale offsets pass.
                     Membership? membership = core.Membership;
                     int epoch = membership?.Epoch ?? 0;
                     sent = core.Holdings.StillHeld(asked);
@@ -171,7 +171,7 @@ internal sealed class OffsetCommitter(ConsumerCore core)
         }
         catch (LogBrokerException e) when (sent.Length == 0 && e.Reason == ErrorCode.NotAssigned)
         {
-            // All of them; each is told below.
+            // All partitions were revoked. Each is reported below.
         }
 
         if (sent.Length < asked.Length)
@@ -180,7 +180,7 @@ internal sealed class OffsetCommitter(ConsumerCore core)
         }
     }
 
-    /// <summary>Notes what was stored, what was not, and what is worth another try.</summary>
+    /// <summary>Records which offsets were stored, which failed, and which can be retried.</summary>
     private void Take(PendingCommit[] asked, CommitOffsetsResponse response, Outcome outcome)
     {
         for (int i = 0; i < asked.Length; i++)
@@ -189,7 +189,7 @@ internal sealed class OffsetCommitter(ConsumerCore core)
             if (i >= response.Offsets.Count)
             {
                 outcome.Failures[commit.Held.Id] = new LogBrokerException(
-                    ErrorCode.Internal, $"the broker answered {response.Offsets.Count} of {asked.Length} offsets");
+                    ErrorCode.Internal, $"the broker returned {response.Offsets.Count} of {asked.Length} offsets");
             }
             else if (response.Offsets[i].Error is { Code: not 0 } status)
             {
@@ -228,18 +228,18 @@ internal sealed class OffsetCommitter(ConsumerCore core)
     }
 
     private LogBrokerException Gone(TopicPartition id) => new(
-        ErrorCode.NotAssigned, $"{id} was taken away from this member of group {ShownValue.Of(core.Options.GroupId)} meanwhile")
+        ErrorCode.NotAssigned, $"{id} was revoked from this member of group {ShownValue.Of(core.Options.GroupId)} during the commit")
     {
         Topic = id.Topic,
         Partition = id.Partition,
     };
 
-    /// <summary>What has become of a commit so far.</summary>
+    /// <summary>The result of a commit so far.</summary>
     private sealed class Outcome
     {
         public Dictionary<TopicPartition, LogBrokerException> Failures { get; } = [];
 
-        /// <summary>Those of the failures that are worth to be tried again.</summary>
+        /// <summary>The failures that are retriable.</summary>
         public List<PendingCommit> Again { get; } = [];
 
         public int Stored { get; set; }

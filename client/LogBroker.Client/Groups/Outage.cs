@@ -3,8 +3,8 @@ using LogBroker.Protocol;
 namespace LogBroker.Client;
 
 /// <summary>
-/// Logs that nobody answers a member: at its first failed attempt, and then each time the outage has doubled, at least every ten minutes.
-/// Used by the task of one membership.
+/// Logs that no broker responds to a member: on the first failed attempt, then whenever the outage has doubled in length, and at least
+/// every ten minutes. Used by the task of one membership.
 /// </summary>
 internal sealed class Outage(BrokerCalls calls, string group)
 {
@@ -13,10 +13,10 @@ internal sealed class Outage(BrokerCalls calls, string group)
     private TimeSpan _sayAt;
     private bool _isSaid;
 
-    /// <summary>True for a failure that says that no broker answers.</summary>
+    /// <summary>True for a failure that means no broker responds.</summary>
     public static bool Is(LogBrokerException why) => why is ServerUnreachableException || why.Reason == ErrorCode.Timeout;
 
-    /// <summary>An attempt has failed, and there will be another one.</summary>
+    /// <summary>Called when an attempt has failed and will be retried.</summary>
     public void GoesOn(TimeSpan silence, TimeSpan wait, LogBrokerException why)
     {
         if (!Is(why) || silence < _sayAt)
@@ -29,7 +29,7 @@ internal sealed class Outage(BrokerCalls calls, string group)
         LogEvents.GroupOut(calls.Log, group, silence.TotalSeconds, wait.TotalMilliseconds, why.Message);
     }
 
-    /// <summary>The coordinator has said something.</summary>
+    /// <summary>Called when a message arrives from the coordinator.</summary>
     public void Ends(string server, TimeSpan silence)
     {
         if (_isSaid)

@@ -1,8 +1,6 @@
 namespace LogBroker.Client;
 
-/// <summary>
-/// Fires when the caller of a consumer has not requested records for too long. A caller that waits for a record is requesting one.
-/// </summary>
+/// <summary>Fires when the caller exceeds the maximum poll interval. Time spent waiting for a record does not count.</summary>
 internal sealed class PollWatch : IDisposable
 {
     private readonly TimeProvider _clock;
@@ -22,10 +20,10 @@ internal sealed class PollWatch : IDisposable
         _timer = clock.CreateTimer(static self => ((PollWatch)self!).Look(), this, interval, Timeout.InfiniteTimeSpan);
     }
 
-    /// <summary>The caller asks and waits.</summary>
+    /// <summary>Suspends the interval while the caller waits for a record.</summary>
     public void Asked() => _isAsking = true;
 
-    /// <summary>The caller has what it asked for, or gave up asking.</summary>
+    /// <summary>Restarts the interval when the caller's request completes, fails or is cancelled.</summary>
     public void Answered()
     {
         Volatile.Write(ref _answeredAt, _clock.GetTimestamp());
@@ -49,7 +47,7 @@ internal sealed class PollWatch : IDisposable
         }
         catch (ObjectDisposedException)
         {
-            // Disposed of while it looked.
+            // Disposed of during the check.
         }
     }
 }

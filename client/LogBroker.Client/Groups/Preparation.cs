@@ -4,9 +4,9 @@ using LogBroker.Protocol.V1;
 namespace LogBroker.Client;
 
 /// <summary>
-/// Finds where newly assigned partitions begin: at the committed offset, else where the options say. It keeps trying until that is known or
-/// the partitions are taken away; a topic that cannot be asked about does not delay the others. A problem that a person must solve fails a
-/// request of the caller, and the next request tries again.
+/// Resolves the start positions of newly assigned partitions: the committed offset, or else the auto offset reset. It retries until it
+/// succeeds or the partitions are revoked; an unavailable topic does not delay the others. A non-retriable error fails the caller's
+/// request, and the next request tries again.
 /// </summary>
 internal sealed class Preparation(ConsumerCore core)
 {
@@ -14,11 +14,11 @@ internal sealed class Preparation(ConsumerCore core)
     private readonly List<(IReadOnlyList<HeldPartition> Partitions, CancellationToken Era)> _failed = [];
     private volatile bool _hasFailed;
 
-    /// <summary>Begins to read partitions; returns at once.</summary>
+    /// <summary>Resolves the positions and starts reading, in the background.</summary>
     public void Begin(IReadOnlyList<HeldPartition> partitions, CancellationToken era) =>
         _ = Task.Run(() => RunAsync(partitions, era), CancellationToken.None);
 
-    /// <summary>Retries what has failed for good, because the caller was told and requests records all the same.</summary>
+    /// <summary>Retries non-retriable failures, because the caller has seen the error and still requests records.</summary>
     public void BeginAgain()
     {
         if (!_hasFailed)
@@ -53,7 +53,7 @@ internal sealed class Preparation(ConsumerCore core)
                 [.. partitions.GroupBy(static h => h.Id.Topic, StringComparer.Ordinal).Select(static t => t.ToList())];
             foreach (List<HeldPartition> topic in topics)
             {
-                // Leaders are asked for while the coordinator looks up the offsets.
+                // Fetch the leaders while the coordinator looks up the offsets.
                 _ = WarmAsync(topic[0].Id.Topic, stop);
             }
 
@@ -78,7 +78,7 @@ internal sealed class Preparation(ConsumerCore core)
         }
     }
 
-    /// <summary>Prepares partitions, and repeats that after a wait when it may help, while any of them is still wanted.</summary>
+    /// <summary>Runs an attempt, and retries retriable errors with backoff while any partition still needs a position.</summary>
     private async Task AgainAsync(IReadOnlyList<HeldPartition> partitions, Func<Task> attempt, CancellationToken stop)
     {
         for (int failed = 1; ; failed++)
@@ -110,7 +110,7 @@ internal sealed class Preparation(ConsumerCore core)
         }
         catch (Exception e) when (e is LogBrokerException or OperationCanceledException or ObjectDisposedException)
         {
-            // Who needs the answer asks once more, and says so.
+            // This is only a prefetch. The code that needs the metadata requests it again and reports the error.
         }
     }
 
@@ -171,11 +171,11 @@ internal sealed class Preparation(ConsumerCore core)
         return committed;
     }
 
-    /// <summary>Begins partitions for which nothing is committed, or a logical offset.</summary>
+    /// <summary>Starts partitions that have no committed offset, or only a logical one.</summary>
     private async Task BeginFreshAsync(
         List<HeldPartition> fresh, Dictionary<TopicPartition, long> committed, CancellationToken cancellation)
     {
-        // A seek says where to begin as well.
+        // A seek also sets the start position.
         fresh.FindAll(static h => h.IsBegun).ForEach(h => core.Holdings.Begin(h, h.Position, -1));
         fresh.RemoveAll(static h => h.IsPrepared);
         if (fresh.Count == 0)

@@ -2,19 +2,19 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Client;
 
-/// <summary>The end of a membership, and its callbacks: they run one at a time, and none can delay the end.</summary>
+/// <summary>Ends a membership and runs its callbacks, one at a time. No callback can block the shutdown.</summary>
 internal sealed partial class Rebalancer
 {
-    /// <summary>How long to wait for a cancelled callback when everything is to be given up.</summary>
+    /// <summary>How long to wait for a cancelled callback during shutdown.</summary>
     private static readonly TimeSpan EndingMax = TimeSpan.FromSeconds(2);
 
     /// <summary>
-    /// Gives up everything in order (callback, commit, release), without waiting for what the caller works on. No assignment is accepted
-    /// after that. Running callbacks are cancelled; one that ignores this is not waited for.
+    /// Revokes all partitions in order (callback, commit, release) without waiting for the caller's current record, and accepts no more
+    /// assignments. Running callbacks are cancelled; one that ignores this is abandoned.
     /// </summary>
-    /// <param name="callbackMax">How long <see cref="ConsumerOptions.OnRevoking"/> may take before it is told to end.</param>
+    /// <param name="callbackMax">How long <see cref="ConsumerOptions.OnRevoking"/> may take before it is cancelled.</param>
     /// <param name="commitMax">How long the commit may take.</param>
-    /// <param name="cancellation">Ends both.</param>
+    /// <param name="cancellation">Cancels both.</param>
     public async Task ReturnAllAsync(TimeSpan callbackMax, TimeSpan commitMax, CancellationToken cancellation)
     {
         lock (_lock)
@@ -44,7 +44,7 @@ internal sealed partial class Rebalancer
         }
     }
 
-    /// <summary>As far as it can be done in the time.</summary>
+    /// <summary>Commits within the time limit, best effort.</summary>
     private async Task CommitAsync(List<HeldPartition> all, TimeSpan limit, CancellationToken cancellation)
     {
         using var late = new CancellationTokenSource(limit, _core.Calls.Options.TimeProvider);
@@ -72,10 +72,7 @@ internal sealed partial class Rebalancer
         return pending.Count > Shown ? $"{some} and {pending.Count - Shown} more" : some;
     }
 
-    /// <summary>
-    /// Waits for the turn. When everything is to be given up, it waits only for as long as callbacks may take to end. False when they do
-    /// not: then the end does not wait for them.
-    /// </summary>
+    /// <summary>Takes the rebalance lock. In a shutdown it waits only briefly for cancelled callbacks, then returns false.</summary>
     private async Task<bool> TryTurnAsync()
     {
         try
@@ -85,7 +82,7 @@ internal sealed partial class Rebalancer
         }
         catch (OperationCanceledException)
         {
-            // Now there is a hurry; the turn may be free all the same.
+            // A shutdown has begun, but the lock may still become free.
         }
 
         using var late = new CancellationTokenSource(EndingMax * 2, _core.Calls.Options.TimeProvider);
@@ -108,7 +105,7 @@ internal sealed partial class Rebalancer
         }
     }
 
-    /// <summary>The partitions whose loss the user has not been told yet, and is told now.</summary>
+    /// <summary>Marks and returns the partitions that have not been passed to the revocation callback yet.</summary>
     private static List<HeldPartition> Tell(List<HeldPartition> partitions)
     {
         List<HeldPartition> untold = partitions.FindAll(static h => !h.IsTold);
@@ -118,9 +115,9 @@ internal sealed partial class Rebalancer
 
     /// <summary>Runs a callback. An exception from it fails the next request for records.</summary>
     /// <param name="callback">The callback, or null.</param>
-    /// <param name="partitions">What it is called for; it is not for none.</param>
-    /// <param name="cancellation">Tells it to end.</param>
-    /// <param name="impatience">When it fires the callback is waited for only a little longer.</param>
+    /// <param name="partitions">Its partitions; if there are none, it is not called.</param>
+    /// <param name="cancellation">Cancels the callback.</param>
+    /// <param name="impatience">After this fires, the callback gets only a short grace period.</param>
     private async Task CallAsync(
         RebalanceCallback? callback, List<HeldPartition> partitions, CancellationToken cancellation, CancellationToken impatience)
     {
@@ -137,14 +134,14 @@ internal sealed partial class Rebalancer
                     .ThenBy(static p => p.Partition),
             ];
 
-            // By itself, for one that blocks its thread must not block those who go on without it.
+            // Run it on its own task, so that a callback that blocks its thread can still be abandoned.
             var running = Task.Run(
                 () => _core.Callbacks.RunAsync(() => callback(_core.Owner, ids, cancellation)), CancellationToken.None);
             await EndedAsync(running, impatience).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
         {
-            // It was told to end.
+            // It was cancelled.
         }
         catch (Exception e)
         {
@@ -161,7 +158,7 @@ internal sealed partial class Rebalancer
         }
         catch (OperationCanceledException) when (impatience.IsCancellationRequested)
         {
-            // Whatever has become of it is seen below.
+            // Its result is observed below.
         }
 
         try

@@ -1,9 +1,9 @@
 namespace LogBroker.Client;
 
 /// <summary>
-/// Changes the held partitions to the assigned ones, one change at a time. Of a partition that goes, no more records are returned at once;
-/// then the current one is finished, its offsets are committed, and it is released. A new one is announced and read. The others are not
-/// affected. One for each membership.
+/// Reconciles the owned partitions with the assignment, one change at a time. A revoked partition stops returning records immediately; then
+/// its current record is finished, its offset is committed, and it is released. A new partition is announced and then read. The others are
+/// not affected. One per membership.
 /// </summary>
 internal sealed partial class Rebalancer
 {
@@ -16,7 +16,7 @@ internal sealed partial class Rebalancer
     private (HashSet<PartitionKey> Partitions, Action Acted, int Stream)? _target;
     private Era _era;
 
-    /// <summary>Cancelled when everything is to be given up: then it waits neither for the caller nor for callbacks.</summary>
+    /// <summary>Cancelled at shutdown. From then on it waits neither for the caller nor for callbacks.</summary>
     private readonly CancellationTokenSource _hurry = new();
     private bool _isClosed;
 
@@ -26,9 +26,7 @@ internal sealed partial class Rebalancer
         _era = new Era(_hurry.Token);
     }
 
-    /// <summary>Takes an assignment of the coordinator: all partitions that the member may read now.</summary>
-    /// <param name="target">All of it.</param>
-    /// <param name="acted">Called when exactly these are held, unless a later assignment came first.</param>
+    /// <summary>Applies a full assignment. Calls <paramref name="acted"/> once it is in effect, unless a later one supersedes it.</summary>
     public void Assign(HashSet<PartitionKey> target, Action acted)
     {
         Era era;
@@ -43,15 +41,12 @@ internal sealed partial class Rebalancer
             era = _era;
         }
 
-        // At once; the rest may wait for the caller and for callbacks, which must not hold up the stream.
+        // Stop the revoked partitions now. The rest may wait for the caller and for callbacks, and must not block the stream.
         _core.Holdings.GiveUpAllBut(target);
         _ = Task.Run(() => ApplyAsync(era), CancellationToken.None);
     }
 
-    /// <summary>
-    /// Begins a stream. Assignments of earlier ones that are not carried out yet are dropped. Returns the partitions that are held, for the
-    /// coordinator.
-    /// </summary>
+    /// <summary>Drops unapplied assignments of earlier streams, and returns the owned partitions for the new stream to report.</summary>
     public List<HeldPartition> BeginStream()
     {
         lock (_lock)
@@ -63,8 +58,8 @@ internal sealed partial class Rebalancer
     }
 
     /// <summary>
-    /// Loses everything, because others may have it already. Never fails. The loss is complete when this returns; the task then runs the
-    /// callback.
+    /// Drops all partitions, because other members may already own them. Never fails. They are dropped when this method returns; the task
+    /// then runs the callback.
     /// </summary>
     public async Task LoseAllAsync()
     {
@@ -112,7 +107,7 @@ internal sealed partial class Rebalancer
         }
         catch (OperationCanceledException)
         {
-            // The membership was lost or ended; whoever ended it takes care of what is held.
+            // The membership was lost or ended; the code that ended it releases the partitions.
         }
         catch (Exception e)
         {
@@ -129,7 +124,7 @@ internal sealed partial class Rebalancer
         (HashSet<PartitionKey> Partitions, Action Acted, int Stream)? newest;
         lock (_lock)
         {
-            // A later assignment than the one that asked for this turn holds; an earlier one has been applied with it.
+            // Apply the latest assignment, which supersedes the one that queued this task.
             newest = _target;
             _target = null;
         }
@@ -148,7 +143,7 @@ internal sealed partial class Rebalancer
 
         if (_core.Holdings.Take(target, newest.Value.Stream) is not { } added)
         {
-            // The stream is another one by now, which says anew what is to be read.
+            // A new stream has started, and it will send a new assignment.
             return;
         }
 
@@ -178,13 +173,13 @@ internal sealed partial class Rebalancer
         }
         catch (OperationCanceledException) when (!era.Lost.IsCancellationRequested)
         {
-            // The caller still works at a record, which somebody else will then see again.
+            // The caller is still processing a record, which will be redelivered to the next owner.
         }
 
         List<HeldPartition> untold = Tell(revoked);
         await CallAsync(_core.Options.OnRevoking, untold, either.Token, impatience: _hurry.Token).ConfigureAwait(false);
 
-        // Who gives everything back commits this as well.
+        // During a shutdown, ReturnAllAsync commits these partitions too.
         era.Told.ThrowIfCancellationRequested();
         TimeSpan left = _core.Options.RebalanceTimeout - _core.Calls.Options.TimeProvider.GetElapsedTime(begin);
         await _core.Committer.CommitProvenAsync(revoked, left, era.Told).ConfigureAwait(false);
@@ -202,7 +197,7 @@ internal sealed partial class Rebalancer
     private static string Names(List<HeldPartition> partitions) =>
         partitions.Count == 0 ? "none" : string.Join(", ", partitions.Select(static h => h.Id.ToString()).Order(StringComparer.Ordinal));
 
-    /// <summary>The time between two losses.</summary>
+    /// <summary>The period between two losses of the membership.</summary>
     private sealed class Era
     {
         private readonly CancellationTokenSource _lost = new();
@@ -215,10 +210,10 @@ internal sealed partial class Rebalancer
             _told = CancellationTokenSource.CreateLinkedTokenSource(_lost.Token, hurry);
         }
 
-        /// <summary>Fires when what is held is lost.</summary>
+        /// <summary>Fires when the owned partitions are lost.</summary>
         public CancellationToken Lost => _lost.Token;
 
-        /// <summary>Fires then, and when everything is to be given back.</summary>
+        /// <summary>Fires when the partitions are lost, and at shutdown.</summary>
         public CancellationToken Told => _told.Token;
 
         public Task EndAsync() => _lost.CancelAsync();

@@ -12,7 +12,7 @@ internal sealed class RecordPump(ConsumerCore core)
     private readonly PartWalk _walk = new(core.Options.Read.InflatedBytesMax);
     private long _handedOver;
 
-    /// <summary>True when the present record was put back: it is the next one.</summary>
+    /// <summary>True when the current record was put back and is returned next.</summary>
     private bool _isPutBack;
 
     /// <summary>A failure that was taken from the queue and waits for the next request.</summary>
@@ -23,17 +23,15 @@ internal sealed class RecordPump(ConsumerCore core)
     /// <summary>The partition of <see cref="Current"/>.</summary>
     public HeldPartition CurrentPartition => _walk.Cursor.Held!;
 
-    /// <summary>True while it walks over bytes that were fetched.</summary>
+    /// <summary>True while it iterates over fetched bytes.</summary>
     public bool HasPart => _walk.Part is not null;
 
-    /// <summary>True when the last try met a failure that ends the gathered batch. The next request meets it first.</summary>
+    /// <summary>True when the last attempt hit a failure that ends the collected batch. The next request throws it.</summary>
     public bool EndsBatch { get; private set; }
 
     /// <summary>The next record, without waiting; false when there is none now. It is valid until the next call.</summary>
-    /// <param name="gathers">
-    /// True to add it to the gathered batch. Otherwise it is returned to the caller, which proves the one before.
-    /// </param>
-    /// <exception cref="LogBrokerException">Reading, or the membership, failed, and there is no batch to be handed out first.</exception>
+    /// <param name="gathers">True adds it to the collected batch; false returns it to the caller and proves the previous one.</param>
+    /// <exception cref="LogBrokerException">Reading, or the membership, failed, and there is no batch to return first.</exception>
     public bool TryNext(bool gathers)
     {
         EndsBatch = false;
@@ -49,7 +47,7 @@ internal sealed class RecordPump(ConsumerCore core)
         return false;
     }
 
-    /// <summary>Waits until it is worth to try again.</summary>
+    /// <summary>Waits until another attempt may succeed.</summary>
     public async ValueTask WaitAsync(CancellationToken cancellation)
     {
         cancellation.ThrowIfCancellationRequested();
@@ -57,7 +55,7 @@ internal sealed class RecordPump(ConsumerCore core)
         ObjectDisposedException.ThrowIf(!isOpen, typeof(Consumer));
     }
 
-    /// <summary>The caller turned away: what it had in hand comes again.</summary>
+    /// <summary>Rewinds the unproven records for redelivery, because the enumeration has stopped.</summary>
     public void Abandon()
     {
         if (core.Holdings.Hand.Abandon())
@@ -66,7 +64,7 @@ internal sealed class RecordPump(ConsumerCore core)
         }
     }
 
-    /// <summary>Puts the present record back: it does not belong to the gathered batch, and is the first of the next request.</summary>
+    /// <summary>Removes the current record from the collected batch, so that the next request returns it first.</summary>
     public void PutBack()
     {
         _handedOver--;
@@ -75,7 +73,7 @@ internal sealed class RecordPump(ConsumerCore core)
         FinishReplacedPart();
     }
 
-    /// <summary>A batch failed before it was complete: what was gathered for it comes again.</summary>
+    /// <summary>Rewinds the collected records for redelivery, because their batch failed before it was complete.</summary>
     public void Ungather()
     {
         if (!core.Stopping.IsCancellationRequested && core.Holdings.Hand.Ungather())
@@ -84,7 +82,7 @@ internal sealed class RecordPump(ConsumerCore core)
         }
     }
 
-    /// <summary>Gives memory back; the consumer is disposed of.</summary>
+    /// <summary>Releases the buffers when the consumer is disposed of.</summary>
     public void Close()
     {
         if (HasPart)
@@ -121,11 +119,11 @@ internal sealed class RecordPump(ConsumerCore core)
         }
         catch (LogBrokerException) when (_walk.Cursor.Held!.Cursor != _walk.Cursor)
         {
-            // Nobody reads on there any more.
+            // The cursor was stopped or replaced, so its error is irrelevant.
         }
         catch (LogBrokerException) when (IsForNextAsk(gathers))
         {
-            // The walk stays before what it cannot read.
+            // The iterator stays before the unreadable data.
             return false;
         }
         catch (LogBrokerException)
@@ -140,7 +138,7 @@ internal sealed class RecordPump(ConsumerCore core)
         return false;
     }
 
-    /// <summary>True when a failure has to wait, because the gathered batch has records, which are returned first.</summary>
+    /// <summary>True when a failure has to wait, because the collected batch has records, which are returned first.</summary>
     private bool IsForNextAsk(bool gathers) => EndsBatch = gathers && core.Holdings.Hand.HasGathered;
 
     private void ThrowFault(bool gathers)
@@ -153,8 +151,8 @@ internal sealed class RecordPump(ConsumerCore core)
     }
 
     /// <summary>
-    /// Counts a failed request as a request: it proves what was returned before, and the caller is not silent. For a batch that was done
-    /// when it began.
+    /// Treats a failed request like any other: it proves the previous record and restarts the poll interval. A batch request already did
+    /// that when it began.
     /// </summary>
     private void CountAsAsk(bool gathers)
     {
@@ -201,8 +199,7 @@ internal sealed class RecordPump(ConsumerCore core)
                     throw item.Failure;
                 }
 
-                // A topic that was deleted: its partitions are about to be taken away. Or one that was just created, and is found in a
-                // moment.
+                // Either the topic was deleted and its partitions are about to be revoked, or it is new and will be found shortly.
                 core.RestartLater(item.Failure);
             }
             else if (item.Part is not null)

@@ -7,7 +7,7 @@ namespace LogBroker.Client;
 /// <summary>Explains why members of a group get no records. A sentence has no countdown, so it changes only when its cause does.</summary>
 internal sealed class WaitReasons
 {
-    /// <summary>The one reason that is no fault: the member is a standby.</summary>
+    /// <summary>The one reason that is not a problem: the member is a standby.</summary>
     public const string Standby = "other members have all partitions; a partition is read by one member at a time";
 
     private const int NamesMax = 5;

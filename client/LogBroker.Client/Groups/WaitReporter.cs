@@ -61,7 +61,7 @@ internal sealed class WaitReporter(ConsumerCore core, Membership membership)
         }
         catch (LogBrokerException)
         {
-            // The membership reports outages and refusals itself.
+            // The membership reports outages and errors itself.
         }
     }
 }

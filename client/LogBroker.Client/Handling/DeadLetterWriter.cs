@@ -34,7 +34,9 @@ internal sealed class DeadLetterWriter(LogBrokerClient client) : IAsyncDisposabl
 
     public ValueTask DisposeAsync() => _producer.IsValueCreated ? _producer.Value.DisposeAsync() : ValueTask.CompletedTask;
 
-    /// <summary>A dead letter is larger than its record, so its topic takes the largest records that the broker's settings allow.</summary>
+    /// <summary>
+    /// A dead letter is larger than its record, so its topic accepts the largest records that the broker's settings allow.
+    /// </summary>
     private async Task EnsureAsync(string topic)
     {
         for (int bytesMax = Limits.BatchBytesMax; ; bytesMax /= 2)
@@ -50,7 +52,7 @@ internal sealed class DeadLetterWriter(LogBrokerClient client) : IAsyncDisposabl
             }
             catch (LogBrokerException e) when (e.Reason == ErrorCode.NotAuthorized)
             {
-                // The right to write may be all that it has, and is enough for a topic that exists.
+                // The client may have only write permission, which is enough if the topic exists.
                 return;
             }
         }

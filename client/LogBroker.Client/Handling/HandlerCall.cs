@@ -76,7 +76,7 @@ internal sealed class HandlerCall<TKey, TValue>(
 
     private void TimeOut(Record<TKey, TValue> record, CancellationTokenSource call)
     {
-        // Nothing else tells of a handler that hangs and ignores its token.
+        // This is the only report of a handler that hangs and ignores its token.
         var partition = new TopicPartition(record.Topic, record.Partition);
         LogEvents.AttemptTimedOut(calls.Log, group, partition, record.Offset, options.AttemptTimeout);
         _ = call.CancelAsync();

@@ -43,11 +43,11 @@ internal sealed class HandlerRun
 
     public async Task RunAsync(CancellationToken cancellation)
     {
-        // The caller's span is no parent of what is handled from now on.
+        // The caller's span must not become the parent of the handlers' spans.
         Activity.Current = null;
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation, _failed.Token);
 
-        // At once, so that no record is begun while the loop is ending.
+        // Close immediately, so that no record is started while the loop is ending.
         Task closing = Task.CompletedTask;
         CancellationTokenRegistration onStop = stop.Token.Register(() => closing = CloseAllAsync());
         try
@@ -73,7 +73,7 @@ internal sealed class HandlerRun
 
     private async Task ReadAsync(CancellationToken stop)
     {
-        // One enumeration for the whole run: the end of one would bring back records that are pending.
+        // One enumeration for the whole run: ending it would redeliver the pending records.
         IAsyncEnumerator<ConsumedRecord> records = _consumer.ConsumeAsync(stop).GetAsyncEnumerator(CancellationToken.None);
         await using (records.ConfigureAwait(false))
         {
@@ -87,7 +87,7 @@ internal sealed class HandlerRun
                 }
                 catch (PollIntervalExceededException)
                 {
-                    // The whole process stood still. The next request joins again.
+                    // The whole process was paused. The next request rejoins.
                 }
             }
         }
@@ -143,7 +143,7 @@ internal sealed class HandlerRun
         {
             while (await _attempts.FinishAsync(work, pending).ConfigureAwait(false) && pending.Next is { } next)
             {
-                // Whoever still knows the first record of a busy lane must not keep all later ones alive.
+                // A reference to the first record of a busy lane must not keep all later ones alive.
                 pending.Next = null;
                 pending = next;
             }
@@ -184,7 +184,7 @@ internal sealed class HandlerRun
         int calls;
         lock (_lock)
         {
-            // Of two that close a partition, the first tells of it.
+            // If two callers close a partition, only the first reports it.
             calls = running.Where((_, i) => _partitions.Remove(going[i])).Sum();
         }
 

@@ -1,10 +1,10 @@
 namespace LogBroker.Client;
 
 /// <summary>
-/// The pending records of one held partition: which wait for which, and the first one, past which nothing is committed. Thread-safe.
+/// The pending records of one owned partition: their ordering, and the first one, past which nothing is committed. Thread-safe.
 /// <para>
-/// When the partition goes, it is cut after the last record that was begun. Those before the cut are finished, so that the next owner
-/// repeats none. A record that fails meanwhile moves the cut before itself.
+/// On revocation, a cutoff is set after the last started record. Records up to the cutoff are finished, so that the next owner repeats
+/// none. A record that fails meanwhile moves the cutoff before itself.
 /// </para>
 /// </summary>
 internal sealed class PartitionWork(HeldPartition held, PendingRoom room)
@@ -26,7 +26,7 @@ internal sealed class PartitionWork(HeldPartition held, PendingRoom room)
     private long _firstDropped = long.MaxValue;
     private long _lastBegun = -1;
 
-    /// <summary>The last offset that may still be begun; null until it closes.</summary>
+    /// <summary>The cutoff: the last offset that may still be started; null until the partition closes.</summary>
     private long? _cut;
     private int _running;
 
@@ -35,10 +35,10 @@ internal sealed class PartitionWork(HeldPartition held, PendingRoom room)
     /// <summary>The offset of the first record that is not done; <see cref="long.MaxValue"/> when all are.</summary>
     public long FirstPending => Volatile.Read(ref _firstPending);
 
-    /// <summary>Fires when the partition begins to go: no record waits for a retry any more.</summary>
+    /// <summary>Fires when the partition starts closing. Records then stop waiting for retries.</summary>
     public CancellationToken Closing => _closing.Token;
 
-    /// <summary>Fires when nothing more counts as done.</summary>
+    /// <summary>Fires when running attempts are aborted; their results no longer count.</summary>
     public CancellationToken Aborted => _abort.Token;
 
     /// <summary>Takes the next record. True when it waits for no other, so that the caller must start its lane.</summary>
@@ -100,7 +100,7 @@ internal sealed class PartitionWork(HeldPartition held, PendingRoom room)
         {
             _running--;
 
-            // One that was dropped is not done, also when its handler has swallowed the cancellation.
+            // A dropped record is not done, even if its handler swallowed the cancellation.
             if (isDone && record.Place.List is not null)
             {
                 _pending.Remove(record.Place);
@@ -125,10 +125,10 @@ internal sealed class PartitionWork(HeldPartition held, PendingRoom room)
         }
     }
 
-    /// <summary>Finishes the records before the cut, and drops the others. Returns how many attempts it has left running.</summary>
+    /// <summary>Finishes the records before the cutoff, and drops the others. Returns how many attempts it has left running.</summary>
     /// <param name="patience">How long that may take before running attempts are cancelled.</param>
     /// <param name="clock">Measures it.</param>
-    /// <param name="hurry">Ends the patience.</param>
+    /// <param name="hurry">Ends that wait early.</param>
     public async Task<int> CloseAsync(TimeSpan patience, TimeProvider clock, CancellationToken hurry)
     {
         lock (_lock)
@@ -141,7 +141,7 @@ internal sealed class PartitionWork(HeldPartition held, PendingRoom room)
         await _drained.Task.WaitAsync(patience, clock, hurry).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         DropAll();
 
-        // Not awaited: what is registered with the token is the application's code.
+        // Not awaited: the token's callbacks are application code.
         _ = _abort.CancelAsync();
         await _drained.Task.WaitAsync(EndingMax, clock, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return Volatile.Read(ref _running);
@@ -164,7 +164,7 @@ internal sealed class PartitionWork(HeldPartition held, PendingRoom room)
         }
     }
 
-    /// <summary>Called with the lock.</summary>
+    /// <summary>Called under the lock.</summary>
     private void Changed()
     {
         long first = _pending.First?.Value.Offset ?? long.MaxValue;

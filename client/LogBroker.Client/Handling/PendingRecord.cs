@@ -21,10 +21,10 @@ internal sealed class PendingRecord
 
     public long Bytes { get; }
 
-    /// <summary>What it shares with the records that it must follow; null when it follows none.</summary>
+    /// <summary>The ordering key that it shares with the records it must follow; null if it is unordered.</summary>
     public LaneKey? Lane { get; }
 
-    /// <summary>Its place among the pending records of its partition.</summary>
+    /// <summary>Its node in the list of the pending records of its partition.</summary>
     public LinkedListNode<PendingRecord> Place { get; }
 
     /// <summary>The record that waits for this one.</summary>

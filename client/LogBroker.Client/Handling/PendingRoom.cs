@@ -6,7 +6,9 @@ internal sealed class PendingRoom(HandlerOptions options)
     private readonly PrefetchBudget _records = new(options.PendingRecordsMax);
     private readonly PrefetchBudget _bytes = new(options.PendingBytesMax);
 
-    /// <summary>Waits until there is room for one more record, whatever its size. For the one caller of <see cref="Take"/>.</summary>
+    /// <summary>
+    /// Waits until there is capacity for one more record of any size. Only the single caller of <see cref="Take"/> may wait.
+    /// </summary>
     public async ValueTask WaitAsync(CancellationToken cancellation)
     {
         await _records.WaitAsync(cancellation).ConfigureAwait(false);

@@ -17,7 +17,7 @@ internal sealed class ProcessSpan
         _begin = calls.Options.TimeProvider.GetTimestamp();
     }
 
-    /// <summary>Null when nobody listens.</summary>
+    /// <summary>Returns null if there is no listener.</summary>
     public static ProcessSpan? Start(BrokerCalls calls, string group, in ConsumedRecord record, int attempt)
     {
         if (!Telemetry.Source.HasListeners() && !Telemetry.ProcessSeconds.Enabled)

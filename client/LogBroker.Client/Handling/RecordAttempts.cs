@@ -3,8 +3,8 @@ using LogBroker.Protocol;
 namespace LogBroker.Client;
 
 /// <summary>
-/// Brings a record to its end: attempts with waits between them, and at last the dead letter. A record that waits takes none of the
-/// <see cref="HandlerOptions.Concurrency"/> places, so other keys go on. Thread-safe.
+/// Processes a record to completion: attempts with backoff, and finally the dead letter. A record in backoff uses none of the
+/// <see cref="HandlerOptions.Concurrency"/> slots, so other keys continue. Thread-safe.
 /// </summary>
 internal sealed class RecordAttempts(
     BrokerCalls calls, string group, HandlerOptions options, IHandlerCall call, DeadLetterWriter deadLetters)
@@ -21,7 +21,7 @@ internal sealed class RecordAttempts(
     public long DeadLettered => Interlocked.Read(ref _deadLettered);
 
     /// <summary>True when the record is done; false when it is left to the next owner of the partition.</summary>
-    /// <exception cref="OperationCanceledException">The partition goes, and the record is not done.</exception>
+    /// <exception cref="OperationCanceledException">The partition is closing, and the record is not done.</exception>
     public async Task<bool> FinishAsync(PartitionWork work, PendingRecord pending)
     {
         for (int attempt = 1; ; attempt += attempt < int.MaxValue ? 1 : 0)
@@ -49,7 +49,7 @@ internal sealed class RecordAttempts(
                 return true;
             }
 
-            // What fails during a stop may fail because of it: that makes no dead letter.
+            // A failure during a stop may be caused by the stop, so it must not produce a dead letter.
             work.Closing.ThrowIfCancellationRequested();
             if (options.OnFailure == FailurePolicy.DeadLetter && IsFinal(failure, attempt))
             {

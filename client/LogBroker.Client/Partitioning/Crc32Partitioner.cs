@@ -12,7 +12,7 @@ public sealed class Crc32Partitioner : IPartitioner
     {
     }
 
-    /// <summary>The one instance.</summary>
+    /// <summary>The singleton instance.</summary>
     public static Crc32Partitioner Instance { get; } = new();
 
     /// <inheritdoc/>

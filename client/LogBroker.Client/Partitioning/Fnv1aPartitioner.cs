@@ -10,7 +10,7 @@ public sealed class Fnv1aPartitioner : IPartitioner
     {
     }
 
-    /// <summary>The one instance.</summary>
+    /// <summary>The singleton instance.</summary>
     public static Fnv1aPartitioner Instance { get; } = new();
 
     /// <inheritdoc/>

@@ -1,8 +1,6 @@
 namespace LogBroker.Client;
 
-/// <summary>
-/// Chooses the partition of a record by its key. It must be thread-safe and quick, and give the same partition for the same key.
-/// </summary>
+/// <summary>Chooses a record's partition by its key. It must be thread-safe, fast and deterministic.</summary>
 public interface IPartitioner
 {
     /// <summary>A number from 0 to <paramref name="partitions"/> - 1.</summary>
@@ -16,7 +14,7 @@ public sealed class KeyPartitioner : IPartitioner
     {
     }
 
-    /// <summary>The one instance.</summary>
+    /// <summary>The singleton instance.</summary>
     public static KeyPartitioner Instance { get; } = new();
 
     /// <inheritdoc/>

@@ -2,9 +2,7 @@ using System.Buffers.Binary;
 
 namespace LogBroker.Client;
 
-/// <summary>
-/// MurmurHash2 by Austin Appleby, 32 bits, with the seed and the little-endian reads of Kafka's clients.
-/// </summary>
+/// <summary>MurmurHash2 by Austin Appleby, 32 bits, with the seed and the little-endian reads of Kafka's clients.</summary>
 internal static class Murmur2
 {
     private const uint Seed = 0x9747b28c;

@@ -9,7 +9,7 @@ public static class StockPartitioners
     /// <summary>In the order of <see cref="Names"/>.</summary>
     internal static IPartitioner[] All { get; } = [KeyPartitioner.Instance, Crc32Partitioner.Instance, Fnv1aPartitioner.Instance];
 
-    /// <summary>The partitioner of a name, whatever its case; null if there is none.</summary>
+    /// <summary>Finds a partitioner by its case-insensitive name; null if there is none.</summary>
     public static IPartitioner? Find(string? name) =>
         All.Where((_, at) => Names[at].Equals(name, StringComparison.OrdinalIgnoreCase)).FirstOrDefault();
 }

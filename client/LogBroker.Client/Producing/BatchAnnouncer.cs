@@ -3,8 +3,8 @@ using LogBroker.Protocol;
 namespace LogBroker.Client;
 
 /// <summary>
-/// All batches of a partition whose listeners have not been told yet, in order. Guarded by the lock of <see cref="PartitionQueue"/>, which
-/// <see cref="Announce"/> takes itself.
+/// The ordered batches of a partition whose listeners have not been notified yet. Guarded by the lock of <see cref="PartitionQueue"/>,
+/// which <see cref="Announce"/> takes itself.
 /// </summary>
 internal sealed class BatchAnnouncer(ProducerCore core, Lock gate)
 {
@@ -20,9 +20,7 @@ internal sealed class BatchAnnouncer(ProducerCore core, Lock gate)
 
     public void Add(ProducerBatch batch) => _order.Enqueue(batch);
 
-    /// <summary>
-    /// Takes the newest batch out again. Rare, and the queue is short then or the record is large: copying is cheap enough.
-    /// </summary>
+    /// <summary>Removes the newest batch. This is rare, and then the queue is short or the record large, so copying is fine.</summary>
     public void TakeBack(ProducerBatch newest)
     {
         Invariant.Require(_order.Count > 0 && _order.Last() == newest);
@@ -34,7 +32,7 @@ internal sealed class BatchAnnouncer(ProducerCore core, Lock gate)
         _order.Dequeue();
     }
 
-    /// <summary>Puts the parts of divided batches in their places.</summary>
+    /// <summary>Replaces each split batch with its parts.</summary>
     public void Replace(Dictionary<ProducerBatch, BatchDivision> divisions)
     {
         for (int i = _order.Count; i > 0; i--)
@@ -48,8 +46,8 @@ internal sealed class BatchAnnouncer(ProducerCore core, Lock gate)
     }
 
     /// <summary>
-    /// Tells the listeners of ended batches, in order, each batch once. Only one thread does this at a time: a listener may produce more
-    /// records and so come back here. Called without the lock.
+    /// Notifies the listeners of completed batches, in order and once per batch. Only one thread does this at a time, because a listener
+    /// may produce more records and re-enter. Called without the lock.
     /// </summary>
     public void Announce()
     {

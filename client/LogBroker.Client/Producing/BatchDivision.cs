@@ -3,12 +3,12 @@ using LogBroker.Protocol;
 namespace LogBroker.Client;
 
 /// <summary>
-/// Divides a batch that was refused for some of its records. These records fail, and the others go into new batches in the same order. The
-/// refused batch itself does not change, because a stream may still read it.
+/// Splits a batch that was rejected because of some of its records. Those records fail, and the others go into new batches in the same
+/// order. The rejected batch itself is not modified, because a stream may still be reading it.
 /// </summary>
 internal sealed class BatchDivision
 {
-    /// <summary>Details of a refusal that mean nothing to who sent one record.</summary>
+    /// <summary>Error details that describe the batch and mean nothing to the sender of one record.</summary>
     private static readonly string[] DetailsOfTheBatch = [RefusedRecords.MetadataKey, "record", "field", "timestampMs"];
 
     private readonly ProducerCore _core;
@@ -30,7 +30,7 @@ internal sealed class BatchDivision
         Settle();
     }
 
-    /// <summary>The new batches, in order: at least one, which has ended when no record is left.</summary>
+    /// <summary>The new batches, in order: at least one, which is already completed if no record is left.</summary>
     public List<ProducerBatch> Parts { get; } = [];
 
     private void Divide()
@@ -84,14 +84,14 @@ internal sealed class BatchDivision
 
         foreach (ProducerBatch empty in Parts.Where(static p => p.Records == 0))
         {
-            empty.End(default(ProduceAckView)); // what it has to tell are failures
+            empty.End(default(ProduceAckView)); // it only has failures to report
         }
 
         Parts[^1].TakeWaiters(_refused);
         _refused.ForgetDeliveries();
     }
 
-    /// <summary>Records that were taken out earlier keep their turn.</summary>
+    /// <summary>Carries over the failures of records that were removed earlier, keeping their notification order.</summary>
     private void PassOnFailed()
     {
         while (_listener < _refused.Deliveries.Length && _refused.FailureOf(_refused.Deliveries[_listener]) is { } failure)
@@ -108,7 +108,7 @@ internal sealed class BatchDivision
             return;
         }
 
-        // One that is too large alone may still be small enough when it is compressed: the broker decides.
+        // A record that is too large on its own may still fit when compressed: the broker decides.
         Begin(Math.Max(_bytesMax, record.BytesAlone));
         bool isAppended = Parts[^1].Builder.TryAppend(record);
         Invariant.Require(isAppended);

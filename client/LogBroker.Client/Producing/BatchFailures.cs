@@ -2,15 +2,15 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Client;
 
-/// <summary>Makes the failures that the listeners of a partition's batches get.</summary>
+/// <summary>Creates the exceptions for the listeners of a partition's batches.</summary>
 internal sealed class BatchFailures(ProducerCore core, string topic, int partition)
 {
     /// <summary>
-    /// The failure of a batch that was never sent, or was refused each time: it was not written. An earlier batch may be written, but the
-    /// failure says what kept this one from being sent.
+    /// The exception for a batch that was certainly not written: it was never sent, or was rejected on every attempt. An earlier batch may
+    /// have been written; the message names what blocked this one.
     /// </summary>
     /// <param name="batch">The batch.</param>
-    /// <param name="met">The error that it met, or null.</param>
+    /// <param name="met">The error that it got, or null.</param>
     /// <param name="obstacle">What kept it from being written.</param>
     public LogBrokerException NotWrittenInTime(ProducerBatch batch, LogBrokerException? met, string obstacle)
     {
@@ -22,7 +22,7 @@ internal sealed class BatchFailures(ProducerCore core, string topic, int partiti
         switch (reason)
         {
             case ErrorCode.OutcomeUnknown or ErrorCode.EarlierBatchFailed or ErrorCode.UnknownProducer or ErrorCode.OutOfOrderSequence:
-                return Definite(batch, ErrorCode.None, message + "what is in front of it has no answer yet: " + obstacle, met);
+                return Definite(batch, ErrorCode.None, message + "an earlier batch is not acknowledged yet: " + obstacle, met);
             case ErrorCode.Timeout when !wasSent:
                 return Definite(batch, ErrorCode.None, message + obstacle, met);
             default:
@@ -43,16 +43,13 @@ internal sealed class BatchFailures(ProducerCore core, string topic, int partiti
         Details = cause?.Details ?? new Dictionary<string, string>(),
     };
 
-    /// <summary>
-    /// The failure for a refused batch. A refusal is about one attempt, and an earlier attempt may have written the batch: then the outcome
-    /// is unknown.
-    /// </summary>
+    /// <summary>The exception for a rejected batch. If an earlier attempt may have written it, the outcome is unknown.</summary>
     public LogBrokerException AboutOrUnknown(ProducerBatch batch, LogBrokerException error) =>
         batch.MayBeWritten ? Unknown(batch, error) : About(batch, error);
 
     public LogBrokerException About(ProducerBatch batch, LogBrokerException error) => Definite(batch, error.Reason, error.Message, error);
 
-    /// <summary>What a failure says, with its server: those that answered do not name themselves.</summary>
+    /// <summary>The failure's message with its server, because a broker's own errors do not name the broker.</summary>
     private static string Named(LogBrokerException failure) =>
         failure.Endpoint is { } server && !failure.Message.Contains(server, StringComparison.Ordinal)
             ? $"{server}: {failure.Message}"

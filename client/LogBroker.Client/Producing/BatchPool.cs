@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 
 namespace LogBroker.Client;
 
-/// <summary>Batches that are used again and again, with their memory. Thread-safe.</summary>
+/// <summary>Pools batches and their buffers. Thread-safe.</summary>
 internal sealed class BatchPool(ProducerOptions options) : IDisposable
 {
     private readonly ConcurrentQueue<ProducerBatch> _free = new();
@@ -18,14 +18,14 @@ internal sealed class BatchPool(ProducerOptions options) : IDisposable
                 return free;
             }
 
-            // Of a topic with another limit.
+            // It was sized for a topic with another limit.
             free.Builder.Dispose();
         }
 
         return new ProducerBatch(bytesMax, options);
     }
 
-    /// <summary>Gives back a batch that was never used.</summary>
+    /// <summary>Returns a batch that was never used.</summary>
     public void Return(ProducerBatch batch)
     {
         if (batch.BytesMax <= options.BatchBytes && (Compression)batch.Builder.Codec == options.Compression
@@ -40,7 +40,7 @@ internal sealed class BatchPool(ProducerOptions options) : IDisposable
         }
     }
 
-    /// <summary>Drops one reference to a batch; the last one gives it back.</summary>
+    /// <summary>Drops one reference to a batch; the last one returns it to the pool.</summary>
     public void Drop(ProducerBatch batch)
     {
         if (batch.DropReference())

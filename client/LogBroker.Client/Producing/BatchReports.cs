@@ -2,9 +2,7 @@ using System.Diagnostics;
 
 namespace LogBroker.Client;
 
-/// <summary>
-/// Counts the batches in flight, and reports what became of them: to the log, to metrics and traces, and to the next flush. Thread-safe.
-/// </summary>
+/// <summary>Counts batches in flight and reports their results to the log, telemetry and the next flush. Thread-safe.</summary>
 internal sealed class BatchReports(ProducerCore core)
 {
     private readonly Lock _lock = new();
@@ -14,10 +12,9 @@ internal sealed class BatchReports(ProducerCore core)
 
     public bool IsAnythingInFlight => Volatile.Read(ref _inFlight) > 0;
 
-    /// <summary>A batch was sent for the first time.</summary>
     public void OnFirstSent() => Interlocked.Increment(ref _inFlight);
 
-    /// <summary>A batch has its outcome; called before its listeners are.</summary>
+    /// <summary>Called when a batch completes, before its listeners are notified.</summary>
     public void OnEnded(ProducerBatch batch)
     {
         if (batch.Attempts > 0)
@@ -37,7 +34,7 @@ internal sealed class BatchReports(ProducerCore core)
         }
     }
 
-    /// <summary>Some records of a batch were refused, and the others go on without them.</summary>
+    /// <summary>Called when some records of a batch were rejected and the others continue without them.</summary>
     public void OnRecordsRefused(ProducerBatch batch, int records, int silentRecords, LogBrokerException failure)
     {
         LogEvents.BatchFailed(core.Log, batch.Owner.Topic, batch.Owner.Partition, records, failure.Message);
@@ -46,7 +43,7 @@ internal sealed class BatchReports(ProducerCore core)
             s.Records, Telemetry.Tags("send", "send", s.Batch.Owner.Topic, s.Batch.Owner.Partition, s.Batch.Server, s.Reason.ToString())));
     }
 
-    /// <summary>Throws when records failed since the last call of which nobody else was told.</summary>
+    /// <summary>Throws if records without a listener have failed since the last call.</summary>
     /// <exception cref="LogBrokerException">The first failure, with the number of records.</exception>
     public void ThrowFailures()
     {

@@ -1,6 +1,6 @@
 namespace LogBroker.Client;
 
-/// <summary>How to repair a gap in the sequence before anything more is sent.</summary>
+/// <summary>The repair that a sequence gap needs before anything more is sent.</summary>
 internal enum SequenceRepair
 {
     None,
@@ -12,10 +12,7 @@ internal enum SequenceRepair
     NextEpoch,
 }
 
-/// <summary>
-/// The producer id and sequence numbers of a partition's batches, and the repair of gaps in the sequence. Guarded by the lock of
-/// <see cref="PartitionQueue"/>.
-/// </summary>
+/// <summary>Assigns a partition's sequence numbers and repairs gaps. Guarded by the lock of <see cref="PartitionQueue"/>.</summary>
 internal sealed class BatchSequence
 {
     private int _next;
@@ -23,20 +20,20 @@ internal sealed class BatchSequence
     private int _holeSequence;
     private long _holePlace;
 
-    /// <summary>The producer id and epoch of what is sent next.</summary>
+    /// <summary>The producer id and epoch of the next batch.</summary>
     public ProducerIdentity Identity { get; private set; } = ProducerIdentity.None;
 
     /// <summary>True while it waits for an identity; nothing may be sent then.</summary>
     public bool IsAdopting { get; private set; }
 
-    /// <summary>Gives a batch the next numbers.</summary>
+    /// <summary>Assigns the next sequence numbers to a batch.</summary>
     public void Number(ProducerBatch batch)
     {
         batch.Stamp(Identity, _next);
         _next = ProducerIdentity.NextSequence(_next, batch.Records);
     }
 
-    /// <summary>Notes that a batch leaves a gap.</summary>
+    /// <summary>Records that a batch leaves a gap.</summary>
     public void Repair(SequenceRepair repair, ProducerBatch hole)
     {
         if (_repair == SequenceRepair.None || hole.Place < _holePlace)
@@ -45,15 +42,15 @@ internal sealed class BatchSequence
             _holePlace = hole.Place;
         }
 
-        // A second hole further on needs nothing more than the first one; an uncertain one needs the epoch.
+        // A later gap needs no more repair than the first one, but a gap with an unknown outcome needs a new epoch.
         _repair = repair > _repair ? repair : _repair;
     }
 
     /// <summary>
-    /// Repairs the sequence before the next batch, or says which identity it needs and waits for that. Nothing is in flight when there is
-    /// something to repair.
+    /// Repairs the sequence before the next batch, or returns the identity that it needs and pauses until it arrives. Nothing is in flight
+    /// when there is something to repair.
     /// </summary>
-    /// <param name="resend">What was sent before and is to be sent again, in order.</param>
+    /// <param name="resend">The batches to resend, in order.</param>
     public TakeOutcome Prepare(List<ProducerBatch> resend)
     {
         TakeOutcome outcome = !Identity.Id.IsSome ? TakeOutcome.NeedsIdentity
@@ -63,7 +60,7 @@ internal sealed class BatchSequence
         return outcome;
     }
 
-    /// <summary>Begins again at 0 with another producer id or epoch. True when that repairs a gap.</summary>
+    /// <summary>Restarts the sequence at 0 with another producer id or epoch. True when that repairs a gap.</summary>
     public bool Adopt(ProducerIdentity identity)
     {
         bool isRepair = _repair == SequenceRepair.NextEpoch;
@@ -74,7 +71,7 @@ internal sealed class BatchSequence
         return isRepair;
     }
 
-    /// <summary>There is no identity to be had now.</summary>
+    /// <summary>Called when no identity could be obtained.</summary>
     public void FailToAdopt() => IsAdopting = false;
 
     /// <summary>Closes the gap, if there is one. False when only a new epoch can.</summary>

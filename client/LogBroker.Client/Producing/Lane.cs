@@ -1,19 +1,18 @@
 namespace LogBroker.Client;
 
-/// <summary>
-/// A queue for records that must wait for metadata or memory. They are taken in the order of their calls, and while anybody waits, later
-/// records wait too. Thread-safe.
-/// </summary>
+/// <summary>A FIFO queue for records that wait for metadata or memory. While one waits, later ones wait too. Thread-safe.</summary>
 internal sealed class Lane
 {
     private readonly Lock _lock = new();
     private readonly Queue<TaskCompletionSource> _waiting = new();
     private int _inside;
 
-    /// <summary>True while there is anybody in it.</summary>
+    /// <summary>True while any caller is in the queue.</summary>
     public bool IsBusy => Volatile.Read(ref _inside) > 0;
 
-    /// <summary>Joins the queue at once. The task completes when it is the caller's turn, which ends with <see cref="Leave"/>.</summary>
+    /// <summary>
+    /// Joins the queue synchronously. The task completes when it is the caller's turn, which ends with <see cref="Leave"/>.
+    /// </summary>
     public Task EnterAsync()
     {
         lock (_lock)

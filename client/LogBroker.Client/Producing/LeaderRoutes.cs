@@ -3,15 +3,13 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Client;
 
-/// <summary>
-/// Brings partitions to the senders of their leaders, one for each server, and asks for the leaders that are in doubt. Thread-safe.
-/// </summary>
+/// <summary>Routes partitions to their leaders' senders, one per server, and refreshes stale leaders. Thread-safe.</summary>
 internal sealed class LeaderRoutes
 {
     private readonly ProducerCore _core;
     private readonly ConcurrentDictionary<string, Lazy<NodeSender>> _senders = new(StringComparer.OrdinalIgnoreCase);
     private readonly CancellationTokenSource _closing = new(); // has no timer, and is never disposed of
-    private readonly Lock _lock = new(); // no sender is made ahead while the others close
+    private readonly Lock _lock = new(); // prevents pre-connecting a sender while the others close
 
     public LeaderRoutes(ProducerCore core)
     {
@@ -19,7 +17,7 @@ internal sealed class LeaderRoutes
         core.Metadata.LeaderChanged += OnLeaderChanged;
     }
 
-    /// <summary>Brings a partition to the sender of its leader; see <see cref="NodeSender.Post"/>.</summary>
+    /// <summary>Posts a partition to the sender of its leader; see <see cref="NodeSender.Post"/>.</summary>
     public void Schedule(PartitionQueue partition, bool maySendInline = false)
     {
         if (_core.Metadata.LeaderOf(partition.Topic, partition.Partition) is { } leader)
@@ -37,7 +35,7 @@ internal sealed class LeaderRoutes
         }
     }
 
-    /// <summary>What is known about a topic's leaders may be wrong: asks another node than the last time, unless it is too soon.</summary>
+    /// <summary>Refreshes a topic's possibly stale leaders from a different node than last time, with backoff.</summary>
     public void AskForLeader(TopicQueue topic)
     {
         if (topic.MayAskForLeader(_core.Now()))
@@ -46,7 +44,7 @@ internal sealed class LeaderRoutes
         }
     }
 
-    /// <summary>A server cannot be reached, or is stopping: the partitions that it leads may have other leaders by now.</summary>
+    /// <summary>Refreshes the leaders of a server's partitions, because the server is unreachable or stopping.</summary>
     public void LeadersAreInDoubt(string server, bool isUnreachable)
     {
         if (isUnreachable)
@@ -67,7 +65,7 @@ internal sealed class LeaderRoutes
         }
     }
 
-    /// <summary>Asks for the metadata of a topic. Never fails.</summary>
+    /// <summary>Refreshes the metadata of a topic. Never fails.</summary>
     public async Task RefreshAsync(string topic, bool isElsewhere)
     {
         try
@@ -98,7 +96,7 @@ internal sealed class LeaderRoutes
         }
     }
 
-    /// <summary>Closes the streams. What is unanswered then is lost.</summary>
+    /// <summary>Closes the streams. Unacknowledged batches are lost.</summary>
     public async Task CloseAsync()
     {
         Task opensEnded;
@@ -120,7 +118,7 @@ internal sealed class LeaderRoutes
 
     private void OnLeaderChanged(TopicPartition changed)
     {
-        // Read once: a topic that is made anew may have fewer the next moment.
+        // Read once: a re-created topic may have fewer partitions a moment later.
         if (_core.FindTopic(changed.Topic)?.Partitions is { } known && changed.Partition < known.Length)
         {
             known[changed.Partition].FollowLeader();

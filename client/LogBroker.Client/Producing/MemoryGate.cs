@@ -22,10 +22,10 @@ internal sealed class MemoryGate(long bytesMax)
         }
     }
 
-    /// <summary>True while somebody waits. Open batches should then be sent without waiting for more records.</summary>
+    /// <summary>True while a caller waits. Open batches should then be sent without waiting for more records.</summary>
     public bool HasWaiters => _hasWaiters;
 
-    /// <summary>Takes memory if there is some and nobody waits.</summary>
+    /// <summary>Takes memory if there is some and no caller waits.</summary>
     public bool TryTake(long bytes)
     {
         lock (_lock)

@@ -5,9 +5,9 @@ using LogBroker.Rpc;
 namespace LogBroker.Client;
 
 /// <summary>
-/// Sends the batches of all partitions that one server leads. Its loop takes one batch of each partition in turn and keeps one stream open.
-/// It skips a partition that another sender has taken over. It opens a new stream only after all batches of the last one are back in their
-/// partitions, so none can overtake another.
+/// Sends the batches of all partitions that one server leads, over one stream, taking one batch per partition in round-robin order. It
+/// skips a partition that another sender has taken over. It opens a new stream only after all batches of the previous one are back in their
+/// partitions, so that batches cannot be reordered.
 /// </summary>
 internal sealed class NodeSender
 {
@@ -18,7 +18,7 @@ internal sealed class NodeSender
     private static readonly TimeSpan GoodbyeTime = TimeSpan.FromSeconds(2);
 
     private readonly ProducerCore _core;
-    /// <summary>Partitions with something to send; null to look at the stream alone.</summary>
+    /// <summary>Partitions with something to send; null only checks the stream.</summary>
     private readonly Channel<PartitionQueue?> _ready = Channel.CreateUnbounded<PartitionQueue?>(
         new UnboundedChannelOptions { SingleReader = true, AllowSynchronousContinuations = false });
 
@@ -48,9 +48,9 @@ internal sealed class NodeSender
     /// <summary>See <see cref="ProduceStream.ThrottledUntil"/>.</summary>
     public long ThrottledUntil => _stream?.ThrottledUntil ?? 0;
 
-    /// <summary>Hands over a partition that has something to send.</summary>
+    /// <summary>Queues a partition that has something to send.</summary>
     /// <param name="partition">The partition.</param>
-    /// <param name="maySendInline">True when the caller holds no lock, and has one small record: an idle stream takes it at once.</param>
+    /// <param name="maySendInline">True when the caller holds no lock, and has one small record: an idle stream sends it inline.</param>
     public void Post(PartitionQueue partition, bool maySendInline = false)
     {
         if (!TryPost(partition, maySendInline && _stream is { IsUsable: true, IsIdle: true }))
@@ -59,7 +59,7 @@ internal sealed class NodeSender
         }
     }
 
-    /// <summary>Has the loop try once to open a stream, though there is no batch for it yet.</summary>
+    /// <summary>Makes the loop try once to open a stream before there is a batch for it.</summary>
     public void OpenAhead()
     {
         Volatile.Write(ref _isWantedAhead, true);
@@ -69,10 +69,10 @@ internal sealed class NodeSender
     /// <summary>Wakes the loop when the server ends the stream: without a new batch it would not notice.</summary>
     private void OnLeaving() => TryPost(null);
 
-    /// <summary>Breaks the stream: its batches are sent again over another one.</summary>
+    /// <summary>Aborts the stream. Its batches are resent over a new one.</summary>
     public void Break(LogBrokerException why) => _stream?.Abort(why);
 
-    /// <summary>Ends the loop and closes the stream. What is unanswered then is lost.</summary>
+    /// <summary>Ends the loop and closes the stream. Unacknowledged batches are lost.</summary>
     public async Task CloseAsync()
     {
         _ready.Writer.TryComplete();
@@ -95,7 +95,7 @@ internal sealed class NodeSender
         return isPosted;
     }
 
-    /// <summary>Waits a little for the end of the stream, then breaks it.</summary>
+    /// <summary>Waits briefly for the stream to end, then aborts it.</summary>
     private async Task EndsInTimeAsync(Task end)
     {
         try
@@ -156,7 +156,7 @@ internal sealed class NodeSender
             }
             else if (_stream is { } leaving)
             {
-                // The server waits for this word before it stops.
+                // The server waits for the half-close before it stops.
                 await leaving.CompleteAsync().ConfigureAwait(false);
             }
         }
@@ -206,7 +206,7 @@ internal sealed class NodeSender
         }
         else if (outcome != TakeOutcome.Nothing)
         {
-            // Not awaited: it may take an election of the controller, and other partitions have what they need.
+            // Not awaited: it may need a controller election, and the other partitions can keep sending.
             _ = _core.Identities.AdoptAsync(partition, outcome);
         }
     }

@@ -5,7 +5,7 @@ namespace LogBroker.Client;
 /// <summary>Finds a codec with which a record fits its topic, although it is larger than max.message.bytes.</summary>
 internal static class OversizedRecords
 {
-    /// <summary>Every release reads gzip. Zstandard shrinks most. LZ4 never shrinks so much that readers refuse the batch.</summary>
+    /// <summary>Every release reads gzip. Zstandard compresses best. LZ4 never exceeds the readers' decompression ratio limit.</summary>
     private static readonly Compression[] Fallbacks = [Compression.Gzip, Compression.Zstd, Compression.Lz4];
 
     /// <summary>The options for the record's batch; null when it fits with none.</summary>

@@ -2,29 +2,27 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Client;
 
-/// <summary>The batches of one partition, in order: open, sealed, in flight, answered.</summary>
+/// <summary>The batches of one partition, in order: open, sealed, in flight, completed.</summary>
 /// <remarks>
 /// Order and exactly-once delivery depend on these rules:
 /// <list type="bullet">
 /// <item>A batch gets its sequence number when it is first sent.</item>
-/// <item>At most five batches are in flight, all over one stream. The broker remembers five, and no batch is sent that would push an
-/// unanswered one out of that memory.</item>
-/// <item>After a refusal or a lost stream nothing is sent until every batch in flight has ended. Then they are sent again in order, from
-/// the first unanswered one, with their old sequence numbers, which the broker recognises.</item>
-/// <item>When a batch fails for good, the sequence has a gap. If the batch was certainly not written, the later ones are numbered anew. If
-/// it may have been written, they get a new producer epoch, and those that may have been written themselves fail as unknown.</item>
-/// <item>A batch that is refused for some of its records is rebuilt without them, and the sequence continues from there.</item>
-/// <item>One sender at a time has the partition: that of its leader. When another node leads, batches that the old leader does not answer
-/// are taken back and sent to the new one. Whatever the old leader still answers is ignored. If it still writes copies, they have the same
-/// sequence numbers, which the broker recognises, or an epoch that is over.</item>
+/// <item>At most five batches are in flight, all over one stream. The broker remembers the last five for deduplication, and no batch is
+/// sent that would push an unacknowledged one out of that window.</item>
+/// <item>After an error or a lost stream, nothing is sent until every batch in flight has ended. The batches are then resent in order, from
+/// the first unacknowledged one, with their old sequence numbers, so that the broker can deduplicate them.</item>
+/// <item>A permanent failure leaves a gap in the sequence. If the batch was certainly not written, the later ones are renumbered. If it may
+/// have been written, they get a new producer epoch, and those that may have been written themselves fail as unknown.</item>
+/// <item>A batch that is rejected because of some of its records is rebuilt without them, and the sequence continues from there.</item>
+/// <item>Only the sender of its leader owns the partition. After a leader change, batches that the old leader does not acknowledge are
+/// resent to the new one, and late responses are ignored. Any copies that the old leader still writes have either the same sequence
+/// numbers, which the broker deduplicates, or an expired epoch.</item>
 /// </list>
 /// One lock guards the state, that of the parts included. Listeners are called outside it, by one thread at a time, in order.
 /// </remarks>
 internal sealed class PartitionQueue
 {
-    /// <summary>
-    /// Used instead of the time where reading the clock would cost too much. Linger and waits are then left to the next sweep.
-    /// </summary>
+    /// <summary>Stands in for the time where reading the clock is too costly. Linger and backoff are left to the next sweep.</summary>
     private const long TimeNotAsked = -1;
 
     private readonly ProducerCore _core;
@@ -36,7 +34,7 @@ internal sealed class PartitionQueue
     private readonly UnsentBatches _unsent;
     private readonly SentBatches _sent;
 
-    /// <summary>The sender that is to come and take; no other may.</summary>
+    /// <summary>The only sender that may take batches.</summary>
     private NodeSender? _owner;
     private bool _isScheduled;
 
@@ -89,10 +87,10 @@ internal sealed class PartitionQueue
     /// <summary>Appends a record to the open batch.</summary>
     /// <param name="record">The record.</param>
     /// <param name="timestampMs">Its time.</param>
-    /// <param name="delivery">Who listens.</param>
-    /// <param name="handedAt">When it was handed over, a timestamp of the clock; <see cref="long.MaxValue"/> for just now.</param>
-    /// <param name="grantedBytes">Memory that the caller has taken for it already; what is not needed is given back.</param>
-    /// <param name="neededBytes">What to take when there was no memory, or the size of a record that is too large.</param>
+    /// <param name="delivery">Its listener.</param>
+    /// <param name="handedAt">The monotonic time at which it was submitted; <see cref="long.MaxValue"/> for just now.</param>
+    /// <param name="grantedBytes">Memory that the caller has already reserved for it; the unused part is released.</param>
+    /// <param name="neededBytes">The bytes to reserve if there was no memory, or the size of a record that is too large.</param>
     public AppendOutcome Append(
         in ProducerRecord record, long timestampMs, in Delivery delivery, long handedAt, long grantedBytes, out long neededBytes)
     {
@@ -125,7 +123,7 @@ internal sealed class PartitionQueue
         return outcome;
     }
 
-    /// <summary>Sends all records now. The task completes when all of them have ended; null when there are none.</summary>
+    /// <summary>Sends all records now. The task completes when all of them have completed; null when there are none.</summary>
     public Task? Flush()
     {
         bool mustSchedule;
@@ -163,7 +161,7 @@ internal sealed class PartitionQueue
         Finish(mustSchedule);
     }
 
-    /// <summary>Ends everything, and takes no more: the producer, or the partition, is gone.</summary>
+    /// <summary>Fails all batches and accepts no more, because the producer or the partition is gone.</summary>
     public void Close(LogBrokerException error)
     {
         lock (_gate)
@@ -176,7 +174,7 @@ internal sealed class PartitionQueue
         _order.Announce();
     }
 
-    /// <summary>The scheduled partition is about to be handed to a sender.</summary>
+    /// <summary>Sets the owner, before the scheduled partition is posted to that sender.</summary>
     public void AssignTo(NodeSender sender)
     {
         lock (_gate)
@@ -185,7 +183,7 @@ internal sealed class PartitionQueue
         }
     }
 
-    /// <summary>True while a sender is the one to take from it.</summary>
+    /// <summary>True while the partition is scheduled on this sender.</summary>
     public bool IsOwnedBy(NodeSender sender)
     {
         lock (_gate)
@@ -194,12 +192,12 @@ internal sealed class PartitionQueue
         }
     }
 
-    /// <summary>Called by the sender that has the partition scheduled; any other gets nothing.</summary>
+    /// <summary>Takes the next batch to send. Any sender other than the owner gets nothing.</summary>
     /// <param name="sender">That sender.</param>
     /// <param name="leaderEpoch">The epoch of the leader that it sends to.</param>
     /// <param name="batch">The batch to send, with a reference that the sender drops.</param>
-    /// <param name="attempt">Which attempt of the batch it is: belongs to its answer.</param>
-    /// <param name="hasMore">True when the sender should come again; the partition stays scheduled then.</param>
+    /// <param name="attempt">The attempt number, which must be passed back with the response.</param>
+    /// <param name="hasMore">True when the sender should call again; the partition stays scheduled then.</param>
     public TakeOutcome TryTake(NodeSender sender, int leaderEpoch, out ProducerBatch? batch, out int attempt, out bool hasMore)
     {
         lock (_gate)
@@ -236,8 +234,8 @@ internal sealed class PartitionQueue
         }
     }
 
-    /// <summary>Pauses the partition for some time, because nobody leads it or its leader cannot be reached.</summary>
-    /// <param name="sender">Who says so, or null when no sender is known; one that does not have the partition any more is ignored.</param>
+    /// <summary>Pauses the partition for a backoff, because it has no leader or its leader is unreachable.</summary>
+    /// <param name="sender">The reporting sender, or null. A sender that no longer owns the partition is ignored.</param>
     /// <param name="why">The reason.</param>
     public void BackOff(NodeSender? sender, LogBrokerException why)
     {
@@ -258,7 +256,7 @@ internal sealed class PartitionQueue
         _order.Announce();
     }
 
-    /// <summary>Uses this producer id and epoch from now on, because <see cref="TryTake"/> asked for one.</summary>
+    /// <summary>Uses this producer id and epoch from now on, because <see cref="TryTake"/> requested one.</summary>
     public void Adopt(ProducerIdentity identity)
     {
         bool mustSchedule;
@@ -271,7 +269,7 @@ internal sealed class PartitionQueue
         Finish(mustSchedule);
     }
 
-    /// <summary>There is no identity to be had now.</summary>
+    /// <summary>Backs off, because no identity could be obtained.</summary>
     public void FailToAdopt(LogBrokerException why)
     {
         lock (_gate)
@@ -285,7 +283,7 @@ internal sealed class PartitionQueue
         _order.Announce();
     }
 
-    /// <summary>The broker wrote it.</summary>
+    /// <summary>Called when the broker has acknowledged a batch.</summary>
     public void OnAck(ProducerBatch batch, int attempt, in ProduceAckView ack)
     {
         bool mustSchedule;
@@ -305,10 +303,10 @@ internal sealed class PartitionQueue
         Finish(mustSchedule);
     }
 
-    /// <summary>The broker answered with an error.</summary>
+    /// <summary>Called when the broker has rejected a batch.</summary>
     public void OnRefused(ProducerBatch batch, int attempt, LogBrokerException error)
     {
-        // First, so that the batch need not wait when the broker says who leads.
+        // Apply the leader hint first, so that the batch needs no backoff if the error names the leader.
         _core.Metadata.TakeHint(Topic, Partition, error);
         bool mustSchedule;
         bool mustAsk;
@@ -331,7 +329,7 @@ internal sealed class PartitionQueue
         }
     }
 
-    /// <summary>The stream ended before there was an answer.</summary>
+    /// <summary>Called when the stream ended before a batch's response arrived.</summary>
     public void OnLost(ProducerBatch batch, int attempt, LogBrokerException error)
     {
         bool mustSchedule;
@@ -349,7 +347,7 @@ internal sealed class PartitionQueue
         Finish(mustSchedule);
     }
 
-    /// <summary>It could not even be sent.</summary>
+    /// <summary>Called when a batch could not be written to the stream.</summary>
     public void OnUnsent(ProducerBatch batch, int attempt, LogBrokerException error)
     {
         bool mustSchedule;
@@ -367,7 +365,7 @@ internal sealed class PartitionQueue
         Finish(mustSchedule);
     }
 
-    /// <summary>Sends what waits to the new leader: another node, or the same in a later epoch.</summary>
+    /// <summary>Sends the waiting batches to the new leader: another node, or the same in a later epoch.</summary>
     public void FollowLeader()
     {
         bool mustSchedule;
@@ -377,7 +375,7 @@ internal sealed class PartitionQueue
             _trouble.BeginAgain();
             _sent.LeaveSilentLeader(now);
 
-            // Whoever has it finds that it is not his any more.
+            // The previous sender will find that it no longer owns the partition.
             _isScheduled = false;
             _scheduledSince = 0;
             mustSchedule = MarkScheduled(now);
@@ -386,10 +384,7 @@ internal sealed class PartitionQueue
         Finish(mustSchedule);
     }
 
-    /// <summary>
-    /// Does what is due. It ends batches whose time is over, takes back batches that an old leader does not answer, and schedules batches
-    /// that have waited long enough.
-    /// </summary>
+    /// <summary>Expires batches, takes back those that an old leader has not acknowledged, and schedules those that are due.</summary>
     public PartitionHealth Sweep()
     {
         bool mustSchedule;
@@ -412,7 +407,7 @@ internal sealed class PartitionQueue
         return health;
     }
 
-    /// <summary>Ends batches whose time is over, and all after a refusal or when the partition is quarantined and has no leader.</summary>
+    /// <summary>Fails the expired batches, or all of them if an error is given or the partition is quarantined and has no leader.</summary>
     private void ExpireBatches(long now, LogBrokerException? refusal = null)
     {
         bool isHopeless = !_sent.IsAnyInFlight
@@ -434,7 +429,7 @@ internal sealed class PartitionQueue
         }
     }
 
-    /// <summary>Ends the batches that wait when the producer is not let in. Later ones try again.</summary>
+    /// <summary>Fails the waiting batches on an authentication or authorization error. Later ones try again.</summary>
     private void EndIfForbidden(LogBrokerException why)
     {
         if (why.Reason is ErrorCode.Unauthenticated or ErrorCode.NotAuthorized && !_sent.IsAnyInFlight)
@@ -443,7 +438,7 @@ internal sealed class PartitionQueue
         }
     }
 
-    /// <summary>The sender that has not come for a long time, because its server hangs.</summary>
+    /// <summary>The owner, if it has not taken a batch for a long time, because its server hangs.</summary>
     private NodeSender? SilentOwner(long now)
     {
         if (!_isScheduled)

@@ -5,8 +5,8 @@ using LogBroker.Rpc;
 namespace LogBroker.Client;
 
 /// <summary>
-/// One open produce stream to one server. Only its <see cref="NodeSender"/> writes to it; a loop of its own reads the answers. When it
-/// ends, every batch without an answer is returned to its partition, and only then <see cref="Ended"/> completes.
+/// One open produce stream to one server. Only its <see cref="NodeSender"/> writes to it; a separate loop reads the responses. When it
+/// ends, every unacknowledged batch is returned to its partition, and only then does <see cref="Ended"/> complete.
 /// </summary>
 internal sealed class ProduceStream
 {
@@ -15,13 +15,11 @@ internal sealed class ProduceStream
     private readonly Action _onLeaving;
     private readonly AsyncDuplexStreamingCall<ProduceOut, ProduceIn> _call;
     private readonly Lock _lock = new();
-    /// <summary>
-    /// The unanswered batches. It holds a reference to each: the batch must not be reused while an answer for it may still come.
-    /// </summary>
+    /// <summary>The batches in flight. Holds a reference to each, so that none is reused while its response may still arrive.</summary>
     private readonly Dictionary<ulong, (ProducerBatch Batch, int Attempt, int Bytes)> _outstanding = [];
 
     private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private HashSet<int>? _nextLeaders; // those that receipts have named; the reading loop's
+    private HashSet<int>? _nextLeaders; // upcoming leaders named in acks; owned by the read loop
     private ulong _lastId;
     private long _outstandingBytes;
     private long _throttledUntil;
@@ -40,27 +38,27 @@ internal sealed class ProduceStream
         _call = call;
     }
 
-    /// <summary>Completes when the stream has ended and all its batches have gone back.</summary>
+    /// <summary>Completes when the stream has ended and all its batches are back in their partitions.</summary>
     public Task Ended => _ended.Task;
 
-    /// <summary>False when nothing more may be sent: it has ended, or the server has said that it will.</summary>
+    /// <summary>False when nothing more may be sent: it has ended, or the server has announced that it will.</summary>
     public bool IsUsable => !_isLeaving && !Volatile.Read(ref _isDead);
 
     /// <summary>True when no batch waits for its acknowledgement, as of a moment ago.</summary>
     public bool IsIdle => Volatile.Read(ref _outstandingBytes) == 0;
 
-    /// <summary>The end of the last wait for a quota that the server reported, a timestamp of the clock; 0 for none.</summary>
+    /// <summary>The monotonic time at which the last reported quota throttle ends; 0 for none.</summary>
     public long ThrottledUntil => Volatile.Read(ref _throttledUntil);
 
-    /// <summary>How long to wait before coming back, as the server asked when it ended the stream.</summary>
+    /// <summary>The reconnect delay that the server requested when it ended the stream.</summary>
     public TimeSpan ReturnAfter { get; private set; }
 
-    /// <summary>Opens a stream and waits for the server's word.</summary>
+    /// <summary>Opens a stream and waits for the server to confirm it.</summary>
     /// <param name="core">The producer.</param>
     /// <param name="server">HOST:PORT.</param>
-    /// <param name="onLeaving">Called when the server says that it will end the stream: nothing more may be sent.</param>
+    /// <param name="onLeaving">Called when the server announces that it will end the stream: nothing more may be sent.</param>
     /// <param name="closing">Ends the wait, as its timeout does.</param>
-    /// <exception cref="LogBrokerException">It was refused, or the server cannot be reached.</exception>
+    /// <exception cref="LogBrokerException">The stream was rejected, or the server cannot be reached.</exception>
     public static async Task<ProduceStream> OpenAsync(ProducerCore core, string server, Action onLeaving, CancellationToken closing)
     {
         var call = core.Channels.For(server, ChannelUse.Produce).Duplex(ProduceStreamMethod.Produce, core.Channels.StreamOptions());
@@ -90,7 +88,7 @@ internal sealed class ProduceStream
         return stream;
     }
 
-    /// <summary>Waits until the server's window has room for another batch, or the stream ends.</summary>
+    /// <summary>Waits until the server's window has capacity for another batch, or the stream ends.</summary>
     public async ValueTask WaitForRoomAsync()
     {
         while (true)
@@ -107,15 +105,13 @@ internal sealed class ProduceStream
                 room = _room.Task;
             }
 
-            // What is held back has to be answered to make room.
+            // Buffered batches must be sent and acknowledged to free the window.
             await FlushAsync().ConfigureAwait(false);
             await room.ConfigureAwait(false);
         }
     }
 
-    /// <summary>
-    /// Sends a batch, without flushing. Never fails: a batch that cannot be sent goes back to its partition like one without an answer.
-    /// </summary>
+    /// <summary>Sends a batch without flushing. Never fails: a batch that cannot be sent returns to its partition.</summary>
     public async ValueTask SendAsync(ProducerBatch batch, int attempt, int leaderEpoch)
     {
         ReadOnlyMemory<byte> bytes;
@@ -150,12 +146,12 @@ internal sealed class ProduceStream
         }
         catch (Exception e)
         {
-            // The reading loop hands the batches back.
+            // The read loop returns the batches to their partitions.
             Abort(Translate(e));
         }
     }
 
-    /// <summary>Sends what was held back.</summary>
+    /// <summary>Sends the buffered batches.</summary>
     public async ValueTask FlushAsync()
     {
         try
@@ -168,7 +164,7 @@ internal sealed class ProduceStream
         }
     }
 
-    /// <summary>Says that nothing more follows; the server answers what it has and ends the stream.</summary>
+    /// <summary>Half-closes the stream. The server responds to the batches it has and ends the stream.</summary>
     public async ValueTask CompleteAsync()
     {
         _isLeaving = true;
@@ -182,7 +178,7 @@ internal sealed class ProduceStream
         }
     }
 
-    /// <summary>Breaks the stream: the reading loop ends it.</summary>
+    /// <summary>Aborts the stream. The read loop then cleans up.</summary>
     public void Abort(LogBrokerException why)
     {
         Interlocked.CompareExchange(ref _whyEnded, why, null);
@@ -215,7 +211,7 @@ internal sealed class ProduceStream
         }
         catch (RpcException)
         {
-            // Why the call failed is told where its responses are read.
+            // The read side reports why the call failed.
         }
     }
 
@@ -346,7 +342,7 @@ internal sealed class ProduceStream
         LogBrokerException own => own,
         RpcException rpc => CallErrors.ToException(rpc, new CallStory(_server)),
         OperationCanceledException => new ServerUnreachableException(
-            $"cannot reach {_server}: no answer within {_core.OpenTimeout.TotalSeconds} s", e)
+            $"cannot reach {_server}: no response within {_core.OpenTimeout.TotalSeconds} s", e)
         { Endpoint = _server },
         _ => new ServerUnreachableException($"the produce stream to {_server} failed: {e.Message}", e) { Endpoint = _server },
     };

@@ -6,10 +6,10 @@ using LogBroker.Rpc;
 
 namespace LogBroker.Client;
 
-/// <summary>A message to the broker: a batch, or something rare.</summary>
+/// <summary>A message to the broker: a batch, or a control message.</summary>
 internal readonly record struct ProduceOut(ProduceRequest? Control, ProduceHead Head, ReadOnlyMemory<byte> Records);
 
-/// <summary>A message from the broker: an ack, or something rare.</summary>
+/// <summary>A message from the broker: an ack, or a control message.</summary>
 internal readonly record struct ProduceIn(ProduceResponse? Control, ProduceAckView Ack);
 
 /// <summary>The produce stream, with codecs that do not copy a batch and allocate nothing for an ack without an error.</summary>

@@ -32,13 +32,13 @@ internal sealed partial class ProducerBatch
     /// <summary>Memory taken for it from the gate.</summary>
     public long HeldBytes { get; set; }
 
-    /// <summary>When its first record came; a timestamp of the clock.</summary>
+    /// <summary>The monotonic time at which its first record was appended.</summary>
     public long OpenedAt { get; private set; }
 
-    /// <summary>When the first of its records was handed over: earlier when it had to wait. A timestamp of the clock.</summary>
+    /// <summary>The monotonic time at which its oldest record was submitted, which is earlier if that record had to wait.</summary>
     public long HandedAt { get; private set; }
 
-    /// <summary>When it was sent last; a timestamp of the clock.</summary>
+    /// <summary>The monotonic time at which it was last sent.</summary>
     public long SentAt { get; set; }
 
     /// <summary>The broker it was sent to last; null until then.</summary>
@@ -52,7 +52,7 @@ internal sealed partial class ProducerBatch
     /// <summary>The bytes as they were last stamped.</summary>
     public ReadOnlyMemory<byte> Bytes { get; private set; }
 
-    /// <summary>Its place among the batches of its partition, from 1; 0 until it is first sent.</summary>
+    /// <summary>Its send order within its partition, from 1; 0 until it is first sent.</summary>
     public long Place { get; set; }
 
     /// <summary>The offset that its only record must get, or null.</summary>
@@ -61,31 +61,31 @@ internal sealed partial class ProducerBatch
     /// <summary>The version that the key of its only record must have, or null.</summary>
     public long? ExpectedKeyVersion { get; private set; }
 
-    /// <summary>How often it was sent; the number of an attempt tells its answer from that of an earlier one.</summary>
+    /// <summary>The number of times it was sent. It distinguishes the latest attempt's response from earlier ones.</summary>
     public int Attempts { get; set; }
 
-    /// <summary>True when an attempt ended without a definite answer.</summary>
+    /// <summary>True when an attempt ended without a definite response.</summary>
     public bool MayBeWritten { get; set; }
 
     /// <summary>Why the last attempt failed.</summary>
     public LogBrokerException? LastError { get; set; }
 
-    /// <summary>The outcome, when there is one.</summary>
+    /// <summary>True once it was acknowledged or has failed.</summary>
     public bool IsEnded { get; private set; }
 
     public ProduceAckView Ack { get; private set; }
 
     public LogBrokerException? Failure { get; private set; }
 
-    /// <summary>The spans in which records were handed over, at most <see cref="LinksMax"/>; null without tracing.</summary>
+    /// <summary>The spans in which records were submitted, at most <see cref="LinksMax"/>; null without tracing.</summary>
     public List<ActivityLink>? Links { get; private set; }
 
     public int Records => Builder.RecordsCount;
 
-    /// <summary>Records whose failure nobody would hear of but the next flush.</summary>
+    /// <summary>The number of records without a listener. Only the next flush reports their failure.</summary>
     public int SilentRecords => Builder.RecordsCount - (_deliveries.Count - _failures.Count);
 
-    /// <summary>Makes a fresh or a used one ready for a partition.</summary>
+    /// <summary>Initializes a new or pooled batch for a partition.</summary>
     public void Open(PartitionQueue owner, long now)
     {
         Owner = owner;
@@ -113,10 +113,10 @@ internal sealed partial class ProducerBatch
         _references = 1;
     }
 
-    /// <summary>The time of a batch is that of its oldest record.</summary>
+    /// <summary>Starts the batch's delivery timeout at its oldest record.</summary>
     public void CountFrom(long handedAt) => HandedAt = Math.Min(HandedAt, handedAt);
 
-    /// <summary>Takes over the conditions of its only record.</summary>
+    /// <summary>Copies the conditions of its only record.</summary>
     public void Expect(in ProducerRecord record)
     {
         ExpectedOffset = record.ExpectedOffset;
@@ -136,7 +136,7 @@ internal sealed partial class ProducerBatch
         }
     }
 
-    /// <summary>Gives it its place in the sequence of its producer.</summary>
+    /// <summary>Sets its producer id, epoch and base sequence.</summary>
     public void Stamp(ProducerIdentity identity, int sequence)
     {
         if (Sequence != sequence || Identity != identity || Bytes.IsEmpty)
@@ -148,8 +148,8 @@ internal sealed partial class ProducerBatch
     }
 
     /// <summary>
-    /// The bytes to send. It is called without the partition's lock: the sender holds a reference, and nobody changes a batch that is being
-    /// sent. Two senders may do so at once: one that hangs, and the one of the new leader.
+    /// Returns the bytes to send. Called without the partition's lock: the sender holds a reference, and a batch in flight is never
+    /// modified. Two senders may call it concurrently: one that hangs, and that of the new leader.
     /// </summary>
     public ReadOnlyMemory<byte> Finish()
     {
@@ -176,10 +176,10 @@ internal sealed partial class ProducerBatch
         Failure = failure;
     }
 
-    /// <summary>A task for the end of the batch, after all its listeners heard of it. Asked for under the partition's lock.</summary>
+    /// <summary>A task that completes after all listeners of the batch were notified. Called under the partition's lock.</summary>
     public Task EndedAsync() => (_ended ??= new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
 
-    /// <summary>Tells everybody who waits. Called once, by whoever took the ended batch from the queue.</summary>
+    /// <summary>Notifies all listeners. Called once, by the thread that takes the completed batch from the queue.</summary>
     public void Announce(ProducerCore core)
     {
         foreach (ref readonly PlacedDelivery placed in CollectionsMarshal.AsSpan(_deliveries))
@@ -191,12 +191,12 @@ internal sealed partial class ProducerBatch
         _failures.Clear();
     }
 
-    /// <summary>Ends the flushes that wait for it.</summary>
+    /// <summary>Completes the flushes that wait for it.</summary>
     public void AnnounceEnd() => _ended?.TrySetResult();
 
     public void AddReference() => Interlocked.Increment(ref _references);
 
-    /// <summary>True for the last one: then nobody uses the bytes any more.</summary>
+    /// <summary>Returns true for the last reference, after which the bytes are unused.</summary>
     public bool DropReference() => Interlocked.Decrement(ref _references) == 0;
 
     private void Announce(ProducerCore core, in PlacedDelivery placed)

@@ -5,15 +5,17 @@ using Microsoft.Extensions.Logging;
 namespace LogBroker.Client;
 
 /// <summary>
-/// The parts of a producer, and the way in of a record. Most records go straight into a batch of their partition; what has to wait goes
-/// through <see cref="WaitingAppends"/>. Thread-safe.
+/// Owns a producer's components and accepts its records. Most records go straight into a batch of their partition; those that have to wait
+/// go through <see cref="WaitingAppends"/>. Thread-safe.
 /// </summary>
 internal sealed class ProducerCore : IAsyncDisposable
 {
-    /// <summary>Added to the ack timeout before a silent stream is broken: the server answers at its own timeout.</summary>
+    /// <summary>
+    /// Added to the ack timeout before an unresponsive stream is aborted, because the server responds at its own timeout.
+    /// </summary>
     private static readonly TimeSpan SilenceGrace = TimeSpan.FromSeconds(10);
 
-    /// <summary>After this time without an answer other nodes are asked whether the leader is still the leader.</summary>
+    /// <summary>After this time without a response, the producer checks with other nodes whether the leader has changed.</summary>
     private static readonly TimeSpan LeaderPatience = TimeSpan.FromSeconds(1);
 
     private readonly ConcurrentDictionary<string, TopicQueue> _topics = new(StringComparer.Ordinal);
@@ -101,14 +103,14 @@ internal sealed class ProducerCore : IAsyncDisposable
     public long TimestampMs(in ProducerRecord record) =>
         record.TimestampMs ?? (record.Timestamp ?? Clock.GetUtcNow()).ToUnixTimeMilliseconds();
 
-    /// <summary>How long the server may wait for the acks of a batch: no longer than its time that is left.</summary>
+    /// <summary>How long the server may wait for the acks of a batch: no longer than its remaining delivery timeout.</summary>
     public int AckTimeoutMs(ProducerBatch batch)
     {
         double leftMs = Milliseconds(DeliveryTicks - (Now() - batch.Owner.TimeoutStart(batch)));
         return (int)Math.Clamp(leftMs, 1, Options.AckTimeout.TotalMilliseconds);
     }
 
-    /// <summary>A server has reported that a quota holds this producer back until a timestamp of the clock.</summary>
+    /// <summary>Called when a server reports that a quota throttles this producer until a monotonic time.</summary>
     public void OnThrottled(long until) => _waiting.OnThrottled(until);
 
     /// <summary>A topic to which something was written, or null.</summary>
@@ -181,7 +183,7 @@ internal sealed class ProducerCore : IAsyncDisposable
         Reports.ThrowFailures();
     }
 
-    /// <summary>A newer epoch of this producer exists: it ends, and everything that it holds fails.</summary>
+    /// <summary>Stops the producer and fails all its records, because a newer epoch of it exists.</summary>
     public void Fence(LogBrokerException why)
     {
         if (_fence is null)
@@ -217,14 +219,14 @@ internal sealed class ProducerCore : IAsyncDisposable
         {
             await Routes.CloseAsync().ConfigureAwait(false);
 
-            // What came in while this was under way ends here, or nobody would end it.
+            // Fail the records that arrived during disposal, because nothing else would complete them.
             CloseTopics(new LogBrokerException(ErrorCode.ShuttingDown, "the producer is disposed of"));
             await Sweeper.DisposeAsync().ConfigureAwait(false);
             Batches.Dispose();
         }
     }
 
-    /// <summary>True when the record was taken or refused at once; false when it must go through the lane.</summary>
+    /// <summary>True when the record was accepted or rejected immediately; false when it must go through the lane.</summary>
     private bool TryAppendAtOnce(string name, in ProducerRecord record, in Delivery delivery, out LogBrokerException? failure)
     {
         failure = null;
@@ -275,7 +277,7 @@ internal sealed class ProducerCore : IAsyncDisposable
     private void ThrowUnusable()
     {
         ObjectDisposedException.ThrowIf(_isDisposed, typeof(Producer));
-        throw new LogBrokerException(ErrorCode.ProducerFenced, $"this producer can do no more: {_fence!.Message}", _fence);
+        throw new LogBrokerException(ErrorCode.ProducerFenced, $"this producer was fenced: {_fence!.Message}", _fence);
     }
 
     private void CloseTopics(LogBrokerException why)

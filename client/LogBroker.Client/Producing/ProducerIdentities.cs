@@ -10,10 +10,10 @@ internal sealed class ProducerIdentities(ProducerCore core)
     private ProducerIdentity _identity = ProducerIdentity.None;
     private volatile LogBrokerException? _trouble;
 
-    /// <summary>Why the controller gives no identity, a full disk say; null when it gives one, or there is none.</summary>
+    /// <summary>The controller's error for InitProducer, such as a full disk; null after success or without a controller.</summary>
     public LogBrokerException? Trouble => _trouble;
 
-    /// <summary>Gets a partition the identity that it needs, and brings it back to its sender. Never fails.</summary>
+    /// <summary>Obtains the identity that a partition needs and reschedules the partition. Never fails.</summary>
     public async Task AdoptAsync(PartitionQueue partition, TakeOutcome need)
     {
         try
@@ -52,7 +52,7 @@ internal sealed class ProducerIdentities(ProducerCore core)
         }
     }
 
-    /// <summary>A newer identity than that of a partition: that of another partition, if it has one already, else a new epoch.</summary>
+    /// <summary>Returns an identity newer than a partition's: one that another partition already obtained, or a new epoch.</summary>
     private async ValueTask<ProducerIdentity> NextEpochAsync(PartitionQueue partition)
     {
         await _lock.WaitAsync().ConfigureAwait(false);
@@ -82,7 +82,7 @@ internal sealed class ProducerIdentities(ProducerCore core)
         }
         catch (LogBrokerException e) when (e.Reason is ErrorCode.UnknownProducer or ErrorCode.ProducerFenced)
         {
-            // The cluster has lost its memory of the id, or somebody else goes on with it: begin as somebody else.
+            // The cluster has forgotten the id, or another producer has taken it over. Get a new producer id.
             return await AskAsync(new InitProducerRequest()).ConfigureAwait(false);
         }
     }
@@ -91,7 +91,7 @@ internal sealed class ProducerIdentities(ProducerCore core)
     {
         var rules = new CallRules(null, IsRepeatable: true, NeedsController: true, AttemptTimeout: CallRules.QuestionTimeout)
         {
-            // That nobody is the controller, or can be asked, is no reason: that is what is waited for.
+            // A missing or unreachable controller is not recorded as an error, because the call is waiting for one anyway.
             OnRetry = why => _trouble = why.Reason is ErrorCode.None or ErrorCode.NotLeader or ErrorCode.Timeout ? null : why,
         };
         (InitProducerResponse response, _) = await core.Calls.AskAsync(

@@ -1,7 +1,7 @@
 namespace LogBroker.Client;
 
 /// <summary>
-/// Looks at all partitions in short intervals for what is due: lingering batches, retries, expired batches, silent servers. It rests while
+/// Periodically checks all partitions for lingering batches, due retries, expired batches and unresponsive servers. Its timer stops while
 /// there is nothing to send. Thread-safe.
 /// </summary>
 internal sealed class ProducerSweeper : IAsyncDisposable
@@ -23,7 +23,7 @@ internal sealed class ProducerSweeper : IAsyncDisposable
             static sweeper => ((ProducerSweeper)sweeper!).Sweep(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
-    /// <summary>Lets the sweep run until everything has ended.</summary>
+    /// <summary>Starts the timer, which runs until all batches have completed.</summary>
     public void Arm()
     {
         if (Volatile.Read(ref _isArmed) == 0 && Interlocked.Exchange(ref _isArmed, 1) == 0)
@@ -71,7 +71,7 @@ internal sealed class ProducerSweeper : IAsyncDisposable
 
             if (health.Stuck is { } stuck)
             {
-                stuck.Break(new ServerUnreachableException($"{stuck.Server} does not answer") { Endpoint = stuck.Server });
+                stuck.Break(new ServerUnreachableException($"{stuck.Server} does not respond") { Endpoint = stuck.Server });
             }
         }
 

@@ -4,7 +4,8 @@ using System.Threading.Tasks.Sources;
 namespace LogBroker.Client;
 
 /// <summary>
-/// The result of an awaited record. Instances are pooled, so waiting allocates nothing in the long run. It ends once, by the batch or by
+/// The result of an awaited record. Instances are pooled, so waiting allocates nothing in steady state. It completes once, by the batch or
+/// by
 /// the caller's cancellation. A cancelled one is left to the garbage collector, because its batch still refers to it.
 /// </summary>
 internal sealed class ReceiptSource : IValueTaskSource<ProduceReceipt>, IThreadPoolWorkItem
@@ -62,7 +63,7 @@ internal sealed class ReceiptSource : IValueTaskSource<ProduceReceipt>, IThreadP
         }
     }
 
-    /// <summary>Gives back one that no batch ever got.</summary>
+    /// <summary>Returns an instance to the pool that was never added to a batch.</summary>
     public void Abandon()
     {
         _registration.Dispose();
@@ -83,7 +84,7 @@ internal sealed class ReceiptSource : IValueTaskSource<ProduceReceipt>, IThreadP
         {
             if (mayReturn)
             {
-                // Waits for a cancellation that runs right now: it must not hit the next user.
+                // Wait for a running cancellation callback, which must not affect the next user.
                 _registration.Dispose();
                 Return();
             }

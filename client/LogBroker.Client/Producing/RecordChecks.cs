@@ -2,10 +2,10 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Client;
 
-/// <summary>Refuses records that no topic takes, before they are put into a batch.</summary>
+/// <summary>Rejects records that are invalid for any topic, before they are put into a batch.</summary>
 internal static class RecordChecks
 {
-    /// <exception cref="ArgumentException">No topic takes it.</exception>
+    /// <exception cref="ArgumentException">The record is invalid.</exception>
     public static void Check(in ProducerRecord record)
     {
         if (record.Headers is { } headers)
@@ -22,7 +22,7 @@ internal static class RecordChecks
         }
     }
 
-    /// <summary>The failure of a record that is larger than its topic takes.</summary>
+    /// <summary>The failure of a record that exceeds its topic's size limit.</summary>
     public static LogBrokerException TooLarge(PartitionQueue partition, long bytes, int bytesMax) => new(
         ErrorCode.RecordTooLarge,
         $"record has {bytes} bytes with its batch header > {bytesMax}, max.message.bytes of topic {partition.Topic}")

@@ -4,12 +4,12 @@ using LogBroker.Protocol;
 namespace LogBroker.Client;
 
 /// <summary>
-/// A refusal that concerns some records of a batch, or their number. It says which records cannot be written, and how large the batches of
-/// the others may be. When a broker does not name the records, the batch is divided until each bad record is alone.
+/// A broker error that concerns some records of a batch, or their number. It identifies the records that cannot be written and limits the
+/// batches of the others. If the broker does not name the records, the batch is split until each bad record is alone.
 /// </summary>
 internal sealed class RecordRefusal
 {
-    /// <summary>No topic takes less: a smaller limit is not believed.</summary>
+    /// <summary>No topic has a lower limit, so a smaller value in an error is ignored.</summary>
     private const int BatchBytesMin = 256;
 
     private readonly IReadOnlyList<(int First, int Last)>? _named;
@@ -23,21 +23,18 @@ internal sealed class RecordRefusal
         _isForMissingKeys = isForMissingKeys;
     }
 
-    /// <summary>What the broker said.</summary>
     public LogBrokerException Error { get; }
 
-    /// <summary>The largest batch that may be made of the others, in bytes before compression.</summary>
+    /// <summary>The maximum size of a rebuilt batch, in bytes before compression.</summary>
     public int BytesMax { get; private init; } = Limits.BatchBytesMax;
 
-    /// <summary>The most records in one.</summary>
+    /// <summary>The maximum number of records in a rebuilt batch.</summary>
     public int RecordsMax { get; private init; } = Limits.RecordsPerBatchMax;
 
-    /// <summary>
-    /// Reads the refusal from an answer; null when it says nothing about single records, or dividing the batch cannot help.
-    /// </summary>
+    /// <summary>Interprets an error. Returns null if it does not concern single records, or if splitting cannot help.</summary>
     public static RecordRefusal? Of(ProducerBatch batch, LogBrokerException error)
     {
-        // Who names records has looked whether an earlier attempt was written.
+        // A broker that names records has already checked whether an earlier attempt was written.
         if (RefusedRecords.TryRead(error.Details, batch.Records, out IReadOnlyList<(int First, int Last)>? named))
         {
             return new RecordRefusal(error, named, isForMissingKeys: false);
@@ -62,7 +59,7 @@ internal sealed class RecordRefusal
         }
     }
 
-    /// <summary>The topic's largest batch, as a refusal tells it, or null.</summary>
+    /// <summary>The topic's batch size limit that an error reports, or null.</summary>
     public static int? BatchBytesMaxOf(LogBrokerException error) =>
         error.Reason == ErrorCode.RecordTooLarge
         && error.Details.ContainsKey("size")
@@ -93,7 +90,7 @@ internal sealed class RecordRefusal
         return _range < _named.Count && _named[_range].First <= index;
     }
 
-    /// <summary>What is wrong with one of the records.</summary>
+    /// <summary>The error message for one of the rejected records.</summary>
     public string Describe(long timestampMs) => Error.Reason switch
     {
         ErrorCode.RecordWithoutKey =>

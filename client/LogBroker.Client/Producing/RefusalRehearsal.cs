@@ -4,14 +4,14 @@ using LogBroker.Protocol;
 namespace LogBroker.Client;
 
 /// <summary>
-/// Reads one made-up "not leader" in memory, so that this code is compiled before a leader changes. The first refusal of a process would
-/// hold up the answers for all partitions of its server meanwhile. Touches no producer and no server. Thread-safe.
+/// JIT warm-up: parses one synthetic NOT_LEADER response before any leader changes. Otherwise compiling this path on the first error would
+/// delay the responses of all partitions of that server. Touches no producer and no server. Thread-safe.
 /// </summary>
 internal static class RefusalRehearsal
 {
     private static int _isBegun;
 
-    /// <summary>Has it run on the thread pool, once in a process.</summary>
+    /// <summary>Runs the warm-up on the thread pool, once per process.</summary>
     public static void Begin()
     {
         if (Interlocked.Exchange(ref _isBegun, 1) == 0)
@@ -20,7 +20,7 @@ internal static class RefusalRehearsal
         }
     }
 
-    /// <summary>The leader that the refusal names, as the producer would read it.</summary>
+    /// <summary>Parses the synthetic error as the producer would, and returns its leader hint.</summary>
     public static LeaderHint Run()
     {
         ProduceIn answer = ProduceStreamMethod.Produce.ResponseMarshaller.Deserialize(new ReadOnlySequence<byte>(Answer()));

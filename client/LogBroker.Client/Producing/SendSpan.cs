@@ -2,7 +2,7 @@ using System.Diagnostics;
 
 namespace LogBroker.Client;
 
-/// <summary>The span of a batch, from its first record to its end, linked to the spans in which its records were handed over.</summary>
+/// <summary>The span of a batch, from its first record to its end, linked to the spans in which its records were submitted.</summary>
 internal static class SendSpan
 {
     public static void Emit(ProducerBatch batch, DateTimeOffset end, TimeSpan duration, string clientId, string? error)

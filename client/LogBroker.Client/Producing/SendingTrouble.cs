@@ -1,29 +1,27 @@
 namespace LogBroker.Client;
 
-/// <summary>
-/// What keeps a partition from sending: the last error, and the wait after it. Guarded by the lock of <see cref="PartitionQueue"/>.
-/// </summary>
+/// <summary>The last error of a partition and its backoff. Guarded by the lock of <see cref="PartitionQueue"/>.</summary>
 internal sealed class SendingTrouble(ProducerCore core)
 {
     private long _throttledUntil;
     private int _failures;
     private long _notBefore;
 
-    /// <summary>The last error; null since an acknowledgement.</summary>
+    /// <summary>The last error; cleared by an acknowledgement.</summary>
     public LogBrokerException? LastError { get; set; }
 
-    /// <summary>True when what is known about the leader may be wrong.</summary>
+    /// <summary>True when the cached leader may be stale.</summary>
     public bool DoubtsLeader { get; set; }
 
-    /// <summary>How long the partition still waits.</summary>
+    /// <summary>The remaining backoff.</summary>
     public double WaitMs => core.Milliseconds(_notBefore - core.Now());
 
-    /// <summary>True while nothing is to be sent.</summary>
+    /// <summary>True while the partition is in backoff.</summary>
     public bool IsWaiting(long now) => _notBefore != 0 && now < _notBefore;
 
     /// <summary>
-    /// Waits before the next attempt: longer each time, and at least as long as the server asks for. Batches that were in flight together
-    /// and are refused together count as one attempt.
+    /// Starts a backoff that grows each time and is at least as long as the server requests. Batches that were in flight together and are
+    /// rejected together count as one attempt.
     /// </summary>
     public void Delay(TimeSpan? serverAsks)
     {
@@ -33,7 +31,7 @@ internal sealed class SendingTrouble(ProducerCore core)
         core.Sweeper.Arm();
     }
 
-    /// <summary>Ends the wait, because there is a leader that has refused nothing yet.</summary>
+    /// <summary>Resets the backoff after an acknowledgement or a leader change.</summary>
     public void BeginAgain()
     {
         _failures = 0;
@@ -41,11 +39,11 @@ internal sealed class SendingTrouble(ProducerCore core)
         DoubtsLeader = false;
     }
 
-    /// <summary>When the delivery timeout of a batch starts: at its oldest record, or after the last wait for a quota.</summary>
+    /// <summary>When the delivery timeout of a batch starts: at its oldest record, or after the last quota throttle.</summary>
     public long TimeoutStart(ProducerBatch batch) => Math.Max(batch.HandedAt, Volatile.Read(ref _throttledUntil));
 
     /// <summary>
-    /// Restarts the delivery timeout while a quota holds back the sender that the partition waits for. A server that refuses the
+    /// Restarts the delivery timeout while a quota throttles the sender that the partition waits for. A server that rejects the
     /// partition's batches does not count: they would never expire while other partitions use up the quota.
     /// </summary>
     public void ObserveThrottle(NodeSender? sender)

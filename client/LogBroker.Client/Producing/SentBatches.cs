@@ -3,7 +3,7 @@ using LogBroker.Protocol;
 namespace LogBroker.Client;
 
 /// <summary>
-/// The batches of a partition that were sent and have not ended: in flight, or to be sent again. It decides what an answer means for them.
+/// The batches of a partition that were sent and have not completed: in flight, or waiting to be resent. It interprets their responses.
 /// Guarded by the lock of <see cref="PartitionQueue"/>.
 /// </summary>
 internal sealed class SentBatches(
@@ -11,26 +11,26 @@ internal sealed class SentBatches(
 {
     private readonly BatchFailures _failures = new(core, topic.Name, partition);
 
-    /// <summary>Sent and unanswered, in order.</summary>
+    /// <summary>Sent and unacknowledged, in order.</summary>
     private readonly List<ProducerBatch> _inFlight = [];
 
-    /// <summary>Sent before and to be sent again, in order.</summary>
+    /// <summary>Waiting to be resent, in order.</summary>
     private readonly List<ProducerBatch> _resend = [];
 
     /// <summary>The epoch of the leader that <see cref="Via"/> sent to.</summary>
     private int _viaEpoch;
 
-    /// <summary>When the batch that was taken last had been sent before; 0 for never.</summary>
+    /// <summary>The previous send time of the batch that was taken last; 0 for never.</summary>
     private long _takenSentAt;
     private long _places;
 
     /// <summary>True when nothing more is sent until all in flight have ended.</summary>
     private bool _isDraining;
 
-    /// <summary>True while a refused batch waits in <see cref="_resend"/> for those in flight to end.</summary>
+    /// <summary>True while a rejected batch waits in <see cref="_resend"/> for those in flight to end.</summary>
     private bool _hasRefusal;
 
-    /// <summary>The sender that sent what is in flight.</summary>
+    /// <summary>The sender of the batches in flight.</summary>
     public NodeSender? Via { get; private set; }
 
     public bool IsAnyInFlight => _inFlight.Count > 0;
@@ -42,18 +42,18 @@ internal sealed class SentBatches(
     public bool HasRoom => _inFlight.Count == 0 || (!_isDraining && _inFlight.Count < core.BatchesInFlightMax);
 
     /// <summary>
-    /// True when a batch may be sent for the first time. The broker remembers five batches: none may be sent that would push an unanswered
-    /// one out of its memory.
+    /// True if a batch may be sent for the first time. The broker remembers five batches for deduplication, and no batch may be sent that
+    /// would push an unacknowledged one out of that window.
     /// </summary>
     public bool HasRoomForNew => _inFlight.Count == 0 || _places + 1 - _inFlight[0].Place < core.BatchesInFlightMax;
 
     /// <summary>For how long the oldest batch in flight has had no response and no quota to wait for, in ticks; 0 for none.</summary>
     public long SilentTicks(long now) => _inFlight.Count > 0 ? now - Math.Max(_inFlight[0].SentAt, Via!.ThrottledUntil) : 0;
 
-    /// <summary>Waits for the answers that come over another stream: the next batch could overtake those in flight.</summary>
+    /// <summary>Drains the batches in flight on another stream, because the next batch could overtake them.</summary>
     public void KeepOrder(NodeSender sender) => _isDraining |= _inFlight.Count > 0 && Via != sender;
 
-    /// <summary>Makes the sequence ready for the next batch, or says what that takes.</summary>
+    /// <summary>Prepares the sequence for the next batch, or returns the identity that it needs first.</summary>
     public TakeOutcome PrepareSequence() => sequence.Prepare(_resend);
 
     /// <summary>Takes out the first batch to be sent again; there must be one.</summary>
@@ -64,7 +64,7 @@ internal sealed class SentBatches(
         return batch;
     }
 
-    /// <summary>Notes that a batch is being sent, and gives one that is sent for the first time its place and its sequence.</summary>
+    /// <summary>Marks a batch as in flight. On its first send it gets its send order and sequence number.</summary>
     public void Add(ProducerBatch batch, NodeSender sender, int leaderEpoch, long now)
     {
         if (batch.Attempts == 0)
@@ -88,12 +88,10 @@ internal sealed class SentBatches(
         _viaEpoch = leaderEpoch;
     }
 
-    /// <summary>
-    /// Notes the answer to an attempt. False when that attempt no longer counts: its batch was taken back, sent again, or has ended.
-    /// </summary>
+    /// <summary>Marks an attempt as responded to. False if it is stale: the batch was taken back, resent or completed.</summary>
     public bool TakeAnswered(ProducerBatch batch, int attempt) => batch.Attempts == attempt && _inFlight.Remove(batch);
 
-    /// <summary>Decides what becomes of a batch that the broker answered with an error.</summary>
+    /// <summary>Completes, retries, splits or fails a batch that the broker rejected.</summary>
     public void Judge(ProducerBatch batch, LogBrokerException error)
     {
         batch.LastError = error;
@@ -123,21 +121,21 @@ internal sealed class SentBatches(
                 core.Fence(error);
                 break;
             case ErrorCode.OffsetMismatch or ErrorCode.KeyVersionMismatch when core.IsIdempotent:
-                // The broker looks for duplicates before it judges conditions: an earlier attempt was not written either.
+                // The broker checks for duplicates before it checks conditions, so an earlier attempt was not written either.
                 Fail(batch, _failures.About(batch, error), SequenceRepair.Renumber);
                 break;
             case ErrorCode.OutcomeUnknown:
-                // Often said by a leader that resigns.
+                // Typically sent by a leader that steps down.
                 TakeBack(batch, error);
                 break;
             case ErrorCode.EarlierBatchFailed:
-                // Where no earlier one is to be sent again, the broker must be given time.
+                // If no earlier batch is waiting to be resent, this one has to start the backoff.
                 Requeue(batch, error, isCause: _resend.Count == 0);
                 break;
             default:
                 if (error.IsRetriable)
                 {
-                    // A leader that changes the voters begins a new epoch: once that is known, there is nothing to wait for.
+                    // A leader starts a new epoch when it changes the voter set. Once that epoch is known, no backoff is needed.
                     bool isOutdated = IsAboutLeader(error.Reason) && core.Metadata.LeaderOf(topic.Name, partition)?.Epoch > _viaEpoch;
                     trouble.DoubtsLeader |= IsAboutLeader(error.Reason) && !isOutdated && !IsLedElsewhere(batch.Server);
                     Requeue(batch, error, isCause: !isOutdated);
@@ -152,7 +150,7 @@ internal sealed class SentBatches(
         }
     }
 
-    /// <summary>Takes back a batch without an answer. It is sent again if that cannot do harm.</summary>
+    /// <summary>Takes back a batch with an unknown outcome. It is resent only if the producer is idempotent.</summary>
     public void TakeBack(ProducerBatch batch, LogBrokerException error)
     {
         batch.LastError = error;
@@ -169,8 +167,8 @@ internal sealed class SentBatches(
     }
 
     /// <summary>
-    /// Takes back a batch that could not even be sent. It is the one that was taken last: its sender takes no other before, and no other
-    /// sender does while it is in flight.
+    /// Takes back a batch that could not be sent. It is always the one that was taken last: its sender takes no other in between, and no
+    /// other sender does while it is in flight.
     /// </summary>
     public void TakeBackUnsent(ProducerBatch batch, LogBrokerException error)
     {
@@ -179,7 +177,9 @@ internal sealed class SentBatches(
         Requeue(batch, error, isCause: _resend.Count == 0);
     }
 
-    /// <summary>Takes back what is in flight when it has been unanswered for a while and another node leads in a later epoch.</summary>
+    /// <summary>
+    /// Takes back the batches in flight if they have had no response for a while and another node leads in a later epoch.
+    /// </summary>
     public void LeaveSilentLeader(long now)
     {
         if (_inFlight.Count == 0
@@ -191,7 +191,7 @@ internal sealed class SentBatches(
             return;
         }
 
-        var why = new ServerUnreachableException($"{Via.Server} does not answer and {leader.Server} leads now") { Endpoint = Via.Server };
+        var why = new ServerUnreachableException($"{Via.Server} does not respond and {leader.Server} leads now") { Endpoint = Via.Server };
         ProducerBatch[] unanswered = [.. _inFlight];
         _inFlight.Clear();
         LogEvents.LeaderLeft(core.Log, topic.Name, partition, Via.Server, leader.Server, unanswered.Length);
@@ -204,7 +204,7 @@ internal sealed class SentBatches(
         EndDraining();
     }
 
-    /// <summary>Once nothing is in flight, refused batches are replaced and sending may go on.</summary>
+    /// <summary>Once nothing is in flight, replaces the rejected batches and lets sending resume.</summary>
     public void EndDraining()
     {
         if (_inFlight.Count == 0)
@@ -215,8 +215,8 @@ internal sealed class SentBatches(
     }
 
     /// <summary>
-    /// Numbers what is sent again for another producer id or epoch. Batches that may have been written fail then: the broker could not
-    /// recognise them.
+    /// Renumbers the batches to resend for a new producer id or epoch. Batches that may have been written fail, because the broker could no
+    /// longer deduplicate them.
     /// </summary>
     public void Adopt(ProducerIdentity identity)
     {
@@ -238,9 +238,7 @@ internal sealed class SentBatches(
         _resend.ForEach(sequence.Number);
     }
 
-    /// <summary>Ends a batch, also one that was never sent, because its time is over.</summary>
-    /// <param name="batch">The batch.</param>
-    /// <param name="owner">The sender that is to come and take, or null.</param>
+    /// <summary>Fails a batch, sent or not, whose delivery timeout has expired.</summary>
     public void Expire(ProducerBatch batch, NodeSender? owner)
     {
         bool wasInFlight = _inFlight.Remove(batch);
@@ -256,7 +254,7 @@ internal sealed class SentBatches(
         }
         else if (wasInFlight || batch.MayBeWritten)
         {
-            // Those after it that expire next would find nothing in flight any more.
+            // Record the cause now, because later batches that expire next will find nothing in flight.
             trouble.LastError ??= Silence(batch.Server!);
             Fail(batch, _failures.Unknown(batch, batch.LastError), SequenceRepair.NextEpoch);
         }
@@ -267,7 +265,7 @@ internal sealed class SentBatches(
         }
     }
 
-    /// <summary>Ends all batches of the partition, also those that were never sent.</summary>
+    /// <summary>Fails all batches of the partition, including those that were never sent.</summary>
     public void Close(LogBrokerException error)
     {
         foreach (ProducerBatch batch in order)
@@ -305,7 +303,7 @@ internal sealed class SentBatches(
         _isDraining = true;
     }
 
-    /// <summary>Puts a batch back in its place. Of several refused ones only the first makes the partition wait.</summary>
+    /// <summary>Queues a batch for resending, in order. Of several rejected batches only the first starts a backoff.</summary>
     private void Requeue(ProducerBatch batch, LogBrokerException error, bool isCause)
     {
         int place = _resend.Count;
@@ -333,19 +331,19 @@ internal sealed class SentBatches(
     private LogBrokerException NotWrittenInTime(ProducerBatch batch, LogBrokerException? met, NodeSender? owner) =>
         _failures.NotWrittenInTime(batch, met, met?.Message ?? Obstacle(owner));
 
-    /// <summary>What keeps the partition from sending, when nothing was refused.</summary>
+    /// <summary>Describes what blocks the partition when there was no error.</summary>
     private string Obstacle(NodeSender? owner) =>
         sequence.IsAdopting ? "no controller has given the producer an id"
         : _inFlight.Count > 0 ? Silence(Via!.Server).Message
-        : owner is not null ? $"{owner.Server} takes nothing"
+        : owner is not null ? $"{owner.Server} accepts no batches"
         : "its leader is not known";
 
     private static ServerUnreachableException Silence(string server) =>
-        new($"{server} has not answered what is in front of it") { Endpoint = server };
+        new($"{server} has not acknowledged an earlier batch") { Endpoint = server };
 
     /// <summary>
-    /// Has a batch that was refused for some of its records rebuilt without them: only they fail. The others keep their order, and together
-    /// with all later records they get new sequence numbers.
+    /// Marks a batch to be rebuilt without its rejected records, so that only they fail. The others keep their order, and they and all
+    /// later records get new sequence numbers.
     /// </summary>
     private void Regroup(ProducerBatch batch, RecordRefusal refusal)
     {
@@ -359,9 +357,7 @@ internal sealed class SentBatches(
         Requeue(batch, refusal.Error, isCause: false);
     }
 
-    /// <summary>
-    /// Replaces refused batches. Nothing is in flight, so all that was ever sent and has not ended waits to be sent again.
-    /// </summary>
+    /// <summary>Replaces the rejected batches. Nothing is in flight, so every sent, incomplete batch is waiting to be resent.</summary>
     private void ReplaceRefused()
     {
         if (!_hasRefusal)
@@ -382,7 +378,7 @@ internal sealed class SentBatches(
         behind.ForEach(static b => b.MayBeWritten = false);
         if (core.IsIdempotent)
         {
-            // Copies that a lost stream may still bring find no place in an old epoch.
+            // A new epoch fences the copies that a lost stream may still deliver.
             Repair(hadCopies ? SequenceRepair.NextEpoch : SequenceRepair.Renumber, behind[0]);
         }
 

@@ -2,10 +2,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Client;
 
-/// <summary>
-/// The partitions of one topic, and the choice among them. Partitions are only added, unless the topic was deleted and created again.
-/// Thread-safe.
-/// </summary>
+/// <summary>A topic's partitions and the partition choice. The count only grows, unless the topic is re-created. Thread-safe.</summary>
 internal sealed class TopicQueue(ProducerCore core, string name)
 {
     private readonly Lock _lock = new();
@@ -20,19 +17,19 @@ internal sealed class TopicQueue(ProducerCore core, string name)
 
     public string Name => name;
 
-    /// <summary>Where records wait that cannot be taken at once.</summary>
+    /// <summary>The queue of records that cannot be appended immediately.</summary>
     public Lane Lane { get; } = new();
 
     /// <summary>Empty until the topic's metadata is known.</summary>
     public PartitionQueue[] Partitions => _partitions;
 
-    /// <summary>The largest batch the topic takes, in bytes.</summary>
+    /// <summary>The largest batch the topic accepts, in bytes.</summary>
     public int MessageBytesMax => _messageBytesMax;
 
-    /// <summary>When metadata was taken over last; a timestamp of the clock.</summary>
+    /// <summary>The monotonic time of the last metadata update.</summary>
     public long SeenAt => Volatile.Read(ref _seenAt);
 
-    /// <summary>Takes over what metadata say.</summary>
+    /// <summary>Applies the topic's metadata.</summary>
     public void Learn(TopicMetadata metadata)
     {
         if (metadata.Partitions is [{ ReplicaNodeIds.Count: > 1 }, ..])
@@ -75,7 +72,7 @@ internal sealed class TopicQueue(ProducerCore core, string name)
         }
     }
 
-    /// <summary>A broker has refused a batch for its size: the topic takes less than was known.</summary>
+    /// <summary>Lowers the cached size limit after a broker has rejected a batch as too large.</summary>
     public void LowerMessageBytesMax(int bytesMax)
     {
         lock (_lock)
@@ -84,7 +81,7 @@ internal sealed class TopicQueue(ProducerCore core, string name)
         }
     }
 
-    /// <summary>Ends what waits, and takes no more.</summary>
+    /// <summary>Fails all pending batches and accepts no more.</summary>
     public void Close(LogBrokerException why)
     {
         foreach (PartitionQueue partition in _partitions)
@@ -93,7 +90,7 @@ internal sealed class TopicQueue(ProducerCore core, string name)
         }
     }
 
-    /// <summary>True when it may ask for leaders now. The wait grows each time, until <see cref="LeadersAreSure"/>.</summary>
+    /// <summary>True when the leaders may be refreshed now. The backoff grows each time, until <see cref="LeadersAreSure"/>.</summary>
     public bool MayAskForLeader(long now)
     {
         lock (_lock)
@@ -109,7 +106,7 @@ internal sealed class TopicQueue(ProducerCore core, string name)
         }
     }
 
-    /// <summary>No leader is in doubt: the next doubt is looked into at once.</summary>
+    /// <summary>Resets the refresh backoff, because no cached leader is suspected to be stale.</summary>
     public void LeadersAreSure()
     {
         if (Volatile.Read(ref _asked) != 0)
@@ -150,9 +147,7 @@ internal sealed class TopicQueue(ProducerCore core, string name)
         return partitions[sticky];
     }
 
-    /// <summary>
-    /// A batch of a partition was closed: after a batch's worth of bytes records without a key go to another partition.
-    /// </summary>
+    /// <summary>Called when a batch closes. After a batch's worth of bytes, keyless records move to another partition.</summary>
     public void LeaveSticky(int partition, int bytes)
     {
         if (partition != _sticky)

@@ -4,14 +4,14 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Client;
 
-/// <summary>What came of handing a record to a partition.</summary>
+/// <summary>The result of appending a record to a partition.</summary>
 internal enum AppendOutcome
 {
     Done,
     NoMemory,
     TooLarge,
 
-    /// <summary>The partition takes no more: it is gone, or the producer is.</summary>
+    /// <summary>The partition accepts no more records, because it or the producer is gone.</summary>
     Closed,
 }
 
@@ -30,7 +30,7 @@ internal sealed class UnsentBatches(ProducerCore core, TopicQueue topic, Partiti
     /// <summary>True when there is an open batch, which may wait for more records.</summary>
     public bool HasOpen => _open is not null;
 
-    /// <summary>True when there is a batch that waits for nothing.</summary>
+    /// <summary>True when there is a sealed batch, which is ready to send.</summary>
     public bool HasSealed => _sealed.Count > 0;
 
     /// <summary>True when the open batch should wait no longer for more records.</summary>
@@ -97,7 +97,7 @@ internal sealed class UnsentBatches(ProducerCore core, TopicQueue topic, Partiti
         return AppendOutcome.Done;
     }
 
-    /// <summary>Ends the wait of the open batch, if there is one.</summary>
+    /// <summary>Seals the open batch, if there is one.</summary>
     public void SealOpen()
     {
         if (_open is not null)
@@ -119,7 +119,7 @@ internal sealed class UnsentBatches(ProducerCore core, TopicQueue topic, Partiti
         return batch;
     }
 
-    /// <summary>Takes out a batch whose time is over; those before it are gone.</summary>
+    /// <summary>Removes an expired batch. All earlier ones were already removed.</summary>
     public void Remove(ProducerBatch batch)
     {
         if (_sealed.TryPeek(out ProducerBatch? head) && head == batch)
@@ -139,7 +139,7 @@ internal sealed class UnsentBatches(ProducerCore core, TopicQueue topic, Partiti
         _open = null;
     }
 
-    /// <summary>Into the batch that was just opened; one that takes nothing must not be sent.</summary>
+    /// <summary>Appends to the batch that was just opened, and discards it on an exception: an empty batch must not be sent.</summary>
     private bool TryAppendFirst(in ProducerRecord record, long timestampMs, ReadOnlySpan<RecordHeader> headers, ref long grantedBytes)
     {
         try
@@ -171,7 +171,7 @@ internal sealed class UnsentBatches(ProducerCore core, TopicQueue topic, Partiti
         return AppendOutcome.Done;
     }
 
-    /// <summary>Puts a record that does not fit an empty batch into a batch of its own, if the topic takes it.</summary>
+    /// <summary>Puts a record that does not fit an empty batch into a batch of its own, if the topic accepts it.</summary>
     private AppendOutcome OpenForLarge(
         in ProducerRecord record, ReadOnlySpan<RecordHeader> headers, ref long grantedBytes, out long neededBytes)
     {

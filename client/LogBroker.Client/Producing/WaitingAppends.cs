@@ -3,12 +3,12 @@ using LogBroker.Protocol;
 namespace LogBroker.Client;
 
 /// <summary>
-/// Takes records that cannot be taken at once: they wait for metadata, for memory, or behind others of their topic, and keep the order of
-/// the calls. Thread-safe.
+/// Appends the records that have to wait for metadata, for memory, or for earlier records of their topic, in the order of the calls.
+/// Thread-safe.
 /// </summary>
 internal sealed class WaitingAppends(ProducerCore core)
 {
-    /// <summary>For how long the known limit of a topic counts. A record that exceeds an older one may be small enough by now.</summary>
+    /// <summary>How long a topic's cached size limit is trusted. An older limit may have been raised since.</summary>
     private static readonly TimeSpan LimitAgeMax = TimeSpan.FromSeconds(1);
 
     private readonly Lock _lock = new();
@@ -23,7 +23,7 @@ internal sealed class WaitingAppends(ProducerCore core)
         }
     }
 
-    /// <summary>True when the size that a topic takes was said just now.</summary>
+    /// <summary>True when the topic's size limit was fetched recently.</summary>
     public bool IsLimitFresh(TopicQueue topic) => core.Elapsed(topic.SeenAt) <= LimitAgeMax;
 
     /// <summary>Takes a place in the lane before the first wait, so that records keep the order of the calls.</summary>
@@ -64,7 +64,7 @@ internal sealed class WaitingAppends(ProducerCore core)
                         break;
                     case AppendOutcome.Closed:
                         core.ThrowIfUnusable();
-                        break; // the topic was made anew, with fewer partitions
+                        break; // the topic was re-created with fewer partitions
                     default:
                         throw new System.Diagnostics.UnreachableException();
                 }
@@ -76,7 +76,7 @@ internal sealed class WaitingAppends(ProducerCore core)
         }
     }
 
-    /// <summary>Completes when all records that wait now have been taken or refused.</summary>
+    /// <summary>Completes when all records that wait now have been appended or rejected.</summary>
     public static async ValueTask PassAsync(TopicQueue topic, CancellationToken cancellation)
     {
         if (topic.Lane.IsBusy)
@@ -100,7 +100,7 @@ internal sealed class WaitingAppends(ProducerCore core)
         }
     }
 
-    /// <summary>The partition of a record, asked for if it is not known yet, for as long as the record has time.</summary>
+    /// <summary>Chooses a record's partition, fetching metadata if needed within the record's delivery timeout.</summary>
     private async ValueTask<PartitionQueue> ChooseAsync(
         TopicQueue topic, ProducerRecord record, long handedAt, CancellationToken cancellation)
     {
@@ -119,7 +119,7 @@ internal sealed class WaitingAppends(ProducerCore core)
         {
             throw new ServerUnreachableException(
                 $"not sent to {topic.Name} within {core.Options.DeliveryTimeout.TotalSeconds} s: "
-                    + "no server has said where its partitions are")
+                    + "no server has returned its metadata")
             {
                 Topic = topic.Name,
                 Partition = record.Partition,
@@ -148,7 +148,7 @@ internal sealed class WaitingAppends(ProducerCore core)
         }
     }
 
-    /// <summary>Asks what the topic takes, unless that was just said; true when it is more than was known.</summary>
+    /// <summary>Refreshes the topic's size limit unless it is fresh. True if the limit has increased.</summary>
     private async ValueTask<bool> HasNewLimitAsync(TopicQueue topic, CancellationToken cancellation)
     {
         if (IsLimitFresh(topic))
@@ -171,7 +171,7 @@ internal sealed class WaitingAppends(ProducerCore core)
 
     private async Task TakeMemoryAsync(TopicQueue topic, long bytes, long handedAt, CancellationToken cancellation)
     {
-        // What is held goes out now, so that there will be memory.
+        // Send the buffered batches now to free memory.
         foreach (PartitionQueue partition in topic.Partitions)
         {
             partition.Hurry();
@@ -204,7 +204,7 @@ internal sealed class WaitingAppends(ProducerCore core)
 
     private long TimeoutStart(long handedAt) => Math.Max(handedAt, Volatile.Read(ref _throttledUntil));
 
-    /// <summary>What is left of the time of a record that is not in a batch yet.</summary>
+    /// <summary>The remaining delivery timeout of a record that is not in a batch yet.</summary>
     private TimeSpan TimeLeft(long handedAt)
     {
         TimeSpan left = core.Options.DeliveryTimeout - core.Elapsed(TimeoutStart(handedAt));

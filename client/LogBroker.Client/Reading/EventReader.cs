@@ -4,8 +4,8 @@ using LogBroker.Protocol;
 namespace LogBroker.Client;
 
 /// <summary>
-/// Returns fetched records one by one, and checks the CRC of each batch when it comes to it. For one caller at a time. The current record
-/// lies in the memory of the fetched part, which returns to the pool when the caller moves past its last record.
+/// Returns fetched records one by one, and checks the CRC of each batch when it reaches it. For one caller at a time. The current record
+/// points into the fetched part's buffer, which returns to the pool when the caller moves past the part's last record.
 /// </summary>
 internal sealed class EventReader : IAsyncDisposable
 {
@@ -123,8 +123,8 @@ internal sealed class EventReader : IAsyncDisposable
     }
 
     /// <summary>
-    /// An offset is taken as it is, even one that is still to come; the broker would refuse to look for it. After the first record
-    /// with a later time there may be others of the window, so the whole partition is looked through.
+    /// An end offset is used as it is, because the broker would reject a lookup of a future one. With an end time the whole partition is
+    /// scanned, because records inside the time window may follow one with a later timestamp.
     /// </summary>
     private static Position UntilOnWire(Position until) =>
         until.Kind is PositionKind.Offset or PositionKind.Timestamp ? Position.End : until;

@@ -2,9 +2,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Client;
 
-/// <summary>
-/// Fetches from one server until it has no partitions any more: over a stream, or with long polls if the server has no streams.
-/// </summary>
+/// <summary>Fetches from one server until it has no partitions left: over a stream, or with long polls if it has no streams.</summary>
 internal sealed class FetchLoop(Fetcher fetcher, FetchedPartTaker taker, string server, FetchLane mine)
 {
     /// <summary>Completes when the server has no partitions any more, or the reader was disposed of. Never fails.</summary>

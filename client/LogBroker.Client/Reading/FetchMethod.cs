@@ -5,7 +5,7 @@ using LogBroker.Rpc;
 
 namespace LogBroker.Client;
 
-/// <summary>The pooled array in which an answer arrived; goes back when its last part was read. Thread-safe.</summary>
+/// <summary>The pooled array of a fetch response. It returns to the pool when its last part was read. Thread-safe.</summary>
 internal sealed class FetchedBody(byte[] pooled)
 {
     private int _users = 1;
@@ -21,7 +21,7 @@ internal sealed class FetchedBody(byte[] pooled)
     }
 }
 
-/// <summary>One partition of an answer, in the memory in which it arrived; its reader disposes of it.</summary>
+/// <summary>One partition of a fetch response, in the memory in which it arrived; its reader disposes of it.</summary>
 internal sealed class FetchedPart : IDisposable
 {
     private FetchedBody? _body;
@@ -53,7 +53,7 @@ internal sealed class FetchedPart : IDisposable
     /// <summary>The id of the partition in a fetch stream.</summary>
     public long Id { get; }
 
-    /// <summary>The broker that gave it.</summary>
+    /// <summary>The broker that sent it.</summary>
     public string? Server { get; set; }
 
     public Google.Rpc.Status? Error { get; }
@@ -62,10 +62,10 @@ internal sealed class FetchedPart : IDisposable
 
     public long HighWatermark { get; }
 
-    /// <summary>How many bytes of batches there are; still told after the disposal.</summary>
+    /// <summary>The size of the batches in bytes; still valid after disposal.</summary>
     public int Length => Batches.Length;
 
-    /// <summary>Record batches after each other; not to be read after the disposal.</summary>
+    /// <summary>Consecutive record batches; invalid after disposal.</summary>
     public ReadOnlyMemory<byte> Batches { get; }
 
     public void Dispose() => Interlocked.Exchange(ref _body, null)?.DropUser();
@@ -88,10 +88,10 @@ internal static class FetchMethod
     {
         private readonly NameCache _names = new(1024);
 
-        public override int GetSize(List<FetchedPart> message) => throw new NotSupportedException("a client does not write answers");
+        public override int GetSize(List<FetchedPart> message) => throw new NotSupportedException("a client does not write responses");
 
         public override void Serialize(List<FetchedPart> message, IBufferWriter<byte> output) =>
-            throw new NotSupportedException("a client does not write answers");
+            throw new NotSupportedException("a client does not write responses");
 
         public override bool TakesBody => true;
 
@@ -117,7 +117,7 @@ internal static class FetchMethod
                 if (reader.IsMalformed)
                 {
                     parts.ForEach(static p => p.Dispose());
-                    throw new RpcException(new Rpc.Status(StatusCode.Internal, "The answer to a fetch is malformed."));
+                    throw new RpcException(new Rpc.Status(StatusCode.Internal, "The fetch response is malformed."));
                 }
 
                 return parts;

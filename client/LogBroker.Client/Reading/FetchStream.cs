@@ -9,9 +9,7 @@ namespace LogBroker.Client;
 /// The send loop keeps the server's partitions equal to the lane's, and returns credit while the prefetch buffer has free space. The
 /// credit is <see cref="ReadOptions.FetchMaxBytes"/>, so no more than that arrives beyond the buffer's size.
 /// </summary>
-/// <remarks>
-/// Only the receive loop changes a cursor that is in the stream. To move one elsewhere, the send loop ends the stream.
-/// </remarks>
+/// <remarks>Only the receive loop changes a cursor in the stream. To move one elsewhere, the send loop ends the stream.</remarks>
 internal sealed class FetchStream(Fetcher fetcher, FetchedPartTaker taker, string server, FetchLane lane)
 {
     /// <summary>The credit lasts for this many responses, so that the server need not wait for its return.</summary>
@@ -42,7 +40,7 @@ internal sealed class FetchStream(Fetcher fetcher, FetchedPartTaker taker, strin
         if ((failure is not null || _isHanging) && fetcher.CursorsOf(lane) is [var first, ..] cursors)
         {
             LogBrokerException why = failure is null
-                ? new ServerUnreachableException($"{server} does not answer") { Endpoint = server }
+                ? new ServerUnreachableException($"{server} does not respond") { Endpoint = server }
                 : CallErrors.ToException(failure, new CallStory(server, first.Topic));
             fetcher.MoveAway(lane, cursors, why);
         }
@@ -216,7 +214,7 @@ internal sealed class FetchStream(Fetcher fetcher, FetchedPartTaker taker, strin
 
             if (part.Partition != cursor.Partition || part.Topic != cursor.Topic)
             {
-                throw new LogBrokerException(ErrorCode.Internal, $"{server} answered a fetch for other partitions than asked");
+                throw new LogBrokerException(ErrorCode.Internal, $"{server} returned partitions that the fetch did not request");
             }
 
             part.Server = server;

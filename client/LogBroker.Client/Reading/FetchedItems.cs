@@ -3,10 +3,7 @@ using System.Threading.Channels;
 
 namespace LogBroker.Client;
 
-/// <summary>
-/// What was fetched and waits for the reader: batches, events and failures, in order per partition. It says when to fetch no more ahead.
-/// Thread-safe.
-/// </summary>
+/// <summary>The bounded prefetch buffer of a reader: batches, events and failures, in order per partition. Thread-safe.</summary>
 internal sealed class FetchedItems(long prefetchBytes)
 {
     private readonly PrefetchBudget _budget = new(prefetchBytes);
@@ -33,7 +30,7 @@ internal sealed class FetchedItems(long prefetchBytes)
     /// <summary>Completes when more may be fetched.</summary>
     public ValueTask WaitForRoomAsync(CancellationToken cancellation) => _budget.WaitAsync(cancellation);
 
-    /// <summary>Hands over the batches of a part. They may be read and gone at any time from then on.</summary>
+    /// <summary>Queues the batches of a part. From then on the reader may consume and release them at any time.</summary>
     public void Add(PartitionCursor cursor, FetchedPart part)
     {
         cursor.IsCaughtUp = false;
@@ -41,11 +38,11 @@ internal sealed class FetchedItems(long prefetchBytes)
         _items.Writer.TryWrite(new FetchedItem(cursor, part, ReadEventKind.Record, 0, null));
     }
 
-    /// <summary>Says that a partition goes on at a later offset, because the records before it were deleted.</summary>
+    /// <summary>Queues the event that a partition continues at a later offset, because the records before it were deleted.</summary>
     public void AddTruncated(PartitionCursor cursor) =>
         _items.Writer.TryWrite(new FetchedItem(cursor, null, ReadEventKind.Truncated, cursor.FetchOffset, null));
 
-    /// <summary>Says that a partition was read to its end, or to the end of what there is now.</summary>
+    /// <summary>Queues an End or CaughtUp event if the cursor has reached its range's end or the high watermark.</summary>
     public void AnnouncePlace(PartitionCursor cursor, long highWatermark)
     {
         if (cursor.FetchOffset >= cursor.Until)
@@ -67,17 +64,17 @@ internal sealed class FetchedItems(long prefetchBytes)
         _items.Writer.TryWrite(new FetchedItem(cursor, null, default, 0, why));
     }
 
-    /// <summary>Wakes whoever waits for items, with one that says nothing.</summary>
+    /// <summary>Wakes the waiting reader with an empty item.</summary>
     public void Nudge() => _items.Writer.TryWrite(default);
 
-    /// <summary>The reader has handed over all of a part.</summary>
+    /// <summary>Releases a part after the reader has returned all its records.</summary>
     public void Finish(FetchedPart part)
     {
         _budget.Remove(part.Length);
         part.Dispose();
     }
 
-    /// <summary>Ends the reader's wait, and gives back the memory of what it has not taken.</summary>
+    /// <summary>Ends the reader's wait, and releases the buffers of unread items.</summary>
     public void Close()
     {
         _items.Writer.TryComplete();

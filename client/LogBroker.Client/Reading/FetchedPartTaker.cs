@@ -2,11 +2,11 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Client;
 
-/// <summary>Decides what the answer for one partition means: records, a failure, another offset, or another server to ask.</summary>
+/// <summary>Handles the fetch response of one partition: records, a failure, a new offset, or a move to another server.</summary>
 internal sealed class FetchedPartTaker(
     BrokerCalls calls, MetadataCache metadata, ReadOptions options, FetchedItems items, CancellationToken stop)
 {
-    /// <summary>Takes the answer of a server; why another one is to be asked, or null.</summary>
+    /// <summary>Handles a server's response. Returns the error if the partition must be retried elsewhere, or else null.</summary>
     public async ValueTask<LogBrokerException?> TakeAsync(string server, PartitionCursor cursor, FetchedPart part)
     {
         if (cursor.IsRemoved)
@@ -36,7 +36,7 @@ internal sealed class FetchedPartTaker(
         else
         {
             part.Dispose();
-            string message = $"{server} sent bytes that are no record batches for {cursor.Id}";
+            string message = $"{server} sent bytes that are not record batches for {cursor.Id}";
             items.Fail(cursor, new LogBrokerException(ErrorCode.CorruptBatch, message)
             {
                 Topic = cursor.Topic,
@@ -65,7 +65,7 @@ internal sealed class FetchedPartTaker(
 
         if (error.Reason == ErrorCode.OffsetOutOfRange)
         {
-            // A leader that has just begun, or a replica that lags, may know less than the one that was asked before.
+            // A new leader or a lagging replica may be behind the server that this cursor last fetched from.
             cursor.IsRangeDoubted = true;
             return new LogBrokerException(ErrorCode.OffsetNotAvailable, error.Message, error)
             {
@@ -86,9 +86,7 @@ internal sealed class FetchedPartTaker(
         return null;
     }
 
-    /// <summary>
-    /// Reads the headers of the batches to find where the next fetch begins. Their contents are checked when they are returned.
-    /// </summary>
+    /// <summary>Parses the batch headers to find the next fetch offset. The contents are checked when they are returned.</summary>
     private static bool TryAdvance(PartitionCursor cursor, FetchedPart part)
     {
         ReadOnlySpan<byte> rest = part.Batches.Span;
@@ -104,7 +102,7 @@ internal sealed class FetchedPartTaker(
             rest = rest[batch.TotalBytes..];
         }
 
-        // No progress would mean the same answer for ever.
+        // No progress would mean the same response forever.
         bool isProgress = next > cursor.FetchOffset;
         cursor.FetchOffset = next;
         return isProgress;
@@ -146,8 +144,8 @@ internal sealed class FetchedPartTaker(
     }
 
     /// <summary>
-    /// Checks that the topic is still the same: an offset of a deleted topic means nothing in a new one of that name. The group takes the
-    /// old partition away and assigns the new one. Until then reading fails like that of a missing topic.
+    /// Checks that the topic was not re-created, because an offset of the deleted topic means nothing in the new one. The group revokes the
+    /// old partition and assigns the new one. Until then, reading fails as it does for a missing topic.
     /// </summary>
     private async Task RequireSameTopicAsync(PartitionCursor cursor)
     {

@@ -9,7 +9,7 @@ namespace LogBroker.Client;
 /// </summary>
 internal sealed class Fetcher : IAsyncDisposable
 {
-    /// <summary>How many times in a row a partition follows the leader that a server names. Then it waits.</summary>
+    /// <summary>The number of consecutive leader redirects before a partition backs off.</summary>
     private const int HopsMax = 4;
 
     /// <summary>How long a partition stays with its leader after another replica failed it.</summary>
@@ -46,7 +46,7 @@ internal sealed class Fetcher : IAsyncDisposable
 
     public static bool IsSame(string server, string other) => string.Equals(server, other, StringComparison.OrdinalIgnoreCase);
 
-    /// <summary>Begins with these partitions; those that have nothing to read end at once.</summary>
+    /// <summary>Starts fetching these partitions. Those with an empty range end immediately.</summary>
     public void Begin(IEnumerable<PartitionCursor> cursors)
     {
         var open = new List<PartitionCursor>();
@@ -62,13 +62,13 @@ internal sealed class Fetcher : IAsyncDisposable
         Place(open, null);
     }
 
-    /// <summary>Fetches no more of a partition. What was fetched already may still come, with this cursor.</summary>
+    /// <summary>Stops fetching a partition. Items that were already fetched may still arrive with this cursor.</summary>
     public void Remove(PartitionCursor cursor) => cursor.IsRemoved = true;
 
-    /// <summary>Wakes whoever waits for items, with one that says nothing.</summary>
+    /// <summary>Wakes the waiting reader with an empty item.</summary>
     public void Nudge() => _items.Nudge();
 
-    /// <summary>The caller has handed over all of a part.</summary>
+    /// <summary>Releases a part after the caller has returned all its records.</summary>
     public void Finish(FetchedPart part) => _items.Finish(part);
 
     public async ValueTask DisposeAsync()
@@ -84,7 +84,7 @@ internal sealed class Fetcher : IAsyncDisposable
         _items.Close();
     }
 
-    /// <summary>The partitions to ask for, each time beginning with another one, so that none starves; null at the end.</summary>
+    /// <summary>The partitions to fetch, rotated on each call so that none starves; null when none is left.</summary>
     public PartitionCursor[]? Snapshot(string server, FetchLane mine, int turn)
     {
         lock (_lock)
@@ -108,10 +108,10 @@ internal sealed class Fetcher : IAsyncDisposable
         }
     }
 
-    /// <summary>Completes when the reader has taken enough of what was fetched.</summary>
+    /// <summary>Completes when the prefetch buffer has free space.</summary>
     public ValueTask WaitForRoomAsync() => _items.WaitForRoomAsync(_stop.Token);
 
-    /// <summary>Names a partition in a request, at its next offset.</summary>
+    /// <summary>Builds the request entry for a partition at its next fetch offset.</summary>
     public Protocol.V1.FetchPartition RequestFor(PartitionCursor cursor) => new()
     {
         Topic = cursor.Topic,
@@ -144,7 +144,7 @@ internal sealed class Fetcher : IAsyncDisposable
         }
     }
 
-    /// <summary>True when another server than this one should serve a partition by now.</summary>
+    /// <summary>True when a different server should serve a partition by now.</summary>
     public bool BelongsElsewhere(PartitionCursor cursor, string server) => ServerOf(cursor) is { } better && !IsSame(better, server);
 
     /// <summary>Moves partitions away from a server that cannot serve them now, after a wait unless another one is known.</summary>
@@ -198,7 +198,7 @@ internal sealed class Fetcher : IAsyncDisposable
         return true;
     }
 
-    /// <summary>Removes a broken loop. Otherwise partitions that are read again would be given to a lane that nobody serves.</summary>
+    /// <summary>Removes a broken loop. Otherwise partitions that are read again would be given to a lane that no loop serves.</summary>
     public void Close(string server, FetchLane mine, LogBrokerException why)
     {
         PartitionCursor[] left;
@@ -219,7 +219,7 @@ internal sealed class Fetcher : IAsyncDisposable
         }
     }
 
-    /// <summary>Asks another node than the last time for the leaders of these partitions.</summary>
+    /// <summary>Refreshes the leaders of these partitions from a different node than last time.</summary>
     public async Task RefreshAsync(IEnumerable<PartitionCursor> cursors)
     {
         foreach (string topic in cursors.Select(static c => c.Topic).Distinct())
@@ -262,7 +262,7 @@ internal sealed class Fetcher : IAsyncDisposable
                 && Clock.GetElapsedTime(worst.FailingSince) + wait > Options.UnreachableTimeout;
             if (isOver || !why.IsRetriable)
             {
-                // One topic that is gone says nothing about the partitions of others.
+                // A missing topic must not fail the partitions of other topics.
                 string? topic = why.Topic;
                 bool isOfOne = topic is not null && cursors.Exists(c => c.Topic == topic);
                 cursors.FindAll(c => !isOfOne || c.Topic == topic).ForEach(c => _items.Fail(c, why));
@@ -294,7 +294,7 @@ internal sealed class Fetcher : IAsyncDisposable
         }
     }
 
-    /// <summary>Moves a partition at once when another server than the failed one is known to lead.</summary>
+    /// <summary>Moves a partition without a backoff if its known leader is not the server that failed.</summary>
     private bool TryHop(PartitionCursor cursor, string left)
     {
         if (cursor.Hops >= HopsMax || ServerOf(cursor) is not { } server || IsSame(server, left))

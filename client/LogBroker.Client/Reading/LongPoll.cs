@@ -4,7 +4,7 @@ using LogBroker.Rpc;
 
 namespace LogBroker.Client;
 
-/// <summary>Fetches with one call for each response, from a broker that has no fetch streams. It leaves a server that hangs.</summary>
+/// <summary>Fetches with one call for each response, from a broker that has no fetch streams. It abandons a server that hangs.</summary>
 internal sealed class LongPoll(Fetcher fetcher, FetchedPartTaker taker, string server, FetchLane mine)
 {
     private readonly BrokerCalls _calls = fetcher.Calls;
@@ -29,7 +29,7 @@ internal sealed class LongPoll(Fetcher fetcher, FetchedPartTaker taker, string s
             if (await IsHangingAsync(cursors, call.ResponseAsync).ConfigureAwait(false))
             {
                 Forget(call.ResponseAsync);
-                fetcher.MoveAway(mine, cursors, new ServerUnreachableException($"{server} does not answer") { Endpoint = server });
+                fetcher.MoveAway(mine, cursors, new ServerUnreachableException($"{server} does not respond") { Endpoint = server });
                 return;
             }
 
@@ -65,7 +65,7 @@ internal sealed class LongPoll(Fetcher fetcher, FetchedPartTaker taker, string s
                 PartitionCursor? cursor = taken < cursors.Length ? cursors[taken] : null;
                 if (cursor is null || part.Partition != cursor.Partition || part.Topic != cursor.Topic)
                 {
-                    throw new LogBrokerException(ErrorCode.Internal, $"{server} answered a fetch for other partitions than asked");
+                    throw new LogBrokerException(ErrorCode.Internal, $"{server} returned partitions that the fetch did not request");
                 }
 
                 part.Server = server;
@@ -78,7 +78,7 @@ internal sealed class LongPoll(Fetcher fetcher, FetchedPartTaker taker, string s
         }
         finally
         {
-            // Those before it are the reader's.
+            // The earlier parts belong to the reader.
             for (; taken < parts.Count; taken++)
             {
                 parts[taken].Dispose();
@@ -115,7 +115,7 @@ internal sealed class LongPoll(Fetcher fetcher, FetchedPartTaker taker, string s
         return false;
     }
 
-    /// <summary>An answer that nobody waits for any more: its memory goes back.</summary>
+    /// <summary>Releases the buffers of an abandoned response when it arrives.</summary>
     private static void Forget(Task<List<FetchedPart>> answer) => answer.ContinueWith(
         static late =>
         {

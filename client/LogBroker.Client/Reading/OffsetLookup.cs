@@ -5,16 +5,14 @@ using LogBroker.Rpc;
 
 namespace LogBroker.Client;
 
-/// <summary>
-/// Translates positions to offsets, asking each partition's leader, with retries while leaders change. Thread-safe: no state.
-/// </summary>
+/// <summary>Resolves positions to offsets at each partition's leader, retrying while leaders change. Thread-safe: no state.</summary>
 internal sealed class OffsetLookup(BrokerCalls calls, MetadataCache metadata)
 {
-    /// <summary>Asks also for how long the first record has been there.</summary>
+    /// <summary>Also requests how long the first record has been in the partition.</summary>
     public bool WithAge { get; init; }
 
-    /// <summary>One answer per partition asked for, in order.</summary>
-    /// <exception cref="LogBrokerException">For the first partition that fails for good.</exception>
+    /// <summary>One result per requested partition, in order.</summary>
+    /// <exception cref="LogBrokerException">For the first partition that fails permanently.</exception>
     public async Task<IReadOnlyList<ListedOffset>> ListAsync(
         string topic, Position position, IReadOnlyCollection<int>? partitions, CancellationToken cancellation)
     {
@@ -28,8 +26,8 @@ internal sealed class OffsetLookup(BrokerCalls calls, MetadataCache metadata)
         return await ListAsync([.. wanted.Select(p => (new TopicPartition(topic, p), position))], cancellation).ConfigureAwait(false);
     }
 
-    /// <summary>One answer per question, in order; all partitions exist.</summary>
-    /// <exception cref="LogBrokerException">For the first partition that fails for good.</exception>
+    /// <summary>One result per lookup, in order. All partitions must exist.</summary>
+    /// <exception cref="LogBrokerException">For the first partition that fails permanently.</exception>
     public async Task<IReadOnlyList<ListedOffset>> ListAsync(
         IReadOnlyList<(TopicPartition Partition, Position Position)> questions, CancellationToken cancellation)
     {
@@ -38,7 +36,7 @@ internal sealed class OffsetLookup(BrokerCalls calls, MetadataCache metadata)
         return answers!;
     }
 
-    /// <summary>One answer per question, in order; null for a partition that cannot be asked.</summary>
+    /// <summary>One result per lookup, in order; null for an unavailable partition.</summary>
     public async Task<IReadOnlyList<ListedOffset?>> ListKnownAsync(
         IReadOnlyList<(TopicPartition Partition, Position Position)> questions, CancellationToken cancellation)
     {
@@ -75,7 +73,7 @@ internal sealed class OffsetLookup(BrokerCalls calls, MetadataCache metadata)
         }
     }
 
-    /// <summary>Waits before the next attempt, unless the failure is for good or its time is over.</summary>
+    /// <summary>Backs off before the next attempt, or throws if the failure is permanent or the timeout has expired.</summary>
     /// <exception cref="LogBrokerException">The failure.</exception>
     public static async Task WaitOrThrowAsync(
         BrokerCalls calls, LogBrokerException failure, long begin, int attempt, CancellationToken cancellation)
@@ -201,6 +199,6 @@ internal sealed class OffsetLookup(BrokerCalls calls, MetadataCache metadata)
 
         return listed.Count == some.Length
             ? failure
-            : new LogBrokerException(ErrorCode.Internal, $"the broker answered {listed.Count} of {some.Length} partitions");
+            : new LogBrokerException(ErrorCode.Internal, $"the broker returned {listed.Count} of {some.Length} partitions");
     }
 }

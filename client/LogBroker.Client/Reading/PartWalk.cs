@@ -5,8 +5,8 @@ using LogBroker.Protocol;
 namespace LogBroker.Client;
 
 /// <summary>
-/// Walks over the records of a fetched part, checking each batch's CRC when it comes to it. Used by one caller at a time. The current
-/// record lies in the memory of the part, or in that which its batch was inflated to.
+/// Iterates over the records of a fetched part, checking each batch's CRC when it reaches it. For one caller at a time. The current record
+/// points into the part's buffer or into the decompression buffer.
 /// </summary>
 internal sealed class PartWalk(int inflatedBytesMax)
 {
@@ -16,7 +16,7 @@ internal sealed class PartWalk(int inflatedBytesMax)
     private RecordReader _records;
     private bool _isInBatch;
 
-    /// <summary>What is walked over; null for nothing.</summary>
+    /// <summary>The current part, or null.</summary>
     public FetchedPart? Part { get; private set; }
 
     public PartitionCursor Cursor => _cursor!;
@@ -51,7 +51,7 @@ internal sealed class PartWalk(int inflatedBytesMax)
         return part;
     }
 
-    /// <summary>The next record at or after the cursor's place; false at the end of the part.</summary>
+    /// <summary>The next record at or after the cursor's position; false at the end of the part.</summary>
     /// <exception cref="LogBrokerException">A batch cannot be read.</exception>
     public bool MoveNext()
     {
@@ -107,7 +107,7 @@ internal sealed class PartWalk(int inflatedBytesMax)
 
     private LogBrokerException Damaged(BrokerError error, long? nextOffset)
     {
-        string message = $"a batch of {_cursor!.Id} at or behind offset {_cursor.Next} cannot be read: {error.Message}";
+        string message = $"a batch of {_cursor!.Id} at or after offset {_cursor.Next} cannot be read: {error.Message}";
         var details = new Dictionary<string, string>(error.Metadata);
         if (nextOffset?.ToString(CultureInfo.InvariantCulture) is { } next)
         {

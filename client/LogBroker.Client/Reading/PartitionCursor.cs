@@ -17,10 +17,10 @@ internal sealed class PartitionCursor(TopicPartition partition, long from, long 
     /// <summary>Where reading ends; <see cref="long.MaxValue"/> for never.</summary>
     public long Until => until;
 
-    /// <summary>Whose it is, when a group reads it; else null.</summary>
+    /// <summary>The owned partition, if a group consumer reads it; else null.</summary>
     public HeldPartition? Held { get; init; }
 
-    /// <summary>The next offset to hand over.</summary>
+    /// <summary>The next offset to return.</summary>
     public long Next { get; set; } = from;
 
     /// <summary>The next offset to fetch.</summary>
@@ -35,7 +35,7 @@ internal sealed class PartitionCursor(TopicPartition partition, long from, long 
     /// <summary>True when it was fetched to its end.</summary>
     public bool IsDone { get; set; }
 
-    /// <summary>True when nothing more of it is wanted; set by its reader.</summary>
+    /// <summary>True when its reader has stopped fetching it.</summary>
     public bool IsRemoved
     {
         get => Volatile.Read(ref _isRemoved);
@@ -44,24 +44,21 @@ internal sealed class PartitionCursor(TopicPartition partition, long from, long 
 
     private bool _isRemoved;
 
-    /// <summary>Failed attempts since the last good answer.</summary>
+    /// <summary>Failed attempts since the last successful response.</summary>
     public int Failures { get; set; }
 
-    /// <summary>When the first of them was; a timestamp of the clock.</summary>
+    /// <summary>The monotonic time of the first of those failures.</summary>
     public long FailingSince { get; private set; }
 
-    /// <summary>
-    /// True after an offset was refused as out of range, until there is a good answer. The second refusal in a row is believed.
-    /// </summary>
+    /// <summary>True from an out-of-range error until the next success. Only a second such error in a row is acted on.</summary>
     public bool IsRangeDoubted { get; set; }
 
-    /// <summary>How often it went to another server without a wait since the last good answer.</summary>
+    /// <summary>The number of redirects without a backoff since the last successful response.</summary>
     public int Hops { get; set; }
 
-    /// <summary>Only the leader is asked until this time, a timestamp of the clock.</summary>
+    /// <summary>Until this monotonic time, it is fetched only from the leader.</summary>
     public long LeaderOnlyUntil { get; set; }
 
-    /// <summary>A server gave a good answer.</summary>
     public void Succeeded()
     {
         Failures = 0;
@@ -77,10 +74,10 @@ internal sealed class PartitionCursor(TopicPartition partition, long from, long 
 }
 
 /// <summary>An item from a fetch loop for the enumerating caller: batches, an event, or a failure.</summary>
-/// <param name="Cursor">The partition; null for a nudge, which says nothing else.</param>
+/// <param name="Cursor">The partition; null for an empty item that only wakes the reader.</param>
 /// <param name="Part">Batches, or null.</param>
 /// <param name="Kind">The control event when there are no batches.</param>
-/// <param name="Offset">Of the control event.</param>
-/// <param name="Failure">Why reading cannot go on, or null.</param>
+/// <param name="Offset">The offset of the control event.</param>
+/// <param name="Failure">Why reading cannot continue, or null.</param>
 internal readonly record struct FetchedItem(
     PartitionCursor? Cursor, FetchedPart? Part, ReadEventKind Kind, long Offset, LogBrokerException? Failure);

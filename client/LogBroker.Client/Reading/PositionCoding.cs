@@ -1,6 +1,6 @@
 namespace LogBroker.Client;
 
-/// <summary>Positions as the broker takes them.</summary>
+/// <summary>Converts positions to their wire format.</summary>
 internal static class PositionCoding
 {
     public static Protocol.V1.Position ToWire(Position position) => position.Kind switch

@@ -7,7 +7,7 @@ internal sealed class PrefetchBudget(long bytesMax)
     private long _held;
     private TaskCompletionSource? _room;
 
-    /// <summary>Waits until less than the bound is held. Then one more answer is allowed, whatever its size.</summary>
+    /// <summary>Waits until less than the bound is held. Then one more response is allowed, whatever its size.</summary>
     public async ValueTask WaitAsync(CancellationToken cancellation)
     {
         while (true)

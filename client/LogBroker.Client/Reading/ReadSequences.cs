@@ -1,6 +1,6 @@
 namespace LogBroker.Client;
 
-/// <summary>The events of a read; each enumeration reads anew.</summary>
+/// <summary>The events of a read; each enumeration starts a new read.</summary>
 internal sealed class EventSequence(BrokerCalls calls, MetadataCache metadata, ReadPlan plan, CancellationToken cancellation)
     : IAsyncEnumerable<ReadEvent>
 {
@@ -20,7 +20,7 @@ internal sealed class EventSequence(BrokerCalls calls, MetadataCache metadata, R
     }
 }
 
-/// <summary>The records of a read; each enumeration reads anew.</summary>
+/// <summary>The records of a read; each enumeration starts a new read.</summary>
 internal sealed class RecordSequence(BrokerCalls calls, MetadataCache metadata, ReadPlan plan, CancellationToken cancellation)
     : IAsyncEnumerable<ConsumedRecord>
 {

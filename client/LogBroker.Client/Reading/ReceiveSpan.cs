@@ -6,7 +6,7 @@ namespace LogBroker.Client;
 /// <summary>Reports the wait for a fetch response to metrics, and to traces if it has records.</summary>
 internal static class ReceiveSpan
 {
-    /// <summary>Called before the parts are handed over, because their bytes may go at any time after that.</summary>
+    /// <summary>Called before the parts are queued, because their buffers may be released at any time after that.</summary>
     public static void Report(BrokerCalls calls, string server, List<FetchedPart> parts, long begin)
     {
         if (parts.Count > 0 && (Telemetry.OperationSeconds.Enabled || Telemetry.Source.HasListeners()))
@@ -59,7 +59,7 @@ internal static class ReceiveSpan
         span.SetEndTime(end.UtcDateTime);
     }
 
-    /// <summary>By the batches' headers alone; ends at bytes that are no batch, of which the reader will hear.</summary>
+    /// <summary>Counts from the batch headers only. It stops at a malformed batch, which the reader reports.</summary>
     private static long CountRecords(ReadOnlySpan<byte> rest)
     {
         long records = 0;

@@ -1,8 +1,8 @@
 namespace LogBroker.Client;
 
 /// <summary>
-/// Decides whether a server that sends nothing hangs, or only has no records. It asks other nodes for the leaders, in growing intervals,
-/// so that an idle reader costs little. <see cref="Reset"/> is thread-safe; the rest is for one caller at a time.
+/// Decides whether a server that sends nothing hangs or just has no records. It refreshes the leaders from other nodes at growing
+/// intervals, so that an idle reader costs little. <see cref="Reset"/> is thread-safe; the rest is for one caller at a time.
 /// </summary>
 internal sealed class ServerSilence(Fetcher fetcher, string server)
 {
@@ -13,7 +13,7 @@ internal sealed class ServerSilence(Fetcher fetcher, string server)
     private static readonly TimeSpan RefreshSecond = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan RefreshInterval = TimeSpan.FromSeconds(4);
 
-    /// <summary>How much longer than requested a server may take, when there are other replicas to ask.</summary>
+    /// <summary>How much longer than requested a server may take, when there are other replicas to fetch from.</summary>
     private static readonly TimeSpan FollowerGrace = TimeSpan.FromSeconds(3);
 
     private readonly BrokerCalls _calls = fetcher.Calls;
@@ -22,15 +22,15 @@ internal sealed class ServerSilence(Fetcher fetcher, string server)
     private long _refreshedAt;
     private Task _refreshing = Task.CompletedTask;
 
-    /// <summary>The timestamp at which the silence began.</summary>
+    /// <summary>The monotonic time since which a response is awaited.</summary>
     public long Since => Volatile.Read(ref _since);
 
-    /// <summary>Called when other nodes have named the leaders, so that <see cref="IsHanging"/> may know more.</summary>
+    /// <summary>Called after the leaders were refreshed, so that <see cref="IsHanging"/> may know more.</summary>
     public Action? OnRefreshed { get; set; }
 
     private TimeProvider Clock => _calls.Options.TimeProvider;
 
-    /// <summary>Notes that the server has responded, or that it owed no response until now.</summary>
+    /// <summary>Records that the server has responded, or that it owed no response until now.</summary>
     public void Reset() => Volatile.Write(ref _since, Clock.GetTimestamp());
 
     /// <summary>True when the response is overdue, or another node leads one of the partitions.</summary>
