@@ -251,7 +251,7 @@ internal sealed class Membership
         }
     }
 
-    /// <summary>The read timeout: two thirds of the session timeout, or three heartbeats if the server responds to them sooner.</summary>
+    /// <summary>The read timeout: two thirds of the session timeout, and at most three heartbeats if the server responds to them.</summary>
     private TimeSpan SilenceMax()
     {
         TimeSpan session = _core.Options.SessionTimeout * (2.0 / 3);

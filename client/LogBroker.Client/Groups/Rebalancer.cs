@@ -179,7 +179,7 @@ internal sealed partial class Rebalancer
         List<HeldPartition> untold = Tell(revoked);
         await CallAsync(_core.Options.OnRevoking, untold, either.Token, impatience: _hurry.Token).ConfigureAwait(false);
 
-        // During a shutdown, ReturnAllAsync commits these partitions too.
+        // During a shutdown, the final commit covers these partitions too.
         era.Told.ThrowIfCancellationRequested();
         TimeSpan left = _core.Options.RebalanceTimeout - _core.Calls.Options.TimeProvider.GetElapsedTime(begin);
         await _core.Committer.CommitProvenAsync(revoked, left, era.Told).ConfigureAwait(false);
