@@ -44,7 +44,7 @@ public sealed class ControllerTests
         story.Destroy(1);
         story.Destroy(2);
         story.Script.Run(3_000);
-        Assert.Equal("the partition has no leader, and the nodes 1, 2, 4 are not heard", ReasonOn(story, 3));
+        Assert.Equal("the partition has no leader, and the nodes 1, 2, 4 are unreachable", ReasonOn(story, 3));
         story.Cluster.End();
     }
 

@@ -106,7 +106,7 @@ public sealed class CopyTests
         story.Script.Run(3_000);
         story.Wish(1, 3);
         story.Script.Run(3_000);
-        Assert.Equal("the nodes 1, 3 have no majority without node 3, which is not heard", story.Listed().Reason);
+        Assert.Equal("the nodes 1, 3 have no majority without node 3, which is unreachable", story.Listed().Reason);
         Assert.Null(story.Replica(1)!.Core.Table.LastLists);
         story.Node(3).Start();
         story.End("{1,3}");

@@ -52,7 +52,7 @@ public sealed class SlowDiskTests
         NodeId leader = story.Replica(3)!.View.Leader;
         ReplicaView before = story.Replica(leader.Value)!.View;
         Result<NodeId>? answer = story.Script.AskOnce(leader.Value, b => b.TransferLeader(MoveScript.Name, new NodeId(3), default));
-        Assert.Contains("did not have all records", answer?.Error?.Message, StringComparison.Ordinal);
+        Assert.Contains("did not catch up", answer?.Error?.Message, StringComparison.Ordinal);
         Assert.Same(before, story.Replica(leader.Value)!.View);
     }
 

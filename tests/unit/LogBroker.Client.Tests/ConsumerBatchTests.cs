@@ -100,7 +100,7 @@ public sealed class ConsumerBatchTests
         {
             LogBrokerException bad = await Assert.ThrowsAsync<LogBrokerException>(() => NextAsync(batches));
             Assert.Equal(ErrorCode.CorruptBatch, bad.Reason);
-            Assert.Contains("at or behind offset 5", bad.Message);
+            Assert.Contains("at or after offset 5", bad.Message);
         }
 
         await consumer.CommitAsync();
@@ -171,7 +171,7 @@ public sealed class ConsumerBatchTests
         CliCall run = await CliCall.RunAsync(broker, ["consume", "t", "-g", "g"]).WaitAsync(Patience);
         Assert.NotEqual(0, run.ExitCode);
         Assert.Equal("0\n1\n2\n3\n4\n", run.Output);
-        Assert.Contains("at or behind offset 5", run.Error);
+        Assert.Contains("at or after offset 5", run.Error);
         Assert.Equal(5, broker.Groups.CommittedOf("g", "t"));
     }
 

@@ -24,7 +24,7 @@ public sealed class ConsumerOutageTests
         var lines = new Lines();
         await using LogBrokerClient client = Impatient(broker, lines);
         await using var run = new ConsumerRun(client, ConsumerRun.Options());
-        await Wait.UntilAsync(() => lines.All.Any(static l => l.StartsWith("409 Warning group g: no broker has answered for")));
+        await Wait.UntilAsync(() => lines.All.Any(static l => l.StartsWith("409 Warning group g: no broker has responded for")));
         Assert.False(run.HasFailed);
         await broker.StartAsync();
         await run.HasSeenAsync(3);
@@ -87,8 +87,8 @@ public sealed class ConsumerOutageTests
 
         await disposing;
         Assert.InRange((clock.GetUtcNow() - began).TotalSeconds, 0, 15);
-        Assert.Contains(lines.All, static l => l.StartsWith("411 Warning group g: offset 3 of t/0 were given up without being committed"));
-        Assert.Contains(lines.All, static l => l.StartsWith("403 Warning group g: it could not be left"));
+        Assert.Contains(lines.All, static l => l.StartsWith("411 Warning group g: offset 3 of t/0 were released without being committed"));
+        Assert.Contains(lines.All, static l => l.StartsWith("403 Warning group g: leaving failed"));
     }
 
     /// <summary>Two processes with one instance id by mistake took the place from each other for ever.</summary>

@@ -59,7 +59,7 @@ public sealed class FetcherTests
         for (int partition = 0; partition < 2; partition++)
         {
             LogBrokerException told = await Assert.ThrowsAsync<LogBrokerException>(() => seen.ReadUntilAsync(int.MaxValue));
-            Assert.Contains("other partitions than asked", told.Message);
+            Assert.Contains("partitions that the fetch did not request", told.Message);
         }
 
         await ProduceEverywhereAsync(client, 3);

@@ -25,7 +25,7 @@ public sealed class ProducerDeadlineTests
             foreach (Task one in waiting)
             {
                 ServerUnreachableException e = await Assert.ThrowsAsync<ServerUnreachableException>(() => one.WaitAsync(Patience));
-                Assert.Equal("not sent to t within 1 s: no server has said where its partitions are", e.Message);
+                Assert.Equal("not sent to t within 1 s: no server has returned its metadata", e.Message);
                 Assert.Equal(("t", 0), (e.Topic, e.Partition));
             }
         }

@@ -41,6 +41,6 @@ public sealed class QuarantinedPartitionTests
         LogBrokerException read = await Assert.ThrowsAsync<LogBrokerException>(
             async () => await client.ReadAsync("t", Position.Start, Position.End).CountAsync().AsTask().WaitAsync(Patience));
         Assert.Equal(ErrorCode.NotLeader, read.Reason);
-        Assert.EndsWith("has no leader that is known, and partition t/0 is quarantined: bad crc", read.Message, StringComparison.Ordinal);
+        Assert.EndsWith("has no known leader, and partition t/0 is quarantined: bad crc", read.Message, StringComparison.Ordinal);
     }
 }

@@ -81,7 +81,7 @@ public sealed class UnavailableProducerTests
         Assert.StartsWith($"not sent to t/0 {InTime}: ", e.Message, StringComparison.Ordinal);
         if (verdict == Verdict.WriteAndKeepSilent)
         {
-            Assert.EndsWith($"{cluster.Node(1).Address} has not answered what is in front of it", e.Message, StringComparison.Ordinal);
+            Assert.EndsWith($"{cluster.Node(1).Address} has not acknowledged an earlier batch", e.Message, StringComparison.Ordinal);
         }
 
         AssertNotWritten(e, cluster, 2);

@@ -118,7 +118,7 @@ public sealed class CompactedTopicTests
         }
 
         Assert.Equal(0, log.Compactions);
-        Assert.InRange(lines.Lines.Count(l => l.Contains("was given up", StringComparison.Ordinal)), 2, 5);
+        Assert.InRange(lines.Lines.Count(l => l.Contains("was aborted", StringComparison.Ordinal)), 2, 5);
         broker.Disk.TotalBytes = total;
         for (int i = 0; i < 240 && log.Compactions == 0; i++)
         {

@@ -106,7 +106,7 @@ public sealed class TableSweepTests
             Assert.Equal(["a=1"], await TableTests.Scan(broker));
         }
 
-        Assert.Single(log.Lines, l => l.Contains("is built from offset", StringComparison.Ordinal));
+        Assert.Single(log.Lines, l => l.Contains("Building the table", StringComparison.Ordinal));
     }
 
     private static void Later(TestBroker broker, int seconds)

@@ -117,11 +117,11 @@ public sealed class TableTests
         await broker.Restart();
         await broker.ProduceOk("t", 0, Keyed.Of(("b", null), ("c", "3")));
         Assert.Equal(["a=1", "c=3"], await Scan(broker));
-        Assert.Single(log.Lines, l => l.Contains("is built from offset", StringComparison.Ordinal));
+        Assert.Single(log.Lines, l => l.Contains("Building the table", StringComparison.Ordinal));
         broker.Tables.Clear([(byte)'m']);
         await broker.Restart();
         Assert.Equal(["a=1", "c=3"], await Scan(broker));
-        Assert.Equal(2, log.Lines.Count(l => l.Contains("is built from offset", StringComparison.Ordinal)));
+        Assert.Equal(2, log.Lines.Count(l => l.Contains("Building the table", StringComparison.Ordinal)));
     }
 
     /// <summary>A topic in memory may lose what it showed: the view kept it, and then other records got the same offsets.</summary>

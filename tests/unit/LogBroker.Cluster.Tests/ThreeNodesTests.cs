@@ -143,7 +143,7 @@ public sealed class ThreeNodesTests
         Assert.Null((await cluster.Produce(Orders, TestBatches.Of(5, 5_000))).Error);
         Assert.Null(cluster.Brokers[full]!.Hosted.Find(Orders, out HostedPartition hosted));
         await cluster.Until(() => hosted.Replica!.Faults.ItemsRefused >= 5);
-        Assert.Single(log.Lines, static l => l.Contains("orders/0 did not take all items of node", StringComparison.Ordinal));
+        Assert.Single(log.Lines, static l => l.Contains("orders/0 could not append all log entries from node", StringComparison.Ordinal));
 
         disk.TotalBytes = 1L << 40;
         await cluster.Until(() => HighWatermark(cluster.Brokers[full]!) == new Offset(10));

@@ -49,9 +49,9 @@ public sealed class CliDataTests(CliBroker broker)
     [Fact]
     public async Task A_node_alone_is_not_drained_and_may_be_told_so()
     {
-        Assert.Contains("nobody else could lead", (await broker.Run("cluster", "drain", "1")).Error);
+        Assert.Contains("no other node could lead", (await broker.Run("cluster", "drain", "1")).Error);
         (await broker.Run("cluster", "undrain", "1")).MustSucceed();
-        Assert.Contains("node 2 is not this node", (await broker.Run("cluster", "undrain", "2")).Error);
+        Assert.Contains("node 2 is not part of this single-node cluster", (await broker.Run("cluster", "undrain", "2")).Error);
     }
 
     [Fact]

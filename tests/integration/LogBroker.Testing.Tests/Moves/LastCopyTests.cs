@@ -99,7 +99,7 @@ public sealed class LastCopyTests : IAsyncLifetime
         Assert.Matches(@"(?m)^t~\w+\t7\t.*unknown$", plan.Output);
         Assert.Contains("Deleted users, ACLs", plan.Error);
         Assert.Contains("not among the survivors", (await RecoverAsync(1, "1,2", "--apply")).Error);
-        Assert.Contains("node 9 is no member", (await RecoverAsync(1, "2,9", "--apply")).Error);
+        Assert.Contains("node 9 is not a member", (await RecoverAsync(1, "2,9", "--apply")).Error);
         Assert.Equal(before, Files());
 
         (await RecoverAsync(1, "2", "--apply")).MustSucceed();

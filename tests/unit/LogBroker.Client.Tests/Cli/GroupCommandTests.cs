@@ -197,9 +197,9 @@ public sealed class GroupCommandTests
 
     /// <summary>The sentence about what is waited for counts down, so that everything was shown each second.</summary>
     [Theory]
-    [InlineData("member a to let go of t/0; it is fenced in 4000 ms", "member a to let go of t/0; it is fenced in 3000 ms", true)]
-    [InlineData("member a to let go of t/0; it is fenced in 4000 ms", "member b to let go of t/0; it is fenced in 4000 ms", false)]
-    [InlineData("members are told of their partitions", "", false)]
+    [InlineData("member a to revoke t/0; it is fenced in 4000 ms", "member a to revoke t/0; it is fenced in 3000 ms", true)]
+    [InlineData("member a to revoke t/0; it is fenced in 4000 ms", "member b to revoke t/0; it is fenced in 4000 ms", false)]
+    [InlineData("members to receive their assignments", "", false)]
     public void ACountdownIsNoChange(string before, string after, bool isSame) =>
         Assert.Equal(isSame, GroupRecords.Shape(Waiting(before)) == GroupRecords.Shape(Waiting(after)));
 

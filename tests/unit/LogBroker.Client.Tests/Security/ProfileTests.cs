@@ -50,7 +50,7 @@ public sealed class ProfileTests : IAsyncLifetime
     [Theory]
     [InlineData("--tls", "needs its servers")]
     [InlineData("-s a:b", "is not HOST:PORT")]
-    [InlineData("-s a.test --tls-dir ~/none", "no readable directory")]
+    [InlineData("-s a.test --tls-dir ~/none", "not a readable directory")]
     [InlineData("-s a.test --tls-ca ~/none", "does not exist")]
     [InlineData("-s a.test --user u --password-stdin", "is empty")]
     [InlineData("-s a.test --user u:secret", "has a colon")]

@@ -32,7 +32,7 @@ public sealed class GroupCommitTests
         Assert.Null(_script.Machine.JudgeCommit("a", new PartitionId(Orders.Id, 1)));
         BrokerError error = _script.Machine.JudgeCommit("a", new PartitionId(Orders.Id, 2))!;
         Assert.Equal(ErrorCode.NotAssigned, error.Code);
-        Assert.Contains("\"b\" holds it", error.Message, StringComparison.Ordinal);
+        Assert.Contains("\"b\" owns it", error.Message, StringComparison.Ordinal);
         Assert.Equal(ErrorCode.NotAssigned, _script.Machine.JudgeCommit("a", new PartitionId(Orders.Id, 9))!.Code);
     }
 
@@ -101,7 +101,7 @@ public sealed class GroupCommitTests
         Assert.Equal((GroupPhase.Reconciling, 2), (described.Phase, described.Epoch));
         Assert.Equal((2, "uniform"), (described.TargetEpoch, described.Assignor));
         Assert.Equal(
-            "member \"a\" at \"10.0.0.1\" to let go of orders/2, orders/3; it is fenced in 297500 ms", described.WaitingFor);
+            "member \"a\" at \"10.0.0.1\" to revoke orders/2, orders/3; it is fenced in 297500 ms", described.WaitingFor);
         Assert.Equal(2_500, described.WaitingMs);
         GroupMemberDescription a = described.Members[0];
         Assert.Equal((GroupMemberState.Revoking, 1, 500L, true), (a.State, a.Epoch, a.SilentMs, a.IsConnected));

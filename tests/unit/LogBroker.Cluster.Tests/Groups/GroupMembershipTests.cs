@@ -146,7 +146,7 @@ public sealed class GroupMembershipTests
         Assert.Null(script.Leave("a1", temporarily: true));
         Assert.Equal(-2, script.EpochOf("a1"));
         Assert.Equal(held, script.HeldBy("a1"));
-        Assert.Contains("it left for a while", script.Machine.DescribeAt(script.NowMs).WaitingFor, StringComparison.Ordinal);
+        Assert.Contains("it left temporarily", script.Machine.DescribeAt(script.NowMs).WaitingFor, StringComparison.Ordinal);
         script.Pass(20_000);
         script.Beat("b1");
         Assert.Null(script.Join("a2", j => j with { InstanceId = "a" }));
@@ -190,7 +190,7 @@ public sealed class GroupMembershipTests
         script.Join("b");
         BrokerError error = script.Join("c")!;
         Assert.Equal(ErrorCode.GroupFull, error.Code);
-        Assert.Contains("may have 2", error.Message, StringComparison.Ordinal);
+        Assert.Contains("the limit is 2", error.Message, StringComparison.Ordinal);
         script.Leave("a1", temporarily: true);
         Assert.Null(script.Join("a2", j => j with { InstanceId = "a" }));
         Assert.Null(script.Join("b"));

@@ -131,7 +131,7 @@ public sealed class MovedReplicaTests
         Assert.Equal((MoveState.Done, "1", "2"), (Listed().Progress.State, Text(Listed().From), Text(Listed().To)));
         Assert.Equal("2", Text(host.Broker.Locate(Name.Topic)!.Partitions[0].Replicas));
         Wish(host, 1);
-        Assert.Equal("the partition has no leader, and node 2 is not heard", Listed().Progress.Reason);
+        Assert.Equal("the partition has no leader, and node 2 is unreachable", Listed().Progress.Reason);
     }
 
     [Fact]
