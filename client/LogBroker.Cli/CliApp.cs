@@ -4,12 +4,10 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cli;
 
-/// <summary>
-/// One run of the program, from arguments to exit code. Every failure ends as a line on stderr and an <see cref="ExitCode"/>.
-/// </summary>
+/// <summary>Runs the program once. Every failure ends as a line on stderr and an <see cref="ExitCode"/>.</summary>
 internal static class CliApp
 {
-    /// <summary>How a line is parsed. A position may begin with @, which would be taken for a response file.</summary>
+    /// <summary>Response files are disabled, because a position may begin with @.</summary>
     public static readonly ParserConfiguration Parsing = new() { ResponseFileTokenReplacer = null, EnablePosixBundling = true };
 
     /// <summary>Runs a command line.</summary>
@@ -91,7 +89,7 @@ internal static class CliApp
         }
         catch (Exception e) when (e is not (BrokenPipeException or OutputFailedException))
         {
-            return Fail(host, context, e, e.Message, "with -v there is more", ExitCode.Unexpected);
+            return Fail(host, context, e, e.Message, "add -v for details", ExitCode.Unexpected);
         }
     }
 

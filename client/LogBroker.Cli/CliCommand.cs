@@ -3,10 +3,10 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cli;
 
-/// <summary>What a command does. What goes wrong is thrown.</summary>
+/// <summary>Runs a command. Failures are thrown.</summary>
 internal delegate Task<ExitCode> CommandAction(CommandContext context, CancellationToken ct);
 
-/// <summary>A command with what its help begins with: examples.</summary>
+/// <summary>A command with examples for its help.</summary>
 internal sealed class CliCommand(string name, string description) : Command(name, description)
 {
     /// <summary>Command lines without the program's name, each with a few words of explanation.</summary>
@@ -15,6 +15,6 @@ internal sealed class CliCommand(string name, string description) : Command(name
     /// <summary>More text below the options, or null.</summary>
     public string? Details { get; init; }
 
-    /// <summary>What it does; null for a group of commands.</summary>
+    /// <summary>The command's action; null for a group of commands.</summary>
     public CommandAction? Run { get; init; }
 }

@@ -2,9 +2,7 @@ using System.Text;
 
 namespace LogBroker.Cli;
 
-/// <summary>
-/// The environment of one run: the three streams, the terminal, environment variables and the clock. Tests make their own.
-/// </summary>
+/// <summary>The environment of one run: standard streams, terminal, environment variables and clock. Tests supply their own.</summary>
 internal sealed class CliHost
 {
     /// <summary>Data, buffered; flush it before waiting.</summary>
@@ -13,28 +11,25 @@ internal sealed class CliHost
     /// <summary>Everything that is not data.</summary>
     public required TextWriter Stderr { get; init; }
 
-    /// <summary>Input of <c>produce</c> and answers to questions.</summary>
+    /// <summary>Input of <c>produce</c> and replies to prompts.</summary>
     public required Stream Stdin { get; init; }
 
     /// <summary>The file that stdin reads from its beginning (<c>&lt; file</c>), or null for anything else.</summary>
     public string? StdinFile { get; init; }
 
-    /// <summary>True when a person reads stdout.</summary>
     public bool StdoutIsTerminal { get; init; }
 
-    /// <summary>True when a person reads stderr.</summary>
     public bool StderrIsTerminal { get; init; }
 
-    /// <summary>True when a person types into stdin.</summary>
     public bool StdinIsTerminal { get; init; }
 
-    /// <summary>Shows a question and reads the answer unseen; that is null when the person gives up. Null without a terminal.</summary>
+    /// <summary>Prompts and reads a reply without echo; returns null if the user cancels. Null without a terminal.</summary>
     public Func<string, string?>? AskHidden { get; init; }
 
-    /// <summary>Takes the whole terminal. Null where there is none that has keys and can move its cursor.</summary>
+    /// <summary>Switches to full-screen mode. Null unless the terminal supports key input and cursor movement.</summary>
     public Func<IFullScreen>? OpenScreen { get; init; }
 
-    /// <summary>Characters of a line of the terminal.</summary>
+    /// <summary>Width of the terminal in characters.</summary>
     public int TerminalColumns { get; init; } = 120;
 
     /// <summary>Whether colours are wanted on stdout: a terminal, no <c>NO_COLOR</c>, no <c>--no-color</c>, not <c>TERM=dumb</c>.</summary>
@@ -43,10 +38,10 @@ internal sealed class CliHost
     /// <summary>Environment variables.</summary>
     public Func<string, string?> Environment { get; init; } = System.Environment.GetEnvironmentVariable;
 
-    /// <summary>True when nobody reads stdout any more.</summary>
+    /// <summary>Returns true once the reader has closed stdout.</summary>
     public Func<bool> StdoutReaderHasGone { get; init; } = () => false;
 
-    /// <summary>How long one node may take to connect or answer before it counts as silent, when every node is asked.</summary>
+    /// <summary>Per-node connect and request timeout when all nodes are queried.</summary>
     public TimeSpan NodePatience { get; init; } = TimeSpan.FromSeconds(2);
 
     /// <summary>The clock.</summary>
@@ -77,7 +72,7 @@ internal sealed class CliHost
         };
     }
 
-    /// <summary>What the environment says about colours.</summary>
+    /// <summary>Returns whether the environment variables allow colour.</summary>
     internal static bool ColorIsWelcome(Func<string, string?> environment) =>
         string.IsNullOrEmpty(environment("NO_COLOR")) && environment("TERM") != "dumb";
 

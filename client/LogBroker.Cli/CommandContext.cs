@@ -6,7 +6,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cli;
 
-/// <summary>What a command works with: its arguments, the host, and the values of the global options.</summary>
+/// <summary>The context of a running command: its arguments, the host, and the values of the global options.</summary>
 internal sealed class CommandContext
 {
     private const string TimeoutVariable = "LOGBROKER_TIMEOUT";
@@ -54,25 +54,23 @@ internal sealed class CommandContext
     /// <summary>The parsed command line.</summary>
     public ParseResult Arguments { get; }
 
-    /// <summary>The shape of the output.</summary>
     public OutputFormat Format { get; }
 
-    /// <summary>True when the user asked for a shape.</summary>
+    /// <summary>True if the user chose an output format.</summary>
     public bool HasOutputFormat { get; }
 
     /// <summary>True when CSV must be safe to open in a spreadsheet.</summary>
     public bool IsForSpreadsheet => Arguments.GetValue(Globals.Spreadsheet);
 
-    /// <summary>Nothing but data and errors.</summary>
+    /// <summary>True if only data and errors are written.</summary>
     public bool IsQuiet { get; }
 
-    /// <summary>More on stderr.</summary>
     public bool IsVerbose { get; }
 
-    /// <summary>Whether the user lets us use colours.</summary>
+    /// <summary>False with <c>--no-color</c>.</summary>
     public bool WantsColor => !Arguments.GetValue(Globals.NoColor);
 
-    /// <summary>What <c>--timeout</c> says, or null.</summary>
+    /// <summary>The value of <c>--timeout</c> or its environment variable, or null.</summary>
     public TimeSpan? Timeout { get; }
 
     /// <summary>True for the commands below <c>topic</c>.</summary>
@@ -84,13 +82,13 @@ internal sealed class CommandContext
     /// <summary>Writes data.</summary>
     public OutputWriter Output => _output ??= OutputWriter.Create(Format, Host, IsForSpreadsheet);
 
-    /// <summary>The brokers to ask first.</summary>
+    /// <summary>The bootstrap servers.</summary>
     public string Servers => Connection.Servers;
 
-    /// <summary>Servers, TLS and credentials. Found when first needed, so that commands without a broker read no profile.</summary>
+    /// <summary>Servers, TLS and credentials. Resolved on first use, so that commands without a broker read no profile.</summary>
     public LogBrokerClientOptions Connection => _connection ??= ConnectionChoice.Make(this);
 
-    /// <summary>What the environment says in place of an option that is not given, or null.</summary>
+    /// <summary>Returns the environment variable that supplies an option's default, or null.</summary>
     public string? FromEnvironment(Option option)
     {
         string? text = option == Globals.Servers && Arguments.GetValue(Globals.Profile) is null ? Host.Environment("LOGBROKER_SERVERS")
@@ -99,26 +97,26 @@ internal sealed class CommandContext
         return string.IsNullOrWhiteSpace(text) ? null : text.Trim();
     }
 
-    /// <summary>Uses these brokers from now on, without TLS and credentials, whatever options, environment and profile say.</summary>
+    /// <summary>Switches to these brokers, without TLS or credentials, overriding options, environment and profile.</summary>
     public void UseServers(string servers) => _connection = new LogBrokerClientOptions { Servers = servers };
 
-    /// <summary>The same run, for calls to another cluster.</summary>
+    /// <summary>Returns a copy of this context that connects to another cluster.</summary>
     public CommandContext For(LogBrokerClientOptions connection) => new(Host, Arguments, Globals) { _connection = connection };
 
-    /// <summary>Makes a client; the caller disposes of it.</summary>
-    /// <exception cref="CliException">The list of servers is none.</exception>
+    /// <summary>Creates a client; the caller disposes of it.</summary>
+    /// <exception cref="CliException">The server list is invalid.</exception>
     public LogBrokerClient CreateClient() => CreateClient(Timeout ?? TimeSpan.FromSeconds(10));
 
-    /// <summary>Makes a client whose calls take no longer than <paramref name="timeout"/>; the caller disposes of it.</summary>
-    /// <exception cref="CliException">The list of servers is none.</exception>
+    /// <summary>Creates a client whose calls take no longer than <paramref name="timeout"/>; the caller disposes of it.</summary>
+    /// <exception cref="CliException">The server list is invalid.</exception>
     public LogBrokerClient CreateClient(TimeSpan timeout) => CreateClient(timeout, null);
 
-    /// <summary>Makes a client for work that outlasts outages, and says so when one takes long; the caller disposes of it.</summary>
-    /// <exception cref="CliException">The list of servers is none.</exception>
+    /// <summary>Creates a client that outlasts outages and reports long ones; the caller disposes of it.</summary>
+    /// <exception cref="CliException">The server list is invalid.</exception>
     public LogBrokerClient CreateLastingClient() => CreateClient(Timeout ?? TimeSpan.FromSeconds(10), new OutageNotice(this));
 
-    /// <summary>Makes a client for asking each node once, which does not wait for long; the caller disposes of it.</summary>
-    /// <exception cref="CliException">The list of servers is none.</exception>
+    /// <summary>Creates a client with a short timeout, for querying each node once; the caller disposes of it.</summary>
+    /// <exception cref="CliException">The server list is invalid.</exception>
     public LogBrokerClient CreateImpatientClient() =>
         CreateClient(Timeout is { } timeout && timeout < Host.NodePatience ? timeout : Host.NodePatience);
 
@@ -126,7 +124,7 @@ internal sealed class CommandContext
         ConnectionChoice.Checked(() => new LogBrokerClient(Connection with
         {
             ClientId = "logbroker-cli",
-            // Below the other, so that an unreachable broker is called that and not slow.
+            // Below the request timeout, so that an unreachable broker is reported as unreachable rather than slow.
             ConnectTimeout = Timeout is null ? TimeSpan.FromSeconds(2) : timeout * 0.8,
             NodeConnectTimeout = Host.NodePatience,
             RequestTimeout = timeout,
@@ -137,7 +135,7 @@ internal sealed class CommandContext
     /// <summary>The progress line that is shown, or null.</summary>
     public ProgressLine? Progress { get; set; }
 
-    /// <summary>Says something on stderr, unless quiet.</summary>
+    /// <summary>Writes a message to stderr, unless quiet.</summary>
     public void Note(string message)
     {
         if (!IsQuiet)
@@ -158,7 +156,7 @@ internal sealed class CommandContext
         }
     }
 
-    /// <summary>Writes a list, and tells a person when it is empty.</summary>
+    /// <summary>Writes a list, and in table format a note if it is empty.</summary>
     public void List(string name, OutputRecord[] records, string whenEmpty)
     {
         Output.List(name, records);
@@ -168,7 +166,7 @@ internal sealed class CommandContext
         }
     }
 
-    /// <summary>Writes the outcome of a change: as a document when a shape was asked for, else in words on stderr.</summary>
+    /// <summary>Reports the result of a change: as a record if an output format was chosen, otherwise as a message on stderr.</summary>
     public void Outcome(OutputRecord record, string words)
     {
         if (HasOutputFormat)
@@ -181,10 +179,8 @@ internal sealed class CommandContext
         }
     }
 
-    /// <summary>
-    /// Asks before a change: <c>--yes</c> says yes, a person at a terminal is asked, everybody else is refused.
-    /// </summary>
-    /// <exception cref="CliException">The answer is no, or nobody can answer.</exception>
+    /// <summary>Confirms a change: passes with <c>--yes</c>, prompts on a terminal, and otherwise refuses.</summary>
+    /// <exception cref="CliException">The user declined, or there is no terminal.</exception>
     public async Task ConfirmAsync(bool isYes, string question, CancellationToken ct)
     {
         if (isYes)
@@ -196,8 +192,8 @@ internal sealed class CommandContext
         {
             bool hasDryRun = Arguments.CommandResult.Command.Options.Any(o => o.Name == "--dry-run");
             throw CliException.Usage(
-                "refused: this changes what is there, and there is no terminal to ask on",
-                hasDryRun ? "add --yes, or --dry-run to look first" : "add --yes");
+                "refused: this change needs confirmation, and there is no terminal to prompt on",
+                hasDryRun ? "add --yes, or --dry-run to preview it" : "add --yes");
         }
 
         await Host.Stderr.WriteAsync(question + " [y/N] ");

@@ -6,16 +6,15 @@ namespace LogBroker.Cli;
 /// <summary>All commands.</summary>
 internal sealed class CommandTree
 {
-    /// <summary>What the help of the program begins with.</summary>
+    /// <summary>The examples at the top of the program's help.</summary>
     public static readonly (string Line, string Explanation)[] Examples =
     [
         ("topic create orders -p 6", "a topic with six partitions"),
         ("produce orders < orders.txt", "one record per line"),
-        ("consume orders --follow", "what is there, and what comes"),
+        ("consume orders --follow", "existing records, then new ones"),
         ("COMMAND --help", "examples and options of each command"),
     ];
 
-    /// <summary>Builds the tree.</summary>
     public CommandTree()
     {
         Root = new RootCommand("logbroker, the command line of the LogBroker log broker.");

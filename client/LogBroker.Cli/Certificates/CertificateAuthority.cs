@@ -5,20 +5,20 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cli;
 
-/// <summary>Issues certificates with ECDSA P-256 keys, and with the extensions that RFC 5280 and strict verifiers ask for.</summary>
-/// <param name="own">Its certificate, with the private key.</param>
+/// <summary>Issues certificates with ECDSA P-256 keys, and with the extensions that RFC 5280 and strict verifiers require.</summary>
+/// <param name="own">The CA's certificate, with its private key.</param>
 internal sealed class CertificateAuthority(X509Certificate2 own)
 {
-    /// <summary>How long a new authority is valid.</summary>
+    /// <summary>Validity period of a new CA.</summary>
     public const int LifeDays = 3650;
 
     private const string ServerAuthentication = "1.3.6.1.5.5.7.3.1";
     private const string ClientAuthentication = "1.3.6.1.5.5.7.3.2";
 
-    /// <summary>For machines whose clocks are behind.</summary>
+    /// <summary>Allows for clock skew between machines.</summary>
     private static readonly TimeSpan Backdating = TimeSpan.FromHours(1);
 
-    /// <summary>The certificate and key of a new authority. Its name is its own, so that errors tell two authorities apart.</summary>
+    /// <summary>Creates a CA certificate and key. The name is unique, so that error messages can distinguish two CAs.</summary>
     public static X509Certificate2 CreateRoot(DateTimeOffset now)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
@@ -28,7 +28,7 @@ internal sealed class CertificateAuthority(X509Certificate2 own)
         return request.CreateSelfSigned(now - Backdating, now.AddDays(LifeDays));
     }
 
-    /// <summary>A certificate with a new key. It does not outlive the authority.</summary>
+    /// <summary>Issues a certificate with a new key. It expires no later than the CA.</summary>
     public X509Certificate2 Issue(CertificateHolder holder, DateTimeOffset now, int days)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);

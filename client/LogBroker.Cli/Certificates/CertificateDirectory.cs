@@ -5,7 +5,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cli;
 
-/// <summary>The directory of <c>certs</c>: the authority, and a directory for each node and client.</summary>
+/// <summary>The directory of <c>certs</c>: the CA's files, and a subdirectory for each node and client.</summary>
 internal sealed class CertificateDirectory(string root)
 {
     public string Root => root;
@@ -14,10 +14,10 @@ internal sealed class CertificateDirectory(string root)
 
     public string AuthorityKeyFile => Path.Combine(root, "ca.key");
 
-    /// <summary>True when it has nothing that a new authority would replace or disown.</summary>
+    /// <summary>True if the directory holds nothing that a new CA would overwrite or invalidate.</summary>
     public bool IsNew => !Path.Exists(AuthorityFile) && !Path.Exists(AuthorityKeyFile) && Names().Length == 0;
 
-    /// <summary>Those who have a certificate here.</summary>
+    /// <summary>Lists the nodes and clients that have a certificate here.</summary>
     public string[] Names() => Directory.Exists(root)
         ? [.. Directory.GetDirectories(root).Select(d => Path.GetFileName(d)).Where(Has).Order(StringComparer.Ordinal)]
         : [];
@@ -27,8 +27,8 @@ internal sealed class CertificateDirectory(string root)
     /// <exception cref="InvalidDataException">The certificate cannot be read.</exception>
     public X509Certificate2 CertificateOf(string name) => PemFiles.ReadCertificates(PathOf(name, PemFiles.CertificateName))[0];
 
-    /// <summary>Whom the certificate in a directory is for.</summary>
-    /// <exception cref="InvalidDataException">It cannot be read, or is not one that this command made there.</exception>
+    /// <summary>Reads the subject of the certificate in a subdirectory.</summary>
+    /// <exception cref="InvalidDataException">The certificate is unreadable, or its name differs from the subdirectory's.</exception>
     public CertificateHolder HolderOf(string name)
     {
         using X509Certificate2 certificate = CertificateOf(name);
@@ -38,7 +38,7 @@ internal sealed class CertificateDirectory(string root)
                 $"{PathOf(name)} has the certificate of {ShownValue.Of(certificate.Subject)}, not of {name}; move it out of {root}");
     }
 
-    /// <summary>What to issue so that a holder has all files and all hosts, the earlier ones too; null when nothing is missing.</summary>
+    /// <summary>Returns the subject to issue for, with its earlier hosts included; null if no file or host is missing.</summary>
     public CertificateHolder? MissingOf(CertificateHolder wanted)
     {
         if (!Has(wanted.Name))
@@ -51,8 +51,8 @@ internal sealed class CertificateDirectory(string root)
         return hasFiles && !wanted.Hosts.Except(hosts).Any() ? null : wanted with { Hosts = [.. wanted.Hosts.Union(hosts)] };
     }
 
-    /// <summary>Issues certificates, in a new directory by a new authority. No file is replaced before all are written.</summary>
-    /// <exception cref="InvalidDataException">The authority cannot be used.</exception>
+    /// <summary>Issues certificates, creating a CA if the directory is new. No file is replaced until all are written.</summary>
+    /// <exception cref="InvalidDataException">The CA cannot be used.</exception>
     public void Issue(IEnumerable<CertificateHolder> holders, DateTimeOffset now, int days)
     {
         using var files = new FileReplacement();
@@ -88,7 +88,7 @@ internal sealed class CertificateDirectory(string root)
         X509Certificate2 own = PemFiles.ReadIdentity(AuthorityFile, AuthorityKeyFile).TargetCertificate;
         string? problem = own.Extensions.OfType<X509BasicConstraintsExtension>().Any(e => e.CertificateAuthority)
             ? CertificateChecks.TimeProblemOf(own, now)
-            : "is not the certificate of an authority";
+            : "is not a CA certificate";
         return problem is null ? own : throw new InvalidDataException($"{AuthorityFile} {problem}");
     }
 }

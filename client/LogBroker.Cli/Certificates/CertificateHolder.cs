@@ -3,7 +3,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cli;
 
-/// <summary>Whom a certificate is for.</summary>
+/// <summary>The subject of a certificate: a node or a client.</summary>
 /// <param name="Name">Its common name, and the name of its directory.</param>
 /// <param name="Node">The node id; null for a client.</param>
 /// <param name="Hosts">The names and addresses of a node.</param>
@@ -12,16 +12,16 @@ internal sealed partial record CertificateHolder(string Name, int? Node, IReadOn
     /// <summary>The first administrator.</summary>
     public const string Admin = "admin";
 
-    /// <summary>A node, which is also reached on its own machine.</summary>
+    /// <summary>Creates a node's subject, which also covers the loopback addresses.</summary>
     public static CertificateHolder OfNode(int node, IEnumerable<string> hosts) =>
         new($"node-{node}", node, [.. hosts.Union(["localhost", "127.0.0.1"])]);
 
-    /// <exception cref="CliException">The name is no good for a directory, or is that of a node or of the authority.</exception>
+    /// <exception cref="CliException">The name is not a valid directory name, or is reserved for a node or the CA.</exception>
     public static CertificateHolder OfClient(string name) =>
         !ClientName().IsMatch(name) ? throw CliException.Usage(
             $"--clients: {ShownValue.Of(name)} is not 1 to 64 letters, digits and . _ @ - that begin with a letter or digit")
         : ReservedName().IsMatch(name) ? throw CliException.Usage(
-            $"--clients: {ShownValue.Of(name)} is kept for a node or the authority; choose another name")
+            $"--clients: {ShownValue.Of(name)} is reserved for a node or the CA; choose another name")
         : new(name, null, []);
 
     [GeneratedRegex(@"^[A-Za-z0-9][A-Za-z0-9._@-]{0,63}\z")]

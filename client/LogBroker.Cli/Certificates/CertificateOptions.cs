@@ -3,7 +3,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cli;
 
-/// <summary>What the commands of <c>certs</c> have in common: their directory, and the life of what they issue.</summary>
+/// <summary>Options shared by the <c>certs</c> commands: the directory and the validity period.</summary>
 internal sealed class CertificateOptions
 {
     private const int DaysDefault = 730;
@@ -11,7 +11,7 @@ internal sealed class CertificateOptions
     public Option<string?> Out { get; } = Options.Text("--out", "--dir", "DIR", "The directory of the certificates; default certs.");
 
     public Option<long?> Days { get; } =
-        Options.Number("--days", null, "N", $"How long they are valid; default {DaysDefault}.", 1, CertificateAuthority.LifeDays);
+        Options.Number("--days", null, "N", $"Validity period in days; default {DaysDefault}.", 1, CertificateAuthority.LifeDays);
 
     /// <summary>The action of a command that works in the directory.</summary>
     public CommandAction InDirectory(Action<CommandContext, CertificateDirectory> work) => (context, _) =>
@@ -19,7 +19,7 @@ internal sealed class CertificateOptions
         string root = context.Arguments.GetValue(Out) ?? "certs";
         if (root.Length == 0 || File.Exists(root))
         {
-            throw CliException.Usage($"--out: {ShownValue.Of(root)} is no directory; name one, which need not exist");
+            throw CliException.Usage($"--out: {ShownValue.Of(root)} is not a directory; give a new or an existing one");
         }
 
         try
@@ -33,11 +33,11 @@ internal sealed class CertificateOptions
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw new CliException(ExitCode.Unexpected, $"cannot use {root}: {e.Message}", "--out names another directory");
+            throw new CliException(ExitCode.Unexpected, $"cannot use {root}: {e.Message}", "choose another directory with --out");
         }
     };
 
-    /// <summary>Issues certificates from now on.</summary>
+    /// <summary>Issues certificates that are valid from the current time.</summary>
     public void Issue(CommandContext context, CertificateDirectory directory, IEnumerable<CertificateHolder> holders) =>
         directory.Issue(holders, context.Host.Time.GetUtcNow(), (int)(context.Arguments.GetValue(Days) ?? DaysDefault));
 }

@@ -8,8 +8,8 @@ namespace LogBroker.Cli;
 /// <summary>An entry of the broker's <c>--cluster</c>: <c>ID@HOST:PEERPORT</c>.</summary>
 internal sealed partial record NodeEntry(int Id, string Host, int? Port)
 {
-    /// <summary>Reads a list with commas. When no entry has an id, they are numbered from 1, unless ids are required.</summary>
-    /// <exception cref="CliException">An entry is wrong.</exception>
+    /// <summary>Parses a comma-separated list. If no entry has an id and ids are optional, entries are numbered from 1.</summary>
+    /// <exception cref="CliException">An entry is invalid.</exception>
     public static NodeEntry[] Parse(string list, string option, bool requiresIds) =>
     [
         .. list.Split(',', StringSplitOptions.TrimEntries)
@@ -19,7 +19,7 @@ internal sealed partial record NodeEntry(int Id, string Host, int? Port)
     /// <inheritdoc/>
     public override string ToString() => $"{Id}@{UriHost}{(Port is null ? "" : $":{Port}")}";
 
-    /// <summary>The host as it stands in front of a port.</summary>
+    /// <summary>The host, in brackets if it is an IPv6 address.</summary>
     public string UriHost => Host.Contains(':') ? $"[{Host}]" : Host;
 
     private static NodeEntry ParseOne(string text, string option, int idDefault)
@@ -28,7 +28,7 @@ internal sealed partial record NodeEntry(int Id, string Host, int? Port)
         int id = Number("id") ?? idDefault;
         string host = match.Groups["host"].Value.ToLowerInvariant();
         bool isAddress = IPAddress.TryParse(host, out IPAddress? address);
-        string? problem = !match.Success ? "is not ID@HOST or ID@HOST:PORT; an IPv6 address stands in brackets"
+        string? problem = !match.Success ? "is not ID@HOST or ID@HOST:PORT; put an IPv6 address in brackets"
             : id < 1 ? "needs a node id from 1, as in 1@HOST"
             : Number("port") is < 1 or > IPEndPoint.MaxPort ? "needs a port from 1 to 65535"
             : IPAddress.Any.Equals(address) || IPAddress.IPv6Any.Equals(address) ? "cannot be dialed; give the address that others use"

@@ -3,7 +3,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cli;
 
-/// <summary>How much a finding matters.</summary>
+/// <summary>The severity of a finding.</summary>
 internal enum Severity
 {
     /// <summary>Worth knowing; nothing is wrong.</summary>
@@ -16,15 +16,12 @@ internal enum Severity
     Critical,
 }
 
-/// <summary>A finding that a person should know.</summary>
-/// <param name="Severity">How much it matters.</param>
-/// <param name="Sentence">What it is.</param>
-/// <param name="Command">The command that shows more.</param>
+/// <summary>A health finding: its severity, its message, and a command that shows details.</summary>
 internal sealed record ClusterFinding(Severity Severity, string Sentence, string Command);
 
-/// <summary>The health of a cluster: one sentence, and the findings behind it. Immutable.</summary>
-/// <param name="Findings">Those that matter most first.</param>
-/// <param name="Summary">One sentence for a person.</param>
+/// <summary>The health of a cluster: one sentence, and the findings it is based on. Immutable.</summary>
+/// <param name="Findings">Most severe first.</param>
+/// <param name="Summary">A human-readable sentence.</param>
 internal sealed record ClusterHealth(IReadOnlyList<ClusterFinding> Findings, string Summary)
 {
     private const int NamesMax = 3;
@@ -36,7 +33,7 @@ internal sealed record ClusterHealth(IReadOnlyList<ClusterFinding> Findings, str
     /// <summary>The severity of the worst finding.</summary>
     public Severity Worst => Findings.Count == 0 ? Severity.Note : Findings.Max(f => f.Severity);
 
-    /// <summary>What <c>cluster health</c> ends with.</summary>
+    /// <summary>The exit code of <c>cluster health</c>.</summary>
     public ExitCode Exit => Worst switch
     {
         Severity.Critical => ExitCode.CheckCritical,
@@ -44,7 +41,7 @@ internal sealed record ClusterHealth(IReadOnlyList<ClusterFinding> Findings, str
         _ => ExitCode.Ok,
     };
 
-    /// <summary>Judges a cluster.</summary>
+    /// <summary>Evaluates the health of a cluster.</summary>
     public static ClusterHealth Of(ClusterView view)
     {
         ClusterFinding[] findings =
@@ -85,15 +82,15 @@ internal sealed record ClusterHealth(IReadOnlyList<ClusterFinding> Findings, str
     private static IEnumerable<ClusterFinding> NotFormed(ClusterView view)
     {
         string[] missing = [.. view.Nodes.Where(n => n.Status is null).Select(n => $"node {n.NodeId}")];
-        string[] silent = [.. view.SilentServers.Select(s => $"{s.Server} does not answer ({s.Reason})")];
+        string[] silent = [.. view.SilentServers.Select(s => $"{s.Server} does not respond ({s.Reason})")];
         string why = missing.Length == 0 ? "its nodes have not agreed yet"
-            : "no word from " + Names(missing) + (silent.Length == 0 ? "" : "; " + string.Join(", ", silent));
+            : "no response from " + Names(missing) + (silent.Length == 0 ? "" : "; " + string.Join(", ", silent));
         yield return new ClusterFinding(Severity.Critical, "the cluster is not formed: " + why, NodesCommand);
     }
 
     private static IEnumerable<ClusterFinding> OfFormed(ClusterView view)
     {
-        // Of many nodes only some vote for the controller.
+        // In a large cluster, only some nodes are voters of the metadata log.
         IReadOnlyList<int> voters = view.Partitions.FirstOrDefault(p => p.Topic == ClusterView.MetadataTopic)?.ReplicaNodeIds
             ?? [.. view.Nodes.Select(n => n.NodeId)];
         int silent = view.Nodes.Count(n => n.Presence == NodePresence.Silent && voters.Contains(n.NodeId));
@@ -103,7 +100,7 @@ internal sealed record ClusterHealth(IReadOnlyList<ClusterFinding> Findings, str
                 Severity.Critical,
                 "the cluster has no controller: topics cannot be changed"
                     + (2 * silent < voters.Count ? ""
-                        : $"; {silent} of {voters.Count} nodes are silent, which is no majority left"),
+                        : $"; {silent} of {voters.Count} nodes are unreachable, so there is no majority"),
                 NodesCommand);
         }
 
@@ -144,15 +141,15 @@ internal sealed record ClusterHealth(IReadOnlyList<ClusterFinding> Findings, str
             string? sentence = node.Presence switch
             {
                 NodePresence.Admitted =>
-                    $"node {node.NodeId} was admitted and has never been heard at {node.Described.PeerAddress}: start it, or remove it",
+                    $"node {node.NodeId} was admitted and has never been reachable at {node.Described.PeerAddress}: start it, or remove it",
                 NodePresence.Silent when node.Described.Silence is { } silence && silence > TimeSpan.Zero =>
-                    $"node {node.NodeId} is silent for {HumanSize.Duration(silence)}{why}",
-                NodePresence.Silent when node.Described.Silence is null => $"node {node.NodeId} was never heard{why}",
-                NodePresence.Silent => $"node {node.NodeId} does not answer{why}",
-                NodePresence.Unreachable => $"node {node.NodeId} does not answer here, though other nodes hear it{why}",
+                    $"node {node.NodeId} has been unreachable for {HumanSize.Duration(silence)}{why}",
+                NodePresence.Silent when node.Described.Silence is null => $"node {node.NodeId} has never been reachable{why}",
+                NodePresence.Silent => $"node {node.NodeId} does not respond{why}",
+                NodePresence.Unreachable => $"node {node.NodeId} is unreachable from this client, but other nodes reach it{why}",
                 NodePresence.Partial =>
-                    $"node {node.NodeId} is not heard by node {string.Join(" and ", node.UnheardBy)}: the network between them is cut",
-                _ when !node.HasJoined => $"node {node.NodeId} answers, but has not joined the cluster",
+                    $"node {node.NodeId} is unreachable from node {string.Join(" and ", node.UnheardBy)}: check the network between them",
+                _ when !node.HasJoined => $"node {node.NodeId} responds, but has not joined the cluster",
                 _ => null,
             };
             if (sentence is not null)
@@ -177,7 +174,7 @@ internal sealed record ClusterHealth(IReadOnlyList<ClusterFinding> Findings, str
         ];
         yield return new ClusterFinding(
             Severity.Warning,
-            $"{Counted(lagging.Length, "is", "are")} under-replicated, behind on {string.Join(", ", nodes)}: "
+            $"{Counted(lagging.Length, "is", "are")} under-replicated, lagging on {string.Join(", ", nodes)}: "
                 + Names([.. lagging.Select(p => p.Name)]),
             "logbroker cluster partitions --under-replicated");
     }
@@ -190,7 +187,7 @@ internal sealed record ClusterHealth(IReadOnlyList<ClusterFinding> Findings, str
         .GroupBy(p => string.Join(" and ", p.Claims.Select(c => c.NodeId).Order()))
         .Select(g => new ClusterFinding(
             Severity.Warning,
-            $"nodes {g.Key} both say that they lead {Names([.. g.Select(p => p.Name)])}: "
+            $"nodes {g.Key} both claim to lead {Names([.. g.Select(p => p.Name)])}: "
                 + $"node {g.First().LeaderNodeId} does, the other has not noticed yet",
             "logbroker cluster partitions"));
 
@@ -201,7 +198,7 @@ internal sealed record ClusterHealth(IReadOnlyList<ClusterFinding> Findings, str
             view.Nodes.Count == 1 ? p.Sentence : $"node {n.NodeId}: {p.Sentence}",
             p.Command)));
 
-    /// <summary>One finding for each even number of replicas that partitions of users have.</summary>
+    /// <summary>One finding for each even number of replicas among the partitions of user topics.</summary>
     private static IEnumerable<ClusterFinding> EvenReplicas(ClusterView view) => view.Partitions
         .Where(p => !p.IsInternal && p.ReplicaNodeIds.Count > 0 && p.ReplicaNodeIds.Count % 2 == 0)
         .GroupBy(p => p.ReplicaNodeIds.Count)
@@ -218,13 +215,13 @@ internal sealed record ClusterHealth(IReadOnlyList<ClusterFinding> Findings, str
         .Where(n => n.Described.IsBeingRemoved)
         .Select(n => new ClusterFinding(
             Severity.Note,
-            $"node {n.NodeId} is being removed and has {HumanSize.Counted(n.Replicas, "replica")} still",
+            $"node {n.NodeId} is being removed and still has {HumanSize.Counted(n.Replicas, "replica")}",
             "logbroker cluster moves"));
 
     private static IEnumerable<ClusterFinding> Drains(ClusterView view) => view.Nodes
         .Where(n => n.Described.IsDraining)
         .Select(n => new ClusterFinding(
             Severity.Note,
-            $"node {n.NodeId} is draining and leads " + (n.Leads == 0 ? "nothing" : $"{HumanSize.Counted(n.Leads, "partition")} still"),
+            $"node {n.NodeId} is draining and leads " + (n.Leads == 0 ? "nothing" : HumanSize.Counted(n.Leads, "partition")),
             $"logbroker cluster undrain {n.NodeId}"));
 }

@@ -3,15 +3,15 @@ using LogBroker.Client;
 namespace LogBroker.Cli;
 
 /// <summary>
-/// Merges the answers of all nodes. About a partition its leader's answer counts, about a node its own. A node that does not answer is
-/// silent only if no other hears it. Pure.
+/// Merges the responses of all nodes; a pure function. The leader is authoritative for a partition, and each node for itself. A node that
+/// does not respond counts as silent only if no other node can reach it.
 /// </summary>
 internal static class ClusterMerge
 {
-    /// <summary>The cluster by all answers; at least one.</summary>
+    /// <summary>Builds the cluster's state from the responses, of which there must be at least one.</summary>
     public static ClusterView Merge(IReadOnlyList<NodeAnswer> answers, IReadOnlyList<NodeSilence> silences)
     {
-        // The cluster that most of them belong to, or the one asked first; those of another one have no say.
+        // Use the most common cluster id, on a tie that of the first node queried. Responses from other clusters are not merged.
         string clusterId = answers.Where(a => a.Nodes.ClusterId.Length > 0).GroupBy(a => a.Nodes.ClusterId)
             .OrderByDescending(g => g.Count()).FirstOrDefault()?.Key ?? "";
         NodeAnswer[] own =
@@ -37,12 +37,12 @@ internal static class ClusterMerge
         };
     }
 
-    /// <summary>Removed nodes by the controller's word, else by anybody's. One may still answer, and others may still list it.</summary>
+    /// <summary>Removed nodes according to the controller, else to any node. A removed node may still respond or be listed.</summary>
     private static HashSet<int> Removed(NodeAnswer[] answers) =>
         [.. Array.Find(answers, a => a.Nodes.ControllerNodeId == a.NodeId)?.Nodes.RemovedNodeIds
             ?? answers.SelectMany(a => a.Nodes.RemovedNodeIds)];
 
-    /// <summary>The leader of the metadata log by that log's own view; else what most say.</summary>
+    /// <summary>The leader of the metadata partition, else the controller that most nodes report.</summary>
     private static int Controller(NodeAnswer[] members, PartitionView[] partitions) =>
         Array.Find(partitions, p => p.Topic == ClusterView.MetadataTopic)?.LeaderNodeId
         ?? members.Where(a => a.Nodes.ControllerNodeId != 0).GroupBy(a => a.Nodes.ControllerNodeId)
@@ -60,10 +60,10 @@ internal static class ClusterMerge
             bool isHeard = others.Length > deaf.Length;
             NodeDescription described = Described(id, itself, others);
 
-            // A node of several is in the metadata before topics are placed on it.
+            // In a multi-node cluster, a node must be registered in the metadata before topics are placed on it.
             bool isRegistered = ids.Length == 1 || described.DirectoryId.Length > 0;
 
-            // A cluster forms only when all its nodes were heard, so one that never was has been added later.
+            // Bootstrap completes only once all nodes were reachable, so a node that never was reachable was added later.
             bool isUnstarted = clusterId.Length > 0 && !isRegistered && others.All(a => Says(a, id)!.Silence is null);
             yield return new NodeView
             {
@@ -92,7 +92,7 @@ internal static class ClusterMerge
 
     private static NodeDescription? Says(NodeAnswer? answer, int id) => answer?.Nodes.Nodes.FirstOrDefault(n => n.NodeId == id);
 
-    /// <summary>A node as it describes itself, completed by others: it may not have heard of its registration yet.</summary>
+    /// <summary>A node's own description, with gaps filled from other nodes: it may not have seen its registration yet.</summary>
     private static NodeDescription Described(int id, NodeAnswer? itself, NodeAnswer[] others)
     {
         NodeDescription[] all = [.. new[] { Says(itself, id) }.Concat(others.Select(a => Says(a, id))).OfType<NodeDescription>()];
@@ -139,16 +139,16 @@ internal static class ClusterMerge
             State = damaged.Length > 0 && (leaderId == 0 || damaged.Contains(leaderId)) ? PartitionState.Quarantined
                 : leaderId == 0 ? PartitionState.Leaderless : PartitionState.Online,
             Detail = said.Length > 0 ? said
-                : leaderId == 0 && newest.LeaderNodeId != 0 ? $"node {newest.LeaderNodeId} led it and does not answer"
-                : hearsay is not null ? $"node {leaderId} does not answer: how far its replicas are is not known" : "",
+                : leaderId == 0 && newest.LeaderNodeId != 0 ? $"node {newest.LeaderNodeId} was the leader and does not respond"
+                : hearsay is not null ? $"node {leaderId} does not respond: replica progress is unknown" : "",
             QuarantinedOn = damaged,
             Claims = claims.Length > 1 ? [.. claims.Select(c => (c.Answer.NodeId, c.Said.LeaderEpoch))] : [],
         };
     }
 
     /// <summary>
-    /// The leader of a partition when no node claims to lead it: the newest one that a node names, if that node hears it and it could not
-    /// be asked. A node that was asked and does not claim the partition does not lead it.
+    /// Finds the leader when no node claims the partition: the newest leader that some node reports and can reach, and that did not respond
+    /// to this client. A node that responded without claiming the partition is not its leader.
     /// </summary>
     private static ClusterPartition? Hearsay((NodeAnswer Answer, ClusterPartition Said)[] sayings, NodeAnswer[] members) => sayings
         .Where(s => s.Said.LeaderNodeId != 0

@@ -2,10 +2,10 @@ using LogBroker.Client;
 
 namespace LogBroker.Cli;
 
-/// <summary>A cluster as output. Names are those of the proto where it has one.</summary>
+/// <summary>Converts cluster state to output records. Field names match the proto where it has one.</summary>
 internal static class ClusterRecords
 {
-    /// <summary>The whole, as <c>cluster status</c> shows it.</summary>
+    /// <summary>The output of <c>cluster status</c>.</summary>
     public static OutputRecord Status(ClusterView view, ClusterHealth health)
     {
         PartitionView[] users = [.. view.Partitions.Where(p => !p.IsInternal)];
@@ -31,7 +31,7 @@ internal static class ClusterRecords
         };
     }
 
-    /// <summary>The health alone.</summary>
+    /// <summary>The output of <c>cluster health</c>.</summary>
     public static OutputRecord Health(ClusterView view, ClusterHealth health) => new()
     {
         { "healthy", health.IsHealthy, health.IsHealthy ? "yes" : "NO" },
@@ -153,7 +153,7 @@ internal static class ClusterRecords
     private static string LagText(TimeSpan lag) => lag == TimeSpan.Zero ? "0" : HumanSize.Duration(lag);
 
     private static string DetailOf(NodeView node) => node.Presence == NodePresence.Partial
-        ? $"not heard by node {string.Join(" and ", node.UnheardBy)}"
+        ? $"unreachable from node {string.Join(" and ", node.UnheardBy)}"
         : node.Failure ?? (node.Described.IsBeingRemoved ? "being removed" : "");
 
     private static string DetailOf(PartitionView partition) => string.Join("; ", new[]

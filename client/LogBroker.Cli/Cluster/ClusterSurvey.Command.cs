@@ -2,15 +2,15 @@ using LogBroker.Client;
 
 namespace LogBroker.Cli;
 
-/// <summary>The survey of a command. The web console shares the other part.</summary>
+/// <summary>The CLI-only part of the class. The other part is shared with the web console.</summary>
 internal static partial class ClusterSurvey
 {
-    /// <summary>Asks. When nobody answers, fails as any other command does.</summary>
-    /// <param name="context">The command's.</param>
+    /// <summary>Queries all nodes. If none responds, fails like any other command.</summary>
+    /// <param name="context">The command's context.</param>
     /// <param name="topic">The topic whose partitions are wanted; null for all.</param>
-    /// <param name="ct">Ends it.</param>
-    /// <param name="before">The last look of a command that looks again: its nodes may have replaced those of the command line.</param>
-    /// <exception cref="LogBrokerException">Nobody answers, or somebody refuses.</exception>
+    /// <param name="ct">Cancels the query.</param>
+    /// <param name="before">The previous result of a polling command; its nodes may have replaced the bootstrap servers.</param>
+    /// <exception cref="LogBrokerException">No node responds, or a node rejects the request.</exception>
     public static async Task<ClusterView> TakeAsync(CommandContext context, string? topic, CancellationToken ct, ClusterView? before = null)
     {
         await using LogBrokerClient quick = context.CreateImpatientClient();

@@ -3,21 +3,18 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cli;
 
-/// <summary>
-/// Asks every node that can be found, in parallel and with a short deadline each: first the servers of the command line, then those that
-/// the answers name.
-/// </summary>
+/// <summary>Queries all nodes in parallel, each with a short timeout: first the bootstrap servers, then the nodes they list.</summary>
 internal static partial class ClusterSurvey
 {
     private const int ServersMax = 1_024;
 
-    /// <summary>Asks all nodes, and says why when none answers.</summary>
-    /// <param name="quick">Asks each node once.</param>
-    /// <param name="patient">Used when none answers: it retries, may know other nodes, and tells a missing right from a slow node.</param>
+    /// <summary>Queries all nodes, and throws with the cause if none responds.</summary>
+    /// <param name="quick">Queries each node once.</param>
+    /// <param name="patient">Fallback: it retries, may know other nodes, and distinguishes a missing permission from a slow node.</param>
     /// <param name="topic">The topic whose partitions are wanted; null for all.</param>
-    /// <param name="ct">Ends it.</param>
-    /// <param name="before">An earlier look, whose nodes are asked too; or null.</param>
-    /// <exception cref="LogBrokerException">Nobody answers, or all refuse.</exception>
+    /// <param name="ct">Cancels the query.</param>
+    /// <param name="before">An earlier result, whose nodes are also queried; or null.</param>
+    /// <exception cref="LogBrokerException">No node responds, or all reject the request.</exception>
     public static async Task<ClusterView> TakeAsync(
         LogBrokerClient quick, LogBrokerClient patient, string? topic, CancellationToken ct, ClusterView? before = null)
     {
@@ -91,7 +88,7 @@ internal static partial class ClusterSurvey
     {
         if (failure.Reason == ErrorCode.Timeout)
         {
-            return "no answer in time";
+            return "request timed out";
         }
 
         string prefix = $"cannot reach {server}: ";

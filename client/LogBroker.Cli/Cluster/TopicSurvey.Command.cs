@@ -2,7 +2,7 @@ using LogBroker.Client;
 
 namespace LogBroker.Cli;
 
-/// <summary>The survey of a command. The web console shares the other part.</summary>
+/// <summary>The CLI-only part of the class. The other part is shared with the web console.</summary>
 internal sealed partial class TopicSurvey
 {
     public TopicSurvey(CommandContext context, LogBrokerClient client)

@@ -3,8 +3,8 @@ using LogBroker.Client;
 namespace LogBroker.Cli;
 
 /// <summary>
-/// Describes topics by the answers of their partitions' leaders. Another node knows the end and the size of a partition a little late, or
-/// not at all; its answer counts when the leader does not answer within a moment.
+/// Describes topics by querying their partitions' leaders. Other nodes learn a partition's end offset and size late or never, so their
+/// response is used only if the leader does not respond quickly.
 /// </summary>
 internal sealed partial class TopicSurvey : IAsyncDisposable
 {
@@ -12,7 +12,7 @@ internal sealed partial class TopicSurvey : IAsyncDisposable
     private readonly LogBrokerClient _quick;
     private Dictionary<int, string>? _addresses;
 
-    /// <summary>Asks leaders through <paramref name="quick"/>, which has short timeouts and ends with the survey.</summary>
+    /// <summary>Queries leaders through <paramref name="quick"/>, which has short timeouts and is disposed with this object.</summary>
     public TopicSurvey(LogBrokerClient client, LogBrokerClient quick)
     {
         _client = client;
@@ -20,7 +20,7 @@ internal sealed partial class TopicSurvey : IAsyncDisposable
     }
 
     /// <summary>One topic.</summary>
-    /// <exception cref="LogBrokerException">There is none, or nobody answers.</exception>
+    /// <exception cref="LogBrokerException">The topic does not exist, or no node responds.</exception>
     public async Task<TopicDescription> GetAsync(string topic, CancellationToken ct)
     {
         TopicDescription first = await _client.Topics.GetAsync(topic, ct);
@@ -37,7 +37,7 @@ internal sealed partial class TopicSurvey : IAsyncDisposable
     }
 
     /// <summary>All topics by name.</summary>
-    /// <exception cref="LogBrokerException">Nobody answers.</exception>
+    /// <exception cref="LogBrokerException">No node responds.</exception>
     public async IAsyncEnumerable<TopicDescription> ListAsync(
         bool includeInternal, [System.Runtime.CompilerServices.EnumeratorCancellation] CancellationToken ct)
     {
@@ -57,7 +57,7 @@ internal sealed partial class TopicSurvey : IAsyncDisposable
     /// <inheritdoc/>
     public ValueTask DisposeAsync() => _quick.DisposeAsync();
 
-    /// <summary>A topic, with each partition as the node describes it that claims to lead it.</summary>
+    /// <summary>Replaces each partition's description with the one from the node that claims to lead it.</summary>
     internal static TopicDescription Merge(TopicDescription first, IEnumerable<(int Node, TopicDescription? Said)> words)
     {
         ILookup<int, PartitionDescription> leaders = words

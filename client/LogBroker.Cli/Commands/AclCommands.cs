@@ -7,20 +7,19 @@ namespace LogBroker.Cli;
 /// <summary><c>acl allow</c>, <c>deny</c>, <c>list</c> and <c>delete</c>.</summary>
 internal static class AclCommands
 {
-    /// <summary>The group.</summary>
-    public static CliCommand Create() => new("acl", "Say who may do what. What no rule allows is denied.")
+    public static CliCommand Create() => new("acl", "Manage ACLs. Anything that no rule allows is denied.")
     {
         Add(
             AccessPermission.Allow,
-            "Give a user rights.",
+            "Grant permissions to a user.",
             ("acl allow shop --producer --topic orders", "write to a topic"),
             ("acl allow billing --consumer -t orders -g billing", "read it with a group"),
             ("acl allow shop --operation all --topic shop. --prefix", "everything on topics that begin with shop."),
             ("acl allow monitor --operation describe --cluster", "cluster status and cluster health")),
         Add(
             AccessPermission.Deny,
-            "Forbid a user something, whatever other rules allow.",
-            ("acl deny shop --operation delete --topic '*'", "no topic and no record")),
+            "Deny permissions to a user. This overrides allow rules.",
+            ("acl deny shop --operation delete --topic '*'", "may not delete topics or records")),
         List(),
         Delete(),
     };
@@ -48,12 +47,12 @@ internal static class AclCommands
     private static CliCommand List()
     {
         var options = new RuleOptions();
-        var command = new CliCommand("list", "List access rules.")
+        var command = new CliCommand("list", "List ACL rules.")
         {
             Examples =
             [
                 ("acl list shop", "the rules that name this user"),
-                ("acl list --topic orders", "all that cover this topic, by a prefix or '*' too"),
+                ("acl list --topic orders", "all rules for this topic, including prefixes and '*'"),
             ],
             Run = async (context, ct) =>
             {
@@ -70,15 +69,15 @@ internal static class AclCommands
     {
         var options = new RuleOptions();
         var change = new TopicChange();
-        Option<bool> dryRun = Options.Switch("--dry-run", null, "Show the rules, and delete none.");
-        Option<bool> all = Options.Switch("--all", null, "Needed when nothing narrows the choice.");
-        var command = new CliCommand("delete", "Delete access rules.")
+        Option<bool> dryRun = Options.Switch("--dry-run", null, "Show the matching rules without deleting them.");
+        Option<bool> all = Options.Switch("--all", null, "Delete every rule; required when no filter is given.");
+        var command = new CliCommand("delete", "Delete ACL rules.")
         {
             Options = { all, change.Yes, dryRun },
             Examples =
             [
                 ("acl delete shop", "all rules that name this user"),
-                ("acl delete shop --producer --topic orders", "what acl allow made with these words"),
+                ("acl delete shop --producer --topic orders", "undoes acl allow with the same arguments"),
             ],
             Run = async (context, ct) =>
             {
@@ -110,13 +109,13 @@ internal static class AclCommands
         return options.AddTo(command, isFilter: true);
     }
 
-    /// <summary>A rule for <c>shop*</c> would be kept, and cover nothing.</summary>
+    /// <summary>A rule for <c>shop*</c> would be stored but match nothing.</summary>
     private static void RequireNoWildcard(AccessRule rule)
     {
         if (rule.Name.EndsWith('*') && (rule.Name != AccessRule.Any || rule.Pattern == AccessPattern.Prefixed))
         {
             throw CliException.Usage(
-                $"--{RuleOptions.Word(rule.Resource)} {ShownValue.Of(rule.Name)}: write '*' alone, or a beginning without * and --prefix");
+                $"--{RuleOptions.Word(rule.Resource)} {ShownValue.Of(rule.Name)}: write '*' alone, or use --prefix and leave out the *");
         }
     }
 

@@ -5,11 +5,10 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cli;
 
-/// <summary><c>certs renew</c> and <c>certs list</c>; the group that holds <c>certs create</c> too. They ask no broker.</summary>
+/// <summary>The <c>certs</c> command group, with <c>renew</c> and <c>list</c>. These commands contact no broker.</summary>
 internal static class CertsCommands
 {
-    /// <summary>The group.</summary>
-    public static CliCommand Create() => new("certs", "Make the certificates of a cluster and its clients.")
+    public static CliCommand Create() => new("certs", "Create and renew the certificates of a cluster and its clients.")
     {
         CertsCreateCommand.Create(),
         Renew(),
@@ -17,7 +16,7 @@ internal static class CertsCommands
         List(),
     };
 
-    /// <summary>Writes what a directory has as data.</summary>
+    /// <summary>Writes the directory's certificates to stdout.</summary>
     public static void Show(CommandContext context, CertificateDirectory directory)
     {
         DateTimeOffset now = context.Host.Time.GetUtcNow();
@@ -39,11 +38,11 @@ internal static class CertsCommands
             Description = "Such as node-1 or admin; default all.",
             Arity = ArgumentArity.ZeroOrMore,
         };
-        return new CliCommand("renew", "Issue certificates anew, with the same names and authority, and new keys.")
+        return new CliCommand("renew", "Reissue certificates with new keys, keeping their names and CA.")
         {
             Arguments = { names },
             Options = { options.Out, options.Days },
-            Examples = [("certs renew", "all of them"), ("certs renew node-2 admin --days 90", "some")],
+            Examples = [("certs renew", "all of them"), ("certs renew node-2 admin --days 90", "only these two")],
             Details = "The old certificates stay valid until they expire.",
             Run = options.InDirectory((context, directory) =>
             {
@@ -54,12 +53,12 @@ internal static class CertsCommands
                     throw new CliException(
                         ExitCode.NotFound,
                         $"{directory.Root} has no certificate{(unknown is null ? "s" : " of " + ShownValue.Of(unknown))}",
-                        known.Length == 0 ? "name the directory of certs create with --out" : "there are: " + string.Join(", ", known));
+                        known.Length == 0 ? "name the directory of certs create with --out" : "available: " + string.Join(", ", known));
                 }
 
                 options.Issue(context, directory, [.. chosen.Select(directory.HolderOf)]);
                 context.Note($"renewed {string.Join(", ", chosen.Select(name => directory.PathOf(name)))}");
-                context.Note("Copy the files over the old ones. Nodes and clients take them up without a restart.");
+                context.Note("Copy the files over the old ones. Nodes and clients reload them without a restart.");
                 if (context.HasOutputFormat)
                 {
                     Show(context, directory);

@@ -3,26 +3,25 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cli;
 
-/// <summary><c>certs create</c>: makes what is missing, and says what goes where.</summary>
+/// <summary><c>certs create</c>: creates missing certificates and explains where to copy each.</summary>
 internal static class CertsCreateCommand
 {
-    /// <summary>The command.</summary>
     public static CliCommand Create()
     {
         var options = new CertificateOptions();
         Option<string?> nodes = Options.Text("--nodes", "-n", "ID@HOST,…", "As the broker's --cluster; plain hosts are numbered from 1.");
-        Option<string[]> aliases = Options.Many("--alias", null, "ID@HOST,…", "More names or addresses of these nodes.");
-        Option<string[]> clients = Options.Many("--clients", null, "NAME,…", "Users who get a client certificate, beside admin.");
-        return new CliCommand("create", "Make an authority, and certificates for nodes, the administrator and clients.")
+        Option<string[]> aliases = Options.Many("--alias", null, "ID@HOST,…", "Additional names or addresses of these nodes.");
+        Option<string[]> clients = Options.Many("--clients", null, "NAME,…", "Users who get a client certificate, in addition to admin.");
+        return new CliCommand("create", "Create a CA, and certificates for nodes, the administrator and clients.")
         {
             Options = { nodes, aliases, clients, options.Out, options.Days },
             Examples =
             [
                 ("certs create --nodes host1,host2,host3", "a cluster of three"),
                 ("certs create --nodes 10.0.0.1 --alias 1@broker.test", "one node with two names"),
-                ("certs create --clients shop,billing", "later, by the same authority"),
+                ("certs create --clients shop,billing", "add clients later, with the same CA"),
             ],
-            Details = "Run again, it keeps the authority and adds only what is missing.",
+            Details = "Running it again keeps the CA and adds only what is missing.",
             Run = options.InDirectory((context, directory) =>
             {
                 ParseResult given = context.Arguments;
@@ -31,7 +30,7 @@ internal static class CertsCreateCommand
                 string[] users = [.. given.GetRequiredValue(clients).SelectMany(c => c.Split(',', StringSplitOptions.TrimEntries))];
                 if (cluster.Length == 0 && (directory.IsNew || users.Length == 0))
                 {
-                    throw CliException.Usage("--nodes is missing; add --nodes HOST,…, or --clients and the --out of an existing authority");
+                    throw CliException.Usage("--nodes is missing; add --nodes HOST,…, or --clients and the --out of an existing CA");
                 }
 
                 CertificateHolder[] wanted = HoldersOf(cluster, more, users);
@@ -39,8 +38,8 @@ internal static class CertsCreateCommand
                 bool isNew = directory.IsNew;
                 options.Issue(context, directory, missing);
                 string verb = isNew ? "made" : "kept";
-                context.Note($"{verb} {directory.AuthorityKeyFile}: issues certificates; keep it safe, and copy it to no node");
-                context.Note($"{verb} {directory.AuthorityFile}: no secret; for clients with a password or token");
+                context.Note($"{verb} {directory.AuthorityKeyFile}: issues certificates; keep it safe, and never copy it to a node");
+                context.Note($"{verb} {directory.AuthorityFile}: not secret; for clients with a password or token");
                 Array.ForEach(wanted, holder => SayWhere(context, directory, holder, missing.Any(m => m.Name == holder.Name)));
                 SayHowToStart(context, directory, cluster);
                 if (context.HasOutputFormat)
@@ -74,14 +73,14 @@ internal static class CertsCreateCommand
     {
         string? problem = CertificateChecks.TimeProblemOf(directory.CertificateOf(holder.Name), context.Host.Time.GetUtcNow());
         string where = problem is not null ? $"it {problem}; run: logbroker certs renew {holder.Name}"
-            : holder.Node is null ? $"whoever has it is the user {holder.Name}"
+            : holder.Node is null ? $"authenticates its holder as the user {holder.Name}"
             : $"copy it to {holder.Hosts[0]}";
         context.Note($"{(isMade ? "made" : "kept")} {directory.PathOf(holder.Name)}: {where}");
     }
 
     private static void SayHowToStart(CommandContext context, CertificateDirectory directory, NodeEntry[] cluster)
     {
-        // Some nodes of a larger cluster do not say its list.
+        // With only some nodes of a larger cluster, the full --cluster list is unknown.
         if (cluster.Length == 0 || directory.Names().Count(name => name.StartsWith("node-", StringComparison.Ordinal)) > cluster.Length)
         {
             return;

@@ -6,7 +6,6 @@ namespace LogBroker.Cli;
 /// <summary><c>certs replace-ca</c>: runs one step of <see cref="AuthorityReplacement"/>, and names the next.</summary>
 internal static class CertsReplaceCommand
 {
-    /// <summary>The command.</summary>
     public static CliCommand Create()
     {
         var options = new CertificateOptions();

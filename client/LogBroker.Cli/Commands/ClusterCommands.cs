@@ -2,11 +2,10 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cli;
 
-/// <summary><c>cluster status</c> and <c>cluster health</c>; the group that holds the others.</summary>
+/// <summary>The <c>cluster</c> command group, with <c>status</c> and <c>health</c>.</summary>
 internal static class ClusterCommands
 {
-    /// <summary>The group.</summary>
-    public static CliCommand Create() => new("cluster", "Look at the cluster, add and remove nodes, move leaders and replicas.")
+    public static CliCommand Create() => new("cluster", "Inspect the cluster, add and remove nodes, move leaders and replicas.")
     {
         Status(),
         Health(),
@@ -28,17 +27,17 @@ internal static class ClusterCommands
     private static CliCommand Status()
     {
         var watch = new ClusterWatch();
-        return new CliCommand("status", "Show the health of the cluster in one sentence, and the facts behind it.")
+        return new CliCommand("status", "Show the health of the cluster in one sentence, followed by details.")
         {
             Options = { watch.Watch, watch.WaitHealthy },
             Examples =
             [
-                ("cluster status", "is all well, and if not, which command shows more?"),
-                ("cluster status --watch", "again whenever something changes"),
+                ("cluster status", "health, and a command to investigate each problem"),
+                ("cluster status --watch", "prints again on every change"),
                 ("cluster status -o json | jq .healthy", "for scripts"),
             ],
-            Details = "Every node that can be found is asked; about a partition its leader's word counts.\n"
-                + "Exit code 0 whatever the health is: scripts ask logbroker cluster health.",
+            Details = "Queries every known node. The state of each partition is taken from its leader.\n"
+                + "Exits with 0 even if the cluster is unhealthy; in scripts, use logbroker cluster health.",
             Run = (context, ct) => watch.RunAsync(
                 context,
                 (view, health, at) =>
@@ -58,18 +57,18 @@ internal static class ClusterCommands
     private static CliCommand Health()
     {
         var watch = new ClusterWatch();
-        return new CliCommand("health", "Say in one line, and by the exit code, whether the cluster is healthy.")
+        return new CliCommand("health", "Report in one line and in the exit code whether the cluster is healthy.")
         {
             Options = { watch.Watch, watch.WaitHealthy },
             Examples =
             [
-                ("cluster health", "exit code 0 when it is"),
-                ("cluster health --wait-healthy --timeout 2m", "behind a restart, before the next one"),
+                ("cluster health", "exit code 0 if healthy"),
+                ("cluster health --wait-healthy --timeout 2m", "between the steps of a rolling restart"),
                 ("cluster health --watch", "a line whenever it changes"),
             ],
-            Details = "Exit codes: 0 healthy; 10 everything works, but would not after the next failure (a node is silent, a partition is\n"
+            Details = "Exit codes: 0 healthy; 10 everything works, but would not after the next failure (a node is down, a partition is\n"
                 + "under-replicated, a disk is nearly full); 11 something does not work (no leader, no controller, damage, a full disk);\n"
-                + "6 nobody answers; 7 --wait-healthy was in vain.",
+                + "6 no node responds; 7 --wait-healthy timed out.",
             Run = (context, ct) => watch.RunAsync(
                 context,
                 (view, health, at) =>

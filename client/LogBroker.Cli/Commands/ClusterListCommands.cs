@@ -6,17 +6,16 @@ namespace LogBroker.Cli;
 /// <summary><c>cluster nodes</c> and <c>cluster partitions</c>.</summary>
 internal static class ClusterListCommands
 {
-    /// <summary>The nodes.</summary>
-    public static CliCommand Nodes() => new("nodes", "List the nodes: who is there, who leads how much.")
+    public static CliCommand Nodes() => new("nodes", "List the nodes with their state, and their leader and replica counts.")
     {
         Examples =
         [
-            ("cluster nodes", "all of them, silent ones too"),
-            ("cluster nodes -o json | jq '.nodes[] | select(.state != \"online\")'", "those that need a look"),
+            ("cluster nodes", "all nodes, including those that are down"),
+            ("cluster nodes -o json | jq '.nodes[] | select(.state != \"online\")'", "those that need attention"),
         ],
-        Details = "States: online; partial (it answers, but another node does not hear it); unreachable (it does not answer here, but\n"
-            + "another node hears it); silent (nobody hears it); joining (it answers, and the cluster does not know it yet);\n"
-            + "admitted (it was added, and never started).",
+        Details = "States: online; partial (responds, but another node cannot reach it); unreachable (this client cannot reach it, but\n"
+            + "another node can); silent (no node can reach it); joining (responds, but is not registered yet);\n"
+            + "admitted (added, but never started).",
         Run = async (context, ct) =>
         {
             ClusterView view = await ClusterSurvey.TakeAsync(context, topic: null, ct);
@@ -25,24 +24,23 @@ internal static class ClusterListCommands
         },
     };
 
-    /// <summary>The partitions.</summary>
     public static CliCommand Partitions()
     {
         Option<bool> underReplicated =
             Options.Switch("--under-replicated", "-u", "Only those with a replica that is known not to be in sync.");
         Option<bool> leaderless = Options.Switch("--leaderless", "-l", "Only those without a leader.");
         Option<string?> topic = Options.Text("--topic", "-t", "TOPIC", "Only those of this topic.");
-        return new CliCommand("partitions", "List the partitions: leader, replicas, and how far behind they are.")
+        return new CliCommand("partitions", "List the partitions: leader, replicas and replication lag.")
         {
             Options = { underReplicated, leaderless, topic },
             Examples =
             [
-                ("cluster partitions", "all of them, the broker's own too"),
-                ("cluster partitions --leaderless --under-replicated", "those that need a look"),
+                ("cluster partitions", "all partitions, including internal ones"),
+                ("cluster partitions --leaderless --under-replicated", "those that need attention"),
                 ("cluster partitions -t orders -o json", "with the progress of each replica"),
             ],
-            Details = "Both filters together list what matches one of them.\n"
-                + "A '?' says that the leader did not answer: nobody else knows how far its replicas are.",
+            Details = "With both filters, partitions that match either are listed.\n"
+                + "A '?' means that the leader did not respond; only the leader knows the progress of the replicas.",
             Run = async (context, ct) =>
             {
                 string? name = context.Arguments.GetValue(topic);
@@ -73,7 +71,7 @@ internal static class ClusterListCommands
                 NodeView[] missing = [.. view.Nodes.Where(n => n.Status is null)];
                 if (missing.Length > 0)
                 {
-                    context.Note("no answer from " + string.Join(", ", missing.Select(Missing)));
+                    context.Note("no response from " + string.Join(", ", missing.Select(Missing)));
                 }
 
                 return ExitCode.Ok;

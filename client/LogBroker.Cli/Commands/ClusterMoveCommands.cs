@@ -5,25 +5,24 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cli;
 
-/// <summary><c>cluster moves</c>, <c>cluster cancel-moves</c> and <c>cluster throttle</c>: for moves that are under way.</summary>
+/// <summary><c>cluster moves</c>, <c>cluster cancel-moves</c> and <c>cluster throttle</c>: for reassignments in progress.</summary>
 internal static class ClusterMoveCommands
 {
-    /// <summary>The moves, once or again and again.</summary>
     public static CliCommand Moves()
     {
-        Option<bool> watch = Options.Switch("--watch", "-w", "Go on looking, and show whatever changes, until Ctrl-C.");
+        Option<bool> watch = Options.Switch("--watch", "-w", "Keep polling and print every change, until Ctrl-C.");
         Option<bool> wait = MoveWait.Option("all moves have ended");
-        return new CliCommand("moves", "List the partitions that move: how far they are, and what they wait for.")
+        return new CliCommand("moves", "List partition reassignments, their progress, and what they are waiting for.")
         {
             Options = { watch, wait },
             Examples =
             [
-                ("cluster moves", "those under way, and those that ended lately"),
-                ("cluster moves --watch", "again whenever something changes"),
+                ("cluster moves", "moves in progress, and recently finished ones"),
+                ("cluster moves --watch", "prints again on every change"),
                 ("cluster moves -o json | jq .atRest", "true when all have ended, for scripts"),
             ],
-            Details = "States: waiting (for what the reason says); copying; changing (the new nodes get their votes); done; cancelled.\n"
-                + "A '?' as the time left says that it is not known yet, or that more is written than is copied.",
+            Details = "States: waiting (see the reason); copying; changing (the new replicas become voters); done; cancelled.\n"
+                + "A '?' as the time left means that there is no estimate yet, or that writes outpace the copy.",
             Run = async (context, ct) =>
             {
                 await using LogBrokerClient client = context.CreateClient();
@@ -44,21 +43,20 @@ internal static class ClusterMoveCommands
         };
     }
 
-    /// <summary>Moving partitions go back.</summary>
     public static CliCommand Cancel()
     {
         Option<string?> topic = Options.Text("--topic", "-t", "TOPIC", "Only the moves of this topic. Default: all.");
         Option<string[]> partitions = Options.Many("--partition", "-p", "N", "Only these of its partitions: 0, 0,2 or 0-5.");
-        Option<bool> wait = MoveWait.Option("they are back");
-        return new CliCommand("cancel-moves", "Have moving partitions stay on the nodes that they had.")
+        Option<bool> wait = MoveWait.Option("they are rolled back");
+        return new CliCommand("cancel-moves", "Cancel reassignments, keeping the partitions on their original nodes.")
         {
             Options = { topic, partitions, wait },
             Examples =
             [
                 ("cluster cancel-moves", "all of them"),
-                ("cluster cancel-moves -t orders -p 3 --wait", "one; it is back when this returns"),
+                ("cluster cancel-moves -t orders -p 3 --wait", "one move; returns once it is rolled back"),
             ],
-            Details = "This works while new nodes are dead too. What they have copied is deleted. A move that is done stays done.\n"
+            Details = "Works even if the target nodes are down. Their partial copies are deleted. Completed moves are not undone.\n"
                 + "A node that was to be removed and keeps a replica stays in the cluster.",
             Run = async (context, ct) =>
             {
@@ -75,14 +73,14 @@ internal static class ClusterMoveCommands
                     name is null ? null : (chosen ?? Enumerable.Range(0, count)).Select(p => new TopicPartition(name, p)), ct);
                 if (context.Arguments.GetValue(wait))
                 {
-                    // The broker's own partitions may go on growing, and are waited for only where they were cancelled.
+                    // Internal partitions may keep gaining replicas, so wait only for those whose moves were cancelled.
                     bool IsAwaited(PartitionMove move) => name is null
                         ? !TopicName.IsInternal(move.Topic) || plan.Moves.Any(m => m.Topic == move.Topic && m.Partition == move.Partition)
                         : move.Topic == name && chosen?.Contains(move.Partition) != false;
                     await new MoveWait(context, client).ForMovesAsync([.. plan.Wanted], IsAwaited, ct);
                 }
 
-                // The nodes that they go back to have all of them.
+                // The original nodes already have all the data.
                 plan = plan with { Moves = [.. plan.Moves.Select(move => move with { SizeBytes = 0 })] };
                 context.Outcome(
                     MoveRecords.Plan(plan, isApplied: true, context.Format),
@@ -92,17 +90,16 @@ internal static class ClusterMoveCommands
         };
     }
 
-    /// <summary>Moves get slower or faster.</summary>
     public static CliCommand Throttle()
     {
         var rate = new Argument<string>("rate") { HelpName = "RATE|off", Description = "Bytes per second, such as 50MiB; or off." };
         rate.CompletionSources.Add("off");
-        return new CliCommand("throttle", "Limit how fast each node copies replicas that move.")
+        return new CliCommand("throttle", "Limit the replication rate of reassignments on each node.")
         {
             Arguments = { rate },
-            Examples = [("cluster throttle 50MiB", "at once, also for moves under way"), ("cluster throttle off", "as fast as it goes")],
-            Details = "It limits what a node sends to new replicas, and what its own new replicas fetch; never replicas that vote.\n"
-                + "It stays until it is changed. A partition that is written faster than that never arrives: cluster moves says so.",
+            Examples = [("cluster throttle 50MiB", "also applies to running moves"), ("cluster throttle off", "no limit")],
+            Details = "Limits what a node sends to new replicas and what its own new replicas fetch. Voters are never throttled.\n"
+                + "The limit persists until changed. If writes exceed it, a move never completes; cluster moves reports this.",
             Run = async (context, ct) =>
             {
                 long bytes = ParseRate(context.Arguments.GetRequiredValue(rate));
@@ -116,8 +113,8 @@ internal static class ClusterMoveCommands
         };
     }
 
-    /// <summary>How many partitions a topic has.</summary>
-    /// <exception cref="CliException">One of the chosen ones is not among them.</exception>
+    /// <summary>Returns a topic's partition count.</summary>
+    /// <exception cref="CliException">The topic or a chosen partition does not exist.</exception>
     internal static async Task<int> PartitionCountAsync(LogBrokerClient client, string topic, int[]? chosen, CancellationToken ct)
     {
         int count = (await client.Cluster.ListPartitionsAsync(topic, server: null, ct)).Count;
@@ -134,7 +131,7 @@ internal static class ClusterMoveCommands
     private static long ParseRate(string text) =>
         text == "off" ? 0
         : HumanUnits.TryParseBytes(text.EndsWith("/s", StringComparison.Ordinal) ? text[..^2] : text, out long bytes) && bytes > 0 ? bytes
-        : throw CliException.Usage($"'{text}' is no rate above 0", "bytes per second, such as 50MiB or 100MB/s; off for no limit");
+        : throw CliException.Usage($"'{text}' is not a rate above 0", "bytes per second, such as 50MiB or 100MB/s; off for no limit");
 
     private static async Task<ExitCode> WatchAsync(CommandContext context, LogBrokerClient client, CancellationToken ct)
     {
@@ -146,7 +143,7 @@ internal static class ClusterMoveCommands
         }
         catch (OperationCanceledException) when (ct.IsCancellationRequested && last is { IsAtRest: false })
         {
-            context.Note("the moves go on");
+            context.Note("the moves continue");
             throw;
         }
 

@@ -8,10 +8,9 @@ namespace LogBroker.Cli;
 /// <summary><c>cluster add-node</c>, <c>cluster replace-node</c> and <c>cluster remove-node</c>.</summary>
 internal static class ClusterNodeCommands
 {
-    /// <summary>A node is admitted.</summary>
     public static CliCommand Add()
     {
-        Argument<string> node = NodeNumbers.Argument("ID", "The number of the new node.");
+        Argument<string> node = NodeNumbers.Argument("ID", "The id of the new node.");
         var address = new Argument<string>("address")
         {
             HelpName = "HOST:PORT",
@@ -25,8 +24,8 @@ internal static class ClusterNodeCommands
                 ("cluster add-node 4 10.0.0.4:7071", "then start node 4 with the command that is printed"),
                 ("cluster reassign --apply --wait", "gives it its share of the partitions"),
             ],
-            Details = "The node starts with an empty data directory, and gets no partitions by itself.\n"
-                + "Add to the printed command what is its own: --data-dir, the addresses for clients, its rack.",
+            Details = "The node starts with an empty data directory, and existing partitions do not move to it automatically.\n"
+                + "Add the node's own settings to the printed command: --data-dir, client addresses and rack.",
             Run = async (context, ct) =>
             {
                 int id = NodeNumbers.Parse(context.Arguments.GetRequiredValue(node));
@@ -47,22 +46,21 @@ internal static class ClusterNodeCommands
         };
     }
 
-    /// <summary>One node takes the places of another.</summary>
     public static CliCommand Replace()
     {
-        Argument<string> old = NodeNumbers.Argument("OLD", "The node that leaves; it may be dead.", "old");
-        Argument<string> by = NodeNumbers.Argument("NEW", "The node that takes its places; add it first.", "new");
+        Argument<string> old = NodeNumbers.Argument("OLD", "The node to remove; it may be down.", "old");
+        Argument<string> by = NodeNumbers.Argument("NEW", "The node that takes over its replicas; add it first.", "new");
         var removal = new Removal();
-        return new CliCommand("replace-node", "Give all replicas of a node to another one, and remove the first.")
+        return new CliCommand("replace-node", "Move all replicas of a node to another node, then remove the old node.")
         {
             Arguments = { old, by },
             Options = { removal.Wait, removal.Change.Yes, removal.Change.DryRun },
             Examples =
             [
-                ("cluster replace-node 3 7", "says what will be copied, and asks"),
+                ("cluster replace-node 3 7", "shows what will be copied, and asks for confirmation"),
                 ("cluster replace-node 3 7 --wait -y", "node 3 is removed when this returns"),
             ],
-            Details = "The new node copies from the leaders, so the old one need not run. A removed node never comes back by itself.",
+            Details = "The new node copies from the leaders, so the old one need not run. A removed node never rejoins automatically.",
             Run = (context, ct) =>
             {
                 int id = NodeNumbers.Parse(context.Arguments.GetRequiredValue(old));
@@ -70,20 +68,19 @@ internal static class ClusterNodeCommands
                 return removal.RunAsync(
                     context,
                     id,
-                    $"replace node {id} by node {next}, and remove it for good?",
+                    $"replace node {id} with node {next}, and remove it permanently?",
                     (cluster, validateOnly) => cluster.ReplaceNodeAsync(id, next, validateOnly, ct),
                     ct);
             },
         };
     }
 
-    /// <summary>A node leaves.</summary>
     public static CliCommand Remove()
     {
         Argument<string> node = NodeNumbers.Argument("ID");
         Option<bool> move = Options.Switch("--move", null, "First spread its replicas over the other nodes.");
         var removal = new Removal();
-        return new CliCommand("remove-node", "Remove a node from the cluster for good.")
+        return new CliCommand("remove-node", "Remove a node from the cluster permanently.")
         {
             Arguments = { node },
             Options = { move, removal.Wait, removal.Change.Yes, removal.Change.DryRun },
@@ -93,21 +90,21 @@ internal static class ClusterNodeCommands
                 ("cluster remove-node 3 --move --wait -y", "node 3 is removed when this returns"),
             ],
             Details = "Without --move a node that has replicas is refused, with exit code 4.\n"
-                + "A removed node never comes back by itself: it must be added again, and start with an empty data directory.",
+                + "A removed node never rejoins automatically: it must be added again, and start with an empty data directory.",
             Run = (context, ct) =>
             {
                 int id = NodeNumbers.Parse(context.Arguments.GetRequiredValue(node));
                 return removal.RunAsync(
                     context,
                     id,
-                    $"remove node {id} for good?",
+                    $"remove node {id} permanently?",
                     (cluster, validateOnly) => cluster.RemoveNodeAsync(id, context.Arguments.GetValue(move), validateOnly, ct),
                     ct);
             },
         };
     }
 
-    /// <summary>What the two commands that remove a node have in common: show, ask, do, wait.</summary>
+    /// <summary>The steps shared by replace-node and remove-node: preview, confirm, apply, wait.</summary>
     private sealed class Removal
     {
         public Option<bool> Wait { get; } = MoveWait.Option("the node is removed");
@@ -138,7 +135,7 @@ internal static class ClusterNodeCommands
                 || (plan.Moves.Count == 0 && (await client.Cluster.ListNodesAsync(server: null, ct)).RemovedNodeIds.Contains(node));
             context.Outcome(
                 Record(context, node, plan, isApplied: true, isRemoved),
-                isRemoved ? $"node {node} is removed" : $"node {node} is removed as soon as it has no replicas; {MoveWords.WatchHint}");
+                isRemoved ? $"node {node} is removed" : $"node {node} will be removed once it has no replicas; {MoveWords.WatchHint}");
             return ExitCode.Ok;
         }
 

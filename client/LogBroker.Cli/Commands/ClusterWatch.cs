@@ -4,25 +4,23 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cli;
 
-/// <summary>Shows a cluster; returns the exit code. The time is given when it is shown again and again.</summary>
+/// <summary>Prints the cluster's state and returns the exit code. The time is set only in watch mode.</summary>
 internal delegate ExitCode ShowCluster(ClusterView view, ClusterHealth health, string? at);
 
 /// <summary>Shows a cluster once, until it is healthy, or for ever: <c>--watch</c> and <c>--wait-healthy</c>.</summary>
 internal sealed class ClusterWatch
 {
-    /// <summary>How long is waited for a cluster unless <c>--timeout</c> says otherwise.</summary>
+    /// <summary>The default of <c>--timeout</c> when waiting for a cluster.</summary>
     public static readonly TimeSpan WaitDefault = TimeSpan.FromSeconds(60);
 
     private static readonly TimeSpan WaitInterval = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>Again and again.</summary>
-    public Option<bool> Watch { get; } = Options.Switch("--watch", "-w", "Go on looking, and show whatever changes, until Ctrl-C.");
+    public Option<bool> Watch { get; } = Options.Switch("--watch", "-w", "Keep polling and print every change, until Ctrl-C.");
 
-    /// <summary>Until it is healthy.</summary>
     public Option<bool> WaitHealthy { get; } =
         Options.Switch("--wait-healthy", null, "Wait until the cluster is healthy, at most --timeout (default 60s).");
 
-    /// <summary>Looks and shows, as the options say.</summary>
+    /// <summary>Queries and prints the cluster's state in the mode that the options select.</summary>
     public async Task<ExitCode> RunAsync(CommandContext context, ShowCluster show, CancellationToken ct)
     {
         bool isWaiting = context.Arguments.GetValue(WaitHealthy);
@@ -30,7 +28,7 @@ internal sealed class ClusterWatch
         {
             if (isWaiting)
             {
-                throw CliException.Usage("--watch and --wait-healthy contradict each other");
+                throw CliException.Usage("--watch and --wait-healthy cannot be combined");
             }
 
             WatchLoop.RefuseDocument(context);
@@ -48,14 +46,14 @@ internal sealed class ClusterWatch
         return show(healthy, health, null);
     }
 
-    /// <summary>Looks until a condition holds, at most for <c>--timeout</c>. Nobody answering is one more reason to wait.</summary>
-    /// <param name="context">The command's.</param>
-    /// <param name="what">What the cluster is as long as it does not hold, for the message.</param>
+    /// <summary>Polls until a condition holds, at most for <c>--timeout</c>. Keeps waiting while no node responds.</summary>
+    /// <param name="context">The command's context.</param>
+    /// <param name="what">Completes "the cluster still …" in the timeout message.</param>
     /// <param name="isDone">The condition.</param>
-    /// <param name="say">What is shown while waiting.</param>
-    /// <param name="ct">Ends it.</param>
-    /// <param name="check">Called again and again; throws when waiting is pointless.</param>
-    /// <exception cref="CliException">With <see cref="ExitCode.Timeout"/>: it did not hold in time.</exception>
+    /// <param name="say">Returns the status to show while waiting.</param>
+    /// <param name="ct">Cancels the wait.</param>
+    /// <param name="check">Called repeatedly; throws when waiting is pointless.</param>
+    /// <exception cref="CliException">With <see cref="ExitCode.Timeout"/>: the condition did not hold in time.</exception>
     public static async Task<(ClusterView View, ClusterHealth Health)> UntilAsync(
         CommandContext context,
         string what,
@@ -67,7 +65,7 @@ internal sealed class ClusterWatch
         TimeProvider time = context.Host.Time;
         TimeSpan limit = context.Timeout ?? WaitDefault;
         long begin = time.GetTimestamp();
-        string last = "nobody answered yet";
+        string last = "no node has responded yet";
         using ProgressLine? progress = ProgressLine.Start(context, () => (null, "waiting: " + last));
         while (true)
         {
@@ -96,7 +94,7 @@ internal sealed class ClusterWatch
         }
     }
 
-    /// <summary>A look at a cluster where nobody answers takes long: the check goes on meanwhile.</summary>
+    /// <summary>Queries the cluster and keeps running the check meanwhile, because the query is slow if no node responds.</summary>
     private static async Task<ClusterView> LookAsync(CommandContext context, Action? check, CancellationToken ct)
     {
         check?.Invoke();
@@ -130,9 +128,7 @@ internal sealed class ClusterWatch
         }
     }
 
-    /// <summary>
-    /// The part of the view whose changes are shown again: not how long a node has been silent, or how many records a replica is behind.
-    /// </summary>
+    /// <summary>The state whose changes trigger new output. It excludes how long a node has been down, and replica lag.</summary>
     private static string Shape(ClusterView view, ClusterHealth health) => string.Join(
         '\n',
         view.Nodes.Select(n => $"{n.NodeId} {n.Presence} {n.Described.IsDraining} {n.Leads} {n.HasJoined}")

@@ -4,15 +4,14 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cli;
 
-/// <summary><c>completion</c>, which writes a shell's script, and <c>__complete</c>, which answers that script.</summary>
+/// <summary><c>completion</c>, which writes a shell's script, and <c>__complete</c>, which that script calls.</summary>
 internal static class CompletionCommand
 {
-    /// <summary>The first word of a script's question. It is no command of the tree, so nothing shows or suggests it.</summary>
+    /// <summary>The first argument of a completion request. It is not in the command tree, so it is never shown or suggested.</summary>
     public const string Question = "__complete";
 
     private static readonly string[] Shells = ["bash", "zsh", "fish", "powershell"];
 
-    /// <summary>The command.</summary>
     public static CliCommand Create()
     {
         var shell = new Argument<string>("shell") { HelpName = "SHELL", Description = "bash, zsh, fish or powershell." };
@@ -28,7 +27,7 @@ internal static class CompletionCommand
                 ("completion powershell | Out-String | Invoke-Expression", "in $PROFILE"),
             ],
             Details = "Topics and groups come from the broker that the typed line, the environment or the profile names.\n"
-                + "When it does not answer within a second, there are none.",
+                + "If it does not respond within a second, none are offered.",
             Run = (context, _) =>
             {
                 string name = context.Arguments.GetRequiredValue(shell) is var typed and not "pwsh" ? typed : "powershell";
@@ -40,11 +39,11 @@ internal static class CompletionCommand
         };
     }
 
-    /// <summary>Writes what may stand at the cursor, in the form that the shell's script reads.</summary>
+    /// <summary>Writes the completions at the cursor, in the form that the shell's script reads.</summary>
     /// <param name="host">The environment.</param>
-    /// <param name="shell">Which one asks.</param>
+    /// <param name="shell">The calling shell.</param>
     /// <param name="words">The line up to the cursor, and for bash the end of it that a candidate replaces.</param>
-    /// <param name="ct">Ends it.</param>
+    /// <param name="ct">Cancels the request.</param>
     public static async Task<ExitCode> AnswerAsync(CliHost host, string shell, string[] words, CancellationToken ct)
     {
         string text = words.FirstOrDefault() ?? host.Environment("LOGBROKER_COMPLETE_LINE") ?? "";
@@ -67,7 +66,7 @@ internal static class CompletionCommand
         return ExitCode.Ok;
     }
 
-    /// <summary>Bash quotes nothing itself, and replaces only what stands behind the last <c>=</c>, <c>:</c> or open quote.</summary>
+    /// <summary>Bash quotes nothing itself, and replaces only the text after the last <c>=</c>, <c>:</c> or open quote.</summary>
     private static string ForBash(string word, TypedLine line, string? replaced)
     {
         string end = replaced is null ? line.Current : TypedLine.Parse($"{line.OpenQuote}{replaced}", '\\', null).Current;
@@ -80,7 +79,7 @@ internal static class CompletionCommand
         };
     }
 
-    /// <summary>PowerShell takes typographic quotes for plain ones.</summary>
+    /// <summary>PowerShell treats typographic quotes as plain ones.</summary>
     private static string ForPowerShell(string word) => word.All(IsPlain)
         ? word
         : $"'{string.Concat(word.Select(c => c is '\'' or (>= '\u2018' and <= '\u201b') ? new string(c, 2) : c.ToString()))}'";

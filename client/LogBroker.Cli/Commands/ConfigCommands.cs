@@ -7,19 +7,18 @@ namespace LogBroker.Cli;
 /// <summary><c>config list</c> and <c>config explain</c>.</summary>
 internal static class ConfigCommands
 {
-    // Never created: the broker is asked to check it only, and answers with all keys of a topic.
+    // Never created: the broker only validates the request, and responds with all topic configuration keys.
     private const string ProbeTopic = "config-explain";
 
-    /// <summary>The group.</summary>
-    public static CliCommand Create() => new("config", "Look at the configuration of the broker and of topics.") { List(), Explain() };
+    public static CliCommand Create() => new("config", "Show the configuration of the broker and of topics.") { List(), Explain() };
 
     private static CliCommand List() =>
-        new("list", "List the effective configuration of the broker that answers, and where each value comes from.")
+        new("list", "List the effective configuration of the responding broker, and where each value comes from.")
         {
             Examples =
         [
             ("config list", "key, value, origin"),
-            ("config list | awk -F'\\t' '$3 != \"default\"'", "what somebody has set"),
+            ("config list | awk -F'\\t' '$3 != \"default\"'", "only non-default values"),
         ],
             Details = "The configuration of a topic is in: logbroker topic describe TOPIC",
             Run = async (context, ct) =>
@@ -39,15 +38,15 @@ internal static class ConfigCommands
             Arity = ArgumentArity.OneOrMore,
         };
         Option<string?> topic = Options.Text("--topic", "-t", "TOPIC", "Show the value that a key has in this topic.");
-        return new CliCommand("explain", "Say what configuration keys are for, their unit, value and origin.")
+        return new CliCommand("explain", "Describe configuration keys: purpose, unit, value and origin.")
         {
             Arguments = { keys },
             Options = { topic },
             Examples =
             [
-                ("config explain retention.ms", "a key of topics, with its default"),
+                ("config explain retention.ms", "a topic key, with its default"),
                 ("config explain retention.ms --topic orders", "with the value in a topic"),
-                ("config explain Storage:DataDirectory", "a key of the broker"),
+                ("config explain Storage:DataDirectory", "a broker key"),
             ],
             Run = async (context, ct) =>
             {

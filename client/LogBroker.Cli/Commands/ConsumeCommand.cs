@@ -8,24 +8,23 @@ namespace LogBroker.Cli;
 /// <summary><c>consume</c>: its options; <see cref="ConsumeRun"/> does the work.</summary>
 internal static class ConsumeCommand
 {
-    /// <summary>A service should wait for ever when no broker answers, but a person or a script should be told.</summary>
+    /// <summary>A service should wait indefinitely when no broker responds, but a CLI user or a script needs an error.</summary>
     private static readonly TimeSpan UnreachableMax = TimeSpan.FromMinutes(2);
 
     /// <summary>Positions and formats, which <c>search</c> shares.</summary>
     public const string Help =
         """
         Positions (--from, --until):
-          start (earliest), end (latest), 47 (an offset), +10 (behind the start), -10 (in front of the end), @-1h (ago: ms s m h d w),
-          2026-02-14, '2026-02-14 08:30' (UTC), 2026-02-14T08:30+02:00, @1771027200000 (milliseconds). A range A:B in --from says both;
+          start (earliest), end (latest), 47 (an offset), +10 (10 after the start), -10 (10 before the end), @-1h (ago: ms s m h d w),
+          2026-02-14, '2026-02-14 08:30' (UTC), 2026-02-14T08:30+02:00, @1771027200000 (milliseconds). A range A:B in --from sets both;
           --until is exclusive, and a time there reads every record whose own time is before it.
-          PARTITION=OFFSET pairs, such as 0=120,1=98, name a place for each partition.
+          PARTITION=OFFSET pairs, such as 0=120,1=98, give a position for each partition.
         Format (-f):
           %t topic, %p partition, %o offset, %k key, %v value, %s size of the value, %h headers, %d date, %T date in milliseconds,
-          %n number, %% percent; %k %v %h take {json} {hex} {base64} behind them; \n \t \0 \xHH are escapes. A newline is added
-          unless the format ends in an escape; end it with \c for nothing.
+          %n number, %% percent; %k %v %h take the suffix {json} {hex} {base64}; \n \t \0 \xHH are escapes. A newline is added
+          unless the format ends in an escape; end it with \c to add nothing.
         """;
 
-    /// <summary>The command.</summary>
     public static CliCommand Create()
     {
         var words = new Words();
@@ -39,13 +38,13 @@ internal static class ConsumeCommand
             },
             Examples =
             [
-                ("consume orders", "everything there is, then stop"),
-                ("consume orders --follow --from end", "what comes from now on"),
+                ("consume orders", "all existing records, then stop"),
+                ("consume orders --follow --from end", "only new records"),
                 ("consume orders --from @-1h --until @-30m", "by time"),
                 ("consume orders -n 10 --from -10 -p 0", "the last ten of a partition"),
                 ("consume orders -g billing", "shares the partitions with the other members of a group, and commits"),
                 ("consume orders -f '%p:%o %k=%v{json}'", "in a format of your own"),
-                ("consume orders -o jsonl > orders.jsonl", "exactly, for produce -i jsonl"),
+                ("consume orders -o jsonl > orders.jsonl", "lossless, for produce -i jsonl"),
                 ("consume orders -o csv --columns %k,customer.name,total", "the key and two fields of JSON values, below a header"),
             ],
             Details = Help,
@@ -61,13 +60,13 @@ internal static class ConsumeCommand
         string[] partitions = context.Arguments.GetRequiredValue(words.Range.Partitions);
         if (group is not null && (context.Arguments.GetValue(words.Range.Until) is not null || partitions.Length > 0))
         {
-            throw CliException.Usage("-g gives each member its partitions and has no end: leave out --until and --partition");
+            throw CliException.Usage("with -g the group assigns partitions and reading never ends: leave out --until and --partition");
         }
 
         string[] names = [.. context.Arguments.GetRequiredValue(words.Topics).Distinct()];
         if (Array.Find(names, static n => TimeOnly.TryParse(n, CultureInfo.InvariantCulture, out _) && n.Contains(':')) is { } hour)
         {
-            throw CliException.Usage($"'{hour}' is no topic", $"quote a date with its time: --from '2026-02-14 {hour}'");
+            throw CliException.Usage($"'{hour}' is not a topic", $"quote a date with its time: --from '2026-02-14 {hour}'");
         }
 
         string? from = context.Arguments.GetValue(words.Range.From);
@@ -93,7 +92,7 @@ internal static class ConsumeCommand
             : new ConsumeRun(context, names, plan, options, sink, count).RunAsync(ct);
     }
 
-    /// <summary>A group's place is what it has committed; <c>--from</c> only says where a new one begins.</summary>
+    /// <summary>A group resumes from its committed offsets; <c>--from</c> only sets where a new group starts.</summary>
     private static ConsumerOptions GroupOptions(string group, string[] topics, string? from, string? session, ReadOptions read) => new()
     {
         GroupId = GroupCommands.CheckedGroup(group),
@@ -116,16 +115,16 @@ internal static class ConsumeCommand
         TimeSpan time = text is null ? TimeSpan.FromSeconds(45) : DurationText.Parse(text, "--session-timeout");
         return time > TimeSpan.Zero && time <= TimeSpan.FromMinutes(30)
             ? time // the broker has the lower bound
-            : throw CliException.Usage($"--session-timeout: {text} is not above 0 and at most 30m");
+            : throw CliException.Usage($"--session-timeout: {text} must be above 0 and at most 30m");
     }
 
-    /// <summary>The writer of records that -f, -D, -K and -o ask for.</summary>
+    /// <summary>Creates the record writer that -f, -D, -K and -o select.</summary>
     public static RecordSink Sink(CommandContext context, string? format, string? delimiter, string? keyDelimiter, bool showsTopic)
     {
         bool hasDelimiter = delimiter is not null || keyDelimiter is not null;
         if ((format is not null && hasDelimiter) || (context.HasOutputFormat && (format is not null || hasDelimiter)))
         {
-            throw CliException.Usage("-f, -D with -K, and -o exclude each other");
+            throw CliException.Usage("-f, -D with -K, and -o are mutually exclusive");
         }
 
         Stream stdout = context.Host.Stdout;
@@ -134,7 +133,7 @@ internal static class ConsumeCommand
             return new FormattedRecordSink(stdout, RecordFormat.Parse(format));
         }
 
-        // Records are lines for other programs: that is what produce reads.
+        // Piped output defaults to one record per line, which is what produce reads.
         return hasDelimiter || (!context.HasOutputFormat && !context.Host.StdoutIsTerminal)
             ? new DelimitedRecordSink(
                 stdout,
@@ -143,15 +142,15 @@ internal static class ConsumeCommand
             : RecordSink.For(context, showsTopic);
     }
 
-    /// <summary>What may stand on the command line.</summary>
+    /// <summary>The command's arguments and options.</summary>
     private sealed class Words
     {
         public Argument<string[]> Topics { get; } =
             new("topic") { HelpName = "TOPIC", Description = "One or more topics.", Arity = ArgumentArity.OneOrMore };
 
-        public RangeOptions Range { get; } = new("the end as it is now; with --follow never") { From = { Aliases = { "--offset" } } };
+        public RangeOptions Range { get; } = new("the current end; with --follow never") { From = { Aliases = { "--offset" } } };
 
-        public Option<long?> Count { get; } = Options.Number("--count", "-n", "N", "Stop after so many records.", 1);
+        public Option<long?> Count { get; } = Options.Number("--count", "-n", "N", "Stop after this many records.", 1);
 
         public Option<bool> Follow { get; } = Options.Switch("--follow", "-F", "Wait for new records, until Ctrl-C.");
 
@@ -159,18 +158,18 @@ internal static class ConsumeCommand
             "--from-followers", null, "Read from any replica, not from leaders only: the same records, perhaps a moment later.");
 
         public Option<string?> Group { get; } = Options.Text(
-            "--group", "-g", "GROUP", "Read as a member of a group, from where it has committed, until Ctrl-C or -n.");
+            "--group", "-g", "GROUP", "Read as a member of a group, from its committed offsets, until Ctrl-C or -n.");
 
         public Option<string?> SessionTimeout { get; } = Options.Text(
-            "--session-timeout", null, "TIME", "With -g: after this silence the member is dead. Default 45s; the broker takes 6s to 30m.");
+            "--session-timeout", null, "TIME", "With -g: the member expires after this time. Default 45s; the broker allows 6s to 30m.");
 
         public Option<string?> Format { get; } = Options.Text("--format", "-f", "FORMAT", "How to write a record; see below.");
 
         public Option<string?> Delimiter { get; } =
-            Options.Text("--delimiter", "-D", "DELIM", "What to write behind each record. Default: \\n. As in produce.");
+            Options.Text("--delimiter", "-D", "DELIM", "What to write after each record. Default: \\n. As in produce.");
 
         public Option<string?> KeyDelimiter { get; } =
-            Options.Text("--key-delimiter", "-K", "DELIM", "Write the key and this in front of the value. As in produce.");
+            Options.Text("--key-delimiter", "-K", "DELIM", "Write the key and this delimiter before the value. As in produce.");
 
         public CsvOutputOptions Csv { get; } = new();
     }

@@ -4,8 +4,8 @@ using LogBroker.Protocol;
 namespace LogBroker.Cli;
 
 /// <summary>
-/// One run of <c>consume</c>. Reads with one reader, or with one per partition when they begin at different offsets; what they read goes
-/// through one lock to stdout. Remembers where it is, for the resume hint.
+/// One run of <c>consume</c>. Uses one reader, or one per partition if start offsets differ; a single lock serializes their output. Tracks
+/// the next offsets for the resume hint.
 /// </summary>
 internal sealed class ConsumeRun(
     CommandContext context, string[] topics, ConsumePlan plan, ReadOptions options, RecordSink sink, long? countMax)
@@ -30,7 +30,7 @@ internal sealed class ConsumeRun(
             string[] watched = plan is { Until: null, Partitions: null, ReadsOthers: true } ? topics : [];
             await Task.WhenAll(Readers(client, stop.Token).Select(r => ReadAsync(r, stop))
                 .Concat(watched.Select(topic => ReadAddedAsync(client, topic, _partitionCounts[topic], stop))));
-            ct.ThrowIfCancellationRequested(); // readers that have records at hand end without a word
+            ct.ThrowIfCancellationRequested(); // readers with buffered records return without throwing
             sink.Complete();
         }
         catch (OperationCanceledException) when (ct.IsCancellationRequested)
@@ -65,7 +65,7 @@ internal sealed class ConsumeRun(
         return ExitCode.Ok;
     }
 
-    /// <summary>The <c>--from</c> that goes on where this run stopped, for one topic; null when it has read nothing.</summary>
+    /// <summary>Returns the <c>--from</c> value that resumes this run for one topic; null if nothing was read.</summary>
     internal static string? ResumeFrom(IReadOnlyDictionary<int, long> next, int partitionCount, Position others)
     {
         if (next.Count == 0)
@@ -82,11 +82,11 @@ internal sealed class ConsumeRun(
         return next.Count >= partitionCount ? pairs : $"{pairs},{others}";
     }
 
-    /// <summary>The words for <see cref="ReadEventKind.Truncated"/>.</summary>
+    /// <summary>The warning for <see cref="ReadEventKind.Truncated"/>.</summary>
     internal static string DeletedWarning(in ReadEvent happened) =>
         DeletedWarning(happened.Topic, happened.Partition, happened.PreviousOffset, happened.Offset);
 
-    /// <summary>The words for records between a reader's next offset and the log start offset.</summary>
+    /// <summary>The warning for records between a reader's next offset and the log start offset.</summary>
     internal static string DeletedWarning(string topic, int partition, long next, long start) =>
         $"warning: {topic} partition {partition}: offsets {next} to {start - 1} were deleted before they were read";
 
@@ -122,7 +122,7 @@ internal sealed class ConsumeRun(
             }
         }
 
-        // A follower names its partitions, so that one that is added just now is not read twice.
+        // With --follow, list the partitions explicitly, so that one added concurrently is not read twice.
         if (plan.Offsets.Count == 0 && plan.Until is not null)
         {
             yield return client.ReadEventsAsync(topics, plan.From, plan.Until, plan.Partitions, options, ct);
@@ -165,7 +165,7 @@ internal sealed class ConsumeRun(
         }
         catch
         {
-            // The other readers of this run have no reason to go on.
+            // Stop the other readers of this run too.
             await stop.CancelAsync();
             throw;
         }
@@ -200,7 +200,7 @@ internal sealed class ConsumeRun(
         }
     }
 
-    /// <summary>False when enough was read.</summary>
+    /// <summary>Handles one event. Returns false once the record limit is reached.</summary>
     private bool Take(in ReadEvent happened, CancellationTokenSource stop)
     {
         switch (happened.Kind)
@@ -227,7 +227,7 @@ internal sealed class ConsumeRun(
         return true;
     }
 
-    /// <summary>One command per topic, for each goes on elsewhere; a topic of which nothing was read begins again.</summary>
+    /// <summary>Prints one command per topic, because their positions differ. An unread topic keeps the original start.</summary>
     private void WriteResumeHint()
     {
         lock (_lock)
