@@ -3,10 +3,7 @@ using LogBroker.Cluster;
 
 namespace LogBroker.Server;
 
-/// <summary>
-/// The command line of logbrokerd: flags for every configuration key, and the commands under <c>config</c>. Everything is made from
-/// <see cref="ConfigTable"/>. Faults are one line each on stderr.
-/// </summary>
+/// <summary>The command line of logbrokerd, built from <see cref="ConfigTable"/>. Each error is one line on stderr.</summary>
 internal sealed class CommandLine
 {
     private readonly Option<string> _file = new("--config")
@@ -18,7 +15,7 @@ internal sealed class CommandLine
 
     private readonly Dictionary<Option<string>, ConfigKey> _flags = [];
     private readonly RootCommand _root =
-        new("A durable, partitioned log broker. Without flags it keeps its data in ./data and serves this machine only.");
+        new("A durable, partitioned log broker. Without flags it keeps its data in ./data and listens on loopback only.");
 
     private readonly Func<BrokerOptions, Task<int>> _serve;
 
@@ -40,11 +37,11 @@ internal sealed class CommandLine
         _root.Options.OfType<VersionOption>().Single().Action = new ShowVersion();
     }
 
-    /// <summary>Parses and runs; <paramref name="serve"/> is called when a broker is asked for. Returns the exit code.</summary>
+    /// <summary>Parses and runs; calls <paramref name="serve"/> to start a broker. Returns the exit code.</summary>
     public static Task<int> Run(string[] args, Func<BrokerOptions, Task<int>> serve)
     {
         var line = new CommandLine(serve);
-        // The broker has its own signal handling, and says itself what went wrong.
+        // The broker handles signals and reports errors itself.
         var invocation = new InvocationConfiguration { ProcessTerminationTimeout = null, EnableDefaultExceptionHandler = false };
         var configuration = new ParserConfiguration { ResponseFileTokenReplacer = null, EnablePosixBundling = false };
         var parsed = line._root.Parse(line.Canonical(args), configuration);
@@ -57,7 +54,7 @@ internal sealed class CommandLine
         return Task.FromResult(ServerExit.Usage);
     }
 
-    /// <summary>All flags and commands, to look at.</summary>
+    /// <summary>Returns all flags and commands, for inspection.</summary>
     internal static RootCommand Tree() => new CommandLine(_ => Task.FromResult(ServerExit.Ok))._root;
 
     private static Option<string> FlagOf(ConfigKey key) =>
@@ -81,7 +78,7 @@ internal sealed class CommandLine
             Recursive = true,
         };
 
-    /// <summary>Flags in the spelling of the table, and <c>--a:b=c</c> as two words: the parser itself would split at the colon.</summary>
+    /// <summary>Normalizes the case of flags and splits <c>--a:b=c</c> in two, because the parser would split at the colon.</summary>
     private string[] Canonical(string[] args)
     {
         var words = new List<string>(args.Length);
@@ -158,7 +155,7 @@ internal sealed class CommandLine
         }
         catch (Exception e)
         {
-            // Nobody foresaw it: the whole of it, in one line.
+            // Unexpected exception: print all of it on one line.
             Console.Error.WriteLine("logbrokerd: " + e.ToString().ReplaceLineEndings(" "));
             return ServerExit.Failed;
         }

@@ -8,7 +8,7 @@ using Microsoft.Extensions.Logging;
 
 namespace LogBroker.Server;
 
-/// <summary>What an <see cref="EmbeddedNode"/> is made with. Immutable.</summary>
+/// <summary>The settings of an <see cref="EmbeddedNode"/>. Immutable.</summary>
 internal sealed record EmbeddedNodeSettings
 {
     /// <summary>Configuration by the names of <see cref="ConfigTable"/>; nothing is read from files and the environment.</summary>
@@ -17,22 +17,22 @@ internal sealed record EmbeddedNodeSettings
     /// <summary>Where logs are written.</summary>
     public required IDisk Disk { get; init; }
 
-    /// <summary>Votes, log starts and checkpoints; stays the caller's.</summary>
+    /// <summary>Votes, log starts and checkpoints; owned by the caller.</summary>
     public required IStateStore State { get; init; }
 
-    /// <summary>Where failed writes and syncs go.</summary>
+    /// <summary>Receives failed writes and fsyncs.</summary>
     public required IFatalFailure Fatal { get; init; }
 
     /// <summary>The clock of records and retention, and of the broker's waits.</summary>
     public TimeProvider Time { get; init; } = TimeProvider.System;
 
-    /// <summary>Takes the log.</summary>
+    /// <summary>The logger factory.</summary>
     public required ILoggerFactory Loggers { get; init; }
 
-    /// <summary>Milliseconds between two ticks of a node of several.</summary>
+    /// <summary>The tick interval of a cluster node, in milliseconds.</summary>
     public int TickMs { get; init; } = 20;
 
-    /// <summary>Told when the node learns that it was removed from its cluster; it is then to be stopped by another thread.</summary>
+    /// <summary>Called when the node learns that it was removed from its cluster. Another thread must then stop it.</summary>
     public Action<string> Removed { get; init; } = static _ => { };
 }
 
@@ -71,8 +71,8 @@ internal sealed class EmbeddedNode : IAsyncDisposable
     /// <summary>Where gRPC listens, or listened last.</summary>
     public IPEndPoint EndPoint { get; private set; } = null!;
 
-    /// <summary>Starts a node; a node alone serves when this returns.</summary>
-    /// <returns>The node, or what keeps it from starting, with nothing left behind.</returns>
+    /// <summary>Starts a node. A single node is serving when this returns.</summary>
+    /// <returns>The node, or the startup error after everything has been released.</returns>
     public static async Task<Result<EmbeddedNode>> StartAsync(EmbeddedNodeSettings settings, CancellationToken cancellation)
     {
         var written = settings.Configuration.Select(c => new WrittenValue(c.Key, c.Value, ConfigOrigin.Flag, "the embedding program"));
@@ -134,7 +134,7 @@ internal sealed class EmbeddedNode : IAsyncDisposable
         Volatile.Write(ref _advertised, EndPoint.ToString());
     }
 
-    /// <summary>Breaks all connections of clients and accepts none; the broker and its peers go on.</summary>
+    /// <summary>Drops all client connections and accepts no new ones; the broker and its peer links keep running.</summary>
     public async Task CloseDoorAsync()
     {
         if (_grpc is { } grpc)
@@ -144,7 +144,7 @@ internal sealed class EmbeddedNode : IAsyncDisposable
         }
     }
 
-    /// <summary>Ends in good order, as at SIGTERM.</summary>
+    /// <summary>Shuts down gracefully, as on SIGTERM.</summary>
     public async ValueTask DisposeAsync()
     {
         if (_hasEnded)
@@ -163,7 +163,7 @@ internal sealed class EmbeddedNode : IAsyncDisposable
             }
             catch (OperationCanceledException)
             {
-                // The others elect a leader when they miss this one.
+                // The other nodes elect a leader after their election timeout.
             }
         }
 
@@ -176,7 +176,7 @@ internal sealed class EmbeddedNode : IAsyncDisposable
         await EndAsync();
     }
 
-    /// <summary>Ends with nothing done in good order. The disk and the state store must refuse whatever still comes.</summary>
+    /// <summary>Stops abruptly, like a crash. The disk and the state store must reject any further calls.</summary>
     public async Task KillAsync()
     {
         if (_hasEnded)
@@ -195,7 +195,7 @@ internal sealed class EmbeddedNode : IAsyncDisposable
         }
         catch (Exception e) when (e is IOException or AggregateException)
         {
-            // The disk is gone: nothing of it could be closed.
+            // The disk is gone, so its files could not be closed.
         }
 
         await EndAsync();
@@ -207,7 +207,7 @@ internal sealed class EmbeddedNode : IAsyncDisposable
         _health.Starting();
         var cluster = PeerWiring.ClusterOf(_options, () => Volatile.Read(ref _advertised), settings.Removed);
 
-        // Whoever embeds the nodes knows all of them: no cluster lives elsewhere that would have to be waited for.
+        // The embedding program knows all nodes, so there is no existing cluster to wait for before bootstrap.
         cluster = cluster is null ? null : cluster with { TickMs = settings.TickMs, FormingWaitTicks = 0 };
         var (peers, fault) = await PeerWiring.ListenAsync(_options, cluster, _gate, _loggers, log);
         _peers = peers;

@@ -11,7 +11,7 @@ internal static class ErrorMap
     /// <summary>The status with code, message and details of an error. One that names a node needs <see cref="GrpcAddresses"/>.</summary>
     public static RpcStatus ToStatus(BrokerError error) => Protocol.StatusDetails.ToStatus(error);
 
-    /// <summary>Ends a call with an error. Goes the way of an answer, which an exception would not: it returns an empty one.</summary>
+    /// <summary>Fails a call by setting its status and returning an empty response, which avoids an exception.</summary>
     public static T Refuse<T>(ServerCallContext context, BrokerError error)
         where T : new()
     {
@@ -25,14 +25,14 @@ internal static class ErrorMap
     /// <summary>Ends a call from inside a handler that cannot return.</summary>
     public static RpcException Exception(BrokerError error) => ToStatus(error).ToException();
 
-    /// <summary>A field is wrong.</summary>
+    /// <summary>Creates the error for an invalid field.</summary>
     public static BrokerError Invalid(string field, string value, string problem) =>
         new(ErrorCode.InvalidArgument, $"{field} {value} {problem}")
         {
             Metadata = new Dictionary<string, string> { ["field"] = field, ["value"] = value },
         };
 
-    /// <summary>A number is outside its range; null when it is inside.</summary>
+    /// <summary>Returns an error if a number is out of range, else null.</summary>
     public static BrokerError? OutOfRange(string field, long value, long min, long max) =>
         value >= min && value <= max ? null : new BrokerError(ErrorCode.InvalidArgument, $"{field} {value} is out of range: {min} to {max}")
         {
@@ -45,7 +45,7 @@ internal static class ErrorMap
             },
         };
 
-    /// <summary>More was asked for at once than a limit allows; null when it was not.</summary>
+    /// <summary>Returns an error if a request has too many entries, else null.</summary>
     public static BrokerError? TooMany(string field, long count, long max) =>
         count <= max ? null : new BrokerError(ErrorCode.LimitExceeded, $"{field} has {count} entries, at most {max} are allowed")
         {

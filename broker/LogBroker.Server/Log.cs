@@ -9,17 +9,17 @@ internal static partial class Log
     public static partial void Starting(ILogger logger, string version, string dataDirectory, int processId);
 
     [LoggerMessage(1002, LogLevel.Information,
-        "Serving gRPC on {Grpc} (clients are told {Advertised}), HTTP on {Http}; the console is {Console}")]
+        "Serving gRPC on {Grpc} (advertised as {Advertised}), HTTP on {Http}; the console is {Console}")]
     public static partial void Serving(ILogger logger, string grpc, string advertised, string http, string console);
 
     [LoggerMessage(1039, LogLevel.Information, "Listener {Name} serves {Api} with {Security} on {Bound}, advertised as {Advertised}")]
     public static partial void Listening(ILogger logger, string name, string api, string security, string bound, string advertised);
 
     [LoggerMessage(1003, LogLevel.Warning,
-        "Listening on {Address} without authentication: whoever can connect can read and delete everything")]
+        "Listening on {Address} without authentication: any client that connects can read and delete everything")]
     public static partial void Insecure(ILogger logger, string address);
 
-    [LoggerMessage(1004, LogLevel.Information, "{Signal}: finishing what is in flight; a second signal exits at once")]
+    [LoggerMessage(1004, LogLevel.Information, "{Signal}: finishing requests in flight; a second signal exits immediately")]
     public static partial void Stopping(ILogger logger, string signal);
 
     [LoggerMessage(1005, LogLevel.Information, "Stopped after {Seconds:F1} s")]
@@ -30,7 +30,7 @@ internal static partial class Log
 
     [LoggerMessage(1013, LogLevel.Information,
         "The process may have {Limit} file descriptors (RLIMIT_NOFILE). Up to {Files} segment files stay open, others are opened when they "
-        + "are used; connections leave {Reserve} free")]
+        + "are used; {Reserve} are reserved for files")]
     public static partial void Descriptors(ILogger logger, long limit, int files, long reserve);
 
     [LoggerMessage(1017, LogLevel.Warning,
@@ -40,14 +40,14 @@ internal static partial class Log
 
     [LoggerMessage(1012, LogLevel.Warning,
         "The process may have {Limit} file descriptors (RLIMIT_NOFILE), of which {Reserve} are kept for files: not enough for the "
-        + "{Connections} connections of Limits:MaxConnections. Connections beyond are closed at once")]
+        + "{Connections} connections of Limits:MaxConnections. Excess connections are closed immediately")]
     public static partial void FewDescriptors(ILogger logger, long limit, long reserve, long connections);
 
-    [LoggerMessage(1011, LogLevel.Warning, "Not all leaderships were handed over within {Seconds} s")]
+    [LoggerMessage(1011, LogLevel.Warning, "Not all leadership transfers completed within {Seconds} s")]
     public static partial void OfficeNotLeft(ILogger logger, double seconds);
 
     [LoggerMessage(1016, LogLevel.Information,
-        "Configuration: {Key} is {Value}, by {Place}; {BeatenValue}, by {BeatenPlace}, has no effect")]
+        "Configuration: {Key} is {Value}, from {Place}; {BeatenValue}, from {BeatenPlace}, has no effect")]
     public static partial void Beaten(ILogger logger, string key, string value, string place, string beatenValue, string beatenPlace);
 
     [LoggerMessage(1010, LogLevel.Warning, "Configuration: {What}")]
@@ -57,6 +57,6 @@ internal static partial class Log
     public static partial void HttpFailed(ILogger logger, string path, Exception exception);
 
     [LoggerMessage(1009, LogLevel.Warning,
-        "The disk failed at the start; waiting {Seconds} s before exiting, because restarting at once will not help")]
+        "The disk failed at startup; waiting {Seconds} s before exiting, because an immediate restart will not help")]
     public static partial void BackingOff(ILogger logger, double seconds);
 }

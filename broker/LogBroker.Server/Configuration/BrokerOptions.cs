@@ -5,8 +5,7 @@ using LogBroker.Storage;
 namespace LogBroker.Server;
 
 /// <summary>
-/// What the wiring needs, in its own types, checked once: after this nothing of the configuration can be wrong by itself, only by
-/// what the machine says (a port in use, a directory that cannot be written). Immutable.
+/// The typed, validated configuration. Only the environment (a port in use, an unwritable directory) can still fail. Immutable.
 /// </summary>
 internal sealed record BrokerOptions
 {
@@ -16,13 +15,13 @@ internal sealed record BrokerOptions
     /// <summary>Where gRPC listens.</summary>
     public required IReadOnlyList<IPEndPoint> GrpcEndPoints { get; init; }
 
-    /// <summary>Where Kafka clients are served; empty for nowhere.</summary>
+    /// <summary>Where the Kafka listener binds; empty if it is disabled.</summary>
     public required IReadOnlyList<IPEndPoint> KafkaEndPoints { get; init; }
 
-    /// <summary>True when somebody said where, so that no other place will do.</summary>
+    /// <summary>True when the Kafka address was set explicitly, so there is no fallback port.</summary>
     public bool IsKafkaChosen => IsChosen(Config, ConfigTable.ListenKafka);
 
-    /// <summary>What Kafka clients are told, or null for the bound address.</summary>
+    /// <summary>The advertised Kafka address, or null for the bound address.</summary>
     public HostPort? AdvertisedKafka { get; init; }
 
     /// <summary>The gRPC and Kafka ports of the named listeners.</summary>
@@ -31,7 +30,7 @@ internal sealed record BrokerOptions
     /// <summary>Where HTTP listens.</summary>
     public required IReadOnlyList<IPEndPoint> HttpEndPoints { get; init; }
 
-    /// <summary>What clients are told, or null for the bound gRPC address.</summary>
+    /// <summary>The advertised gRPC address, or null for the bound address.</summary>
     public HostPort? Advertised { get; init; }
 
     /// <summary>Absolute path of the data directory.</summary>
@@ -40,13 +39,13 @@ internal sealed record BrokerOptions
     /// <summary>Configuration of topics where they do not override it.</summary>
     public required TopicConfig TopicDefaults { get; init; }
 
-    /// <summary>The cluster, or null for a node alone.</summary>
+    /// <summary>The cluster, or null for a single node.</summary>
     public ClusterOptions? Cluster { get; init; }
 
     /// <summary>TLS and identities.</summary>
     public required SecurityOptions Security { get; init; }
 
-    /// <summary>The ports that other machines reach without encryption or authentication, each in a sentence.</summary>
+    /// <summary>One sentence for each port that other machines can reach without encryption or authentication.</summary>
     public IReadOnlyList<string> OpenPorts =>
     [
         .. from port in ((IEnumerable<(Door Door, Listener Listener, IReadOnlyList<IPEndPoint> At)>)
@@ -64,7 +63,7 @@ internal sealed record BrokerOptions
         .. OpenPeerPorts(Cluster?.EndPoints ?? []),
     ];
 
-    /// <summary>The same, with the peer port that a joining node binds later; each enumeration looks anew.</summary>
+    /// <summary><see cref="OpenPorts"/> plus the peer port that a joining node binds later. Evaluated on each enumeration.</summary>
     public IEnumerable<string> OpenPortsWith(Func<IReadOnlyList<IPEndPoint>> boundForPeers)
     {
         foreach (string sentence in OpenPorts.Concat(Cluster is { EndPoints: [] } ? OpenPeerPorts(boundForPeers()) : []))
@@ -76,17 +75,17 @@ internal sealed record BrokerOptions
     /// <summary>Where traces and metrics go.</summary>
     public required OtlpSettings Otlp { get; init; }
 
-    /// <summary>HOST:PORT that clients are told of a port: what was chosen, else Node:Host, else the address that it is bound to.</summary>
+    /// <summary>Returns the advertised HOST:PORT of a port: the configured one, else Node:Host, else the bound address.</summary>
     public string AddressOf(HostPort? chosen, IPEndPoint bound)
     {
         string host = Config.Text(ConfigTable.NodeHost);
         return (chosen ?? new HostPort(host.Length > 0 ? host : bound.Address.ToString(), bound.Port)).ToString();
     }
 
-    /// <summary>Checks what concerns several keys or the machine's names; null when there is at least one fault.</summary>
+    /// <summary>Runs the checks that involve several keys or name resolution. Returns null if any fails.</summary>
     /// <param name="config">The keys.</param>
     /// <param name="environment">Where OpenTelemetry's own variables are read; null for none of them.</param>
-    /// <param name="faults">Everything that is wrong.</param>
+    /// <param name="faults">All errors found.</param>
     public static BrokerOptions? From(
         EffectiveConfig config, Func<string, string?>? environment, out IReadOnlyList<ConfigFault> faults)
     {
@@ -96,13 +95,13 @@ internal sealed record BrokerOptions
         var http = Listen(config, ConfigTable.ListenHttp, found);
         if (grpc.Any(g => g.Port != 0 && http.Contains(g)))
         {
-            found.Add(config.Fault(ConfigTable.ListenHttp, "is the address of Listen:Grpc as well", "give each a port of its own"));
+            found.Add(config.Fault(ConfigTable.ListenHttp, "has the same address as Listen:Grpc", "give each a port of its own"));
         }
 
         var cluster = ClusterOptions.From(config, found);
         if (cluster is not null && cluster.EndPoints.Any(p => p.Port != 0 && (grpc.Contains(p) || http.Contains(p))))
         {
-            found.Add(config.Fault(cluster.EndPointsKey, "gives peers the address of Listen:Grpc or Listen:Http as well",
+            found.Add(config.Fault(cluster.EndPointsKey, "gives the peer port the same address as Listen:Grpc or Listen:Http",
                 "give each a port of its own"));
         }
 
@@ -110,7 +109,7 @@ internal sealed record BrokerOptions
         var others = grpc.Concat(http).Concat(cluster?.EndPoints ?? []);
         if (IsChosen(config, ConfigTable.ListenKafka) && kafka.Any(k => k.Port != 0 && others.Contains(k)))
         {
-            found.Add(config.Fault(ConfigTable.ListenKafka, "is the address of another port of this node as well",
+            found.Add(config.Fault(ConfigTable.ListenKafka, "has the same address as another port of this node",
                 "give each a port of its own"));
         }
 
@@ -124,7 +123,7 @@ internal sealed record BrokerOptions
         }
         else if (config.Number(ConfigTable.MaxRequestBytes) < topics.Value.BatchBytesMax + (64L << 10))
         {
-            found.Add(config.Fault(ConfigTable.MaxRequestBytes, "leaves no room for a batch of TopicDefaults:MaxBatchBytes",
+            found.Add(config.Fault(ConfigTable.MaxRequestBytes, "is too small for a batch of TopicDefaults:MaxBatchBytes",
                 "give at least 64KiB more than that"));
         }
 
@@ -155,7 +154,7 @@ internal sealed record BrokerOptions
     private IEnumerable<string> OpenPeerPorts(IReadOnlyList<IPEndPoint> endPoints) =>
         from at in endPoints
         where Cluster is { Tls: not PeerTlsMode.Require } && !IPAddress.IsLoopback(at.Address)
-        select $"the peer port {at} takes links without TLS";
+        select $"the peer port {at} accepts connections without TLS";
 
     private static bool IsChosen(EffectiveConfig config, ConfigKey key) => config[key].Origin != ConfigOrigin.Default;
 
@@ -182,7 +181,7 @@ internal sealed record BrokerOptions
         {
             faults.Add(config.Fault(key, "is reachable from other machines, and there is no authentication",
                 $"{ListenerSecurity.HowToSecure(config, listener)}, listen on 127.0.0.1, "
-                + "or say --insecure to serve everybody who can connect"));
+                + "or pass --insecure to accept any client"));
         }
 
         return endPoints;
@@ -211,8 +210,8 @@ internal sealed record BrokerOptions
         if (config.Text(ConfigTable.NodeHost).Length == 0
             && bound.Any(e => HostPort.IsEveryInterface(e.Address)))
         {
-            faults.Add(config.Fault(listen, "is a wildcard, which cannot be told to clients",
-                $"say with {key.ShortFlag} HOST:PORT what they shall connect to"));
+            faults.Add(config.Fault(listen, "is a wildcard, which cannot be advertised to clients",
+                $"set the advertised address with {key.ShortFlag} HOST:PORT"));
         }
 
         return null;

@@ -5,43 +5,43 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Server;
 
-/// <summary>What the configuration says of the cluster, checked. Immutable.</summary>
+/// <summary>The validated cluster configuration. Immutable.</summary>
 internal sealed record ClusterOptions
 {
-    /// <summary>The port of peers where none is given.</summary>
+    /// <summary>The peer port of an address that names none.</summary>
     public const int DefaultPeerPort = 7071;
 
-    /// <summary>Most nodes that form a cluster.</summary>
+    /// <summary>The maximum number of nodes at cluster bootstrap.</summary>
     public const int NodesMax = 9;
 
     /// <summary>The configured nodes in order of id; may be empty with <see cref="Join"/>.</summary>
     public required IReadOnlyList<ClusterNode> Nodes { get; init; }
 
-    /// <summary>The peer addresses through which this node joins; empty for one that may form a cluster.</summary>
+    /// <summary>The peer addresses through which this node joins; empty for one that may bootstrap a cluster.</summary>
     public required IReadOnlyList<string> Join { get; init; }
 
-    /// <summary>Where this node is dialed; null when it learns that from the cluster.</summary>
+    /// <summary>This node's advertised peer address; null when it learns that from the cluster.</summary>
     public string? OwnAddress { get; init; }
 
-    /// <summary>Where peers are accepted; empty for the address that it learns.</summary>
+    /// <summary>Where the peer listener binds; empty to use the address learned from the cluster.</summary>
     public required IReadOnlyList<IPEndPoint> EndPoints { get; init; }
 
-    /// <summary>The key that says where peers are accepted: <c>Listen:Peer</c>, or <c>Cluster:Peers</c> with the own entry.</summary>
+    /// <summary>The key that sets the peer listener's address: <c>Listen:Peer</c>, or this node's entry in <c>Cluster:Peers</c>.</summary>
     public required ConfigKey EndPointsKey { get; init; }
 
-    /// <summary>What peers prove to each other, or null.</summary>
+    /// <summary>The shared secret that authenticates peers, or null.</summary>
     public PeerSecret? Secret { get; init; }
 
     /// <summary>How links use mutual TLS; null on a node without a certificate.</summary>
     public PeerTlsMode? Tls { get; init; }
 
-    /// <summary>True when links need prove nothing.</summary>
+    /// <summary>True when peer links need no authentication.</summary>
     public bool IsLoopbackOnly => Secret is null && Tls != PeerTlsMode.Require;
 
-    /// <summary>Lines to say at the start: what is allowed and hardly meant.</summary>
+    /// <summary>Startup warnings about settings that are valid but probably unintended.</summary>
     public required IReadOnlyList<string> Warnings { get; init; }
 
-    /// <summary>Reads and checks; null for a node alone, and when a fault was added.</summary>
+    /// <summary>Reads and validates. Returns null for a single node, or after adding an error.</summary>
     public static ClusterOptions? From(EffectiveConfig config, List<ConfigFault> faults)
     {
         if (config.Text(ConfigTable.ClusterPeers).Length + config.Text(ClusterKeys.Join).Length == 0)
@@ -51,7 +51,7 @@ internal sealed record ClusterOptions
                 if (config.Text(key).Length > 0)
                 {
                     faults.Add(config.Fault(
-                        key, "means nothing to a node alone", "name all nodes with --cluster, or one with --join, or leave it away"));
+                        key, "has no effect on a single node", "list all nodes with --cluster, name one with --join, or remove it"));
                 }
             }
 
@@ -71,7 +71,7 @@ internal sealed record ClusterOptions
         if (own is null && nodes.Count > 0)
         {
             faults.Add(config.Fault(ConfigTable.ClusterPeers, $"does not name this node, {config.Text(ConfigTable.NodeId)}",
-                "add it, or say with --node-id which of them this is"));
+                "add it, or set --node-id to one of the listed ids"));
             return null;
         }
 
@@ -127,7 +127,7 @@ internal sealed record ClusterOptions
         if (nodes.Count > NodesMax)
         {
             faults.Add(config.Fault(ConfigTable.ClusterPeers, $"names {nodes.Count} nodes, at most {NodesMax} are allowed",
-                "name fewer: further nodes come with `logbroker cluster add-node`, and need not be named here"));
+                "list fewer, and add the others with `logbroker cluster add-node`; they need not be listed here"));
         }
 
         nodes.Sort((a, b) => a.Node.Value.CompareTo(b.Node.Value));
@@ -139,7 +139,7 @@ internal sealed record ClusterOptions
         var join = new List<string>();
         foreach (string entry in EntriesOf(config, ClusterKeys.Join))
         {
-            // An entry of --cluster will do, too.
+            // Also accepts the ID@HOST:PORT form of --cluster.
             if (ParseAddress(entry[(entry.IndexOf('@', StringComparison.Ordinal) + 1)..], out string address) is { } problem)
             {
                 faults.Add(config.Fault(
@@ -154,7 +154,7 @@ internal sealed record ClusterOptions
         if (join.Count > 0 && config[ConfigTable.NodeId].Origin == ConfigOrigin.Default)
         {
             faults.Add(config.Fault(
-                ClusterKeys.Join, "comes without the id of this node", "give --node-id as in `logbroker cluster add-node`"));
+                ClusterKeys.Join, "requires the id of this node", "give --node-id as in `logbroker cluster add-node`"));
         }
 
         return join;
@@ -220,7 +220,7 @@ internal sealed record ClusterOptions
         if (endPoints.Count == 0)
         {
             ConfigFault fault = config.Fault(key, $"names a host that this machine cannot resolve: {ShownValue.Of(at.Host)}",
-                "give an address of this machine, or say with --peer where to listen");
+                "give an address of this machine, or set the listen address with --peer");
             faults.Add(fault with { IsUnresolvedName = true });
         }
 
@@ -239,15 +239,15 @@ internal sealed record ClusterOptions
         if (nodes.Find(n => !HostPort.IsLoopback(n.PeerAddress)) is { PeerAddress: not null } node)
         {
             faults.Add(config.Fault(ConfigTable.ClusterPeers,
-                $"has node {node.Node} on another machine, {node.PeerAddress}, and peers prove nothing without a secret", Remedy));
+                $"has node {node.Node} on another machine, {node.PeerAddress}, and peers are not authenticated", Remedy));
         }
         else if (join.Find(address => !HostPort.IsLoopback(address)) is { } far)
         {
-            faults.Add(config.Fault(ClusterKeys.Join, $"names another machine, {far}, and peers prove nothing without a secret", Remedy));
+            faults.Add(config.Fault(ClusterKeys.Join, $"names another machine, {far}, and peers are not authenticated", Remedy));
         }
         else if (!endPoints.All(e => IPAddress.IsLoopback(e.Address)))
         {
-            faults.Add(config.Fault(endPointsKey, "is reachable from other machines, and peers prove nothing without a secret", Remedy));
+            faults.Add(config.Fault(endPointsKey, "is reachable from other machines, and peers are not authenticated", Remedy));
         }
     }
 
@@ -261,18 +261,18 @@ internal sealed record ClusterOptions
 
         if (secret is { IsReadableByOthers: true })
         {
-            yield return $"{config.Text(ConfigTable.ClusterPeerSecretFile)} can be read by others than its owner: chmod 600 it";
+            yield return $"{config.Text(ConfigTable.ClusterPeerSecretFile)} can be read by other accounts: chmod 600 it";
         }
 
         if (secret is { HasByteOrderMark: true })
         {
-            yield return $"{config.Text(ConfigTable.ClusterPeerSecretFile)} begins with a byte-order mark, as Windows saves text, and it "
-                + "counts: save the file without it, or nodes whose file has none are refused";
+            yield return $"{config.Text(ConfigTable.ClusterPeerSecretFile)} begins with a byte-order mark, which counts as part of the "
+                + "secret: save the file without it, or nodes whose file has none are refused";
         }
 
         foreach (var endPoint in endPoints.Where(e => !IPAddress.IsLoopback(e.Address)))
         {
-            yield return $"Peers on {endPoint} prove the secret, but what they send is not encrypted";
+            yield return $"Peers on {endPoint} authenticate with the secret, but their traffic is not encrypted";
         }
     }
 }

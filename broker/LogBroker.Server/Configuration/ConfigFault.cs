@@ -2,10 +2,10 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Server;
 
-/// <summary>One thing that is wrong with the configuration, in one line: where it stands, key, value, problem and remedy.</summary>
+/// <summary>One configuration error, printed on one line: source, key, value, problem and remedy.</summary>
 internal sealed record ConfigFault(string Place, string Key, string? Value, string Problem, string Remedy)
 {
-    /// <summary>True for a host name that does not resolve; it may when the network is up.</summary>
+    /// <summary>True for a host name that does not resolve; it may resolve once the network is up.</summary>
     public bool IsUnresolvedName { get; init; }
 
     /// <inheritdoc/>

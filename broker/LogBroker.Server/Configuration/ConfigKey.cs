@@ -43,7 +43,7 @@ internal enum ConfigType
 /// </summary>
 /// <param name="Name">Section:Key, in the spelling of the documentation; matched without regard to case.</param>
 /// <param name="Type">How the text is read.</param>
-/// <param name="Default">The text that stands when nobody says anything.</param>
+/// <param name="Default">The default value, as text.</param>
 /// <param name="Documentation">One or two sentences for an operator.</param>
 internal sealed record ConfigKey(string Name, ConfigType Type, string Default, string Documentation)
 {
@@ -62,7 +62,7 @@ internal sealed record ConfigKey(string Name, ConfigType Type, string Default, s
     /// <summary>A shorter flag, such as <c>--data-dir</c>, or null.</summary>
     public string? ShortFlag { get; init; }
 
-    /// <summary>What stands for the value in the help, where the type alone does not say it; or null.</summary>
+    /// <summary>The value's placeholder in the help, or null to derive it from the type.</summary>
     public string? HelpName { get; init; }
 
     /// <summary>The key of the topic configuration that this one is the default of, or null.</summary>
@@ -74,7 +74,7 @@ internal sealed record ConfigKey(string Name, ConfigType Type, string Default, s
     /// <summary><c>LOGBROKER__Section__Key</c>.</summary>
     public string EnvironmentVariable => ConfigSources.EnvironmentPrefix + Name.Replace(":", "__", StringComparison.Ordinal);
 
-    /// <summary>What a number means: "bytes", "ms", "%", or "".</summary>
+    /// <summary>The unit of the value: "bytes", "ms", "%", or "".</summary>
     public string Unit => Type switch
     {
         ConfigType.Bytes => "bytes",

@@ -16,7 +16,7 @@ internal sealed class EffectiveConfig
         Beaten = [.. beaten.Where(value => value.Text != values[value.Key].Text)];
     }
 
-    /// <summary>What somebody has written and has no effect, because a later place says something else.</summary>
+    /// <summary>Values that were set but are overridden by a source of higher precedence.</summary>
     public IReadOnlyList<ConfigValue> Beaten { get; }
 
     /// <summary>All values in the order of <see cref="ConfigTable.All"/>.</summary>
@@ -34,18 +34,18 @@ internal sealed class EffectiveConfig
     /// <summary>As a length of time.</summary>
     public TimeSpan Duration(ConfigKey key) => TimeSpan.FromMilliseconds(Math.Min(_values[key].Number, 1L << 50));
 
-    /// <summary>What is wrong with the value of a key.</summary>
+    /// <summary>Creates an error for the value of a key.</summary>
     public ConfigFault Fault(ConfigKey key, string problem, string remedy) => new(this[key].Place, key.Name, Text(key), problem, remedy);
 }
 
-/// <summary>Puts the places together: default &lt; file &lt; environment &lt; flag. Reports every fault it finds.</summary>
+/// <summary>Merges the sources by precedence: default &lt; file &lt; environment &lt; flag. Reports every error it finds.</summary>
 internal static class ConfigLoader
 {
-    /// <summary>Loads and checks; the result is null when there is at least one fault.</summary>
+    /// <summary>Loads and checks; the result is null when there is at least one error.</summary>
     /// <param name="file">The path of --config, or null.</param>
     /// <param name="environment">The environment variables.</param>
-    /// <param name="flags">What the command line says.</param>
-    /// <param name="faults">Everything that is wrong.</param>
+    /// <param name="flags">The values from the command line.</param>
+    /// <param name="faults">All errors found.</param>
     public static EffectiveConfig? Load(
         string? file, IDictionary environment, IEnumerable<WrittenValue> flags, out IReadOnlyList<ConfigFault> faults)
     {
@@ -88,7 +88,7 @@ internal static class ConfigLoader
         return found.Count == 0 ? new EffectiveConfig(values, beaten) : null;
     }
 
-    /// <summary>Scales the memory budgets that nobody has chosen to the memory limit of the process.</summary>
+    /// <summary>Scales the memory budgets left at their default to the memory limit of the process.</summary>
     private static void FitToMemory(Dictionary<ConfigKey, ConfigValue> values)
     {
         foreach (var key in (ConfigKey[])[ConfigTable.MaxBytesInFlightTotal, ConfigTable.CleanerMemory])
@@ -100,7 +100,7 @@ internal static class ConfigLoader
         }
     }
 
-    /// <summary>Node:Host takes the place of 127.0.0.1 in the addresses that nobody has chosen.</summary>
+    /// <summary>Replaces 127.0.0.1 with Node:Host in the listen addresses left at their default.</summary>
     private static void ListenAtHost(Dictionary<ConfigKey, ConfigValue> values, List<ConfigFault> faults)
     {
         if (values[ConfigTable.NodeHost] is not { Text.Length: > 0 } host)
@@ -110,7 +110,7 @@ internal static class ConfigLoader
 
         if (!HostPort.TryParse(new HostPort(host.Text, 0).ToString(), out var parsed) || parsed.IsWildcard)
         {
-            faults.Add(new(host.Place, host.Key.Name, host.Text, "is no host that clients can connect to", "give one without a port"));
+            faults.Add(new(host.Place, host.Key.Name, host.Text, "is not a host that clients can connect to", "give one without a port"));
             return;
         }
 

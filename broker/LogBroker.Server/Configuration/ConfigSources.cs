@@ -4,13 +4,13 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Server;
 
-/// <summary>One text somebody wrote for a key name that may or may not be known.</summary>
+/// <summary>A raw value from one source. Its key name may be unknown.</summary>
 internal readonly record struct WrittenValue(string Name, string Text, ConfigOrigin Origin, string Place);
 
-/// <summary>Collects what was written, place by place; checks nothing but the syntax of the file.</summary>
+/// <summary>Collects the raw values of each source; validates only the syntax of the file.</summary>
 internal static class ConfigSources
 {
-    /// <summary>Begins the name of every environment variable that is a configuration key.</summary>
+    /// <summary>The prefix of every environment variable that is a configuration key.</summary>
     public const string EnvironmentPrefix = "LOGBROKER__";
 
     /// <summary>The name of the object that a configuration file may wrap its sections in.</summary>
@@ -18,9 +18,7 @@ internal static class ConfigSources
 
     private const long FileBytesMax = 1024 * 1024;
 
-    /// <summary>
-    /// Every <c>LOGBROKER__Section__Key</c> variable, in order of name; the first of a file may bring the file's byte-order mark.
-    /// </summary>
+    /// <summary>Every <c>LOGBROKER__Section__Key</c> variable, by name. Strips the byte-order mark that an env file may add.</summary>
     public static IEnumerable<WrittenValue> FromEnvironment(IDictionary variables) =>
         variables.Cast<DictionaryEntry>()
             .Select(entry => (Name: ((string)entry.Key).TrimStart('\ufeff'), Text: (string?)entry.Value ?? ""))
@@ -33,8 +31,8 @@ internal static class ConfigSources
                 "environment variable " + entry.Name));
 
     /// <summary>
-    /// Every leaf of a JSON file: sections are objects, keys their members, comments are allowed; all of it may stand in one object
-    /// "LogBroker". Faults are added to <paramref name="faults"/>.
+    /// Reads every leaf of a JSON file: sections are objects, keys are their members, and comments are allowed. A root object "LogBroker"
+    /// is optional. Adds errors to <paramref name="faults"/>.
     /// </summary>
     public static IReadOnlyList<WrittenValue> FromFile(string path, List<ConfigFault> faults)
     {
@@ -86,7 +84,7 @@ internal static class ConfigSources
     {
         if (text.AsSpan().IndexOfAnyExcept(" \t\r\n"u8) < 0)
         {
-            return "is empty; the least is {}";
+            return "is empty; it must contain at least {}";
         }
 
         if (e.LineNumber is not { } line || e.BytePositionInLine is not { } column)
@@ -117,7 +115,7 @@ internal static class ConfigSources
                 break;
             default:
                 faults.Add(new ConfigFault(
-                    path, name, element.GetRawText(), "is neither text, number nor true/false", "give one value in its place"));
+                    path, name, element.GetRawText(), "is neither text, number nor true/false", "give a single value"));
                 break;
         }
     }

@@ -12,24 +12,24 @@ internal static class ConfigTable
     private const long TimeoutMsMax = 30L * 60 * 1000;
 
     public static readonly ConfigKey NodeId = new("Node:Id", ConfigType.Integer, "1",
-        "The number of this node in its cluster. It is written into the data directory at the first start and must not change.")
+        "The id of this node in its cluster. It is written into the data directory at the first start and must not change.")
     { Min = 1, Max = int.MaxValue, ShortFlag = "--node-id" };
 
     public static readonly ConfigKey NodeRack = new("Node:Rack", ConfigType.Text, "",
-        "A name for the place of this node, told to clients.")
+        "The rack of this node, reported to clients. Kafka calls this broker.rack.")
     { AllowsEmpty = true, Max = 255 };
 
     public static readonly ConfigKey NodeHost = new("Node:Host", ConfigType.Text, "",
         "The name or address by which other machines reach this one. The gRPC, Kafka and HTTP ports listen there instead of on 127.0.0.1, "
-        + "and clients are told it, unless their own keys say otherwise.")
+        + "and it is advertised to clients, unless their own keys override it.")
     { AllowsEmpty = true, Max = 255, ShortFlag = "--host", HelpName = "HOST" };
 
     public static readonly ConfigKey NodeAdvertisedGrpc = new("Node:AdvertisedGrpc", ConfigType.Endpoint, "",
-        "The address that clients are told to connect to. Empty: that of Listen:Grpc, which must then not be a wildcard.")
+        "The gRPC address advertised to clients. Empty: that of Listen:Grpc, which must then not be a wildcard.")
     { AllowsEmpty = true, ShortFlag = "--advertise" };
 
     public static readonly ConfigKey NodeAdvertisedKafka = new("Node:AdvertisedKafka", ConfigType.Endpoint, "",
-        "The address that Kafka clients are told to connect to: Kafka's advertised.listeners. Empty: that of Listen:Kafka, which must then "
+        "The address advertised to Kafka clients: Kafka's advertised.listeners. Empty: that of Listen:Kafka, which must then "
         + "not be a wildcard.")
     { AllowsEmpty = true, ShortFlag = "--advertise-kafka" };
 
@@ -38,38 +38,37 @@ internal static class ConfigTable
     { Min = 0, Max = 300_000 };
 
     public static readonly ConfigKey ListenGrpc = new("Listen:Grpc", ConfigType.Endpoint, "127.0.0.1:7070",
-        "Where gRPC is served (HTTP/2). Port 0 takes a free one; the ready line says which.")
+        "The address of the gRPC listener (HTTP/2). Port 0 picks a free port; the ready line shows which.")
     { ShortFlag = "--grpc" };
 
     public static readonly ConfigKey ListenKafka = new("Listen:Kafka", ConfigType.Endpoint, "127.0.0.1:9092",
-        "Where Kafka clients are served. Empty: nowhere. When nobody chose the port and it is taken, a single node starts "
-        + "without it, and a node of a cluster takes a free one.")
+        "The address of the Kafka listener. Empty: disabled. If this is left at its default and the port is in use, a single node starts "
+        + "without the listener, and a node of a cluster picks a free port.")
     { AllowsEmpty = true, ShortFlag = "--kafka" };
 
     public static readonly ConfigKey ListenHttp = new("Listen:Http", ConfigType.Endpoint, "127.0.0.1:7080",
-        "Where the console, health and metrics are served (HTTP/1.1).")
+        "The address of the HTTP/1.1 listener for the console, health checks and metrics.")
     { ShortFlag = "--http" };
 
     public static readonly ConfigKey ListenPeer = new("Listen:Peer", ConfigType.Endpoint, "",
-        "Where the other nodes of the cluster are accepted (HTTP/2). Empty: the address of this node in Cluster:Peers, or the one "
+        "The address of the listener for the other nodes (HTTP/2). Empty: the address of this node in Cluster:Peers, or the one "
         + "with which it was added. Without a certificate or Cluster:PeerSecretFile it must be loopback.")
     { AllowsEmpty = true, ShortFlag = "--peer" };
 
     public static readonly ConfigKey ListenInsecure = new("Listen:Insecure", ConfigType.Flag, "false",
-        "Allows other addresses than loopback without TLS or without authentication: whoever can connect can read, "
-        + "write and delete everything.")
+        "Allows non-loopback addresses without TLS or authentication: any client that connects can read, write and delete everything.")
     { ShortFlag = "--insecure" };
 
     public static readonly ConfigKey ClusterPeers = new("Cluster:Peers", ConfigType.Text, "",
-        "The nodes that form the cluster, this one included: ID@HOST:PEERPORT, separated by commas; the default port is 7071. Use the same "
-        + "list on every node. At most 9, and an odd number: one more survives no further failure. After the forming the list may stay or "
-        + "follow the changes of nodes: it adds and removes nobody, and its addresses are dialed first. A node that has moved "
+        "The initial nodes of the cluster, this one included: ID@HOST:PEERPORT, separated by commas; the default port is 7071. Use the "
+        + "same list on every node. At most 9; prefer an odd number, because one more tolerates no extra failure. After bootstrap, "
+        + "updating the list is optional: it adds and removes no nodes, but its addresses are dialed first. A node whose address changed "
         + "announces its own entry to the others. Empty: a single node, or one with Cluster:Join.")
     { AllowsEmpty = true, Max = 2048, ShortFlag = "--cluster", HelpName = "ID@HOST:PEERPORT,…" };
 
     public static readonly ConfigKey ClusterPeerSecretFile = new("Cluster:PeerSecretFile", ConfigType.Path, "",
-        "A file with the secret that the nodes prove to each other, the same on every node: at least 16 bytes without surrounding "
-        + "white space, readable by nobody else. It is read for each new link. Links with mutual TLS check it too.")
+        "A file with the shared secret that authenticates peers, the same on every node: at least 16 bytes without surrounding "
+        + "white space, readable only by its owner. It is read for each new link. Links with mutual TLS check it too.")
     { AllowsEmpty = true, ShortFlag = "--peer-secret-file", HelpName = "FILE" };
 
     public static readonly ConfigKey DataDirectory = new("Storage:DataDirectory", ConfigType.Path, "./data",
@@ -77,8 +76,8 @@ internal static class ConfigTable
     { ShortFlag = "--data-dir" };
 
     public static readonly ConfigKey Disk = new("Storage:Disk", ConfigType.Choice, "auto",
-        "How files are used. auto: by system calls on Linux, and by the portable calls of .NET on Windows and macOS. portable: by the "
-        + "calls of .NET on Linux too, to test them. The portable disk is for development only.")
+        "The file I/O implementation. auto: system calls on Linux, and the portable .NET APIs on Windows and macOS. portable: the "
+        + ".NET APIs on Linux too, to test them. The portable disk is for development only.")
     { Choices = ["auto", "portable"] };
 
     public static readonly ConfigKey Reads = new("Storage:Reads", ConfigType.Choice, "mapped",
@@ -87,12 +86,12 @@ internal static class ConfigTable
     { Choices = ["mapped", "copied"] };
 
     public static readonly ConfigKey MaxMappings = new("Storage:MaxMappings", ConfigType.Integer, "16384",
-        "The most segments that are mapped at once. The broker maps fewer if vm.max_map_count is low. While all mappings are in use, "
+        "The maximum number of memory-mapped segments. The broker maps fewer if vm.max_map_count is low. While all mappings are in use, "
         + "reads of other segments are copied.")
     { Min = 1, Max = 16_384 };
 
     public static readonly ConfigKey StalledReadTimeout = new("Storage:StalledReadTimeout", ConfigType.Duration, "1m",
-        "How long a response that its client does not take may hold the disk space of a deleted segment. The next retention check "
+        "How long a response that its client does not read may pin the disk space of a deleted segment. The next retention check "
         + "after that frees the space, and the response fails.")
     { Min = 1000, Max = int.MaxValue };
 
@@ -101,8 +100,8 @@ internal static class ConfigTable
     public static readonly ConfigKey IndexIntervalBytes = Topic("Storage:IndexIntervalBytes", ConfigType.Bytes, "index.interval.bytes");
 
     public static readonly ConfigKey ClockJumpHold = new("Storage:ClockJumpHold", ConfigType.Duration, "1h",
-        "When the system clock jumps forward by more than ten minutes, nothing is deleted by the new time for this long: by "
-        + "retention, compaction or the expiry of committed offsets. 0: the new time counts at once.")
+        "After the system clock jumps forward by more than ten minutes, retention, compaction and the expiry of committed offsets "
+        + "delete nothing based on the new time for this long. 0: the new time applies immediately.")
     { Min = 0 };
 
     public static readonly ConfigKey CleanerInterval = new("Storage:CleanerInterval", ConfigType.Duration, "15s",
@@ -115,12 +114,12 @@ internal static class ConfigTable
     { Min = 1024, Max = 1L << 34 };
 
     public static readonly ConfigKey CleanerRate = new("Storage:CleanerBytesPerSecond", ConfigType.Bytes, "0",
-        "The most bytes per second that compactions read and write. 0: no limit.")
+        "The maximum bytes per second that compaction reads and writes. 0: no limit.")
     { Min = 0 };
 
     public static readonly ConfigKey DiskHeadroom = new("Storage:DiskHeadroom", ConfigType.Bytes, "0",
-        "Room that is kept free on the disk. When only this is left, producers get DISK_FULL, reads and retention go on, and "
-        + "service resumes by itself. 0: a sixteenth of the disk, at most 1GiB.")
+        "Disk space that is kept free. When only this much is left, producers get DISK_FULL while reads and retention continue; "
+        + "writes resume automatically. 0: a sixteenth of the disk, at most 1GiB.")
     { Min = 0 };
 
     public static readonly ConfigKey RetentionCheckInterval = new("Storage:RetentionCheckInterval", ConfigType.Duration, "1m",
@@ -132,8 +131,7 @@ internal static class ConfigTable
     { Max = 1024 };
 
     public static readonly ConfigKey FailureBackoff = new("Storage:FailureBackoff", ConfigType.Duration, "10s",
-        "How long a start that fails because of the disk waits before it exits, so that a supervisor which restarts at once does "
-        + "not spin.")
+        "How long the broker waits before it exits after a disk error at startup, so that a supervisor does not restart it in a loop.")
     { Min = 0, Max = 3_600_000 };
 
     public static readonly ConfigKey DiskLowWatermark = new("Storage:DiskLowWatermark", ConfigType.Percent, "10%",
@@ -141,7 +139,7 @@ internal static class ConfigTable
     { Min = 0, Max = 90 };
 
     public static readonly ConfigKey TopicPartitions = new("TopicDefaults:Partitions", ConfigType.Integer, "3",
-        "The number of partitions of a topic that is created without one.")
+        "The default partition count of a new topic.")
     { Min = 1, Max = Limits.PartitionsPerTopicMax };
 
     public static readonly ConfigKey TopicRetentionTime = Topic("TopicDefaults:RetentionTime", ConfigType.Duration, "retention.ms");
@@ -174,11 +172,11 @@ internal static class ConfigTable
         Topic("TopicDefaults:Durability", ConfigType.Choice, "durability") with { Choices = ["fsync", "memory"] };
 
     public static readonly ConfigKey KafkaAutoCreateTopics = new("Kafka:AutoCreateTopics", ConfigType.Flag, "true",
-        "Whether a topic that a Kafka client asks for is created when it does not exist. Kafka calls this auto.create.topics.enable.");
+        "Whether a topic that a Kafka client requests is created when it does not exist. Kafka calls this auto.create.topics.enable.");
 
     public static readonly ConfigKey GroupsOffsetsPartitions = new("Groups:OffsetsPartitions", ConfigType.Integer, "50",
-        "The number of partitions of __consumer_offsets. They spread consumer groups over coordinators. It counts when the topic is "
-        + "created, which the first group does.")
+        "The number of partitions of __consumer_offsets, which spread consumer groups over coordinators. It applies only when the topic "
+        + "is created, on first use by a group.")
     { Min = 1, Max = Limits.PartitionsPerTopicMax };
 
     public static readonly ConfigKey GroupsOffsetsRetention = new("Groups:OffsetsRetention", ConfigType.Duration, "7d",
@@ -186,7 +184,7 @@ internal static class ConfigTable
     { Min = 60_000 };
 
     public static readonly ConfigKey GroupsMaxMembers = new("Groups:MaxMembers", ConfigType.Integer, "5000",
-        "The most members of one group; one more gets GROUP_FULL.")
+        "The maximum number of members in a group; further members get GROUP_FULL.")
     { Min = 1, Max = 100_000 };
 
     public static readonly ConfigKey GroupsMinTimeout = new("Groups:MinTimeout", ConfigType.Duration, "6s",
@@ -198,61 +196,60 @@ internal static class ConfigTable
     { Min = 100, Max = TimeoutMsMax };
 
     public static readonly ConfigKey GroupsSessionTimeout = new("Groups:SessionTimeout", ConfigType.Duration, "45s",
-        "The session timeout of a member that names none: after this much silence it counts as dead. LogBroker's clients always "
-        + "name one.")
+        "The default session timeout: a member that sends no heartbeat for this long is considered dead. LogBroker's clients always "
+        + "set their own.")
     { Min = 100, Max = TimeoutMsMax };
 
     public static readonly ConfigKey GroupsRebalanceTimeout = new("Groups:RebalanceTimeout", ConfigType.Duration, "5m",
-        "The rebalance timeout of a member that names none: how long it may take to give up partitions. LogBroker's clients always "
-        + "name one.")
+        "The default rebalance timeout: how long a member may take to release revoked partitions. LogBroker's clients always "
+        + "set their own.")
     { Min = 100, Max = TimeoutMsMax };
 
     public static readonly ConfigKey GroupsInitialRebalanceDelay = new("Groups:InitialRebalanceDelay", ConfigType.Duration, "3s",
-        "How long the first Kafka client of an empty group waits for others, so that clients which start together share the partitions "
-        + "out once. Only the classic protocol waits. Kafka calls this group.initial.rebalance.delay.ms.")
+        "How long the first Kafka client of an empty group waits for others, so that clients which start together cause only one "
+        + "rebalance. Only the classic protocol waits. Kafka calls this group.initial.rebalance.delay.ms.")
     { Min = 0, Max = 300_000 };
 
     public static readonly ConfigKey MaxConnections = new("Limits:MaxConnections", ConfigType.Integer, "4096",
-        "The most open gRPC connections, and as many of Kafka clients; one more is closed at once. So is one for which the limit of open "
-        + "files leaves no room.")
+        "The maximum number of gRPC connections, and separately of Kafka connections. Further ones are closed immediately, as are those "
+        + "for which the open-file limit is too low.")
     { Min = 1, Max = 1_000_000 };
 
     public static readonly ConfigKey MaxHttpConnections = new("Limits:MaxHttpConnections", ConfigType.Integer, "256",
-        "Open connections to the port of console, health and metrics; further ones are served only for probes.")
+        "The maximum number of connections to the HTTP port; further ones are served only for health probes.")
     { Min = 1, Max = 1_000_000 };
 
     public static readonly ConfigKey MaxCalls = new("Limits:MaxCalls", ConfigType.Integer, "4096",
-        "gRPC calls that run at the same time; one more is answered with RESOURCE_EXHAUSTED.")
+        "The maximum number of concurrent gRPC calls; further ones get RESOURCE_EXHAUSTED.")
     { Min = 1, Max = 1_000_000 };
 
     public static readonly ConfigKey MaxStreamsPerConnection = new("Limits:MaxStreamsPerConnection", ConfigType.Integer, "100",
-        "Calls at the same time on one connection.")
+        "The maximum number of concurrent calls on one connection.")
     { Min = 1, Max = 100_000 };
 
     public static readonly ConfigKey MaxRequestBytes = new("Limits:MaxRequestBytes", ConfigType.Bytes, "32832KiB",
-        "The largest gRPC request message, refused from its length prefix. At least 64 KiB above the largest batch that a topic takes.")
+        "The largest gRPC request message, checked against its length prefix. At least 64 KiB more than the largest batch of any topic.")
     { Min = 64 * 1024, Max = Limits.RequestBytesMax };
 
     public static readonly ConfigKey MaxBatchesInFlight = new("Limits:MaxBatchesInFlight", ConfigType.Integer, "1024",
-        "Batches of one produce stream that wait for their acknowledgement; one more is answered with BUSY.")
+        "The maximum number of unacknowledged batches on one produce stream; further ones get BUSY.")
     { Min = 1, Max = Limits.BatchesInFlightPerStreamMax };
 
     public static readonly ConfigKey MaxBytesInFlight = new("Limits:MaxBytesInFlight", ConfigType.Bytes, "64MiB",
-        "Bytes of one produce stream that wait for their acknowledgement; one batch more is answered with BUSY.")
+        "The maximum unacknowledged bytes on one produce stream; further batches get BUSY.")
     { Min = 1024 * 1024, Max = Limits.BytesInFlightPerStreamMax };
 
     public static readonly ConfigKey MaxBytesInFlightTotal = new("Limits:MaxBytesInFlightTotal", ConfigType.Bytes, "256MiB",
-        "Bytes of batches of all producers that wait to be appended; one batch more is answered with BUSY. With as many bytes of requests "
-        + "of Kafka clients in memory, their next ones are read when there is room. The default shrinks in a container with less "
-        + "than 2GiB.")
+        "The maximum bytes waiting to be appended, over all producers; further batches get BUSY. While Kafka requests hold this much "
+        + "memory, the broker pauses reading further ones. The default shrinks in a container with less than 2GiB.")
     { Min = Limits.BatchBytesMax };
 
     public static readonly ConfigKey MaxFetchWaiters = new("Limits:MaxFetchWaiters", ConfigType.Integer, "100000",
-        "Fetches that wait for records; one more is answered with BUSY.")
+        "The maximum number of fetches waiting for records; further ones get BUSY.")
     { Min = 1, Max = int.MaxValue };
 
     public static readonly ConfigKey ProducerExpiry = new("Limits:ProducerExpiry", ConfigType.Duration, "1d",
-        "How long an idempotent producer that appends nothing is remembered.")
+        "How long the broker keeps the state of an idle idempotent producer.")
     { Min = 1 };
 
     public static readonly ConfigKey HandshakeTimeout = new("Limits:HandshakeTimeout", ConfigType.Duration, "5s",
@@ -276,26 +273,26 @@ internal static class ConfigTable
     { Min = 100, Max = 3_600_000 };
 
     public static readonly ConfigKey LogLevel = new("Logging:Level", ConfigType.Choice, "Information",
-        "The least important messages that are logged.")
+        "The minimum level of the messages that are logged.")
     { Choices = ["Trace", "Debug", "Information", "Warning", "Error", "Critical", "None"] };
 
     public static readonly ConfigKey LogFormat = new("Logging:Format", ConfigType.Choice, "console",
-        "How messages are written to stderr: lines for people, or one JSON object each.")
+        "The format of the log on stderr: plain text lines, or one JSON object per message.")
     { Choices = ["console", "json"] };
 
     public static readonly ConfigKey OtlpEndpoint = new("Telemetry:OtlpEndpoint", ConfigType.Url, "",
-        "Where traces and metrics are sent by OTLP. Empty: the variable OTEL_EXPORTER_OTLP_ENDPOINT, and nowhere without it.")
+        "The OTLP endpoint for traces and metrics. Empty: the variable OTEL_EXPORTER_OTLP_ENDPOINT; without either, nothing is exported.")
     { AllowsEmpty = true };
 
     public static readonly ConfigKey OtlpProtocol = new("Telemetry:OtlpProtocol", ConfigType.Choice, "grpc",
-        "How OTLP is spoken to that address. Not set: as OTEL_EXPORTER_OTLP_PROTOCOL says.")
+        "The OTLP transport protocol. Not set: the value of OTEL_EXPORTER_OTLP_PROTOCOL.")
     { Choices = ["grpc", "http"] };
 
     public static readonly ConfigKey OtlpInterval = new("Telemetry:OtlpInterval", ConfigType.Duration, "15s",
-        "How often metrics are sent. Not set: as OTEL_METRIC_EXPORT_INTERVAL says.")
+        "How often metrics are exported. Not set: the value of OTEL_METRIC_EXPORT_INTERVAL.")
     { Min = 100, Max = 3_600_000 };
 
-    /// <summary>All of them.</summary>
+    /// <summary>All keys.</summary>
     public static IReadOnlyList<ConfigKey> All { get; } =
     [
         NodeId, NodeRack, NodeHost, NodeAdvertisedGrpc, NodeAdvertisedKafka, NodeStopTimeout,
@@ -318,12 +315,12 @@ internal static class ConfigTable
         LogLevel, LogFormat, OtlpEndpoint, OtlpProtocol, OtlpInterval,
     ];
 
-    /// <summary>The key of this name in any case, also by the topic key under <c>TopicDefaults:</c>; null when there is none.</summary>
+    /// <summary>Finds a key by name, ignoring case, or by its topic key under <c>TopicDefaults:</c>. Null if there is none.</summary>
     public static ConfigKey? Find(string name) =>
         All.FirstOrDefault(key => key.Name.Equals(name, StringComparison.OrdinalIgnoreCase)
             || (key.TopicKey is not null && name.Equals("TopicDefaults:" + key.TopicKey, StringComparison.OrdinalIgnoreCase)));
 
-    /// <summary>The default of a topic's key: documentation, range and default are that key's own.</summary>
+    /// <summary>Creates the broker default for a topic key, with that key's documentation, range and default.</summary>
     private static ConfigKey Topic(string name, ConfigType type, string topicKey)
     {
         var key = TopicConfigKeys.Find(topicKey) ?? throw new InvalidOperationException($"no topic key {topicKey}");

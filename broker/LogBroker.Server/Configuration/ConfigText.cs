@@ -2,7 +2,7 @@ using System.Text.Json;
 
 namespace LogBroker.Server;
 
-/// <summary>Configuration for people and programs on stdout.</summary>
+/// <summary>Prints the configuration as text or JSON.</summary>
 internal static class ConfigText
 {
     private static readonly JsonWriterOptions Indented = new() { Indented = true };
@@ -24,7 +24,7 @@ internal static class ConfigText
         }
     }
 
-    /// <summary>Writes what one key is for.</summary>
+    /// <summary>Writes the description and value of one key.</summary>
     public static void Explain(TextWriter output, ConfigValue value)
     {
         var key = value.Key;

@@ -8,7 +8,7 @@ namespace LogBroker.Server;
 /// <summary>Where a value comes from; a later one wins over an earlier one.</summary>
 internal enum ConfigOrigin
 {
-    /// <summary>Nobody said anything.</summary>
+    /// <summary>Not set explicitly.</summary>
     Default,
 
     /// <summary>The file of --config.</summary>
@@ -25,11 +25,11 @@ internal enum ConfigOrigin
 /// <param name="Key">The key.</param>
 /// <param name="Text">As it was written.</param>
 /// <param name="Number">In the unit of the key; 0 or 1 for a flag; 0 for texts.</param>
-/// <param name="Origin">What kind of place it was written in.</param>
+/// <param name="Origin">The kind of source.</param>
 /// <param name="Place">The file, variable or flag.</param>
 internal sealed record ConfigValue(ConfigKey Key, string Text, long Number, ConfigOrigin Origin, string Place)
 {
-    /// <summary>Reads and checks a text; the fault says what is allowed.</summary>
+    /// <summary>Parses and validates a value; the returned error states what is allowed.</summary>
     public static ConfigFault? TryParse(ConfigKey key, string text, ConfigOrigin origin, string place, out ConfigValue? value)
     {
         value = null;

@@ -8,15 +8,15 @@ internal static class ConsoleKeys
 {
     public static readonly ConfigKey Enabled = new("Console:Enabled", ConfigType.Flag, "true",
         "Serves the web console to browsers at the address of Listen:Http. Where that is open to other machines without authentication, "
-        + "the console is served only if you set this yourself.");
+        + "the console is served only if this is set explicitly.");
 
     public static readonly ConfigKey AllowedHosts = new("Console:AllowedHosts", ConfigType.Text, "",
         "More host names by which browsers may open the console, separated by commas and without ports. IP addresses, localhost and the "
-        + "hosts that this node listens on or tells its clients always work.")
+        + "hosts that this node listens on or advertises always work.")
     { AllowsEmpty = true, Max = 4096, HelpName = "HOST,…" };
 
     /// <summary>
-    /// Whether the console is served. It can change everything, so a port that was opened for metrics does not get it by an upgrade.
+    /// Whether the console is served. It can change anything, so an upgrade must not expose it on a port opened for metrics.
     /// </summary>
     public static bool IsOn(BrokerOptions options) => options.Config.Number(Enabled) != 0
         && (options.Config[Enabled].Origin != ConfigOrigin.Default
@@ -27,5 +27,5 @@ internal static class ConsoleKeys
     public static IEnumerable<ConfigFault> FaultsOf(EffectiveConfig config) => SecurityOptions.ListOf(config, AllowedHosts)
         .Where(host => Uri.CheckHostName(host) == UriHostNameType.Unknown)
         .Select(host => config.Fault(
-            AllowedHosts, $"has {ShownValue.Of(host)}, which is no host name", "give names without scheme, port or wildcard"));
+            AllowedHosts, $"has {ShownValue.Of(host)}, which is not a host name", "give names without scheme, port or wildcard"));
 }

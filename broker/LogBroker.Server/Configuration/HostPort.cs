@@ -4,7 +4,7 @@ using System.Net.Sockets;
 
 namespace LogBroker.Server;
 
-/// <summary>HOST:PORT as a person writes it; an IPv6 address stands in brackets. Immutable.</summary>
+/// <summary>HOST:PORT as written in the configuration; an IPv6 address is in brackets. Immutable.</summary>
 /// <param name="Host">A name or an address, without brackets.</param>
 /// <param name="Port">0 to 65535; 0 lets the system choose.</param>
 internal readonly record struct HostPort(string Host, int Port)
@@ -12,10 +12,10 @@ internal readonly record struct HostPort(string Host, int Port)
     /// <summary>True for an address that means "every interface".</summary>
     public bool IsWildcard => Host is "*" or "+" || (IPAddress.TryParse(Host, out var address) && IsEveryInterface(address));
 
-    /// <summary>The same for an address that is resolved or bound.</summary>
+    /// <summary>True if a resolved or bound address means "every interface".</summary>
     public static bool IsEveryInterface(IPAddress address) => address.Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any);
 
-    /// <summary>Reads it; false when a part is missing or the port is no port.</summary>
+    /// <summary>Parses HOST:PORT; false when a part is missing or the port is invalid.</summary>
     public static bool TryParse(string text, out HostPort value)
     {
         value = default;
@@ -52,7 +52,7 @@ internal readonly record struct HostPort(string Host, int Port)
     public static bool IsLoopback(string text) =>
         TryParse(text, out HostPort at) && at.Resolve() is { Count: > 0 } resolved && resolved.All(e => IPAddress.IsLoopback(e.Address));
 
-    /// <summary>The addresses to listen on; names are asked of the system's resolver. Empty when the name is unknown.</summary>
+    /// <summary>The addresses to listen on; names go through the system resolver. Empty when the name is unknown.</summary>
     public IReadOnlyList<IPEndPoint> Resolve()
     {
         int port = Port;

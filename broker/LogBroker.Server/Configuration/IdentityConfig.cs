@@ -4,7 +4,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Server;
 
-/// <summary>Reads and validates the settings that decide who a client is: names, revoked certificates and tokens.</summary>
+/// <summary>Reads and validates the settings that identify clients: names, revoked certificates and tokens.</summary>
 internal static partial class IdentityConfig
 {
     /// <summary>The names without <c>User:</c>. The commas within a subject do not separate names.</summary>
@@ -33,7 +33,7 @@ internal static partial class IdentityConfig
         return [.. users];
     }
 
-    /// <summary>A warning for each super user that may match nobody.</summary>
+    /// <summary>A warning for each super user that may match no principal.</summary>
     public static IEnumerable<string> WarningsOf(string[] superUsers, PrincipalMapping mapping) => superUsers
         .Select(user => AccessChecks.ProblemOfUser(user) ?? PrincipalChecks.WarningOf(user, mapping))
         .OfType<string>()
@@ -81,15 +81,15 @@ internal static partial class IdentityConfig
         ReadFile(config, SecurityKeys.TokenAuthority, PemFiles.ReadCertificates, "give the CA of the provider's certificate", faults);
         faults.AddRange(((ConfigKey[])[SecurityKeys.TokenAudience, SecurityKeys.TokenUserClaim])
             .Where(key => config.Text(key).Length == 0)
-            .Select(key => config.Fault(key, "is empty, so no token would be taken", "give what the provider's tokens have")));
+            .Select(key => config.Fault(key, "is empty, so no token would be accepted", "give the value used in the provider's tokens")));
         return options;
     }
 
-    /// <summary>Faults for settings that lack the setting they depend on.</summary>
+    /// <summary>Errors for settings that lack the setting they depend on.</summary>
     public static IEnumerable<ConfigFault> UnusedOf(EffectiveConfig config) =>
         ((ConfigKey[])[SecurityKeys.TokenKeys, SecurityKeys.TokenAuthority])
             .Where(key => config.Text(key).Length > 0 && config.Text(SecurityKeys.TokenIssuer).Length == 0)
-            .Select(key => config.Fault(key, "has no effect without Auth:TokenIssuer", "set that to the claim iss of the tokens"));
+            .Select(key => config.Fault(key, "has no effect without Auth:TokenIssuer", "set that to the iss claim of the tokens"));
 
     private static T? ReadFile<T>(EffectiveConfig config, ConfigKey key, Func<string, T> read, string remedy, List<ConfigFault> faults)
         where T : class

@@ -4,8 +4,8 @@ namespace LogBroker.Server;
 internal static class SecurityKeys
 {
     public static readonly ConfigKey TlsDirectory = new("Tls:Directory", ConfigType.Path, "",
-        "A directory with tls.crt, tls.key and ca.crt, as `logbroker certs create` and Kubernetes make it. With a certificate every port "
-        + "needs TLS, every client an identity, and what no access rule allows is denied. Changed files are used within a second.")
+        "A directory with tls.crt, tls.key and ca.crt, as created by `logbroker certs create` or Kubernetes. With a certificate, all ports "
+        + "require TLS, clients must authenticate, and anything that no ACL allows is denied. Changed files are reloaded within a second.")
     { AllowsEmpty = true, ShortFlag = "--tls-dir" };
 
     public static readonly ConfigKey TlsCertificate = new("Tls:CertificateFile", ConfigType.Path, "",
@@ -21,7 +21,7 @@ internal static class SecurityKeys
     { AllowsEmpty = true, ShortFlag = "--tls-ca", HelpName = "FILE" };
 
     public static readonly ConfigKey TlsPeerDirectory = new("Tls:PeerDirectory", ConfigType.Path, "",
-        "A directory with tls.crt, tls.key and ca.crt for links between nodes. The other files are then for clients alone, and their "
+        "A directory with tls.crt, tls.key and ca.crt for links between nodes. The other files are then for clients only, and their "
         + "certificate may come from a public CA. Empty: peers use the same files as clients.")
     { AllowsEmpty = true, ShortFlag = "--peer-tls-dir" };
 
@@ -30,20 +30,20 @@ internal static class SecurityKeys
     { AllowsEmpty = true, ShortFlag = "--tls-crl", HelpName = "FILE" };
 
     public static readonly ConfigKey TlsClients = new("Tls:Clients", ConfigType.Flag, "true",
-        "False keeps the gRPC, Kafka and HTTP ports in plaintext and without authentication: the certificate is for peers alone.");
+        "False keeps the gRPC, Kafka and HTTP ports in plaintext and without authentication: the certificate is for peers only.");
 
     public static readonly ConfigKey PeerTls = new("Cluster:PeerTls", ConfigType.Choice, "require",
         "How a node with a certificate links to its peers. require: mutual TLS only. prefer: it dials with TLS and accepts plaintext too. "
-        + "accept: it dials in plaintext and accepts TLS too. A running cluster changes over by accept, prefer, require.")
+        + "accept: it dials in plaintext and accepts TLS too. To migrate a running cluster, roll out accept, prefer, require.")
     { Choices = ["require", "prefer", "accept"], ShortFlag = "--peer-tls" };
 
     public static readonly ConfigKey Methods = new("Auth:Methods", ConfigType.Text, "",
-        "How clients may prove who they are, separated by commas: certificate, password, token. Or none, for TLS alone. Empty: all that "
+        "The allowed authentication methods, separated by commas: certificate, password, token. Or none, for TLS alone. Empty: all that "
         + "are configured.")
     { AllowsEmpty = true, Max = 255 };
 
     public static readonly ConfigKey SuperUsers = new("Auth:SuperUsers", ConfigType.Text, "",
-        "The users whom no access rule limits, separated by commas; whole subjects by semicolons. Use the same list on every node.")
+        "The users that bypass ACLs, separated by commas; whole subjects by semicolons. Use the same list on every node.")
     { AllowsEmpty = true, Max = 4096, ShortFlag = "--super-user", HelpName = "NAME,…" };
 
     public static readonly ConfigKey PrincipalRules = new("Auth:PrincipalMappingRules", ConfigType.Text, "",
@@ -52,7 +52,7 @@ internal static class SecurityKeys
     { AllowsEmpty = true, Max = 16_384 };
 
     public static readonly ConfigKey TokenIssuer = new("Auth:TokenIssuer", ConfigType.Url, "",
-        "The OpenID Connect provider whose tokens are taken, exactly as their claim iss has it.")
+        "The OpenID Connect provider whose tokens are accepted, exactly as in their iss claim.")
     { AllowsEmpty = true };
 
     public static readonly ConfigKey TokenKeys = new("Auth:TokenKeys", ConfigType.Text, "",
@@ -64,7 +64,7 @@ internal static class SecurityKeys
     { AllowsEmpty = true, HelpName = "FILE" };
 
     public static readonly ConfigKey TokenAudience = new("Auth:TokenAudience", ConfigType.Text, "logbroker",
-        "What the claim aud of a token must contain.")
+        "The value that a token's aud claim must contain.")
     { Max = 1024 };
 
     public static readonly ConfigKey TokenUserClaim = new("Auth:TokenUserClaim", ConfigType.Text, "sub",
@@ -76,10 +76,10 @@ internal static class SecurityKeys
     { Min = 0, Max = 3_600_000 };
 
     public static readonly ConfigKey AuditFile = new("Auth:AuditFile", ConfigType.Path, "",
-        "Where sign-ins, refusals and changes are written. Empty: audit.jsonl in the data directory, and nowhere without authentication.")
+        "The audit log of authentications, denials and changes. Empty: audit.jsonl in the data directory, or none without authentication.")
     { AllowsEmpty = true, HelpName = "FILE" };
 
-    /// <summary>Those of the sections Tls and Auth, in the order of the documentation.</summary>
+    /// <summary>The keys of the Tls and Auth sections, in the order of the documentation.</summary>
     public static IReadOnlyList<ConfigKey> Sections { get; } =
     [
         TlsDirectory, TlsCertificate, TlsKey, TlsAuthority, TlsPeerDirectory, TlsRevocations, TlsClients,

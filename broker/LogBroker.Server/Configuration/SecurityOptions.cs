@@ -2,10 +2,10 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Server;
 
-/// <summary>What the configuration says of TLS and identities, checked. Without anything said: neither. Immutable.</summary>
+/// <summary>The validated TLS and authentication settings. Both are off by default. Immutable.</summary>
 internal sealed record SecurityOptions
 {
-    /// <summary>The files and what they held at the start; null without a certificate.</summary>
+    /// <summary>The files and their contents at startup; null without a certificate.</summary>
     public (TlsFiles Files, TlsMaterial First)? Tls { get; init; }
 
     /// <summary>The same for links between nodes; null when they use <see cref="Tls"/>.</summary>
@@ -23,16 +23,16 @@ internal sealed record SecurityOptions
     /// <summary>True when the ports of the default listener need TLS.</summary>
     public bool EncryptsClients => DefaultListener.Security.UsesTls;
 
-    /// <summary>How clients may prove who they are; empty when they need not.</summary>
+    /// <summary>The allowed authentication methods; empty when authentication is off.</summary>
     public string[] Methods { get; init; } = [];
 
     /// <summary>True when some listener authenticates, so that ACLs apply on all.</summary>
     public bool Authenticates => Methods.Length > 0;
 
-    /// <summary>The users whom no rule limits.</summary>
+    /// <summary>The users that bypass ACLs.</summary>
     public string[] SuperUsers { get; init; } = [];
 
-    /// <summary>Null when tokens are not taken.</summary>
+    /// <summary>Null when tokens are not accepted.</summary>
     public TokenOptions? Tokens { get; init; }
 
     /// <summary>The bytes that listeners allow for a token, on top of their limits for unauthenticated requests.</summary>
@@ -47,24 +47,24 @@ internal sealed record SecurityOptions
     /// <summary>Time for the TLS handshake.</summary>
     public TimeSpan HandshakeTime { get; init; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>Lines to say at the start: what is allowed and hardly meant.</summary>
+    /// <summary>Startup warnings about settings that are valid but probably unintended.</summary>
     public IReadOnlyList<string> Warnings { get; init; } = [];
 
     /// <summary>True when the configuration names a certificate.</summary>
     public static bool HasCertificate(EffectiveConfig config) =>
         config.Text(SecurityKeys.TlsDirectory).Length + config.Text(SecurityKeys.TlsCertificate).Length > 0;
 
-    /// <summary>True when the configuration lets clients prove who they are, on any listener.</summary>
+    /// <summary>True when clients can authenticate on any listener.</summary>
     public static bool AsksForIdentities(EffectiveConfig config) => ListenerSecurity.AnyAuthenticates(config);
 
-    /// <summary>What is missing for that.</summary>
+    /// <summary>Returns advice on how to enable authentication.</summary>
     public static string HowToSecure(EffectiveConfig config) =>
-        !HasCertificate(config) ? "give --tls-dir a directory that `logbroker certs create` has made"
+        !HasCertificate(config) ? "give --tls-dir a directory that `logbroker certs create` has created"
         : config.Number(SecurityKeys.TlsClients) == 0 ? "remove Tls:Clients=false"
         : config[SecurityKeys.Methods].Origin == ConfigOrigin.Default ? "give a listener SASL_SSL in Listeners:Security"
         : "remove Auth:Methods=none";
 
-    /// <summary>Reads and checks; of no use when a fault was added.</summary>
+    /// <summary>Reads and validates. The result is unusable if an error was added.</summary>
     public static SecurityOptions From(EffectiveConfig config, ClusterOptions? cluster, ListenerPort[] ports, List<ConfigFault> faults)
     {
         Listener listener = ListenerSecurity.Of(config, Listener.DefaultName);
@@ -78,7 +78,7 @@ internal sealed record SecurityOptions
         PrincipalMapping principals = IdentityConfig.MappingOf(config, faults);
         faults.AddRange(IdentityConfig.UnusedOf(config));
 
-        // Who sets one of these believes that the node is secured.
+        // An operator who sets one of these believes that the node is secured.
         ConfigKey[] idle = AsksForIdentities(config) ? [] : [SecurityKeys.Methods, SecurityKeys.SuperUsers, SecurityKeys.TokenIssuer];
         idle = files is null ? [.. idle, SecurityKeys.TlsKey, SecurityKeys.TlsAuthority, SecurityKeys.PeerTls] : idle;
         idle = files is null ? [.. idle, SecurityKeys.TlsPeerDirectory, SecurityKeys.TlsRevocations, SecurityKeys.PrincipalRules] : idle;
@@ -114,7 +114,7 @@ internal sealed record SecurityOptions
         };
     }
 
-    /// <summary>The entries of a value that commas separate.</summary>
+    /// <summary>Splits a comma-separated value.</summary>
     public static string[] ListOf(EffectiveConfig config, ConfigKey key) =>
         config.Text(key).Split([',', ';'], StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
 
@@ -159,8 +159,8 @@ internal sealed record SecurityOptions
         if (files.Key.Length == 0 || (files.Node is not null && files.Authority.Length == 0))
         {
             faults.Add(files.Key.Length == 0
-                ? config.Fault(key, "comes without its key", "name it with --tls-key")
-                : config.Fault(key, "comes without the authority by which peers are checked", "give --tls-ca or --peer-tls-dir"));
+                ? config.Fault(key, "has no private key", "set it with --tls-key")
+                : config.Fault(key, "has no CA to verify peers with", "give --tls-ca or --peer-tls-dir"));
             return null;
         }
 
@@ -182,7 +182,7 @@ internal sealed record SecurityOptions
             Identity.ByPassword => null,
             Identity.ByCertificate => files?.Authority.Length > 0 ? null : "needs Tls:AuthorityFile",
             Identity.ByToken => config.Text(SecurityKeys.TokenIssuer).Length > 0 ? null : "needs Auth:TokenIssuer",
-            _ => "is no method",
+            _ => "is not an authentication method",
         };
 
         string[] asked = [.. ListOf(config, SecurityKeys.Methods).Select(method => method.ToLowerInvariant())];
@@ -208,7 +208,7 @@ internal sealed record SecurityOptions
 
         if (lacksSuperUser)
         {
-            yield return "there is no super user, so nobody can create the first access rule: name one with --super-user";
+            yield return "there is no super user, so the first ACL cannot be created: name one with --super-user";
         }
     }
 }

@@ -8,8 +8,8 @@ using Microsoft.Extensions.Logging;
 namespace LogBroker.Server;
 
 /// <summary>
-/// Decides which requests are for the web console, and refuses those that another site's page has made. It names no type of the console,
-/// whose assembly is loaded with the first request that gets through. Thread-safe.
+/// Routes requests to the web console and rejects cross-site ones. It references no console type, so the console assembly is loaded only
+/// with the first accepted request. Thread-safe.
 /// </summary>
 internal sealed class ConsoleDoor(BrokerOptions options, Gatekeeper gate, ILoggerFactory loggers) : IAsyncDisposable
 {
@@ -20,32 +20,34 @@ internal sealed class ConsoleDoor(BrokerOptions options, Gatekeeper gate, ILogge
     private (RequestDelegate Serve, IAsyncDisposable End)? _console;
     private volatile Tuple<string, IPEndPoint>? _grpc;
 
-    /// <summary>For the log: "at" and the address to open, or "off". A wildcard is no address, so the clients' host stands in.</summary>
+    /// <summary>For the log: "at" and the console's URL, or "off". The advertised host replaces a wildcard.</summary>
     public static string PlaceOf(BrokerOptions options, string advertised, IPEndPoint http)
     {
         string address = HostPort.IsEveryInterface(http.Address) ? $"{new HostPort(HostPort.HostOf(advertised), http.Port)}" : $"{http}";
         string scheme = options.Security.EncryptsClients ? Uri.UriSchemeHttps : Uri.UriSchemeHttp;
         return ConsoleKeys.IsOn(options) ? $"at {scheme}://{address}"
             : options.Config.Number(ConsoleKeys.Enabled) == 0 ? "off"
-            : $"off, because whoever reaches that port could change everything; set {ConsoleKeys.Enabled.Name} to true to allow that";
+            : $"off, because any client of that port could change everything; set {ConsoleKeys.Enabled.Name} to true to allow that";
     }
 
-    /// <summary>True when an ACL of a principal names a host. The console cannot obey it, because its calls come from this node.</summary>
+    /// <summary>
+    /// True when an ACL of a principal names a host. The console cannot enforce it, because its calls come from this node.
+    /// </summary>
     public static bool DependOnHost(AccessRules rules, string principal) => rules
         .Find([new() { Principal = principal }, new() { Principal = AccessRule.UserPrefix + AccessRule.Any }])
         .Any(rule => rule.Host != AccessRule.Any);
 
-    /// <summary>The node serves gRPC now.</summary>
-    /// <param name="advertised">What clients are told.</param>
+    /// <summary>Called once the node serves gRPC.</summary>
+    /// <param name="advertised">The advertised address.</param>
     /// <param name="bound">Where it listens.</param>
     public void Open(string advertised, IPEndPoint bound) => _grpc = Tuple.Create(advertised, bound);
 
-    /// <summary>True for everything below /console, and for / when a browser asks.</summary>
+    /// <summary>True for everything below /console, and for / when a browser requests it.</summary>
     public bool Takes(IHttpRequestFeature request) => _isEnabled && (request.Path == "/"
         ? request.Method == HttpMethods.Get && AsksForHtml(request.Headers.Accept.ToString())
         : request.Path == Root || request.Path.StartsWith(Root + "/", StringComparison.Ordinal));
 
-    /// <summary>Why a request is refused, or null.</summary>
+    /// <summary>Returns the reason to reject a request, or null.</summary>
     public string? RefusalOf(IHttpRequestFeature request)
     {
         string host = request.Headers.Host.ToString();
@@ -61,24 +63,24 @@ internal sealed class ConsoleDoor(BrokerOptions options, Gatekeeper gate, ILogge
         if (gate.Options is { Authenticates: true, DefaultListener.Security.AllowsAnonymous: true }
             && DependOnHost(gate.State.Rules, Identity.Anonymous.Principal))
         {
-            return $"an ACL for {Identity.Anonymous.Principal} names a host, and the console cannot obey that; use the command line";
+            return $"an ACL for {Identity.Anonymous.Principal} names a host, and the console cannot enforce that; use the command line";
         }
 
-        // Either scheme: a proxy in front may end TLS.
+        // Accept either scheme: a reverse proxy may terminate TLS.
         string origin = request.Headers.Origin.ToString();
         if (origin.Length > 0 && !((string[])["http://" + host, "https://" + host]).Contains(origin, StringComparer.OrdinalIgnoreCase))
         {
-            return $"the console takes no requests from pages of {ShownValue.Of(origin)}; a proxy must pass the Host header on";
+            return $"the console rejects requests from pages of {ShownValue.Of(origin)}; a proxy must forward the Host header";
         }
 
         // Browsers send no Origin with images, scripts and links. A link may open a page, and nothing else.
         bool isForeign = request.Headers["Sec-Fetch-Site"].ToString() is not ("" or "none" or "same-origin");
         bool opensPage = request.Headers["Sec-Fetch-Dest"] == "document"
             && !request.Path.StartsWith(Root + "/api/", StringComparison.Ordinal);
-        return isForeign && !opensPage ? "the console takes no requests from pages of other sites" : null;
+        return isForeign && !opensPage ? "the console rejects requests from pages of other sites" : null;
     }
 
-    /// <summary>Answers a request that was not refused.</summary>
+    /// <summary>Serves a request that was not rejected.</summary>
     public Task ServeAsync(IFeatureCollection request)
     {
         RequestDelegate serve;
@@ -100,7 +102,7 @@ internal sealed class ConsoleDoor(BrokerOptions options, Gatekeeper gate, ILogge
         }
     }
 
-    /// <summary>Browsers name HTML first. So does the default of Java's HttpURLConnection, which alone names GIF after it.</summary>
+    /// <summary>Browsers list HTML first. So does Java's HttpURLConnection by default, but only it also lists GIF.</summary>
     private static bool AsksForHtml(string accept) => accept.StartsWith("text/html", StringComparison.OrdinalIgnoreCase)
         && !accept.Contains("image/gif", StringComparison.OrdinalIgnoreCase);
 

@@ -19,7 +19,7 @@ internal sealed class ConsoleHost(BrokerOptions options, Gatekeeper gate, Func<T
     public IReadOnlyList<string> Methods =>
         options.Security.DefaultListener.Security is { AllowsAnonymous: false } security ? security.Accepted(gate.Options.Methods) : [];
 
-    /// <summary>Loads the console. Not inlined, for that would load it with its caller.</summary>
+    /// <summary>Loads the console. Not inlined, because compiling the caller would then load the console assembly.</summary>
     [MethodImpl(MethodImplOptions.NoInlining)]
     public static (RequestDelegate Serve, IAsyncDisposable End) Start(
         BrokerOptions options, Gatekeeper gate, Func<Tuple<string, IPEndPoint>?> grpc, ILoggerFactory loggers)
@@ -35,7 +35,7 @@ internal sealed class ConsoleHost(BrokerOptions options, Gatekeeper gate, Func<T
             return null;
         }
 
-        // A certificate is good for the advertised host, and need not be for another.
+        // The certificate is valid for the advertised host, but not necessarily for others.
         if (options.Security.EncryptsClients)
         {
             return new NodeEndpoint(advertised, advertised, UsesTls: true, OwnAuthority());
@@ -58,7 +58,7 @@ internal sealed class ConsoleHost(BrokerOptions options, Gatekeeper gate, Func<T
         return user.Review() is { } refusal ? refusal : user;
     }
 
-    /// <summary>The file that vouches for the node's certificate: that of the CAs, or else the certificate's own.</summary>
+    /// <summary>The trust anchor for the node's certificate: the CA file, or else the certificate itself.</summary>
     private string OwnAuthority()
     {
         var (files, material) = (options.Security.Tls!.Value.Files, gate.Certificates!.Current);
@@ -89,7 +89,7 @@ internal sealed class ConsoleHost(BrokerOptions options, Gatekeeper gate, Func<T
             {
                 return new BrokerError(
                     ErrorCode.Unauthenticated,
-                    $"an access rule for {principal} names a host, and the console cannot obey that; use the command line or another user");
+                    $"an ACL for {principal} names a host, and the console cannot enforce that; use the command line or another user");
             }
 
             _passed = rules;

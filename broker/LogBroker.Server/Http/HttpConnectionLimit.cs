@@ -4,8 +4,8 @@ using Microsoft.AspNetCore.Http.Features;
 namespace LogBroker.Server;
 
 /// <summary>
-/// Limits the connections of the HTTP port without locking probes out. A connection over the limit gets one of a few spare places, where
-/// it may send one request, for a probe. When these are taken too, the oldest one is closed. Thread-safe.
+/// Limits connections to the HTTP port without locking out health probes. A connection over the limit gets one of a few spare slots and may
+/// send one probe request. When the spare slots are full too, the oldest is closed. Thread-safe.
 /// </summary>
 internal sealed class HttpConnectionLimit(long connectionsMax)
 {
@@ -14,7 +14,7 @@ internal sealed class HttpConnectionLimit(long connectionsMax)
     private readonly List<Spare> _spares = [];
     private long _connections;
 
-    /// <summary>The response to other requests than probes on a spare connection.</summary>
+    /// <summary>The response to non-probe requests on a spare connection.</summary>
     public string Refusal => $"the HTTP port has {connectionsMax} connections, the limit of Limits:MaxHttpConnections; "
         + "close idle ones or raise it\n";
 

@@ -11,12 +11,12 @@ using Microsoft.Extensions.Options;
 
 namespace LogBroker.Server;
 
-/// <summary>One answer of the HTTP port.</summary>
+/// <summary>One response of the HTTP port.</summary>
 internal readonly record struct HttpPage(int Status, string ContentType, string Body);
 
 /// <summary>
-/// Health and metrics over HTTP/1.1, on a port of its own because one cleartext port cannot speak HTTP/1.1 and gRPC. Serves small
-/// pages by path; GET and HEAD only. What browsers ask for goes to the <see cref="ConsoleDoor"/>. Every limit of Kestrel is set on purpose.
+/// Serves health and metrics over HTTP/1.1, on a separate port because one cleartext port cannot speak both HTTP/1.1 and gRPC. GET and HEAD
+/// only. Browser requests go to <see cref="ConsoleDoor"/>. Every Kestrel limit is set explicitly.
 /// </summary>
 internal sealed class HttpServer : IHttpApplication<IFeatureCollection>, IAsyncDisposable
 {
@@ -65,20 +65,20 @@ internal sealed class HttpServer : IHttpApplication<IFeatureCollection>, IAsyncD
         _kestrel = new KestrelServer(Options.Create(kestrel), transport, loggers);
     }
 
-    /// <summary>The addresses that it really listens on; empty before the start.</summary>
+    /// <summary>The bound addresses; empty before the start.</summary>
     public IReadOnlyList<IPEndPoint> BoundEndPoints { get; private set; } = [];
 
-    /// <summary>The way to the web console.</summary>
+    /// <summary>Routes requests to the web console.</summary>
     public ConsoleDoor ConsoleDoor { get; }
 
-    /// <summary>Adds a page for those who may describe the cluster; before the start.</summary>
+    /// <summary>Adds a page that requires Describe on the cluster. Call before the start.</summary>
     public void Add(string path, Func<Caller, HttpPage> page) => _pages.Add(path, async request =>
     {
         Result<Caller> caller = await HeaderSignIn.CallerOfAsync(request);
         return (caller.Error ?? caller.Value.CheckCluster(AccessOperation.Describe)) is { } error ? Refusal(error) : page(caller.Value);
     });
 
-    /// <summary>Adds a probe, which needs no identity: 200 when it is well, 503 when not.</summary>
+    /// <summary>Adds a probe, which needs no authentication: 200 when healthy, else 503.</summary>
     public void AddProbe(string path, Func<ProbeAnswer> probe) => _pages.Add(path, _ =>
     {
         var answer = probe();
@@ -140,8 +140,8 @@ internal sealed class HttpServer : IHttpApplication<IFeatureCollection>, IAsyncD
     }
 
     /// <summary>
-    /// Kestrel closes the connection behind a body that no page has allowed. The answer must say so, or the client sends its next request
-    /// there.
+    /// Kestrel closes the connection after a request body that no page allows. The response must announce that, or the client would reuse
+    /// the connection.
     /// </summary>
     private static Task CloseIfBodyIsRefused(object state)
     {
@@ -207,7 +207,7 @@ internal sealed class HttpServer : IHttpApplication<IFeatureCollection>, IAsyncD
         catch (Exception e) when (e is not OperationCanceledException)
         {
             Log.HttpFailed(_logger, request.Path, e);
-            return new HttpPage(StatusCodes.Status500InternalServerError, PlainText, "failed; the log of the broker says more\n");
+            return new HttpPage(StatusCodes.Status500InternalServerError, PlainText, "request failed; see the broker's log\n");
         }
     }
 

@@ -21,7 +21,7 @@ internal sealed class GrpcPorts(BrokerOptions options, Gatekeeper gate)
     /// <summary>Where the server listens, the default listener first.</summary>
     public IReadOnlyList<IPEndPoint> EndPoints => [.. Default, .. _named.SelectMany(port => port.EndPoints)];
 
-    /// <summary>Secures one of <see cref="EndPoints"/>. They are compared by reference, because several may ask for port 0.</summary>
+    /// <summary>Secures one of <see cref="EndPoints"/>. They are compared by reference, because several may use port 0.</summary>
     public void Guard(ListenOptions listen)
     {
         bool IsIn(IReadOnlyList<IPEndPoint> endPoints) => endPoints.Any(at => ReferenceEquals(at, listen.EndPoint));

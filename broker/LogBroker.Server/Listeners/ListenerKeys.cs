@@ -29,7 +29,7 @@ internal static class ListenerKeys
         + "after, or else SASL_SSL with a certificate and PLAINTEXT without. Kafka calls this listener.security.protocol.map.")
     { AllowsEmpty = true, Max = 4096, ShortFlag = "--listener-security", HelpName = "NAME:PROTOCOL,…" };
 
-    /// <summary>All of them, in the order of the documentation.</summary>
+    /// <summary>All keys, in the order of the documentation.</summary>
     public static IReadOnlyList<ConfigKey> Section { get; } = [Grpc, Kafka, AdvertisedGrpc, AdvertisedKafka, Security];
 
     /// <summary>Splits the entries of a key into the name, in lower case, and the value. The value is "" without a separator.</summary>
@@ -45,5 +45,5 @@ internal static class ListenerKeys
         let name = Protocol.ShownValue.Of(named.Key)
         select named.Value > 1
             ? config.Fault(key, $"names {name} twice", "give each listener one entry")
-            : config.Fault(key, $"names {name}, which is no listener", $"give {key.HelpName} for these: [{string.Join(", ", known)}]");
+            : config.Fault(key, $"names {name}, which is not a listener", $"give {key.HelpName} for these: [{string.Join(", ", known)}]");
 }

@@ -5,7 +5,7 @@ namespace LogBroker.Server;
 /// <summary>Reads from the configuration which security protocol each listener has.</summary>
 internal static class ListenerSecurity
 {
-    /// <summary>The listener of a name. It has SASL_PLAINTEXT only if the configuration says so for this very listener.</summary>
+    /// <summary>Returns the listener with this name. It uses SASL_PLAINTEXT only if configured explicitly for that listener.</summary>
     public static Listener Of(EffectiveConfig config, string name) => new(name, ChosenFor(config, name) ?? (
         !SecurityOptions.HasCertificate(config) || config.Number(SecurityKeys.TlsClients) == 0 ? SecurityProtocol.Plaintext
         : IsAuthenticationOff(config) ? SecurityProtocol.Ssl
@@ -15,7 +15,7 @@ internal static class ListenerSecurity
     public static bool AnyAuthenticates(EffectiveConfig config) =>
         !IsAuthenticationOff(config) && NamesOf(config).Any(name => Of(config, name).Security != SecurityProtocol.Plaintext);
 
-    /// <summary>Says how to make a listener require credentials.</summary>
+    /// <summary>Returns advice on how to make a listener require credentials.</summary>
     public static string HowToSecure(EffectiveConfig config, string name) => ChosenFor(config, name) is null
         ? SecurityOptions.HowToSecure(config)
         : $"set {name}:SASL_SSL or {name}:MTLS in {ListenerKeys.Security.Name}";
@@ -28,7 +28,7 @@ internal static class ListenerSecurity
         var unknown =
             from entry in ListenerKeys.EntriesOf(config, key)
             where names.Contains(entry.Name) && SecurityProtocol.Find(entry.Value) is null
-            select config.Fault(key, $"has {ShownValue.Of(entry.Value)} for {entry.Name}, which is no security protocol",
+            select config.Fault(key, $"has {ShownValue.Of(entry.Value)} for {entry.Name}, which is not a security protocol",
                 $"give one of {string.Join(", ", SecurityProtocol.All.Select(protocol => protocol.Name))}");
         return [.. ListenerKeys.CheckNames(config, key, names), .. unknown, .. names.Select(Unusable).OfType<ConfigFault>()];
 

@@ -5,13 +5,13 @@ using LogBroker.Storage;
 
 namespace LogBroker.Server;
 
-/// <summary>What is counted of Kafka's clients, by API. Thread-safe, no allocation per request once a label was seen.</summary>
+/// <summary>Metrics of Kafka requests, by API. Thread-safe; no allocation per request once a label has been seen.</summary>
 internal sealed class KafkaMetrics
 {
-    /// <summary>The name of clients that do not say theirs.</summary>
+    /// <summary>The label for clients that report no software name.</summary>
     public const string NoSoftware = "unknown";
 
-    /// <summary>Clients choose their names: only so many of them get a series.</summary>
+    /// <summary>Clients choose their own names, so the number of series is capped.</summary>
     private const int SoftwareMax = 100;
     private const int SoftwareCharsMax = 64;
 
@@ -28,11 +28,11 @@ internal sealed class KafkaMetrics
     public KafkaMetrics(Meter meter)
     {
         _requestSeconds = meter.CreateHistogram(
-            "logbroker_kafka_request_duration_seconds", "s", "Requests of Kafka clients, from their last byte to that of the answer.",
+            "logbroker_kafka_request_duration_seconds", "s", "Requests of Kafka clients, from their last byte to that of the response.",
             tags: null, SecondsBuckets.LatencyToHours);
         _received = meter.CreateCounter<long>("logbroker_kafka_received_bytes_total", "By", "Bytes of the requests of Kafka clients.");
-        _sent = meter.CreateCounter<long>("logbroker_kafka_sent_bytes_total", "By", "Bytes of the answers to Kafka clients.");
-        _errors = meter.CreateCounter<long>("logbroker_kafka_errors_total", null, "Error codes in the answers to Kafka clients.");
+        _sent = meter.CreateCounter<long>("logbroker_kafka_sent_bytes_total", "By", "Bytes of the responses to Kafka clients.");
+        _errors = meter.CreateCounter<long>("logbroker_kafka_errors_total", null, "Error codes in the responses to Kafka clients.");
         _connections = meter.CreateUpDownCounter<long>("logbroker_kafka_connections", null, "Connections of Kafka clients.");
     }
 
@@ -44,7 +44,7 @@ internal sealed class KafkaMetrics
         _received.Add(bytes, tag);
     }
 
-    /// <summary>An answer is about to be sent.</summary>
+    /// <summary>A response is about to be sent.</summary>
     public void Answered(short api, long bytes, List<short> errors)
     {
         var tag = TagOf(api);
@@ -56,13 +56,13 @@ internal sealed class KafkaMetrics
         }
     }
 
-    /// <summary>A client with this software has come.</summary>
+    /// <summary>A client with this software has connected.</summary>
     public void Connected(string software) => _connections.Add(1, new KeyValuePair<string, object?>("software", software));
 
-    /// <summary>A client with this software has gone.</summary>
+    /// <summary>A client with this software has disconnected.</summary>
     public void Disconnected(string software) => _connections.Add(-1, new KeyValuePair<string, object?>("software", software));
 
-    /// <summary>A client may have said its name: counts it under that one. Returns what it is counted as.</summary>
+    /// <summary>Moves a connection to the label of the software name that its client reported, if any. Returns the label.</summary>
     public string Named(string before, KafkaClient client)
     {
         string said = client.Software;
