@@ -4,7 +4,7 @@ using ServingStatus = Grpc.Health.V1.HealthCheckResponse.Types.ServingStatus;
 
 namespace LogBroker.Server;
 
-/// <summary>How far the node is in its life.</summary>
+/// <summary>The lifecycle phase of the node.</summary>
 internal enum NodePhase
 {
     /// <summary>Recovering.</summary>
@@ -17,10 +17,10 @@ internal enum NodePhase
     Draining,
 }
 
-/// <summary>One answer of a probe.</summary>
+/// <summary>The result of a health probe.</summary>
 internal readonly record struct ProbeAnswer(bool IsOk, string Text);
 
-/// <summary>What the probes and the gRPC health service answer. Thread-safe.</summary>
+/// <summary>The state behind the HTTP probes and the gRPC health service. Thread-safe.</summary>
 internal sealed class NodeHealth(HealthServiceImpl grpc)
 {
     private static readonly string[] Services = ["", "logbroker.v1.Producer", "logbroker.v1.Consumer"];
@@ -47,7 +47,7 @@ internal sealed class NodeHealth(HealthServiceImpl grpc)
         Set(NodePhase.Serving, ServingStatus.Serving);
     }
 
-    /// <summary>A stop was asked for.</summary>
+    /// <summary>Called when a shutdown is requested.</summary>
     public void Draining() => Set(NodePhase.Draining, ServingStatus.NotServing);
 
     /// <summary>The process responds, and no partition loop is stuck.</summary>
@@ -60,7 +60,7 @@ internal sealed class NodeHealth(HealthServiceImpl grpc)
         ? new ProbeAnswer(false, $"starting: {_recoveredPercent}% of the log recovered")
         : new ProbeAnswer(true, "started: 100% of the log recovered");
 
-    /// <summary>This node takes work, whatever happens to partitions on other nodes.</summary>
+    /// <summary>This node can serve requests, regardless of partitions on other nodes.</summary>
     public ProbeAnswer Ready()
     {
         if (_phase is not NodePhase.Serving || _broker is not { } broker)

@@ -6,17 +6,17 @@ namespace LogBroker.Server;
 /// <param name="Endpoint">The whole address, with the path of the signal for HTTP.</param>
 /// <param name="IsHttp">OTLP over HTTP, else gRPC.</param>
 /// <param name="Headers"><c>key=value,…</c>, or null.</param>
-/// <param name="TimeoutMs">Of one export; null for the exporter's own.</param>
+/// <param name="TimeoutMs">The timeout of one export; null for the exporter's default.</param>
 /// <param name="IsCompressed">True for gzip.</param>
 internal sealed record OtlpTarget(Uri Endpoint, bool IsHttp, string? Headers, int? TimeoutMs, bool IsCompressed)
 {
-    /// <summary>The address without what may be secret in it.</summary>
+    /// <summary>The address without credentials and query, safe to log.</summary>
     public string Shown => Endpoint.GetComponents(UriComponents.SchemeAndServer | UriComponents.Path, UriFormat.UriEscaped);
 }
 
 /// <summary>
-/// Where traces and metrics go: the keys of section Telemetry, and behind them OpenTelemetry's own variables as its specification has
-/// them. What these have that cannot be used is noted and left out: they are often set for all programs of a machine. Immutable.
+/// Where traces and metrics are exported: the Telemetry keys, falling back to the standard OpenTelemetry variables. Invalid variables are
+/// logged and ignored, because they are often set machine-wide. Immutable.
 /// </summary>
 /// <remarks>Resource, sampler, batches and certificates are read by the OpenTelemetry library itself.</remarks>
 internal sealed class OtlpSettings
@@ -55,10 +55,10 @@ internal sealed class OtlpSettings
     /// <summary>Milliseconds between two exports of metrics.</summary>
     public int MetricsIntervalMs { get; }
 
-    /// <summary>What was left out, one sentence each.</summary>
+    /// <summary>One sentence for each setting that was ignored.</summary>
     public IReadOnlyList<string> Notes => _notes;
 
-    /// <summary>Reads both places.</summary>
+    /// <summary>Reads the configuration and the environment.</summary>
     public static OtlpSettings From(EffectiveConfig config, Func<string, string?> environment) => new(config, environment);
 
     private OtlpTarget? TargetOf(string signal, string path)
@@ -80,7 +80,7 @@ internal sealed class OtlpSettings
 
         if (AddressOf(signal, address) is not { } endpoint)
         {
-            _notes.Add($"{(ofSignal is null ? Prefix : Prefix + signal + "_")}ENDPOINT is no address such as http://HOST:PORT: "
+            _notes.Add($"{(ofSignal is null ? Prefix : Prefix + signal + "_")}ENDPOINT is not an address such as http://HOST:PORT: "
                 + $"no {signal.ToLowerInvariant()} are sent");
             return null;
         }
@@ -99,7 +99,7 @@ internal sealed class OtlpSettings
         return new OtlpTarget(endpoint, isHttp, HeadersOf(signal), TimeoutOf(signal), compression == "gzip");
     }
 
-    /// <summary>False for "none" and for exporters that are not here; null when nothing is said.</summary>
+    /// <summary>False for "none" and for unsupported exporters; null when the variable is not set.</summary>
     private bool? IsAskedFor(string variable)
     {
         if (Of(variable) is not { } text)
@@ -111,7 +111,7 @@ internal sealed class OtlpSettings
         string[] unknown = [.. exporters.Where(e => e is not ("otlp" or "none"))];
         if (unknown.Length > 0)
         {
-            _notes.Add($"{variable} names {string.Join(", ", unknown)}; the exporters here are otlp and none, and /metrics for Prometheus");
+            _notes.Add($"{variable} names {string.Join(", ", unknown)}; the supported exporters are otlp and none, and /metrics for Prometheus");
         }
 
         return exporters.Contains("otlp");
@@ -132,12 +132,12 @@ internal sealed class OtlpSettings
                 return false;
             case var other:
                 bool isHttp = other.StartsWith("http", StringComparison.OrdinalIgnoreCase);
-                _notes.Add($"{Prefix}PROTOCOL={other} is neither grpc nor http/protobuf: {(isHttp ? "http/protobuf" : "grpc")} is spoken");
+                _notes.Add($"{Prefix}PROTOCOL={other} is neither grpc nor http/protobuf: {(isHttp ? "http/protobuf" : "grpc")} is used");
                 return isHttp;
         }
     }
 
-    /// <summary>The specification allows an address without a scheme, and then says by another variable whether it is TLS.</summary>
+    /// <summary>The specification allows an address without a scheme; the INSECURE variable then decides whether TLS is used.</summary>
     private Uri? AddressOf(string signal, string text)
     {
         if (!text.Contains("://", StringComparison.Ordinal))
@@ -149,7 +149,7 @@ internal sealed class OtlpSettings
         return Uri.TryCreate(text, UriKind.Absolute, out var uri) && uri.Scheme is "http" or "https" ? uri : null;
     }
 
-    /// <summary>Pairs that are none would keep the exporter from starting. They may be secret: none is shown.</summary>
+    /// <summary>Drops malformed pairs, which would stop the exporter from starting. They may be secret, so none is logged.</summary>
     private string? HeadersOf(string signal)
     {
         if (OfSignalOrAll(signal, "HEADERS") is not { } text)
@@ -181,7 +181,7 @@ internal sealed class OtlpSettings
             return number;
         }
 
-        _notes.Add($"{variable} is not a number of milliseconds above 0: the default stands");
+        _notes.Add($"{variable} is not a number of milliseconds above 0: using the default");
         return null;
     }
 

@@ -3,7 +3,7 @@ using System.Net.Sockets;
 
 namespace LogBroker.Server;
 
-/// <summary>Looks whether addresses can be bound, before anything is created on the disk.</summary>
+/// <summary>Checks that addresses can be bound, before anything is created on disk.</summary>
 internal static class PortProbe
 {
     /// <summary>Null when all can be bound, else why not, naming key and remedy.</summary>
@@ -21,13 +21,13 @@ internal static class PortProbe
         return cause?.SocketErrorCode switch
         {
             SocketError.AddressAlreadyInUse => "is in use by another process",
-            SocketError.AddressNotAvailable => "is no address of this machine",
+            SocketError.AddressNotAvailable => "is not an address of this machine",
             SocketError.AccessDenied => "may not be bound by this user",
             _ => $"cannot be bound: {(cause ?? e).Message}",
         };
     }
 
-    /// <summary>What to say when binding failed.</summary>
+    /// <summary>Creates the configuration error for a failed bind.</summary>
     public static ConfigFault Fault(BrokerOptions options, ConfigKey key, Exception e)
     {
         string problem = ProblemOf(e);

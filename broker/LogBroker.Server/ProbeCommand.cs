@@ -4,8 +4,8 @@ using System.Net;
 namespace LogBroker.Server;
 
 /// <summary>
-/// <c>logbrokerd probe</c>: asks the broker that runs with the same configuration for one of its <c>/healthz</c> pages. It is the health
-/// check of an image that has no other HTTP client.
+/// <c>logbrokerd probe</c>: requests a <c>/healthz</c> page from the broker that runs with the same configuration. It is the health check
+/// for an image that has no other HTTP client.
 /// </summary>
 internal static class ProbeCommand
 {
@@ -14,12 +14,12 @@ internal static class ProbeCommand
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
 
     /// <summary>The command.</summary>
-    /// <param name="load">Reads the configuration; null when it has said what is wrong with it.</param>
+    /// <param name="load">Reads the configuration; returns null after reporting errors.</param>
     public static Command Create(Func<ParseResult, EffectiveConfig?> load)
     {
-        var page = new Argument<string>("PROBE") { Description = "What to ask.", DefaultValueFactory = _ => "ready" };
+        var page = new Argument<string>("PROBE") { Description = "The probe to run.", DefaultValueFactory = _ => "ready" };
         page.AcceptOnlyFromAmong("ready", "live", "startup", SafeToStop.Name);
-        var command = new Command("probe", "Asks the broker at Listen:Http how it is. Exits with 0 when it is well, else with 1.") { page };
+        var command = new Command("probe", "Checks the health of the broker at Listen:Http. Exits with 0 if healthy, else 1.") { page };
         command.SetAction(async (parsed, _) =>
             load(parsed) is { } config ? await RunAsync(config, parsed.GetRequiredValue(page)) : ServerExit.Failed);
         return command;
@@ -52,7 +52,7 @@ internal static class ProbeCommand
         catch (Exception e) when (e is HttpRequestException or TaskCanceledException)
         {
             string why = e is TaskCanceledException ? $"it took longer than {Patience.TotalSeconds} s" : e.GetBaseException().Message;
-            return (null, $"logbrokerd: no answer from {address}: {why.TrimEnd('.')}; "
+            return (null, $"logbrokerd: no response from {address}: {why.TrimEnd('.')}; "
                 + "if the broker runs, give the probe the same Listen:Http and Tls options");
         }
     }

@@ -6,7 +6,7 @@ using LogBroker.Storage;
 
 namespace LogBroker.Server;
 
-/// <summary>What Prometheus calls the type of a metric.</summary>
+/// <summary>The Prometheus metric type.</summary>
 internal enum MetricType
 {
     /// <summary>Only rises.</summary>
@@ -15,7 +15,7 @@ internal enum MetricType
     /// <summary>Rises and falls.</summary>
     Gauge,
 
-    /// <summary>Counts by size.</summary>
+    /// <summary>Counts observations in buckets.</summary>
     Histogram,
 }
 
@@ -33,10 +33,7 @@ internal sealed class MetricFamily(Instrument instrument, MetricType type, bool 
     /// <summary>The name of the metric.</summary>
     public string Name { get; } = instrument.Name.Replace('.', '_');
 
-    /// <summary>
-    /// Makes the series without labels, at 0, so that the first event is a rise and not a new series. For instruments that are
-    /// recorded without tags.
-    /// </summary>
+    /// <summary>Creates the unlabeled series at 0, so that the first event shows as an increase. For instruments without tags.</summary>
     public void StartAtZero() => Add(default, []);
 
     /// <summary>Takes one measurement.</summary>
@@ -67,7 +64,7 @@ internal sealed class MetricFamily(Instrument instrument, MetricType type, bool 
         }
     }
 
-    /// <summary>Forgets what observable instruments said last time: what is not said again is gone.</summary>
+    /// <summary>Clears the series of an observable instrument, so that those it no longer reports disappear.</summary>
     public void BeginScrape()
     {
         if (isObservable)

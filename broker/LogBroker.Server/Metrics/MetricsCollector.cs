@@ -6,9 +6,9 @@ using LogBroker.Storage;
 namespace LogBroker.Server;
 
 /// <summary>
-/// Adds up what the instruments of all meters named "LogBroker.…" and the runtime's own meter say, for the scrapes of Prometheus.
-/// Instruments already carry their Prometheus names. OpenTelemetry's exporter has no stable release, and prometheus-net would put the
-/// meter's name in front of every metric and keep showing partitions that are gone. Thread-safe.
+/// Aggregates the instruments of all "LogBroker.…" meters and of the runtime's meter for Prometheus scrapes. Instruments already carry
+/// their Prometheus names. OpenTelemetry's exporter has no stable release, and prometheus-net would prefix every metric with the meter's
+/// name and keep showing deleted partitions. Thread-safe.
 /// </summary>
 internal sealed class MetricsCollector : IDisposable
 {
@@ -58,8 +58,8 @@ internal sealed class MetricsCollector : IDisposable
     }
 
     /// <summary>
-    /// Everything as text, families in order of name; those of single partitions only when asked for. An instrument that fails, as one of a
-    /// part that is being closed may, is named in a comment and takes nothing else with it.
+    /// Writes all families by name; per-partition ones only on request. An instrument that throws, for example because its component is
+    /// closing, is reported in a comment and does not affect the others.
     /// </summary>
     public void WriteTo(StringBuilder text, bool withPartitions, Func<MetricSeries, bool>? isShown = null)
     {

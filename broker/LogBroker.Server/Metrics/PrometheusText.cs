@@ -6,7 +6,7 @@ namespace LogBroker.Server;
 /// <summary>The text exposition format 0.0.4 of Prometheus, as far as it is needed. Pure.</summary>
 internal static class PrometheusText
 {
-    /// <summary>Of the HTTP answer.</summary>
+    /// <summary>The content type of the HTTP response.</summary>
     public const string ContentType = "text/plain; version=0.0.4; charset=utf-8";
 
     /// <summary>One sample.</summary>

@@ -2,7 +2,7 @@ using System.Diagnostics.Metrics;
 
 namespace LogBroker.Server;
 
-/// <summary>What is counted of callers. No label names a user. Thread-safe.</summary>
+/// <summary>Audit, quota and certificate metrics. No label names a user. Thread-safe.</summary>
 internal sealed class SecurityMetrics : IDisposable
 {
     private readonly Meter _meter = new(ServerMetrics.MeterName, ServerVersion.Text);
@@ -11,15 +11,15 @@ internal sealed class SecurityMetrics : IDisposable
 
     public SecurityMetrics(TlsCertificates? certificates, TlsCertificates? ofPeers)
     {
-        _events = _meter.CreateCounter<long>("logbroker_audit_events_total", null, "Sign-ins, refusals and changes, by event and door.");
-        _throttled = _meter.CreateCounter<double>("logbroker_throttle_seconds_total", "s", "How long clients have waited, by quota.");
+        _events = _meter.CreateCounter<long>("logbroker_audit_events_total", null, "Audit events, by event and listener (label door).");
+        _throttled = _meter.CreateCounter<double>("logbroker_throttle_seconds_total", "s", "Time that clients were throttled, by quota.");
         if (certificates is not null && ofPeers is not null)
         {
             _meter.CreateObservableGauge(
                 "logbroker_certificate_expiry_timestamp_seconds",
                 () => Math.Min(certificates.Current.ExpiresAt.ToUnixTimeSeconds(), ofPeers.Current.ExpiresAt.ToUnixTimeSeconds()),
                 "s",
-                "When the certificate in use, or its authority, expires.");
+                "When the certificate in use, or its CA, expires.");
         }
     }
 

@@ -9,8 +9,8 @@ using LogBroker.Storage;
 namespace LogBroker.Server;
 
 /// <summary>
-/// What the server counts and times, on the meter <see cref="MeterName"/>, under the names of the documentation. Labels are of low
-/// cardinality: methods, codes, and topics that exist. Thread-safe, no allocation per call once a label was seen.
+/// The server's metrics, on the meter <see cref="MeterName"/>, under their documented names. Labels have low cardinality: methods, codes
+/// and existing topics. Thread-safe; no allocation per call once a label has been seen.
 /// </summary>
 internal sealed class ServerMetrics : IServerCallObserver, IDisposable
 {
@@ -43,24 +43,24 @@ internal sealed class ServerMetrics : IServerCallObserver, IDisposable
         _meter.CreateObservableGauge("logbroker_build_info", () => new Measurement<long>(1,
             new KeyValuePair<string, object?>("version", ServerVersion.Text),
             new KeyValuePair<string, object?>("commit", ServerVersion.Commit)), null, "The build; the value is always 1.");
-        _meter.CreateObservableGauge("logbroker_uptime_seconds", () => Uptime.TotalSeconds, "s", "Since the process began.");
+        _meter.CreateObservableGauge("logbroker_uptime_seconds", () => Uptime.TotalSeconds, "s", "Time since the process started.");
         Gauge("logbroker_anonymous_memory_bytes", "Resident memory without the pages of mapped files.", AnonymousMemory.ReadBytes);
     }
 
-    /// <summary>What Kafka's clients do.</summary>
+    /// <summary>Metrics of Kafka requests.</summary>
     public KafkaMetrics Kafka { get; }
 
-    /// <summary>Since the process began.</summary>
+    /// <summary>Time since the process started.</summary>
     public TimeSpan Uptime => _time.GetElapsedTime(_startedAt);
 
-    /// <summary>Adds the gauges that ask the broker.</summary>
+    /// <summary>Adds the gauges that read from the broker.</summary>
     public void Observe(IBroker broker)
     {
         Gauge("logbroker_nodes", "Nodes by state.", () => 1, new KeyValuePair<string, object?>("state", "up"));
         Gauge("logbroker_topics", "Topics, internal ones not counted.", () => broker.Topics.Topics.Count(t => !t.IsInternal));
         Gauge("logbroker_partitions", "Partitions of this node.", () => broker.Status.Partitions);
         Gauge("logbroker_log_bytes", "Bytes of all logs.", () => broker.Status.LogBytes);
-        Gauge("logbroker_disk_full", "1 while producers are refused for want of room.", () => broker.Status.DiskFull ? 1 : 0);
+        Gauge("logbroker_disk_full", "1 while writes are rejected for lack of disk space.", () => broker.Status.DiskFull ? 1 : 0);
     }
 
     /// <inheritdoc/>

@@ -5,7 +5,7 @@ using ServerCallContext = Grpc.Core.ServerCallContext;
 
 namespace LogBroker.Server;
 
-/// <summary>A stream that was dialed, in the shape that it has where it was dialed: a link is the same on both ends.</summary>
+/// <summary>Adapts an accepted stream to the client-side interfaces, so that both ends of a link run the same code.</summary>
 internal sealed class AcceptedStream(
     Grpc.Core.IAsyncStreamReader<PeerFrame> requests, Grpc.Core.IServerStreamWriter<PeerFrame> responses, ServerCallContext context)
     : Rpc.IAsyncStreamReader<PeerFrame>, Rpc.IAsyncStreamWriter<PeerFrame>
@@ -32,7 +32,7 @@ internal sealed class AcceptedStream(
     /// <inheritdoc/>
     public bool TryRead([MaybeNullWhen(false)] out PeerFrame message)
     {
-        // What has arrived is read by MoveNext without a wait.
+        // MoveNext returns buffered messages without waiting.
         message = null;
         return false;
     }

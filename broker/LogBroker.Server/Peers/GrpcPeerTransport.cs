@@ -7,16 +7,16 @@ using Microsoft.Extensions.Logging;
 namespace LogBroker.Server;
 
 /// <summary>
-/// Peers over gRPC on a port of their own. Each node dials each other node; on the stream that a node dialed it says everything but
-/// answers, and its answers go down the stream on which they were asked for. What cannot go at once is dropped.
-/// Life: <see cref="ListenAsync"/> binds the port, and refuses everybody; <see cref="Start"/> begins to accept and to dial.
-/// A node dials only while it listens, for a port that refuses connections is taken for a process that has ended.
-/// <see cref="DisposeAsync"/> cuts everything, and nothing is called afterwards. Failure policy: no failure of a peer or of the network
-/// is more than the end of a link. Thread-safe.
+/// The peer transport: gRPC on a dedicated port. Each node dials every other node. A node sends everything but responses on the stream
+/// that it dialed, and responses on the stream that carried the request. Messages for a peer without a link are dropped.
+/// Lifecycle: <see cref="ListenAsync"/> binds the port but rejects all peers; <see cref="Start"/> begins to accept and dial.
+/// A node dials only while it listens, because peers take a refused connection to mean that the process has exited.
+/// <see cref="DisposeAsync"/> closes all links, and no callback follows. Failure policy: a peer or network failure only ends a link.
+/// Thread-safe.
 /// </summary>
 internal sealed class GrpcPeerTransport : IPeerTransport
 {
-    /// <summary>Each other node has one, and for a moment two.</summary>
+    /// <summary>One accepted link per peer, and briefly two during a reconnect.</summary>
     private const int LinksMax = 1024;
 
     private readonly PeerTransportSettings _settings;
@@ -27,7 +27,7 @@ internal sealed class GrpcPeerTransport : IPeerTransport
     private readonly PeerPort _port;
     private readonly CancellationTokenSource _stop = new();
 
-    // Guarded by the lock: nothing begins once the transport stops.
+    // Guarded by the lock: nothing starts once the transport stops.
     private readonly Lock _lock = new();
     private readonly List<Task> _running = [];
     private PeerList _peers;
@@ -48,10 +48,10 @@ internal sealed class GrpcPeerTransport : IPeerTransport
         _port = new PeerPort(settings, ServerAt, _log);
     }
 
-    /// <summary>Where peers are accepted; empty while they are not.</summary>
+    /// <summary>The bound addresses of the peer listener; empty while it is not listening.</summary>
     public IReadOnlyList<IPEndPoint> BoundEndPoints => _port.BoundEndPoints;
 
-    /// <summary>Binds the port, where one is configured. Peers that come before <see cref="Start"/> are told to come again.</summary>
+    /// <summary>Binds the port, if one is configured. Peers that connect before <see cref="Start"/> get UNAVAILABLE and retry.</summary>
     /// <exception cref="IOException">The address cannot be bound.</exception>
     public Task ListenAsync(CancellationToken cancellationToken = default) => _port.ListenAsync(cancellationToken);
 
@@ -67,7 +67,7 @@ internal sealed class GrpcPeerTransport : IPeerTransport
             _visits = new PeerVisits(_dialer, _settings, _log);
             if (BoundEndPoints.Count > 0)
             {
-                string peers = string.Join(", ", _peers.Others.Select(n => $"node {n.Node} at {n.PeerAddress}").DefaultIfEmpty("nobody"));
+                string peers = string.Join(", ", _peers.Others.Select(n => $"node {n.Node} at {n.PeerAddress}").DefaultIfEmpty("no peers"));
                 PeerLog.Started(_log, string.Join(", ", BoundEndPoints), peers);
             }
 
@@ -143,7 +143,7 @@ internal sealed class GrpcPeerTransport : IPeerTransport
         }
 
         await Task.WhenAll(running);
-        // All links are cut: their calls end by themselves.
+        // All links are closed, so their calls end on their own.
         await _port.StopAsync();
     }
 

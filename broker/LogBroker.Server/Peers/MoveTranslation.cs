@@ -5,7 +5,7 @@ using WireMove = LogBroker.Protocol.Peer.V1.LoadsTold.Types.Move;
 
 namespace LogBroker.Server;
 
-/// <summary>Messages about moves in their generated form and back; what is read is checked. Pure.</summary>
+/// <summary>Converts reassignment messages to and from protobuf, and validates what it reads. Pure.</summary>
 internal static class MoveTranslation
 {
     public static Wire.VotersTold ToWire(VotersTold told) => new()
@@ -57,7 +57,7 @@ internal static class MoveTranslation
 
     private static NodeId[] ListOf(IReadOnlyCollection<int> nodes) => nodes.Count > 0 && nodes.Distinct().Count() == nodes.Count
         ? [.. PeerChecks.AtMost(nodes, "nodes", VoterLists.NodesMax).Select(PeerChecks.SomeNode)]
-        : throw PeerNonsense.Because("a list of voters that is empty, or has a node twice");
+        : throw PeerNonsense.Because("a voter set that is empty or has a node twice");
 
     private static WireMove ToWire(MoveProgress move) => new()
     {
@@ -69,7 +69,7 @@ internal static class MoveTranslation
         TimeLeftMs = move.TimeLeftMs,
     };
 
-    /// <summary>Estimates are for people: one that is out of range must not cost the link.</summary>
+    /// <summary>Estimates are only displayed, so one that is out of range is clamped instead of closing the link.</summary>
     private static MoveProgress ToMove(WireMove move) => new(
         Enum.IsDefined((MoveState)move.State) ? (MoveState)move.State : MoveState.Waiting,
         PeerChecks.Text(move.Reason, "reason"),

@@ -2,13 +2,13 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Server;
 
-/// <summary>Values that a peer sent, as the types of the broker; a value that no such thing can have is nonsense. Pure.</summary>
+/// <summary>Converts values from a peer to the broker's types. An impossible value is a protocol violation. Pure.</summary>
 internal static class PeerChecks
 {
     /// <summary>The longest text in a message.</summary>
     public const int TextCharsMax = 512;
 
-    /// <summary>An epoch, also that of an empty log.</summary>
+    /// <summary>An epoch; 0 is that of an empty log.</summary>
     public static Epoch Epoch(int epoch) => epoch >= 0 ? new Epoch(epoch) : throw PeerNonsense.Because($"epoch {epoch}");
 
     /// <summary>A node, or none.</summary>
@@ -17,7 +17,7 @@ internal static class PeerChecks
     /// <summary>A node, not none.</summary>
     public static NodeId SomeNode(int node) => node > 0 ? new NodeId(node) : throw PeerNonsense.Because($"node {node}");
 
-    /// <summary>The change number of a wish, or that of the forming.</summary>
+    /// <summary>A reassignment id, or the initial value from cluster bootstrap.</summary>
     public static long Change(long change) => change >= VoterLists.NoChange ? change : throw PeerNonsense.Because($"change {change}");
 
     /// <summary>A position.</summary>
@@ -40,7 +40,7 @@ internal static class PeerChecks
     /// <summary>A number that cannot be negative.</summary>
     public static long Count(long count, string field) => count >= 0 ? count : throw PeerNonsense.Because($"{field} {count}");
 
-    /// <summary>Entries that are not too many.</summary>
+    /// <summary>A collection of at most <paramref name="max"/> entries.</summary>
     public static IReadOnlyCollection<T> AtMost<T>(IReadOnlyCollection<T> items, string field, int max) => items.Count <= max
         ? items
         : throw PeerNonsense.Because($"{field} of {items.Count} > {max} entries");

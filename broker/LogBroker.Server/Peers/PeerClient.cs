@@ -5,15 +5,14 @@ using Microsoft.Extensions.Logging;
 namespace LogBroker.Server;
 
 /// <summary>
-/// Dials one peer for as long as it is one: a link, and after its loss the next, at once at first and then with longer and
-/// longer waits, which end when the peer dials this node. Failure policy: nothing ends the loop but its token. One flow, no state for
-/// other threads.
+/// Keeps an outbound link to one peer while it is a member. After a loss it redials immediately, then with exponential backoff; an inbound
+/// link from the peer ends the wait. Failure policy: only its token ends the loop. Shares no state with other threads.
 /// </summary>
 internal sealed class PeerClient(PeerNode node, PeerSwitchboard board, PeerDialer dialer, PeerTransportSettings settings, ILogger log)
 {
     private TimeSpan _backoff = TimeSpan.Zero;
 
-    /// <summary>When the first attempt since the last link came to nothing; null while none has.</summary>
+    /// <summary>The time of the first failed attempt since the last link; null if none has failed.</summary>
     private long? _unreachableAt;
 
     /// <summary>Dials until the token fires.</summary>
@@ -60,7 +59,7 @@ internal sealed class PeerClient(PeerNode node, PeerSwitchboard board, PeerDiale
         _backoff = doubled < settings.BackoffMin ? settings.BackoffMin : doubled < longest ? doubled : longest;
     }
 
-    /// <summary>One attempt, and the life of the link when it succeeds. Returns false when there was no link.</summary>
+    /// <summary>Dials once and runs the link until it ends. Returns false if no link was established.</summary>
     private async Task<bool> LinkAsync(string address, CancellationToken stop)
     {
         if (address.Length == 0 || !MayDial(address))

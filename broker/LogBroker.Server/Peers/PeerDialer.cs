@@ -4,17 +4,17 @@ using LogBroker.Rpc;
 
 namespace LogBroker.Server;
 
-/// <summary>How this node reaches another, for a link or for a visit: the connection, the call, the handshake. Thread-safe.</summary>
+/// <summary>Opens the connection, call and handshake to another node, for a link or for discovery. Thread-safe.</summary>
 internal sealed class PeerDialer(PeerTransportSettings settings, PeerHandshake handshake, Method<PeerFrame, PeerFrame> method)
 {
-    /// <summary>Why an address is not dialed, or null. Addresses come from the cluster too, where no configuration was checked.</summary>
+    /// <summary>Returns why an address must not be dialed, or null. Addresses learned from the cluster bypass config validation.</summary>
     public string? RefusalOf(string address) =>
-        !HostPort.TryParse(address, out _) ? "that is no HOST:PORT"
+        !HostPort.TryParse(address, out _) ? "that is not HOST:PORT"
         : settings.IsLoopbackOnly && !HostPort.IsLoopback(address)
-            ? "it is on another machine, and peers prove nothing without a secret: give every node --peer-secret-file or --tls-dir"
+            ? "it is on another machine, and peers are not authenticated: give every node --peer-secret-file or --tls-dir"
         : null;
 
-    /// <summary>A channel of its own: a lost link leaves no connection behind that the next one would be put on.</summary>
+    /// <summary>Creates a dedicated channel, so that a new link never reuses the connection of a lost one.</summary>
     public GrpcChannel ChannelTo(NodeId node, string address) =>
         GrpcChannel.ForAddress((settings.DialsWithTls ? "https://" : "http://") + address, new()
         {
@@ -28,8 +28,8 @@ internal sealed class PeerDialer(PeerTransportSettings settings, PeerHandshake h
     public AsyncDuplexStreamingCall<PeerFrame, PeerFrame> Call(GrpcChannel channel, CancellationToken stop) =>
         channel.Duplex(method, new CallOptions(cancellationToken: stop));
 
-    /// <summary>Who is at the other end: the expected node, or with none any member.</summary>
-    /// <exception cref="RpcException">It is not reached, or one of the two refuses the other.</exception>
+    /// <summary>Authenticates the other end: the expected node, or any member if none is expected.</summary>
+    /// <exception cref="RpcException">The peer is unreachable, or one side rejects the other.</exception>
     public async Task<PeerFacts> HandshakeAsync(
         NodeId expected, AsyncDuplexStreamingCall<PeerFrame, PeerFrame> call, CancellationToken stop)
     {
@@ -40,7 +40,7 @@ internal sealed class PeerDialer(PeerTransportSettings settings, PeerHandshake h
             expected, call.RequestStream, call.ResponseStream, () => call.ReceiveBytesMax = settings.AnswerBytesMax, both.Token);
     }
 
-    /// <summary>What to say of an attempt that came to nothing.</summary>
+    /// <summary>Describes a failed attempt for the log.</summary>
     public string WhyUnreachable(Exception e)
     {
         for (Exception? cause = e; cause is not null; cause = cause.InnerException)

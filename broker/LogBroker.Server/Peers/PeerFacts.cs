@@ -6,10 +6,10 @@ using Wire = LogBroker.Protocol.Peer.V1;
 
 namespace LogBroker.Server;
 
-/// <summary>What one end of a link says of itself. Immutable.</summary>
+/// <summary>The handshake data that one end of a link sends about itself. Immutable.</summary>
 /// <param name="FormatVersion">The version of the peer protocol it speaks.</param>
 /// <param name="Cluster">The cluster it belongs to, or null.</param>
-/// <param name="Identity">Who it is.</param>
+/// <param name="Identity">Its node, directory and boot ids.</param>
 /// <param name="Nonce">Random bytes of this handshake.</param>
 internal sealed record PeerFacts(int FormatVersion, ClusterId? Cluster, PeerIdentity Identity, ReadOnlyMemory<byte> Nonce)
 {
@@ -21,17 +21,17 @@ internal sealed record PeerFacts(int FormatVersion, ClusterId? Cluster, PeerIden
 
     private const int Bytes = 4 + 1 + 16 + 4 + 16 + 16;
 
-    /// <summary>Names of the features that it reads; not a part of the proof, which version 0.1.0 makes, too.</summary>
+    /// <summary>The features that it supports. Not covered by the proof, which must stay compatible with version 0.1.0.</summary>
     public IReadOnlyCollection<string> Reads { get; init; } = [];
 
-    /// <summary>True for a dialer that expects no node: it wants a handshake, and no link.</summary>
+    /// <summary>True for a dialer that expects no particular node: it wants only a discovery handshake, not a link.</summary>
     public bool IsVisitor { get; init; }
 
-    /// <summary>What this node says, with a new nonce.</summary>
+    /// <summary>This node's handshake data, with a new nonce.</summary>
     public static PeerFacts Of(PeerIdentity self, ClusterId? cluster) =>
         new(CurrentFormatVersion, cluster, self, RandomNumberGenerator.GetBytes(NonceBytes));
 
-    /// <summary>What a dialer said.</summary>
+    /// <summary>Reads the dialer's handshake data.</summary>
     /// <exception cref="Rpc.RpcException">A <see cref="PeerNonsense"/>.</exception>
     public static PeerFacts Of(Wire.Hello hello) => new(
         hello.FormatVersion, PeerTranslation.OptionalCluster(hello.ClusterId),
@@ -41,7 +41,7 @@ internal sealed record PeerFacts(int FormatVersion, ClusterId? Cluster, PeerIden
         IsVisitor = hello.DialedNodeId == 0,
     };
 
-    /// <summary>What one that was dialed said.</summary>
+    /// <summary>Reads the accepting side's handshake data.</summary>
     /// <inheritdoc cref="Of(Wire.Hello)"/>
     public static PeerFacts Of(Wire.Challenge challenge) => new(
         challenge.FormatVersion, PeerTranslation.OptionalCluster(challenge.ClusterId),
@@ -51,14 +51,14 @@ internal sealed record PeerFacts(int FormatVersion, ClusterId? Cluster, PeerIden
     };
 
     /// <summary>
-    /// The proof that one end knows the secret. The label of its role comes first, so that no proof can be sent back to its maker; both
-    /// nonces make it good for this handshake only; both identities bind it to what was said. All parts have fixed lengths.
+    /// Computes the proof that one end knows the secret. The role label prevents reflection, the two nonces prevent replay, and the two
+    /// identities bind the proof to this handshake's data. All parts have fixed lengths.
     /// </summary>
     /// <param name="secret">The secret of the cluster.</param>
     /// <param name="role">One of <see cref="DialerRole"/> and <see cref="DialedRole"/>.</param>
-    /// <param name="dialer">What the dialer said.</param>
-    /// <param name="dialed">What the other end said.</param>
-    /// <param name="expected">Whom the dialer expects.</param>
+    /// <param name="dialer">The dialer's handshake data.</param>
+    /// <param name="dialed">The accepting side's handshake data.</param>
+    /// <param name="expected">The node that the dialer expects.</param>
     public static byte[] Prove(PeerSecret secret, ReadOnlySpan<byte> role, PeerFacts dialer, PeerFacts dialed, NodeId expected)
     {
         Invariant.Require(role.Length == DialerRole.Length);

@@ -6,18 +6,18 @@ using LogBroker.Raft;
 namespace LogBroker.Server;
 
 /// <summary>
-/// One thing on a stream between nodes: a message for or of the broker, or one of the transport's own. Hot messages are written and read
-/// by hand codecs, the rest by the generated ones. Immutable; a lease or buffer in it has one owner.
+/// One frame on a peer stream: a broker message or a transport message. Hot-path messages use hand-written codecs, the rest generated ones.
+/// Immutable; a slice or buffer in it has one owner.
 /// </summary>
 /// <param name="Kind">Which member of the frame it is.</param>
-/// <param name="Message">The broker's message; null for the transport's own, and for an answer that was lost on its way.</param>
-/// <param name="Body">The generated form: of everything but hot messages when sent, of the transport's own when received.</param>
+/// <param name="Message">The broker's message; null for a transport message, and for a fetch response that is not intact.</param>
+/// <param name="Body">The protobuf form. Set for all but hot-path messages when sending, for transport messages when receiving.</param>
 internal sealed record PeerFrame(PeerFrameKind Kind, PeerMessage? Message, IMessage? Body)
 {
-    /// <summary>Bytes of items to send.</summary>
+    /// <summary>Bytes of log entries to send.</summary>
     public int ItemsBytes => (Message as PartitionMessage)?.Items?.Length ?? 0;
 
-    /// <summary>True for what goes down an accepted stream; everything else goes up the dialed one.</summary>
+    /// <summary>True for responses, which travel on the accepted stream; everything else uses the dialed one.</summary>
     public bool IsAnswer =>
         Kind is PeerFrameKind.FetchAnswer or PeerFrameKind.DoorAnswered || Message is PartitionMessage { Message: VoteResult };
 
@@ -30,7 +30,7 @@ internal sealed record PeerFrame(PeerFrameKind Kind, PeerMessage? Message, IMess
         _ => PeerTranslation.ToFrame(message),
     };
 
-    /// <summary>Gives back what the frame owns: a lease when it was to be sent, a buffer when it was received.</summary>
+    /// <summary>Releases what the frame owns: the slice of an outgoing frame, or the buffer of a received one.</summary>
     public void Release()
     {
         if (Message is PartitionMessage message)

@@ -10,13 +10,12 @@ using Wire = LogBroker.Protocol.Peer.V1;
 namespace LogBroker.Server;
 
 /// <summary>
-/// Frames between nodes as bytes and back. Items are copied once on either side: from the lease into the response, and from the arrived
-/// response into the buffer from which they are written to the log. Bytes that are no frame are a <see cref="PeerNonsense"/> and nothing
-/// else. Thread-safe.
+/// Serializes and parses peer frames. Log entries are copied once on each side: from the slice into the response, and from the received
+/// response into the append buffer. Malformed bytes only ever cause a <see cref="PeerNonsense"/>. Thread-safe.
 /// </summary>
 internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
 {
-    /// <summary>Called with a message whose lease could not be read to its end; the frame then says so, and counts as lost.</summary>
+    /// <summary>Called when a message's slice cannot be read to its end. The frame is then flagged and counts as lost.</summary>
     public Action<PartitionMessage, Exception>? ItemsUnreadable { get; init; }
 
     /// <inheritdoc/>
@@ -37,7 +36,7 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
             return;
         }
 
-        // Only the dialed side writes like this, and it has no items to send.
+        // Only the dialing side writes synchronously, and it sends no log entries.
         var message = (PartitionMessage)frame.Message!;
         WriteAnswerHead(frame, output);
         LeaseWriting.Write(message.Items!, output);
@@ -61,7 +60,7 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
     {
         if (!PeerFrameCodec.TryOpen(body, out var kind, out var member))
         {
-            throw PeerNonsense.Because($"{body.Length} bytes that are no frame, or one of an unknown kind");
+            throw PeerNonsense.Because($"{body.Length} bytes that are not a frame, or a frame of an unknown kind");
         }
 
         return kind switch
@@ -129,8 +128,8 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
     }
 
     /// <summary>
-    /// The size of the frame was announced before its items are read. When the disk or the lease fails in between, zeros stand for the
-    /// rest and the tail says so: one bad sector costs an answer and not the link of all partitions.
+    /// The frame's size is sent before its entries are read. If the read fails, the rest is padded with zeros and the tail flags that, so a
+    /// bad sector costs one response instead of the link that all partitions share.
     /// </summary>
     private async ValueTask WriteWithItemsAsync(PeerFrame frame, PipeWriter output, CancellationToken cancellationToken)
     {
@@ -200,7 +199,7 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
         }
         catch (InvalidProtocolBufferException)
         {
-            throw PeerNonsense.Because($"{body.Length} bytes that are no {typeof(T).Name}");
+            throw PeerNonsense.Because($"{body.Length} bytes that are not a valid {typeof(T).Name}");
         }
     }
 
@@ -263,7 +262,7 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
     {
         if (!PeerFetchCodec.TryParse(body, out var fetch))
         {
-            throw PeerNonsense.Because($"{body.Length} bytes that are no Fetch");
+            throw PeerNonsense.Because($"{body.Length} bytes that are not a valid Fetch");
         }
 
         return new PartitionMessage(PeerChecks.Partition(fetch.Partition), fetch.Directory, new FetchRequest(
@@ -285,18 +284,18 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
     {
         if (!PeerFetchAnswerCodec.TryParse(body, out var answer, out var items, out bool isIntact))
         {
-            throw PeerNonsense.Because($"{body.Length} bytes that are no FetchAnswer");
+            throw PeerNonsense.Because($"{body.Length} bytes that are not a valid FetchAnswer");
         }
 
         bool mayHaveItems = (FetchOutcome)answer.Outcome is FetchOutcome.Items or FetchOutcome.Reset;
         if (!Enum.IsDefined((FetchOutcome)answer.Outcome) || (!items.IsEmpty && !mayHaveItems))
         {
-            throw PeerNonsense.Because($"a FetchAnswer of outcome {answer.Outcome} with {items.Length} bytes of items");
+            throw PeerNonsense.Because($"a FetchAnswer of outcome {answer.Outcome} with {items.Length} bytes of log entries");
         }
 
         if (!VoterLists.TryReadOptional(answer.TargetLists.Span, out var lists))
         {
-            throw PeerNonsense.Because($"target_lists of {answer.TargetLists.Length} bytes that are no lists of voters");
+            throw PeerNonsense.Because($"target_lists of {answer.TargetLists.Length} bytes that are not valid voter sets");
         }
 
         var message = new PartitionMessage(PeerChecks.Partition(answer.Partition), answer.Directory, new FetchResult(
@@ -325,7 +324,7 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
     {
         if (!PeerHeartbeatCodec.TryParse(body, out var heartbeat))
         {
-            throw PeerNonsense.Because($"{body.Length} bytes that are no Heartbeat");
+            throw PeerNonsense.Because($"{body.Length} bytes that are not a valid Heartbeat");
         }
 
         return new Heartbeat(

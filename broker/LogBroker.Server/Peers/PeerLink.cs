@@ -8,17 +8,16 @@ namespace LogBroker.Server;
 /// <summary>Which end of a stream this node is.</summary>
 internal enum LinkSide
 {
-    /// <summary>This node dialed: everything but answers goes out, answers come in.</summary>
+    /// <summary>Outbound link: this node sends everything but responses, and receives responses.</summary>
     Dialed,
 
-    /// <summary>This node was dialed: answers go out, everything else comes in.</summary>
+    /// <summary>Inbound link: this node sends responses, and receives everything else.</summary>
     Accepted,
 }
 
 /// <summary>
-/// A proven stream to one peer: its outbox, its writer and its reader, from the handshake to the end. Failure policy: whatever goes wrong
-/// ends the link, never more than the link; what waits in it is released and lost. Messages are handed over by the reader's flow;
-/// <see cref="Post"/> and <see cref="Cut"/> may come from any thread.
+/// An authenticated stream to one peer, with its outbox, writer and reader. Failure policy: any failure ends only this link; queued frames
+/// are released and lost. The reader task delivers messages; <see cref="Post"/> and <see cref="Cut"/> are thread-safe.
 /// </summary>
 internal sealed class PeerLink
 {
@@ -28,8 +27,8 @@ internal sealed class PeerLink
     private readonly CancellationTokenSource _ended = new();
 
     /// <summary>
-    /// Breaks off what is being written, some time after the end: Kestrel resets a stream whose write is cancelled, and a peer that reads
-    /// is to hear why the link ended.
+    /// Cancels a pending write, but only some time after the link ends: Kestrel resets a stream whose write is cancelled, and a peer that
+    /// is still reading should receive the reason.
     /// </summary>
     private readonly CancellationTokenSource _unread;
     private readonly Action<PeerLink, ClusterId> _joined;
@@ -52,25 +51,25 @@ internal sealed class PeerLink
     /// <summary>Which end this node is.</summary>
     public LinkSide Side { get; }
 
-    /// <summary>Who is at the other end.</summary>
+    /// <summary>The identity of the peer.</summary>
     public PeerIdentity Peer { get; }
 
-    /// <summary>The cluster of the other end as it last said, or null.</summary>
+    /// <summary>The cluster that the peer last reported, or null.</summary>
     public ClusterId? Cluster { get; private set; }
 
-    /// <summary>Names of the features that the other end reads.</summary>
+    /// <summary>The features that the peer supports.</summary>
     public IReadOnlyCollection<string> Reads { get; }
 
-    /// <summary>Bytes of items that wait to be written.</summary>
+    /// <summary>Bytes of log entries queued for writing.</summary>
     public long ItemsBytes => _outbox.ItemsBytes;
 
-    /// <summary>True until the link was cut or lost.</summary>
+    /// <summary>True until the link is closed or lost.</summary>
     public bool IsOpen => !_ended.IsCancellationRequested;
 
-    /// <summary>Why this end cut the link, or null when it did not.</summary>
+    /// <summary>Why this end closed the link, or null if it did not.</summary>
     public RpcException? CutBecause => Volatile.Read(ref _cut);
 
-    /// <summary>Hands a frame over, which belongs to the link from here on.</summary>
+    /// <summary>Queues a frame; the link takes ownership.</summary>
     public void Post(PeerFrame frame)
     {
         if (!_outbox.TryAdd(frame))
@@ -79,7 +78,7 @@ internal sealed class PeerLink
         }
     }
 
-    /// <summary>Ends the link; the first reason stays.</summary>
+    /// <summary>Closes the link; the first reason is kept.</summary>
     public void Cut(RpcException because)
     {
         if (Interlocked.CompareExchange(ref _cut, because, null) is null)
@@ -89,21 +88,21 @@ internal sealed class PeerLink
     }
 
     /// <summary>Reads and writes until the link ends in whatever way.</summary>
-    /// <returns>What ended it: null when the other end closed it or this one cut it.</returns>
+    /// <returns>The failure that ended it, or null if either end closed it.</returns>
     public async Task<Exception?> RunAsync(IAsyncStreamReader<PeerFrame> input, IAsyncStreamWriter<PeerFrame> output)
     {
         var reading = Caught(ReadAsync(input));
         var writing = Caught(WriteAsync(output));
         if (await Task.WhenAny(reading, writing) == writing && IsOpen)
         {
-            // The reader knows better why: a broken stream fails on both sides, and the status comes with what is read.
+            // Prefer the reader's error: a broken stream fails on both sides, but only the reader gets the status.
             await Task.WhenAny(reading, Task.Delay(_settings.ProbeTime, _settings.Time, _ended.Token));
         }
 
         End();
         var failed = await reading;
 
-        // Waited for in any case: it may be writing into memory that belongs to the stream only while this runs.
+        // Always await the writer: it may be using stream memory that is valid only until this method returns.
         var unwritten = await writing;
         return failed ?? unwritten;
     }
@@ -123,7 +122,7 @@ internal sealed class PeerLink
 
     private void End()
     {
-        // Not on this thread: it may be the broker's, and what is cancelled runs the code of readers, writers and the receiver.
+        // Cancel asynchronously: this may be a broker thread, and cancellation runs reader, writer and receiver code.
         _ = _ended.CancelAsync();
         _unread.CancelAfter(_settings.ProbeTime);
         if (_outbox.Close())

@@ -7,7 +7,7 @@ internal static partial class PeerLog
 {
     private const int TextCharsMax = 400;
 
-    /// <summary>A text that the other end may have written, fit for a line: printable ASCII, bounded.</summary>
+    /// <summary>Sanitizes text from a peer for the log: printable ASCII, bounded length.</summary>
     public static string Plain(string text)
     {
         bool isCut = text.Length > TextCharsMax;
@@ -23,16 +23,16 @@ internal static partial class PeerLog
     [LoggerMessage(1050, LogLevel.Information, "Accepting peers on {Address}; dialing {Peers}")]
     public static partial void Started(ILogger logger, string address, string peers);
 
-    [LoggerMessage(1064, LogLevel.Information, "Accepting peers on {Bound}, for the cluster knows this node as {Address}")]
+    [LoggerMessage(1064, LogLevel.Information, "Accepting peers on {Bound}, because the cluster knows this node as {Address}")]
     public static partial void Listening(ILogger logger, string bound, string address);
 
     [LoggerMessage(1065, LogLevel.Error,
-        "Peers cannot be accepted at {Address}, which the cluster has for this node: {Why}. It is tried again; or say with --peer where "
-            + "to listen, or correct the address with `logbroker cluster add-node`")]
+        "Cannot accept peers at {Address}, this node's address in the member list: {Why}. Retrying; set the listen address with --peer, "
+            + "or correct the address with `logbroker cluster add-node`")]
     public static partial void CannotListen(ILogger logger, string address, string why);
 
     [LoggerMessage(1066, LogLevel.Warning,
-        "Asked {Address} for the cluster in vain: {Why} ({Suppressed} more attempts since the last such line)")]
+        "Cluster discovery at {Address} failed: {Why} ({Suppressed} more attempts since the last such line)")]
     public static partial void VisitFailed(ILogger logger, string address, string why, long suppressed);
 
     [LoggerMessage(1051, LogLevel.Information, "Link to node {Node} at {Address} is up")]
@@ -48,13 +48,13 @@ internal static partial class PeerLog
         "Link {Direction} node {Node} is down and its process is gone, {Address} refuses connections: {Why}")]
     public static partial void Gone(ILogger logger, string direction, int node, string address, string why);
 
-    [LoggerMessage(1055, LogLevel.Warning, "Node {Node} at {Address} cannot be reached: {Why}. It is dialed until it answers")]
+    [LoggerMessage(1055, LogLevel.Warning, "Node {Node} at {Address} cannot be reached: {Why}. Retrying until it responds")]
     public static partial void Unreachable(ILogger logger, int node, string address, string why);
 
     [LoggerMessage(1062, LogLevel.Debug, "Node {Node} at {Address} still cannot be reached: {Why}")]
     public static partial void StillUnreachable(ILogger logger, int node, string address, string why);
 
-    [LoggerMessage(1063, LogLevel.Information, "Node {Node} at {Address} is reached again, after {Seconds:F1} s")]
+    [LoggerMessage(1063, LogLevel.Information, "Node {Node} at {Address} is reachable again after {Seconds:F1} s")]
     public static partial void Reached(ILogger logger, int node, string address, double seconds);
 
     [LoggerMessage(1056, LogLevel.Warning,
@@ -65,16 +65,16 @@ internal static partial class PeerLog
     public static partial void Refused(ILogger logger, string remote, string why, long suppressed);
 
     [LoggerMessage(1058, LogLevel.Warning,
-        "Node {Node} at {Address} sent nonsense and was cut off: {What} ({Suppressed} more times since the last such line)")]
+        "Node {Node} at {Address} violated the protocol and was disconnected: {What} ({Suppressed} more times since the last such line)")]
     public static partial void Nonsense(ILogger logger, int node, string address, string what, long suppressed);
 
     [LoggerMessage(1059, LogLevel.Warning,
-        "Items of partition {Partition} could not be read to send them to a replica ({Suppressed} more since the last such line)")]
+        "Could not read log entries of partition {Partition} for a follower ({Suppressed} more since the last such line)")]
     public static partial void Unreadable(ILogger logger, string partition, long suppressed, Exception exception);
 
-    [LoggerMessage(1060, LogLevel.Error, "Dialing node {Node} failed in a way nobody foresaw; going on")]
+    [LoggerMessage(1060, LogLevel.Error, "Dialing node {Node} failed unexpectedly; retrying")]
     public static partial void DialFailed(ILogger logger, int node, Exception exception);
 
-    [LoggerMessage(1061, LogLevel.Warning, "Node {Node} joined cluster {Theirs}, this one belongs to {Ours}: its links are cut")]
+    [LoggerMessage(1061, LogLevel.Warning, "Node {Node} joined cluster {Theirs}, this one belongs to {Ours}: closing its links")]
     public static partial void OtherCluster(ILogger logger, int node, string theirs, string ours);
 }

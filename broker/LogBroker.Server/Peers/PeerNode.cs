@@ -6,8 +6,8 @@ using LogBroker.Rpc.Server;
 namespace LogBroker.Server;
 
 /// <summary>
-/// One other node of the cluster, and the link of each direction. Tells the receiver of links in the order in which they come and go.
-/// Thread-safe: links change under one lock, which is held while the receiver is told; who sends only looks at the fields.
+/// One peer and its link in each direction. Notifies the receiver of link changes in order. Thread-safe: links change under one lock, which
+/// is held during the notification; senders only read the fields.
 /// </summary>
 internal sealed class PeerNode(ClusterNode node, PeerTransportSettings settings)
 {
@@ -20,10 +20,9 @@ internal sealed class PeerNode(ClusterNode node, PeerTransportSettings settings)
     private RpcException? _stoppedBecause;
     private TaskCompletionSource _nextAccepted = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    /// <summary>The node.</summary>
     public NodeId Node => node.Node;
 
-    /// <summary>HOST:PORT where it is dialed; "" while that is not known. Links that are there stay when it changes.</summary>
+    /// <summary>The HOST:PORT to dial; "" while unknown. Existing links survive a change.</summary>
     public string Address => Addresses[0];
 
     /// <summary>The addresses to dial, in order: first the one that worked last, if it is still among them.</summary>
@@ -35,19 +34,19 @@ internal sealed class PeerNode(ClusterNode node, PeerTransportSettings settings)
     /// <summary>Records that the node has proven its identity at an address.</summary>
     public void OnReachedAt(string address) => _reachedAt = address;
 
-    /// <summary>Fires when the node is no peer any more, or the transport stops.</summary>
+    /// <summary>Fires when the node is no longer a peer, or the transport stops.</summary>
     public CancellationToken Stopped => _stopped.Token;
 
-    /// <summary>Lines about refused attempts of either side.</summary>
+    /// <summary>Rate-limits log lines about attempts that either side rejected.</summary>
     public PeriodicLine Refused { get; } = new(settings.LogPeriod, settings.Time);
 
-    /// <summary>Lines about nonsense.</summary>
+    /// <summary>Rate-limits log lines about protocol violations.</summary>
     public PeriodicLine Nonsense { get; } = new(settings.LogPeriod, settings.Time);
 
-    /// <summary>Completes when the node has dialed this one: it is there, so a wait before dialing it is over.</summary>
+    /// <summary>Completes when the peer dials this node. That proves it is up, so the dial backoff can end.</summary>
     public Task NextAccepted => Volatile.Read(ref _nextAccepted).Task;
 
-    /// <summary>The links that are there.</summary>
+    /// <summary>The current links.</summary>
     public IEnumerable<PeerLink> Links
     {
         get
@@ -67,14 +66,11 @@ internal sealed class PeerNode(ClusterNode node, PeerTransportSettings settings)
     /// <summary>The link of a direction, or null.</summary>
     public PeerLink? LinkOf(LinkSide side) => side is LinkSide.Dialed ? Volatile.Read(ref _dialed) : Volatile.Read(ref _accepted);
 
-    /// <summary>Another data directory than this one that has a live link as this node, or null.</summary>
+    /// <summary>Returns a different data directory that has a live link with this node id, or null.</summary>
     public DirectoryId? OtherDirectory(DirectoryId directory) =>
         Links.FirstOrDefault(live => live.IsOpen && live.Peer.Directory != directory)?.Peer.Directory;
 
-    /// <summary>
-    /// A link was made: it takes the place of an older one of its direction. Refused when a live link says that another data directory has
-    /// this node id.
-    /// </summary>
+    /// <summary>Installs a new link, replacing any older one in its direction. Fails if a live link has another data directory.</summary>
     /// <returns>Null, or the other directory.</returns>
     public DirectoryId? TryUp(PeerLink link, IPeerReceiver receiver)
     {
@@ -110,7 +106,7 @@ internal sealed class PeerNode(ClusterNode node, PeerTransportSettings settings)
         return null;
     }
 
-    /// <summary>A link is gone; nothing happens when a newer one has taken its place.</summary>
+    /// <summary>Removes a lost link, unless a newer one has replaced it.</summary>
     public void Down(PeerLink link, bool isGone, IPeerReceiver receiver)
     {
         lock (_lock)
@@ -125,7 +121,7 @@ internal sealed class PeerNode(ClusterNode node, PeerTransportSettings settings)
         }
     }
 
-    /// <summary>Cuts what is there and lets nothing up any more.</summary>
+    /// <summary>Closes the current links and rejects new ones.</summary>
     public void Stop(RpcException because)
     {
         PeerLink[] links;

@@ -3,8 +3,8 @@ using LogBroker.Rpc;
 namespace LogBroker.Server;
 
 /// <summary>
-/// What a peer sent makes no sense: its stream is cut off. Travels as the cause of an <see cref="RpcException"/>, so that it is told from
-/// a status that the other end sent.
+/// A protocol violation by a peer, which closes its stream. It is the inner exception of an <see cref="RpcException"/>, which distinguishes
+/// it from a status that the peer sent.
 /// </summary>
 internal sealed class PeerNonsense : Exception
 {
@@ -13,15 +13,15 @@ internal sealed class PeerNonsense : Exception
     {
     }
 
-    /// <summary>The refusal; <paramref name="what"/> completes "the peer sent …".</summary>
+    /// <summary>Creates the error; <paramref name="what"/> completes "the peer sent …".</summary>
     public static RpcException Because(string what) =>
         new(new Status(StatusCode.InvalidArgument, what), new Metadata(), new PeerNonsense(what));
 
-    /// <summary>What was wrong with what the other end sent, or null when the exception is something else.</summary>
+    /// <summary>Describes the violation, or returns null if the exception is something else.</summary>
     public static string? In(Exception? exception) => exception switch
     {
         RpcException { InnerException: PeerNonsense nonsense } => nonsense.Message,
-        // The wire layer's own refusals: a length over the limit, a flag that does not exist, a message that breaks off.
+        // Errors from the framing layer: a length over the limit, an unknown flag, a truncated message.
         RpcException { InnerException: null, StatusCode: StatusCode.ResourceExhausted or StatusCode.Internal } rpc => rpc.Status.Detail,
         _ => null,
     };

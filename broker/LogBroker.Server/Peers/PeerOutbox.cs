@@ -4,9 +4,9 @@ using LogBroker.Protocol;
 namespace LogBroker.Server;
 
 /// <summary>
-/// What waits to be written to one stream. Answers with items stand in a line of their own behind everything else, so that a vote does
-/// not wait for megabytes; order between messages carries no meaning. Any thread adds, never waiting; one thread takes.
-/// What is not taken any more is released by <see cref="Close"/>, what comes later at once.
+/// The send queue of one stream. Responses with log entries have a separate, lower-priority queue, so that a vote does not wait for
+/// megabytes; message order carries no meaning. Any thread may add, without blocking; one thread takes. <see cref="Close"/> releases queued
+/// frames, and later ones are released immediately.
 /// </summary>
 internal sealed class PeerOutbox(int messagesMax)
 {
@@ -18,10 +18,10 @@ internal sealed class PeerOutbox(int messagesMax)
     private bool _isClosed;
     private long _itemsBytes;
 
-    /// <summary>Bytes of items that were added and are not written yet.</summary>
+    /// <summary>Bytes of log entries queued and not yet written.</summary>
     public long ItemsBytes => Interlocked.Read(ref _itemsBytes);
 
-    /// <summary>Adds a frame, which belongs to the outbox from here on. False when there are too many: the link must be cut.</summary>
+    /// <summary>Adds a frame and takes ownership of it. False when the queue is full: the link must be closed.</summary>
     public bool TryAdd(PeerFrame frame)
     {
         int bytes = frame.ItemsBytes;
@@ -74,7 +74,7 @@ internal sealed class PeerOutbox(int messagesMax)
         }
     }
 
-    /// <summary>Takes the next frame, if there is one; it belongs to the caller, who says <see cref="Written"/> afterwards.</summary>
+    /// <summary>Takes the next frame, if any. The caller owns it and must call <see cref="Written"/> afterwards.</summary>
     public bool TryTake([MaybeNullWhen(false)] out PeerFrame frame)
     {
         lock (_lock)
@@ -84,8 +84,8 @@ internal sealed class PeerOutbox(int messagesMax)
     }
 
     /// <summary>
-    /// So many bytes of items were written. True when there is room again: less than half of <paramref name="itemsBytesMax"/> is left, or
-    /// less than the eighth that those who catch up keep to, and was not before; or nothing is left.
+    /// Records written bytes of log entries. True when senders may resume: the backlog is empty, or has just dropped below half of
+    /// <paramref name="itemsBytesMax"/> or below an eighth of it, the limit for replicas that are catching up.
     /// </summary>
     public bool Written(int itemsBytes, long itemsBytesMax)
     {
@@ -108,7 +108,7 @@ internal sealed class PeerOutbox(int messagesMax)
         }
     }
 
-    /// <summary>Takes nothing any more and releases what waits. True when there were items: their sender may wait for room.</summary>
+    /// <summary>Closes the queue and releases its frames. True if it held log entries, whose sender may be waiting for capacity.</summary>
     public bool Close()
     {
         PeerFrame[] dropped;

@@ -5,9 +5,9 @@ using Microsoft.Extensions.Logging;
 namespace LogBroker.Server;
 
 /// <summary>
-/// The port on which peers are accepted. A configured one is bound before the broker opens, and stays. Otherwise it is bound at the
-/// address that the cluster has for this node, as soon as that is known, and moves with it.
-/// Failure policy: such an address that cannot be bound is said and tried again, for the operator may yet correct it. Thread-safe.
+/// The peer listener. A configured address is bound before the broker opens and never changes. Otherwise it binds this node's address in
+/// the member list once that is known, and follows changes. Failure policy: if that address cannot be bound, it logs and retries, because
+/// the operator may still correct it. Thread-safe.
 /// </summary>
 internal sealed class PeerPort(PeerTransportSettings settings, Func<IReadOnlyList<IPEndPoint>, GrpcServer> serverAt, ILogger log)
 {
@@ -19,7 +19,7 @@ internal sealed class PeerPort(PeerTransportSettings settings, Func<IReadOnlyLis
     private volatile GrpcServer? _server;
     private volatile string _wanted = "";
 
-    /// <summary>Where peers are accepted; empty while they are not.</summary>
+    /// <summary>The bound addresses; empty while not listening.</summary>
     public IReadOnlyList<IPEndPoint> BoundEndPoints => _server?.BoundEndPoints ?? [];
 
     /// <summary>Completes when the port is bound for the first time.</summary>
@@ -32,7 +32,7 @@ internal sealed class PeerPort(PeerTransportSettings settings, Func<IReadOnlyLis
     public Task ListenAsync(CancellationToken cancellationToken) =>
         IsConfigured ? BindAsync(settings.EndPoints, cancellationToken) : Task.CompletedTask;
 
-    /// <summary>The cluster knows this node at an address, or "" at none yet.</summary>
+    /// <summary>Sets this node's address from the member list; "" if there is none yet.</summary>
     public void MoveTo(string address)
     {
         if (!IsConfigured && address != _wanted)
@@ -75,7 +75,7 @@ internal sealed class PeerPort(PeerTransportSettings settings, Func<IReadOnlyLis
         var endPoints = HostPort.TryParse(address, out var at) ? at.Resolve() : [];
         string? problem = endPoints.Count == 0 ? "this machine cannot resolve the host"
             : settings.IsLoopbackOnly && !endPoints.All(e => IPAddress.IsLoopback(e.Address))
-                ? "other machines reach it, and peers prove nothing without a secret"
+                ? "it is reachable from other machines, and peers are not authenticated"
             : null;
         try
         {

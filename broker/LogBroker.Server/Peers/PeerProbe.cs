@@ -4,9 +4,9 @@ using System.Net.Sockets;
 namespace LogBroker.Server;
 
 /// <summary>
-/// Finds out whether a process ended: its port refuses connections. A refusal comes from the machine at once; a machine that is gone or
-/// cut off says nothing, and that is no answer. A process that is being ended may close its connections before its port, and the machine
-/// accepts on its behalf until then: therefore a connection says something only when it is answered. Pure but for what it sends.
+/// Detects that a process has exited: its port refuses connections. A refusal is immediate, whereas a dead or partitioned host times out,
+/// which proves nothing. An exiting process may close its connections before its port, and the kernel keeps accepting until then, so a
+/// connection proves liveness only if it gets a response. Stateless.
 /// </summary>
 internal static class PeerProbe
 {

@@ -25,25 +25,25 @@ internal static class PeerRefusals
     /// <summary>One end was removed from the cluster, or never added.</summary>
     public static RpcException NoMember(string why) => Precondition(why);
 
-    /// <summary>The cluster uses what a node does not read.</summary>
+    /// <summary>The cluster uses a feature that a node does not support.</summary>
     public static RpcException Unread(NodeId node, string feature) => Precondition(
-        $"node {node} runs a version that does not read the feature {feature}, which the cluster uses: "
+        $"node {node} runs a version that does not support the feature {feature}, which the cluster uses: "
         + "start the version that the other nodes run");
 
     /// <summary>Two processes claim one node id.</summary>
     public static RpcException Duplicate(NodeId node, DirectoryId there, DirectoryId here) => Precondition(
         $"node id {node} is used twice: by data directory {there}, which has a link, and by data directory {here}");
 
-    /// <summary>Nothing or something wrong was proven.</summary>
+    /// <summary>Authentication is missing or has failed.</summary>
     public static RpcException Unproven(string what) => new(new Status(StatusCode.PermissionDenied, what));
 
     /// <summary>The node is not ready for links.</summary>
     public static RpcException NotReady(string why) => new(new Status(StatusCode.Unavailable, why));
 
-    /// <summary>The same peer has dialed anew.</summary>
-    public static RpcException Replaced() => new(new Status(StatusCode.Aborted, "a newer link took the place of this one"));
+    /// <summary>The same peer has dialed again.</summary>
+    public static RpcException Replaced() => new(new Status(StatusCode.Aborted, "a newer link replaced this one"));
 
-    /// <summary>Too much waits for a peer that does not read.</summary>
+    /// <summary>Too many messages are queued for a peer that does not read.</summary>
     public static RpcException Overflow(NodeId node, int messagesMax) =>
         new(new Status(StatusCode.Aborted, $"more than {messagesMax} messages wait for node {node}"));
 

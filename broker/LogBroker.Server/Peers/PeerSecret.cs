@@ -3,9 +3,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Server;
 
-/// <summary>
-/// What the nodes of a cluster share to know each other. It stays in here: nothing shows it, and it never travels. Thread-safe.
-/// </summary>
+/// <summary>The shared secret that authenticates peers. It is never logged or sent. Thread-safe.</summary>
 internal sealed class PeerSecret
 {
     /// <summary>The shortest secret, in bytes.</summary>
@@ -26,12 +24,10 @@ internal sealed class PeerSecret
         IsReadableByOthers = isReadableByOthers;
     }
 
-    /// <summary>True when the file's mode lets others than its owner at it.</summary>
+    /// <summary>True when group or other accounts can read or write the file.</summary>
     public bool IsReadableByOthers { get; }
 
-    /// <summary>
-    /// True when the file begins as Windows saves text. All bytes of a secret count, so that nodes of any version understand each other.
-    /// </summary>
+    /// <summary>True when the file starts with a byte-order mark. It counts as part of the secret, so that all versions agree.</summary>
     public bool HasByteOrderMark => _bytes.AsSpan().StartsWith(SavedText.Utf8Mark) || SavedText.Utf16ByMark(_bytes) is not null;
 
     /// <summary>Reads a secret; white space around it does not count.</summary>
@@ -59,7 +55,7 @@ internal sealed class PeerSecret
         }
     }
 
-    /// <summary>The secret that the file has now, or had when it was last good. A pipe, which has no length, is read only once.</summary>
+    /// <summary>The file's current secret, or its last valid one. A pipe, which has no length, is read only once.</summary>
     public PeerSecret Newest() => _newest = (_path is null ? null : Read(_path).Secret) ?? _newest ?? this;
 
     /// <summary>A secret of these bytes.</summary>

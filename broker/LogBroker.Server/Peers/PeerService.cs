@@ -6,18 +6,18 @@ using ServerCallContext = Grpc.Core.ServerCallContext;
 namespace LogBroker.Server;
 
 /// <summary>
-/// logbroker.peer.v1.Peer: takes the streams that peers dial. Failure policy: a stream that is not proven or makes no sense ends with a
-/// status, and nothing of it goes further. No state of its own; thread-safe.
+/// logbroker.peer.v1.Peer: accepts the streams that peers dial. Failure policy: a stream that fails authentication or violates the protocol
+/// ends with a status, and nothing more from it is delivered. Stateless; thread-safe.
 /// </summary>
 internal sealed class PeerService(PeerTransportSettings settings, PeerFrameMarshaller marshaller, ILogger log)
 {
     private readonly PeriodicLine _refused = new(settings.LogPeriod, settings.Time);
     private volatile PeerSwitchboard? _board;
 
-    /// <summary>Offers the method.</summary>
+    /// <summary>Registers the method.</summary>
     public void AddTo(GrpcServices services) => services.Duplex(PeerMethods.Link(marshaller), LinkAsync);
 
-    /// <summary>From here on links are taken.</summary>
+    /// <summary>Starts accepting links.</summary>
     public void Open(PeerSwitchboard board) => _board = board;
 
     private async Task LinkAsync(
@@ -33,7 +33,7 @@ internal sealed class PeerService(PeerTransportSettings settings, PeerFrameMarsh
 
         if (await HandshakeAsync(board, stream, context) is not var (node, link))
         {
-            return; // a visit
+            return; // a discovery handshake
         }
 
         PeerLog.Accepted(log, link.Peer.Node.Value, context.Peer);

@@ -8,8 +8,8 @@ using Wire = LogBroker.Protocol.Peer.V1;
 namespace LogBroker.Server;
 
 /// <summary>
-/// A transport that was started: who this node is, the other nodes with their links, and the receiver. What both directions have in common
-/// happens here: links come up and go, and the clusters of both ends are compared whenever one of them changes. Thread-safe.
+/// The state of a started transport: this node's identity, the peers with their links, and the receiver. Handles what both directions
+/// share: links going up and down, and comparing the cluster ids of both ends when either changes. Thread-safe.
 /// </summary>
 internal sealed class PeerSwitchboard
 {
@@ -45,7 +45,7 @@ internal sealed class PeerSwitchboard
     /// <summary>The last frame of a handshake.</summary>
     public static PeerFrame Accepted { get; } = new(PeerFrameKind.Accepted, null, new Wire.Accepted());
 
-    /// <summary>Says and proves who is at both ends.</summary>
+    /// <summary>Identifies and authenticates both ends.</summary>
     public PeerHandshake Handshake { get; }
 
     /// <summary>The other nodes.</summary>
@@ -53,14 +53,14 @@ internal sealed class PeerSwitchboard
 
     private ClusterId? Cluster => Volatile.Read(ref _cluster)?.Value;
 
-    /// <summary>True once the cluster may have other nodes than those of its forming.</summary>
+    /// <summary>True once membership may differ from that at cluster bootstrap.</summary>
     public bool IsChangeable => _demanded.Contains(ClusterFeatureName.Of(ClusterFeature.Membership));
 
     /// <summary>A peer, or null.</summary>
     public PeerNode? NodeOf(NodeId node) => _nodes.GetValueOrDefault(node);
 
-    /// <summary>These are the peers from now on, and the links of all others are cut. One caller at a time.</summary>
-    /// <returns>The new ones, which nobody dials yet.</returns>
+    /// <summary>Replaces the set of peers and closes the links of all others. One caller at a time.</summary>
+    /// <returns>The new peers, which are not being dialed yet.</returns>
     public PeerNode[] Follow(PeerList peers)
     {
         var before = _nodes;
@@ -79,8 +79,8 @@ internal sealed class PeerSwitchboard
         return [.. now.Values.Where(n => !before.ContainsKey(n.Node))];
     }
 
-    /// <summary>A handshake is done: the link is there, and the receiver knows.</summary>
-    /// <exception cref="RpcException">The node id is used twice, or the node does not read what the cluster uses.</exception>
+    /// <summary>Installs the link after a handshake, and notifies the receiver.</summary>
+    /// <exception cref="RpcException">The node id is used twice, or the node lacks a feature that the cluster uses.</exception>
     public PeerLink Up(PeerNode node, LinkSide side, PeerFacts facts)
     {
         if (Unread(node, facts.Reads) is { } refusal)
@@ -105,7 +105,7 @@ internal sealed class PeerSwitchboard
         return link;
     }
 
-    /// <summary>The node belongs to a cluster from now on: all peers are told, those of another one are cut off.</summary>
+    /// <summary>Called when this node joins a cluster: notifies all peers, and disconnects those of another cluster.</summary>
     public void Joined(ClusterId cluster)
     {
         Volatile.Write(ref _cluster, new KnownCluster(cluster));
@@ -115,7 +115,7 @@ internal sealed class PeerSwitchboard
         }
     }
 
-    /// <summary>The cluster uses a feature: peers that do not read it are cut off, and not let in again.</summary>
+    /// <summary>Requires a feature: peers that do not support it are disconnected and rejected from then on.</summary>
     public void Demand(ClusterFeature feature)
     {
         lock (_lock)
@@ -132,7 +132,7 @@ internal sealed class PeerSwitchboard
         }
     }
 
-    /// <summary>A link ended: finds out whether the peer is gone, and tells the receiver.</summary>
+    /// <summary>Handles the end of a link: probes whether the peer's process has exited, and notifies the receiver.</summary>
     public async Task LostAsync(PeerNode node, PeerLink link, Exception? end)
     {
         string? nonsense = link.CutBecause is null ? PeerNonsense.In(end) : null;
@@ -142,7 +142,7 @@ internal sealed class PeerSwitchboard
         }
 
         bool isCutHere = link.CutBecause is not null || nonsense is not null;
-        bool isRefused = end is RpcException { StatusCode: StatusCode.FailedPrecondition }; // by a process that lives
+        bool isRefused = end is RpcException { StatusCode: StatusCode.FailedPrecondition }; // so the process is alive
         bool isGone = !isCutHere && !isRefused && node.Address.Length > 0
             && await PeerProbe.IsRefusedAsync(node.Address, _settings.ProbeTime, _stop);
         if (_stop.IsCancellationRequested)
@@ -167,7 +167,7 @@ internal sealed class PeerSwitchboard
     public void LostInBackground(PeerNode node, PeerLink link, Exception? end) =>
         _ = Task.Run(() => LostAsync(node, link, end), CancellationToken.None);
 
-    /// <summary>Items of an answer could not be read while they were sent.</summary>
+    /// <summary>Logs that the entries of a fetch response could not be read while it was being sent.</summary>
     public void SayUnreadable(PartitionId partition, Exception cause)
     {
         if (_unreadable.TryTake(out long more))
@@ -199,7 +199,7 @@ internal sealed class PeerSwitchboard
         link.Post(new PeerFrame(PeerFrameKind.ClusterJoined, null, joined));
     }
 
-    /// <summary>The other end says which cluster it has joined.</summary>
+    /// <summary>Called when the peer reports which cluster it has joined.</summary>
     private void Compare(PeerLink link, ClusterId theirs)
     {
         if (Cluster is { } ours && theirs != ours)
@@ -217,6 +217,6 @@ internal sealed class PeerSwitchboard
         }
     }
 
-    /// <summary>A cluster id that is read and written whole.</summary>
+    /// <summary>Boxes the cluster id so that reads and writes are atomic.</summary>
     private sealed record KnownCluster(ClusterId Value);
 }

@@ -24,14 +24,14 @@ internal sealed record PeerTls(TlsCertificates Certificates, PeerTlsMode Mode)
     /// <summary>Returns true once all members can prove the secret over TLS. No peer can then claim to be too old for that.</summary>
     public Func<bool> AllProveSecret { get; init; } = () => false;
 
-    /// <summary>Why the other end of a connection is not this node, or null. Without an address any host will do.</summary>
+    /// <summary>Returns why the certificate does not identify the node, or null. Without an address, any host is accepted.</summary>
     public static string? ProblemOf(TlsPeer peer, NodeId node, string? address) =>
-        peer.Certificate is not { } certificate ? peer.Problem ?? $"node {node} has shown no certificate"
+        peer.Certificate is not { } certificate ? peer.Problem ?? $"node {node} presented no certificate"
         : NodeCertificate.ProblemOf(certificate, node, address is null ? null : HostPort.HostOf(address)) is { } problem
             ? $"the certificate {ShownValue.Of(certificate.Subject)} {problem}"
         : null;
 
-    /// <summary>How a node is dialed, or with none any node at the address; with the certificates of this moment.</summary>
+    /// <summary>TLS options, with the current certificates, for dialing a node, or any node at the address if none is given.</summary>
     public SslClientAuthenticationOptions OptionsFor(NodeId node, string address)
     {
         TlsMaterial material = Certificates.Current;
@@ -43,7 +43,7 @@ internal sealed record PeerTls(TlsCertificates Certificates, PeerTlsMode Mode)
             AllowTlsResume = false,
             RemoteCertificateValidationCallback = (_, certificate, chain, errors) =>
             {
-                // The name that counts is the node's.
+                // The node id is checked below instead of the standard host name check.
                 var peer = new TlsPeer();
                 errors &= ~SslPolicyErrors.RemoteCertificateNameMismatch;
                 peer.Shows(certificate as X509Certificate2, chain, errors, Certificates.Revocations);

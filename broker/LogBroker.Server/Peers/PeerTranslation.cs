@@ -6,7 +6,7 @@ using Wire = LogBroker.Protocol.Peer.V1;
 
 namespace LogBroker.Server;
 
-/// <summary>The rare messages between nodes in their generated form and back; what is read is checked. Pure.</summary>
+/// <summary>Converts infrequent peer messages to and from protobuf, and validates what it reads. Pure.</summary>
 internal static class PeerTranslation
 {
     private const int IdBytes = 16;
@@ -83,7 +83,7 @@ internal static class PeerTranslation
         Wire.RecoveryReport report when RecoveryMessages.IsValid(report) => new RecoveryReported(report),
         Wire.RecoveryDecision decision when RecoveryMessages.IsValid(decision) => new RecoveryDecided(decision),
         Wire.LoadsTold told => MoveTranslation.ToMessage(told),
-        _ => throw PeerNonsense.Because($"a {body.Descriptor.Name}, which is no message"),
+        _ => throw PeerNonsense.Because($"a {body.Descriptor.Name}, which is not a valid peer message"),
     };
 
     /// <summary>An id as bytes.</summary>
@@ -94,7 +94,7 @@ internal static class PeerTranslation
         return ByteString.CopyFrom(bytes);
     }
 
-    /// <summary>An id that must be there.</summary>
+    /// <summary>Reads a required id.</summary>
     /// <exception cref="Rpc.RpcException">A <see cref="PeerNonsense"/>.</exception>
     public static Guid Id(ByteString bytes, string field) => bytes.Length == IdBytes
         ? new Guid(bytes.Span, bigEndian: true)

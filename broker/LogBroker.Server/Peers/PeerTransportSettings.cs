@@ -4,7 +4,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Server;
 
-/// <summary>What a <see cref="GrpcPeerTransport"/> is made with, and every limit of it. Immutable.</summary>
+/// <summary>The settings and limits of a <see cref="GrpcPeerTransport"/>. Immutable.</summary>
 internal sealed record PeerTransportSettings
 {
     /// <summary>This node.</summary>
@@ -13,10 +13,10 @@ internal sealed record PeerTransportSettings
     /// <summary>The configured nodes: the peers until <see cref="IPeerTransport.Follow"/> names others.</summary>
     public required IReadOnlyList<ClusterNode> Nodes { get; init; }
 
-    /// <summary>Where peers are accepted; port 0 takes a free one. Empty: at the address that the cluster has for this node.</summary>
+    /// <summary>Where the peer listener binds; port 0 picks a free one. Empty: this node's address in the member list.</summary>
     public required IReadOnlyList<IPEndPoint> EndPoints { get; init; }
 
-    /// <summary>What peers prove to each other, or null: then links need TLS or loopback addresses.</summary>
+    /// <summary>The shared secret that authenticates peers. If null, links need TLS or loopback addresses.</summary>
     public PeerSecret? Secret { get; init; }
 
     /// <summary>Mutual TLS, or null.</summary>
@@ -25,31 +25,31 @@ internal sealed record PeerTransportSettings
     /// <summary>True when the links that this node dials have TLS.</summary>
     public bool DialsWithTls => Tls is { Mode: not PeerTlsMode.Accept };
 
-    /// <summary>True when links prove nothing, so that only this machine may be at the other end.</summary>
+    /// <summary>True when links are unauthenticated, so only loopback peers are allowed.</summary>
     public bool IsLoopbackOnly { get; init; }
 
-    /// <summary>What this node reads.</summary>
+    /// <summary>The features that this node supports.</summary>
     public IReadOnlyList<ClusterFeature> Reads { get; init; } = ClusterFeatureName.All;
 
-    /// <summary>Bytes of items on their way to one peer that its sender keeps to; decides when there is room again.</summary>
+    /// <summary>The limit that senders observe for bytes of log entries in flight to one peer; decides when they may resume.</summary>
     public long ItemsBytesMax { get; init; } = 16L * 1024 * 1024;
 
-    /// <summary>Messages that may wait on one link; one more cuts it.</summary>
+    /// <summary>The maximum number of queued messages on one link; one more closes it.</summary>
     public int MessagesMax { get; init; } = 100_000;
 
-    /// <summary>The largest frame from a peer that has proven nothing yet, in bytes.</summary>
+    /// <summary>The largest frame from a peer that is not yet authenticated, in bytes.</summary>
     public int HandshakeFrameBytesMax { get; init; } = 4 * 1024;
 
-    /// <summary>The largest frame that goes up a dialed stream, in bytes: a recovery report of the most partitions.</summary>
+    /// <summary>The largest frame on a dialed stream, in bytes: a recovery report with the maximum number of partitions.</summary>
     public int RequestBytesMax { get; init; } = 16 * 1024 * 1024;
 
-    /// <summary>The largest answer, in bytes: a largest batch and its envelope.</summary>
+    /// <summary>The largest response, in bytes: a batch of maximum size and its envelope.</summary>
     public int AnswerBytesMax { get; init; } = Limits.RequestBytesMax;
 
-    /// <summary>Time for a connection to be made.</summary>
+    /// <summary>The connect timeout.</summary>
     public TimeSpan ConnectTime { get; init; } = TimeSpan.FromSeconds(1);
 
-    /// <summary>Time for both ends to say and prove who they are.</summary>
+    /// <summary>The handshake timeout.</summary>
     public TimeSpan HandshakeTime { get; init; } = TimeSpan.FromSeconds(5);
 
     /// <summary>Wait before the second attempt to dial; it doubles from attempt to attempt.</summary>
@@ -59,20 +59,20 @@ internal sealed record PeerTransportSettings
     public TimeSpan BackoffMax { get; init; } = TimeSpan.FromSeconds(1);
 
     /// <summary>
-    /// The same where nodes may have been added. A founder that lost its disk does not know those, and must be dialed by one before it
-    /// forms another cluster (<see cref="ClusterSettings.FormingWaitTicks"/>).
+    /// The longest wait once nodes may have been added. An initial node that lost its data directory does not know those, and one of them
+    /// must dial it before it bootstraps another cluster (<see cref="ClusterSettings.FormingWaitTicks"/>).
     /// </summary>
     public TimeSpan BackoffMaxChangeable { get; init; } = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>A link that lived this long is dialed anew without a wait when it is lost.</summary>
+    /// <summary>A link that lasted this long is redialed without backoff when it is lost.</summary>
     public TimeSpan SteadyTime { get; init; } = TimeSpan.FromSeconds(1);
 
-    /// <summary>How long the loss of a link is kept back to find out whether the process is gone.</summary>
+    /// <summary>How long reporting a lost link is delayed to probe whether the process has exited.</summary>
     public TimeSpan ProbeTime { get; init; } = TimeSpan.FromMilliseconds(250);
 
     /// <summary>
-    /// A connection without a frame for this long is pinged. Heartbeats decide who is heard; the ping ends connections that a cut wire
-    /// left half open, which TCP itself would go on with for minutes.
+    /// A connection that is idle this long is pinged. Heartbeats decide reachability; the ping only closes half-open connections, which TCP
+    /// would keep for minutes.
     /// </summary>
     public TimeSpan PingDelay { get; init; } = TimeSpan.FromSeconds(2);
 

@@ -8,15 +8,15 @@ using Microsoft.Extensions.Logging;
 namespace LogBroker.Server;
 
 /// <summary>
-/// Handshakes without a link, by which a node finds its cluster: one at a time to each address. Failure policy: a visit that fails is a
-/// line in the log now and then; whoever asked for it asks again. Thread-safe.
+/// Discovery handshakes, by which a node finds its cluster without opening a link; one at a time per address. Failure policy: a failure is
+/// logged, rate-limited, and the caller retries. Thread-safe.
 /// </summary>
 internal sealed class PeerVisits(PeerDialer dialer, PeerTransportSettings settings, ILogger log)
 {
     private readonly ConcurrentDictionary<string, bool> _visited = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<string, PeriodicLine> _lines = new(StringComparer.Ordinal);
 
-    /// <summary>False while the address is being visited; else <see cref="RunAsync"/> must follow.</summary>
+    /// <summary>False while a handshake with the address is running; otherwise <see cref="RunAsync"/> must follow.</summary>
     public bool TryBegin(string address) => _visited.TryAdd(address, true);
 
     public async Task RunAsync(string address, CancellationToken stop)

@@ -4,19 +4,19 @@ using Microsoft.Extensions.Logging;
 
 namespace LogBroker.Server;
 
-/// <summary>What the configuration of a cluster means for the broker and for the transport to its peers. Used while wiring.</summary>
+/// <summary>Builds the broker's cluster settings and the peer transport from the configuration, at startup.</summary>
 internal static class PeerWiring
 {
-    /// <summary>Three times the pause after which added nodes dial again, at 50 ms a tick.</summary>
+    /// <summary>Three times the redial backoff of added nodes, at 50 ms per tick.</summary>
     private const int FormingWaitTicks = 15;
 
-    /// <summary>A cluster of one is formed to grow, and a single lost disk would form it again: it waits for three seconds.</summary>
+    /// <summary>Three seconds: a one-node cluster is meant to grow, and losing one data directory would bootstrap it again.</summary>
     private const int FormingWaitTicksOfOne = 60;
 
-    /// <summary>How the broker takes part in the cluster, or null for a node alone.</summary>
+    /// <summary>How the broker takes part in the cluster, or null for a single node.</summary>
     /// <param name="options">The configuration.</param>
-    /// <param name="clientAddress">What clients are told; "" while the port is not bound.</param>
-    /// <param name="removed">Told when the node learns that it was removed.</param>
+    /// <param name="clientAddress">The advertised address; "" while the port is not bound.</param>
+    /// <param name="removed">Called when the node learns that it was removed.</param>
     public static ClusterSettings? ClusterOf(BrokerOptions options, Func<string> clientAddress, Action<string> removed) =>
         options.Cluster is not { } cluster ? null : new ClusterSettings
         {
@@ -31,7 +31,7 @@ internal static class PeerWiring
             Version = ServerVersion.Text,
         };
 
-    /// <summary>The transport, its port bound, or null for a node alone; or why the port cannot be bound.</summary>
+    /// <summary>Creates the transport and binds its port, or returns the bind error. Both are null for a single node.</summary>
     public static async Task<(GrpcPeerTransport? Transport, ConfigFault? Fault)> ListenAsync(
         BrokerOptions options, ClusterSettings? settings, Gatekeeper gate, ILoggerFactory loggers, ILogger log)
     {

@@ -3,7 +3,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Server;
 
-/// <summary>Stands in front of the receiver and closes when the transport stops: what comes later is released. Thread-safe.</summary>
+/// <summary>Forwards to the receiver until the transport stops; later messages are released. Thread-safe.</summary>
 internal sealed class ReceiverGate(IPeerReceiver receiver, CancellationToken stop) : IPeerReceiver
 {
     /// <inheritdoc/>

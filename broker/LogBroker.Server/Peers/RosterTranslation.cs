@@ -6,7 +6,7 @@ using WireVoter = LogBroker.Protocol.Peer.V1.ClusterOffered.Types.Voter;
 
 namespace LogBroker.Server;
 
-/// <summary>Rosters and cards in their generated form and back; what is read is checked. Pure.</summary>
+/// <summary>Converts member lists and peer cards to and from protobuf, and validates what it reads. Pure.</summary>
 internal static class RosterTranslation
 {
     public static Wire.Card ToWire(PeerCard card) => new()
@@ -31,14 +31,14 @@ internal static class RosterTranslation
     public static WireVoter ToWire(NodeId node, DirectoryId directory) =>
         new() { NodeId = node.Value, DirectoryId = PeerTranslation.ToWire(directory.Value) };
 
-    /// <summary>The card of a node that has said which cluster it belongs to, if any.</summary>
+    /// <summary>Reads a peer's card and checks it against the cluster id that the peer reported, if any.</summary>
     public static PeerCard ToCard(Wire.Card card, ClusterId? cluster)
     {
         Roster? roster = card.Roster is null ? null : ToRoster(card.Roster);
         Guid? request = card.RecoveryRequest.IsEmpty ? null : PeerTranslation.Id(card.RecoveryRequest, "recovery_request");
         return roster is null || cluster is null || roster.Cluster == cluster
             ? new PeerCard(PeerChecks.Text(card.Address, "address"), roster) { RecoveryRequest = request }
-            : throw PeerNonsense.Because($"the roster of cluster {roster.Cluster} as a node of cluster {cluster}");
+            : throw PeerNonsense.Because($"the member list of cluster {roster.Cluster} as a node of cluster {cluster}");
     }
 
     public static Roster ToRoster(Wire.Roster wire)
@@ -62,11 +62,11 @@ internal static class RosterTranslation
                 : new RecoveryMark(new Epoch(wire.RecoveryEpoch), PeerTranslation.Id(wire.RecoveryId, "recovery_id")),
         };
 
-        // A node may join by it, and stores it then.
+        // Validate fully: a joining node stores this member list.
         bool isWhole = roster.Cluster != default && (roster.Members.Count == 0 || roster.FormedWith.Count > 0);
         return isWhole && roster.Members.DistinctBy(m => m.Node).Count() == roster.Members.Count
             ? roster
-            : throw PeerNonsense.Because("a roster without a cluster or its forming, or with a node twice");
+            : throw PeerNonsense.Because("a member list without a cluster id or initial voters, or with a node twice");
     }
 
     public static FormedVoter[] ToVoters(IReadOnlyCollection<WireVoter> voters) =>

@@ -85,7 +85,7 @@ internal sealed class ConditionMatcher : IRecordMatcher
         _ => CompareNumber(bytes) >= 0,
     };
 
-    /// <summary>How a number, in quotes or not, compares with the operand; null when the bytes are no number.</summary>
+    /// <summary>Compares a number, quoted or not, with the operand; null when the bytes are not a number.</summary>
     private int? CompareNumber(ReadOnlySpan<byte> bytes)
     {
         bytes = bytes[Ascii.Trim(bytes)];

@@ -3,20 +3,17 @@ using System.Text;
 
 namespace LogBroker.Server;
 
-/// <summary>The escapes of JSON strings, in bytes that need not be JSON: what is no escape stays as it is. Pure.</summary>
+/// <summary>Decodes JSON string escapes in bytes that need not be JSON. Invalid escapes are left unchanged. Pure.</summary>
 internal static class JsonEscapes
 {
-    /// <summary>What each byte is worth as a hex digit, or -1.</summary>
+    /// <summary>The value of each byte as a hex digit, or -1.</summary>
     private static readonly sbyte[] Digits =
         [.. Enumerable.Range(0, 256).Select(static b => (sbyte)"0123456789abcdef".IndexOf(char.ToLowerInvariant((char)b)))];
 
     /// <summary>The characters that have an escape of two bytes.</summary>
     public static ReadOnlySpan<byte> Short => "\"\\/\b\f\n\r\t"u8;
 
-    /// <summary>
-    /// Reads the escape at the backslash that the bytes begin with, and returns its length; 0 when it is none. Half a surrogate pair is
-    /// U+FFFD.
-    /// </summary>
+    /// <summary>Reads the escape at the leading backslash. Returns its length, or 0 if invalid. A lone surrogate is U+FFFD.</summary>
     public static int Read(ReadOnlySpan<byte> bytes, out Rune rune)
     {
         if (TryReadCode(bytes, out char code))
@@ -35,7 +32,7 @@ internal static class JsonEscapes
         return known < 0 ? 0 : 2;
     }
 
-    /// <summary>Writes the bytes with UTF-8 in the place of their escapes, which is never longer. Returns what was written.</summary>
+    /// <summary>Copies the bytes, replacing escapes with UTF-8, which is never longer. Returns what was written.</summary>
     public static ReadOnlySpan<byte> Unescape(ReadOnlySpan<byte> bytes, Span<byte> destination)
     {
         int written = 0;

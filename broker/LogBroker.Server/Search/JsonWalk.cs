@@ -8,8 +8,8 @@ namespace LogBroker.Server;
 internal readonly record struct JsonStep(SoughtText? Name, int Index);
 
 /// <summary>
-/// Follows a path through JSON, and hands the fields at its end to a condition. It checks no more than it must, and just ends where the
-/// bytes are no JSON: <c>Utf8JsonReader</c> would throw for every such record. It recurses only as deep as the path goes.
+/// Follows a path through JSON and tests the fields at its end against a condition. It validates as little as possible and stops at
+/// malformed JSON, for which <c>Utf8JsonReader</c> would throw on every record. It recurses only as deep as the path.
 /// </summary>
 internal ref struct JsonWalk
 {
@@ -35,7 +35,7 @@ internal ref struct JsonWalk
     public static bool Finds(ReadOnlySpan<byte> json, JsonStep[] path, ConditionMatcher condition) =>
         new JsonWalk(json, path, condition).Visit(0, opensArray: true);
 
-    /// <summary>Looks at the value that comes next. When the answer is false, the walk stands behind it.</summary>
+    /// <summary>Visits the next value. When it returns false, the position is after that value.</summary>
     /// <param name="step">How many steps led here.</param>
     /// <param name="opensArray">True when an array that the path does not name stands for each of its elements.</param>
     private bool Visit(int step, bool opensArray)
@@ -161,14 +161,14 @@ internal ref struct JsonWalk
         return Leave(']');
     }
 
-    /// <summary>Goes behind the bracket that must come next; if it does not, to the end. Always false: nothing was found.</summary>
+    /// <summary>Skips the expected closing bracket, or to the end if it is missing. Always returns false: nothing was found.</summary>
     private bool Leave(char bracket)
     {
         _at = Peek() == bracket ? _at + 1 : _json.Length;
         return false;
     }
 
-    /// <summary>Skips white space, and returns the byte behind it; -1 at the end.</summary>
+    /// <summary>Skips white space, and returns the byte after it; -1 at the end.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private int Peek()
     {
@@ -205,7 +205,7 @@ internal ref struct JsonWalk
         }
     }
 
-    /// <summary>Goes from an opening bracket to behind the one that closes it, visiting only quotes, backslashes and brackets.</summary>
+    /// <summary>Skips from an opening bracket past the matching one, visiting only quotes, backslashes and brackets.</summary>
     private void SkipNested()
     {
         ReadOnlySpan<byte> json = _json;
@@ -241,7 +241,7 @@ internal ref struct JsonWalk
         _at = json.Length;
     }
 
-    /// <summary>Goes from an opening quote to behind the closing one. True when the string has an escape.</summary>
+    /// <summary>Skips from an opening quote past the closing one. True when the string has an escape.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private bool SkipString()
     {
@@ -272,7 +272,7 @@ internal ref struct JsonWalk
         return isEscaped;
     }
 
-    /// <summary>The bytes from a place on, with zeros behind their end. For short strings this is cheaper than IndexOfAny.</summary>
+    /// <summary>Loads a vector at an offset, zero-padded past the end. For short strings this is cheaper than IndexOfAny.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static Vector128<byte> BlockAt(ReadOnlySpan<byte> json, int at) =>
         at <= json.Length - Vector128<byte>.Count ? Vector128.Create(json.Slice(at, Vector128<byte>.Count)) : LastBlock(json, at);

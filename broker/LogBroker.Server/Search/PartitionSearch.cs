@@ -7,8 +7,8 @@ using LogBroker.Storage;
 namespace LogBroker.Server;
 
 /// <summary>
-/// The search of one partition, step by step. Between two steps it holds nothing but an offset, so retention, compaction and a change of
-/// the leader need not wait for it. Used by one caller at a time.
+/// Searches one partition in steps. Between steps it holds only an offset, so retention, compaction and leader changes need not wait for
+/// it. Used by one caller at a time.
 /// </summary>
 internal sealed class PartitionSearch(IBroker broker, SearchRequest request, SearchPartition asked, GrpcAddresses addresses = default)
 {
@@ -17,13 +17,13 @@ internal sealed class PartitionSearch(IBroker broker, SearchRequest request, Sea
     private Offset _until = new(asked.HasUntilOffset ? asked.UntilOffset : long.MaxValue);
     private bool _isEndKnown;
 
-    /// <summary>What has happened and was not sent yet.</summary>
+    /// <summary>The results and progress not yet sent.</summary>
     public SearchResponse News { get; private set; } = new();
 
     /// <summary>When it last sent something, as a timestamp of the clock.</summary>
     public long SentAt { get; set; }
 
-    /// <summary>The offsets that are left, and the times that were asked for.</summary>
+    /// <summary>The remaining offsets and the requested time range.</summary>
     public RecordRange Range => new(
         _next,
         _until,
@@ -33,7 +33,7 @@ internal sealed class PartitionSearch(IBroker broker, SearchRequest request, Sea
     /// <summary>True at its end, and after an error.</summary>
     public bool IsOver => News.Done || News.Error is not null;
 
-    /// <summary>Leases the next batches. Null when there are none now; the news say why.</summary>
+    /// <summary>Fetches the next batches. Null when there are none now; <see cref="News"/> has the reason.</summary>
     public async ValueTask<LogSlice?> ReadAsync(int bytesMax, CancellationToken cancellation)
     {
         if (!_isEndKnown && !await FindEndAsync(cancellation))
@@ -59,7 +59,7 @@ internal sealed class PartitionSearch(IBroker broker, SearchRequest request, Sea
         return null;
     }
 
-    /// <summary>Looks through leased batches. The matches in the news lie in the filter's memory.</summary>
+    /// <summary>Scans fetched batches. The matches in <see cref="News"/> point into the filter's memory.</summary>
     public void Look(LogSlice slice, BatchFilter filter)
     {
         using SliceMemory batches = slice.Open();
@@ -74,11 +74,11 @@ internal sealed class PartitionSearch(IBroker broker, SearchRequest request, Sea
         }
     }
 
-    /// <summary>Ends it with an error that may pass: another replica may lead in a moment, or the disk may do better.</summary>
+    /// <summary>Ends the search with a retriable error: another replica may soon lead, or the disk may recover.</summary>
     public void FailForNow(string why) =>
         Fail(new BrokerError(ErrorCode.OffsetNotAvailable, $"offset {_next} of partition {_partition} cannot be read now: {why}"));
 
-    /// <summary>Hands the news over, and begins anew.</summary>
+    /// <summary>Returns the pending response and starts a new one.</summary>
     public SearchResponse TakeNews()
     {
         SearchResponse news = News;
@@ -89,8 +89,8 @@ internal sealed class PartitionSearch(IBroker broker, SearchRequest request, Sea
     }
 
     /// <summary>
-    /// Cuts the range to the end of the partition. A fetch cannot tell that: a new leader answers fetches with the high watermark that it
-    /// had as a follower, and it says where the end is only when its epoch is committed.
+    /// Clamps the range to the end of the partition. A fetch cannot provide that: a new leader serves fetches with its old follower high
+    /// watermark, whereas the offset query succeeds only once its epoch is committed.
     /// </summary>
     private async ValueTask<bool> FindEndAsync(CancellationToken cancellation)
     {

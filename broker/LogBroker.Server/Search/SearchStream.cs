@@ -9,8 +9,8 @@ using LogBroker.Storage;
 namespace LogBroker.Server;
 
 /// <summary>
-/// One Search call. A few lanes take its partitions from a queue, search one step of each, and put them back. A lane sends outside of its
-/// turn, so a client that does not read holds up nobody else. Owned by its call.
+/// One Search call. A few lanes take its partitions from a queue, search one step of each, and put them back. A lane releases its slot
+/// before it sends, so a client that does not read blocks no other search. Owned by its call.
 /// </summary>
 internal sealed class SearchStream : IDisposable
 {
@@ -49,7 +49,7 @@ internal sealed class SearchStream : IDisposable
         _matchesLeft = request.Limit == 0 ? long.MaxValue : request.Limit;
     }
 
-    /// <summary>Runs until all partitions are over, the limit is reached, or the client or the node goes.</summary>
+    /// <summary>Runs until all partitions are done, the limit is reached, the client disconnects or the node stops.</summary>
     public static async Task RunAsync(
         IBroker broker,
         SearchTurns turns,
@@ -123,7 +123,7 @@ internal sealed class SearchStream : IDisposable
                     _waiting.Enqueue(partition);
                 }
 
-                // The thread goes back to the pool, where the calls of producers may wait.
+                // Yield the pool thread, because produce calls may be waiting for one.
                 await Task.Yield();
             }
         }

@@ -4,8 +4,8 @@ using LogBroker.Protocol;
 namespace LogBroker.Server;
 
 /// <summary>
-/// Bounds what the searches of a node take from producers and consumers. Few searches run at once, and together they work on few cores:
-/// each step of a search waits for its turn, in order. Thread-safe.
+/// Limits a node's concurrent searches, and the cores they use, to protect producers and consumers. Each search step waits for a slot in
+/// FIFO order. Thread-safe.
 /// </summary>
 internal sealed class SearchTurns
 {
@@ -15,7 +15,7 @@ internal sealed class SearchTurns
     /// <summary>How many steps run at once: half the cores, but at least two.</summary>
     public static int AtOnce => Math.Max(2, Environment.ProcessorCount / 2);
 
-    /// <summary>Counts a search until <see cref="Leave"/>. Null, or the refusal.</summary>
+    /// <summary>Counts a search until <see cref="Leave"/>. Returns BUSY at the limit, else null.</summary>
     public BrokerError? Enter()
     {
         if (Interlocked.Increment(ref _searches) <= Limits.SearchesPerNodeMax)
@@ -30,7 +30,7 @@ internal sealed class SearchTurns
 
     public void Leave() => Interlocked.Decrement(ref _searches);
 
-    /// <summary>Waits for a turn, which lasts until <see cref="Release"/>.</summary>
+    /// <summary>Waits for a slot, which is held until <see cref="Release"/>.</summary>
     public ValueTask WaitAsync(CancellationToken cancellation) => _taken.Writer.WriteAsync(true, cancellation);
 
     public void Release() => _taken.Reader.TryRead(out _);

@@ -5,7 +5,7 @@ using LogBroker.Protocol;
 namespace LogBroker.Server;
 
 /// <summary>
-/// The digits that every way to write a number has: 4711, 4711.0 and 4.711e3 all have 4711, with a point somewhere or none. Immutable.
+/// The digits common to all notations of a number: 4711, 4711.0 and 4.711e3 all contain 4711, ignoring the point. Immutable.
 /// </summary>
 internal sealed class SoughtDigits(NumberText number)
 {
@@ -20,7 +20,7 @@ internal sealed class SoughtDigits(NumberText number)
             return bytes.IndexOf(_digits) >= 0;
         }
 
-        // Candidates are the places of the first digit that have the last one in its place, or one further.
+        // Candidates match the first digit, and the last digit at its expected position or one further (after a point).
         Vector128<byte> first = Vector128.Create(_digits[0]);
         Vector128<byte> last = Vector128.Create(_digits[^1]);
         int at = 0;

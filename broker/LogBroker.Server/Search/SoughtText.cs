@@ -11,10 +11,10 @@ internal sealed class SoughtText
     private readonly bool _isAscii;
     private readonly bool _matchesTurkishI;
 
-    /// <summary>Its characters; none for bytes that are no text.</summary>
+    /// <summary>Its characters; empty for a binary pattern.</summary>
     private readonly HashSet<int> _runes = [];
 
-    /// <summary>How the escapes begin that can stand for one of them.</summary>
+    /// <summary>The common prefix of the escapes that can encode one of these characters.</summary>
     private readonly byte[] _escapeStart;
 
     public SoughtText(ReadOnlySpan<byte> bytes, bool ignoresCase, bool isBinary = false)
@@ -54,11 +54,11 @@ internal sealed class SoughtText
     /// <summary>True when the bytes are this and nothing else.</summary>
     public bool Is(ReadOnlySpan<byte> bytes) => _ignoresCase ? Compare(bytes, isWhole: true) : bytes.SequenceEqual(_bytes);
 
-    /// <summary>True when what stands between the quotes of a JSON string means this.</summary>
+    /// <summary>True when the unescaped content of a JSON string equals this.</summary>
     public bool IsString(ReadOnlySpan<byte> content) =>
         content.Contains((byte)'\\') ? CompareUnescaped(content, isWhole: true) : Is(content);
 
-    /// <summary>True when it occurs in what a JSON string means.</summary>
+    /// <summary>True when it occurs in the unescaped content of a JSON string.</summary>
     public bool OccursInString(ReadOnlySpan<byte> content) =>
         content.Contains((byte)'\\') ? CompareUnescaped(content, isWhole: false) : Compare(content, isWhole: false);
 

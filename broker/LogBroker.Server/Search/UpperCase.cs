@@ -4,13 +4,13 @@ using System.Text;
 
 namespace LogBroker.Server;
 
-/// <summary>Turns UTF-8 to upper case, letter by letter and in no language. Bytes that are not UTF-8 stay as they are. Pure.</summary>
+/// <summary>Turns UTF-8 to upper case, per character and culture-invariant. Bytes that are not UTF-8 stay as they are. Pure.</summary>
 internal static class UpperCase
 {
     /// <summary>The upper case of the characters of one and two bytes, which most alphabets have.</summary>
     private static readonly char[] Short = [.. Enumerable.Range(0, 0x800).Select(static code => (char)Of(new Rune(code)).Value)];
 
-    /// <summary>Room for the upper case of so many bytes: some letters of two bytes get three.</summary>
+    /// <summary>The maximum size after conversion: some two-byte letters grow to three bytes.</summary>
     public static int BytesMax(int bytes) => bytes + (bytes / 2);
 
     /// <summary>The Turkish İ and ı become I, as i does. No other letter becomes one of ASCII.</summary>

@@ -7,9 +7,9 @@ using Microsoft.Extensions.Logging;
 namespace LogBroker.Server;
 
 /// <summary>
-/// Who was let in or refused, and who changed what: one JSON object a line. Refusals go to the broker's log too. Every change is
-/// written. Of other events the same one is written once in ten seconds, and few of each kind, so that they cannot crowd changes out; the
-/// metrics count each. Thread-safe.
+/// The audit log of authentications, denials and changes: one JSON object per line. Denials also go to the broker's log. Every change is
+/// written. Other events are deduplicated over ten seconds and capped per kind, so that they cannot crowd out changes; the metrics count
+/// all of them. Thread-safe.
 /// </summary>
 /// <param name="path">The file, or "" for none.</param>
 /// <param name="metrics">Counts the events.</param>
@@ -27,7 +27,7 @@ internal sealed class Audit(string path, SecurityMetrics metrics, TimeProvider t
     private volatile AuditFile? _file;
     private long _periodAt = time.GetTimestamp();
 
-    /// <summary>Begins to write. Returns why it cannot, or null.</summary>
+    /// <summary>Opens the audit file. Returns the error, or null.</summary>
     public string? Open() => path.Length == 0 ? null : (_file = new AuditFile(path, time, log)).Check();
 
     public void SignedIn(Caller caller) => NoteOnce("signed-in", caller.Visit, caller.Identity, null);
@@ -39,7 +39,7 @@ internal sealed class Audit(string path, SecurityMetrics metrics, TimeProvider t
     public void Denied(Caller caller, BrokerError error) => NoteOnce("denied", caller.Visit, caller.Identity, error.Message, error);
 
     public void Ended(Caller caller, string why) =>
-        NoteOnce("ended", caller.Visit, caller.Identity, $"{caller.Identity.Principal} is cut off: {why}");
+        NoteOnce("ended", caller.Visit, caller.Identity, $"{caller.Identity.Principal} is disconnected: {why}");
 
     private void Note(string name, Visit visit, Identity? identity, string? detail, BrokerError? error = null)
     {

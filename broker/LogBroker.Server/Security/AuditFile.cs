@@ -4,8 +4,8 @@ using Microsoft.Extensions.Logging;
 namespace LogBroker.Server;
 
 /// <summary>
-/// The file of the audit log, which only its owner reads. It is opened for each line, so it can be moved away at any time. A full one
-/// becomes NAME.1, and so on to NAME.4. A line that cannot be written is lost, and the node goes on. Thread-safe.
+/// The audit log file, readable only by its owner. It is opened for each line, so it can be moved at any time. A full file rotates to
+/// NAME.1, up to NAME.4. A line that cannot be written is lost, and the node keeps running. Thread-safe.
 /// </summary>
 internal sealed class AuditFile(string path, TimeProvider time, ILogger log, long bytesMax = 64 * 1024 * 1024)
 {
@@ -14,7 +14,7 @@ internal sealed class AuditFile(string path, TimeProvider time, ILogger log, lon
     private readonly Lock _lock = new();
     private readonly PeriodicLine _failures = new(TimeSpan.FromSeconds(10), time);
 
-    /// <summary>Why the place is wrong, or null. A full disk is no reason not to start.</summary>
+    /// <summary>Returns why the path is unusable, or null. A full disk does not prevent startup.</summary>
     public string? Check() => TryAppend([]) is (UnauthorizedAccessException or DirectoryNotFoundException) and var failure
         ? $"the audit log {path} cannot be written: {failure.Message} Choose another file with --auth:auditfile"
         : null;

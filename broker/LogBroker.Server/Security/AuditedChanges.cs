@@ -3,7 +3,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Server;
 
-/// <summary>The changes that a caller can make at any door, each made and then audited in the same words. Rights are the door's.</summary>
+/// <summary>Applies and audits admin changes in the same way for every API. The calling API checks permissions.</summary>
 internal readonly struct AuditedChanges(IBroker broker, Caller caller, CancellationToken cancellation)
 {
     public async Task<Result<TopicDescription>> CreateTopic(CreateTopicCommand command)

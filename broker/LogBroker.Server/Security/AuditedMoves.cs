@@ -3,7 +3,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Server;
 
-/// <summary>Changes of nodes and replicas from any door, each made and then audited in the same words. Rights are the door's.</summary>
+/// <summary>Applies and audits node and replica changes in the same way for every API. The calling API checks permissions.</summary>
 internal readonly struct AuditedMoves(IMoves moves, Caller caller, CancellationToken cancellation)
 {
     /// <summary>How many partitions a line of the audit log names.</summary>
@@ -12,7 +12,7 @@ internal readonly struct AuditedMoves(IMoves moves, Caller caller, CancellationT
     public async Task<BrokerError?> AddNode(NodeId node, string peerAddress) => Audit(
         HostPort.TryParse(peerAddress, out _)
             ? await moves.AddNode(node, peerAddress, cancellation)
-            : ErrorMap.Invalid("peer_address", ShownValue.Of(peerAddress), "is no HOST:PORT"),
+            : ErrorMap.Invalid("peer_address", ShownValue.Of(peerAddress), "is not HOST:PORT"),
         $"added node {node} at {peerAddress}");
 
     public async Task<Result<MovePlan>> RemoveNode(NodeId node, bool moveReplicas, bool validateOnly) => Audit(

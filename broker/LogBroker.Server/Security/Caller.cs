@@ -5,8 +5,8 @@ using LogBroker.Protocol;
 namespace LogBroker.Server;
 
 /// <summary>
-/// Somebody who was let in, and what they may do. Decisions are kept until the rules change, which the next question notices. A refusal
-/// never depends on whether the resource exists. Thread-safe.
+/// An authenticated client and its permissions. Decisions are cached until the next check finds that the ACLs have changed. A denial never
+/// depends on whether the resource exists. Thread-safe.
 /// </summary>
 internal sealed class Caller(Visit visit, Identity identity)
 {
@@ -19,10 +19,10 @@ internal sealed class Caller(Visit visit, Identity identity)
 
     public Identity Identity => identity;
 
-    /// <summary>True for a super user, and for everybody on a node without authentication.</summary>
+    /// <summary>True for a super user, and for every client of a node without authentication.</summary>
     public bool IsUnrestricted { get; } = !visit.Gate.Options.Authenticates || visit.Gate.Options.SuperUsers.Contains(identity.User);
 
-    /// <summary>Why the identity no longer counts, or null.</summary>
+    /// <summary>Why the identity is no longer valid, or null.</summary>
     public string? WhyEnded =>
         identity.ExpiresAt is { } end && _gate.Time.GetUtcNow() >= end ? "the token has expired"
         : identity.Password is var (mechanism, credential)
@@ -30,7 +30,7 @@ internal sealed class Caller(Visit visit, Identity identity)
             ? "the user was deleted, or has another password"
         : null;
 
-    /// <summary>The same, audited: for who ends a call or a connection because of it.</summary>
+    /// <summary>Returns <see cref="WhyEnded"/> and audits it. For code that then ends the call or connection.</summary>
     public string? Review()
     {
         string? why = WhyEnded;
@@ -45,30 +45,30 @@ internal sealed class Caller(Visit visit, Identity identity)
     /// <summary>The caller's quotas under a client id.</summary>
     public Throttle ThrottleOf(string clientId) => new(_gate, identity.User, clientId);
 
-    /// <summary>What the caller may do to a resource, as the bits of <see cref="AccessRules.BitOf"/>.</summary>
+    /// <summary>The allowed operations on a resource, as the bits of <see cref="AccessRules.BitOf"/>.</summary>
     public int OperationsOn(AccessResource resource, string name)
     {
         int operations = IsUnrestricted ? ~0 : Decide(resource, name);
 
-        // The metadata log has what is kept of passwords: no client reads it.
+        // The metadata log holds password hashes, so no client may read it.
         bool isMetadata = resource == AccessResource.Topic && name == TopicName.ClusterMetadata && _gate.Options.Authenticates;
         return isMetadata ? operations & ~AccessRules.BitOf(AccessOperation.Read) : operations;
     }
 
-    /// <summary>For lists, where leaving something out is no refusal.</summary>
+    /// <summary>Checks a permission without auditing, for filtering lists.</summary>
     public bool May(AccessOperation operation, AccessResource resource, string name) =>
         (OperationsOn(resource, name) & AccessRules.BitOf(operation)) != 0;
 
-    /// <summary>True when the caller may know of a topic.</summary>
+    /// <summary>True when the caller may describe a topic.</summary>
     public bool SeesTopic(string topic) => May(AccessOperation.Describe, AccessResource.Topic, topic);
 
-    /// <summary>The same, or one of the broker's own topics, which every cluster has.</summary>
+    /// <summary>True when the caller may describe the topic, or it is an internal topic that every cluster has.</summary>
     public bool KnowsOf(string topic) => SeesTopic(topic) || TopicName.IsInternal(topic);
 
-    /// <summary>True when the caller may know of a group.</summary>
+    /// <summary>True when the caller may describe a group.</summary>
     public bool SeesGroup(string group) => May(AccessOperation.Describe, AccessResource.Group, group);
 
-    /// <summary>Null when the caller may, else the refusal, which is audited.</summary>
+    /// <summary>Returns null when the operation is allowed; otherwise audits the denial and returns it.</summary>
     public BrokerError? Check(AccessOperation operation, AccessResource resource, string name) =>
         May(operation, resource, name) ? null : Deny(operation, resource, name);
 
@@ -95,7 +95,7 @@ internal sealed class Caller(Visit visit, Identity identity)
     /// <inheritdoc cref="Check"/>
     public BrokerError? CheckCluster(AccessOperation operation) => Check(operation, AccessResource.Cluster, AccessRule.ClusterName);
 
-    /// <summary>Describe on every topic that users have made. The refusal names none of them.</summary>
+    /// <summary>Requires Describe on every user topic. The denial names none of them.</summary>
     public BrokerError? CheckAllTopics(TopicCatalog topics) => topics.Topics.All(topic => KnowsOf(topic.Name))
         ? null
         : Deny(AccessOperation.Describe, AccessResource.Topic, AccessRule.Any, "all topics");
@@ -111,7 +111,7 @@ internal sealed class Caller(Visit visit, Identity identity)
             ? null
             : Deny(AccessOperation.Write, AccessResource.Topic, AccessRule.Any, "any topic");
 
-    /// <summary>Audits a change that the caller has asked for, if it was made or may have been.</summary>
+    /// <summary>Audits a change that the caller requested, if it was made or may have been.</summary>
     public void Changed(string what, BrokerError? error = null)
     {
         if (error is null or { Code: ErrorCode.OutcomeUnknown })
@@ -145,7 +145,7 @@ internal sealed class Caller(Visit visit, Identity identity)
         name = name[..Math.Min(name.Length, AccessChecks.NameBytesMax)];
         string kind = resource.ToString().ToLowerInvariant();
         what ??= resource == AccessResource.Cluster ? "the cluster" : $"{kind} {ShownValue.Of(name)}";
-        var denied = new BrokerError(ErrorCode.NotAuthorized, $"{identity.Principal} is not authorised: no right to {operation} {what}")
+        var denied = new BrokerError(ErrorCode.NotAuthorized, $"{identity.Principal} is not authorised: no permission to {operation} {what}")
         {
             Metadata = new Dictionary<string, string>
             {
@@ -165,7 +165,7 @@ internal sealed class Caller(Visit visit, Identity identity)
 
         public ConcurrentDictionary<(AccessResource, string), int> Operations { get; } = new(concurrencyLevel: 1, capacity: 8);
 
-        /// <summary>About how many there are; the dictionary's own count takes its lock.</summary>
+        /// <summary>The approximate count; the dictionary's own count takes its lock.</summary>
         public int Count { get; set; }
     }
 }

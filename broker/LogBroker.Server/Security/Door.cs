@@ -1,11 +1,11 @@
 namespace LogBroker.Server;
 
-/// <summary>A port of the node, as logs name it.</summary>
+/// <summary>A kind of listener (gRPC, Kafka, HTTP or peer), as logs name it.</summary>
 /// <param name="Name">Its name.</param>
-/// <param name="TlsHint">What a client that came without TLS has to do.</param>
+/// <param name="TlsHint">Advice for a client that connected without TLS.</param>
 internal sealed record Door(string Name, string TlsHint)
 {
-    public static Door Grpc { get; } = new("grpc", "give the client the authority's certificate (logbroker --tls-ca FILE)");
+    public static Door Grpc { get; } = new("grpc", "give the client the CA certificate (logbroker --tls-ca FILE)");
 
     public static Door Kafka { get; } = new("kafka", "set security.protocol=SASL_SSL or SSL");
 

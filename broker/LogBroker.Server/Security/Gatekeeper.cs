@@ -7,7 +7,7 @@ using Microsoft.Extensions.Logging;
 namespace LogBroker.Server;
 
 /// <summary>
-/// What all doors of a node share to know their callers: certificates, passwords, tokens, rules, quotas and the audit log. It gives each
+/// The security state that all listeners of a node share: certificates, passwords, tokens, ACLs, quotas and the audit log. It gives each
 /// connection a <see cref="Visit"/>, which yields the <see cref="Caller"/>. Thread-safe.
 /// </summary>
 internal sealed class Gatekeeper : IDisposable
@@ -49,10 +49,10 @@ internal sealed class Gatekeeper : IDisposable
 
     public PrincipalChecks Principals { get; }
 
-    /// <summary>Null when passwords are not taken.</summary>
+    /// <summary>Null when passwords are not accepted.</summary>
     public Passwords? Passwords { get; }
 
-    /// <summary>Null when tokens are not taken.</summary>
+    /// <summary>Null when tokens are not accepted.</summary>
     public Tokens? Tokens { get; }
 
     public Quotas Quotas { get; }
@@ -61,13 +61,13 @@ internal sealed class Gatekeeper : IDisposable
 
     public SecurityMetrics Metrics { get; }
 
-    /// <summary>Users, rules and quotas as this node has them now.</summary>
+    /// <summary>This node's current users, ACLs and quotas.</summary>
     public AccessState State => _access?.State ?? AccessState.Empty;
 
     /// <summary>See <see cref="IAccess.IsKnown"/>.</summary>
     public bool IsStateKnown => _access is { IsKnown: true };
 
-    /// <summary>The broker is open, and its data directory is there. Returns what keeps the node from serving, or null.</summary>
+    /// <summary>Called once the broker is open and its data directory exists. Returns an error that prevents serving, or null.</summary>
     public string? Open(IAccess access)
     {
         _access = access;
@@ -81,14 +81,14 @@ internal sealed class Gatekeeper : IDisposable
             SecurityLog.Secured(_log, string.Join(", ", Options.Methods), string.Join(", ", Options.SuperUsers), Options.AuditFile);
             CloseToOthers(Options.DataDirectory);
 
-            // The first question makes the node find out, so it should not be a client's.
+            // The first read starts the check, so trigger it before a client does.
             _ = access.IsKnown;
         }
 
         return Audit.Open();
     }
 
-    /// <summary>Puts the quotas of addresses, and TLS, in front of a port of a listener; null is the default listener.</summary>
+    /// <summary>Adds per-address quotas and TLS to a port of a listener; null is the default listener.</summary>
     public void Guard(ListenOptions listen, Door door, Listener? listener = null)
     {
         listener ??= Options.DefaultListener;
@@ -119,14 +119,16 @@ internal sealed class Gatekeeper : IDisposable
         using var visit = new Visit(this, door, host) { Listener = listener };
         connection.Features.Set(visit);
 
-        // A probe that a quota turned away would have the node restarted.
+        // HTTP is exempt: a health probe rejected by a quota would get the node restarted.
         if (door == Door.Http || await visit.CountAddressAsync() is null)
         {
             await next(connection);
         }
     }
 
-    /// <summary>The data directory has the records and what is kept of passwords: rights mean little if any account can read it.</summary>
+    /// <summary>
+    /// Denies other accounts access to the data directory, whose records and password hashes would otherwise bypass ACLs.
+    /// </summary>
     private void CloseToOthers(string directory)
     {
         const UnixFileMode Others = UnixFileMode.OtherRead | UnixFileMode.OtherWrite | UnixFileMode.OtherExecute;

@@ -7,16 +7,16 @@ using Microsoft.AspNetCore.Http.Features;
 
 namespace LogBroker.Server;
 
-/// <summary>An <c>authorization</c> header, or "" for none, and who came with it. Immutable.</summary>
+/// <summary>An <c>authorization</c> header, or "" for none, and the caller that it authenticated. Immutable.</summary>
 internal sealed class AcceptedHeader(string header, Caller caller)
 {
-    /// <summary>The caller, if this is the same header and it still counts. Behind a proxy, strangers share a connection.</summary>
+    /// <summary>The caller, if the header is the same and still valid. Behind a proxy, different clients share a connection.</summary>
     public Caller? CallerOf(string other) =>
         CryptographicOperations.FixedTimeEquals(MemoryMarshal.AsBytes(header.AsSpan()), MemoryMarshal.AsBytes(other.AsSpan()))
         && caller.WhyEnded is null ? caller : null;
 }
 
-/// <summary>Who makes a gRPC call or an HTTP request: by its <c>authorization</c> header, else by the connection's certificate.</summary>
+/// <summary>Authenticates a gRPC call or HTTP request by its <c>authorization</c> header, else by the connection's certificate.</summary>
 internal static class HeaderSignIn
 {
     /// <summary>The caller, or the error of <see cref="Visit.Admit"/>.</summary>
@@ -29,7 +29,7 @@ internal static class HeaderSignIn
         return visit.Accepted?.CallerOf(header) is { } known ? new(known) : SignInAsync(request, visit, header);
     }
 
-    /// <summary>Checks a header anew, wherever it came from: the console makes one of its sign-in form.</summary>
+    /// <summary>Verifies a header without the cache. The console builds one from its sign-in form.</summary>
     public static async ValueTask<Result<Caller>> SignInAsync(IFeatureCollection request, Visit visit, string header)
     {
         CancellationToken aborted = request.GetRequiredFeature<IHttpRequestLifetimeFeature>().RequestAborted;
@@ -62,8 +62,8 @@ internal static class HeaderSignIn
                     ? await passwords.CheckAsync(user, word, visit.Host, cancellation)
                     : Proof.Failed("the authorization header must be Basic and USER:PASSWORD in Base64");
             default:
-                return Proof.Failed("the authorization header is neither a password (Basic) nor a token (Bearer) that this node takes; "
-                    + $"it takes: {visit.Methods}");
+                return Proof.Failed("the authorization header is neither a password (Basic) nor a token (Bearer) that this node accepts; "
+                    + $"it accepts: {visit.Methods}");
         }
     }
 }

@@ -3,9 +3,9 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Server;
 
-/// <summary>Who somebody has proven to be. The same name is the same principal, by any method and at any door. Immutable.</summary>
+/// <summary>An authenticated identity. The same name is the same principal, by any method and on any listener. Immutable.</summary>
 /// <param name="User">The name.</param>
-/// <param name="Method">How it was proven.</param>
+/// <param name="Method">The authentication method.</param>
 internal sealed record Identity(string User, string Method)
 {
     public const string ByCertificate = "certificate";
@@ -13,7 +13,7 @@ internal sealed record Identity(string User, string Method)
     public const string ByToken = "token";
     public const string ByNothing = "none";
 
-    /// <summary>Everybody on a node without authentication.</summary>
+    /// <summary>Every client of a node without authentication.</summary>
     public static Identity Anonymous { get; } = new("ANONYMOUS", ByNothing);
 
     /// <summary>
@@ -22,31 +22,31 @@ internal sealed record Identity(string User, string Method)
     /// </summary>
     public static Identity Unauthenticated { get; } = new(Anonymous.User, "anonymous");
 
-    /// <summary>As access rules name it.</summary>
+    /// <summary>The name as ACLs spell it.</summary>
     public string Principal { get; } = AccessRule.UserPrefix + User;
 
-    /// <summary>When the token stops counting, or null.</summary>
+    /// <summary>When the token expires, or null.</summary>
     public DateTimeOffset? ExpiresAt { get; init; }
 
-    /// <summary>The credential that the password has matched, or null. The identity ends with it.</summary>
+    /// <summary>The credential that the password has matched, or null. The identity is valid only while it exists.</summary>
     public (ScramMechanism Mechanism, ScramCredential Credential)? Password { get; init; }
 }
 
-/// <summary>What came of an attempt to prove an identity. Immutable.</summary>
-/// <param name="Identity">Who it is, or null.</param>
-/// <param name="Problem">What the client is told when it is nobody.</param>
+/// <summary>The result of an authentication attempt. Immutable.</summary>
+/// <param name="Identity">The identity, or null on failure.</param>
+/// <param name="Problem">The error message for the client on failure.</param>
 internal sealed record Proof(Identity? Identity, string Problem)
 {
-    /// <summary>What the broker's log says, where that is more than the client may know.</summary>
+    /// <summary>The detailed cause for the broker's log, if the client must not learn it.</summary>
     public string? Cause { get; init; }
 
-    /// <summary>True when the node cannot judge now, and the client should try again.</summary>
+    /// <summary>True when the node cannot decide now, and the client should try again.</summary>
     public bool IsOpen { get; init; }
 
-    /// <summary>Proven, unless the name is one that no user can have.</summary>
+    /// <summary>Success, unless the user name is invalid.</summary>
     public static Proof Of(Identity identity) =>
         AccessChecks.ProblemOfUser(identity.User) is { } problem ? Failed(problem) : new Proof(identity, "");
 
-    /// <summary>Not proven.</summary>
+    /// <summary>Failure.</summary>
     public static Proof Failed(string problem) => new(null, problem);
 }

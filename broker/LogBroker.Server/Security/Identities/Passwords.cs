@@ -6,9 +6,9 @@ using LogBroker.Protocol;
 namespace LogBroker.Server;
 
 /// <summary>
-/// Checks passwords. An unknown user is checked against a decoy, and every failure is answered after the same time with the same words.
-/// After several failures of a user from one address, attempts take turns, right ones too: else a quick answer would tell a
-/// guesser all that it needs. Thread-safe.
+/// Verifies passwords. An unknown user is checked against a decoy, and every failure returns the same message after the same delay. After
+/// several failures for a user from one address, attempts are queued and delayed, correct ones too, because a fast response would reveal a
+/// correct guess. Thread-safe.
 /// </summary>
 internal sealed class Passwords(Func<AccessState> state, TimeProvider time)
 {
@@ -23,7 +23,7 @@ internal sealed class Passwords(Func<AccessState> state, TimeProvider time)
     private readonly Lock _lock = new();
     private readonly Dictionary<(IPAddress Host, int User), Failures> _failures = [];
 
-    /// <summary>Hashing a password takes milliseconds: those who have no identity yet get half of the cores at most.</summary>
+    /// <summary>Hashing a password takes milliseconds, so unauthenticated clients get at most half of the cores.</summary>
     private readonly SemaphoreSlim _cores = new(Math.Max(1, Environment.ProcessorCount / 2));
 
     private volatile ScramDecoys? _decoys;
@@ -39,7 +39,7 @@ internal sealed class Passwords(Func<AccessState> state, TimeProvider time)
         return now.Credentials.GetValueOrDefault((user, mechanism)) ?? decoy;
     }
 
-    /// <summary>Checks a password that came as it is, inside TLS.</summary>
+    /// <summary>Verifies a plaintext password.</summary>
     public Task<Proof> CheckAsync(string user, string password, IPAddress host, CancellationToken cancellation)
     {
         ScramMechanism mechanism = state().MechanismsOf(user).FirstOrDefault(ScramMechanism.All[0]);
@@ -47,7 +47,7 @@ internal sealed class Passwords(Func<AccessState> state, TimeProvider time)
             user, mechanism, known => mechanism.CredentialOf(password, known.Salt, known.Iterations).StoredKey, host, cancellation);
     }
 
-    /// <summary>Checks whether what a client has shown leads to the stored key of the user's credential.</summary>
+    /// <summary>Verifies that the client's proof yields the stored key of the user's credential.</summary>
     public async Task<Proof> CheckAsync(
         string user, ScramMechanism mechanism, Func<ScramCredential, byte[]> storedKeyOf, IPAddress host, CancellationToken cancellation)
     {
@@ -90,7 +90,7 @@ internal sealed class Passwords(Func<AccessState> state, TimeProvider time)
     private Failures FailuresOf((IPAddress, int) key) =>
         _failures.TryGetValue(key, out Failures failures) && Now - failures.At < Memory ? failures : default;
 
-    /// <summary>How long an attempt waits; null when too many do.</summary>
+    /// <summary>Reserves the next attempt and returns its delay; null when too many are waiting.</summary>
     private TimeSpan? TakeTurn((IPAddress, int) key)
     {
         lock (_lock)
