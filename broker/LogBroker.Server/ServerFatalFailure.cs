@@ -4,15 +4,15 @@ using Microsoft.Extensions.Logging;
 namespace LogBroker.Server;
 
 /// <summary>
-/// Ends the process when a write or sync failed. While the broker starts it waits first: the disk was probably bad at the last stop
-/// as well, and a supervisor that restarts at once would spin. Thread-safe.
+/// Exits the process when a write or fsync fails. During startup it waits first: the disk was probably bad at the last stop too, and a
+/// supervisor that restarts immediately would loop. Thread-safe.
 /// </summary>
 internal sealed class ServerFatalFailure(TimeSpan backoff, CancellationToken stopAsked, ILogger logger) : IFatalFailure
 {
     private readonly ProcessExit _exit = new();
     private volatile bool _isStarted;
 
-    /// <summary>From now on failures end the process at once.</summary>
+    /// <summary>Marks startup as complete: later failures exit immediately.</summary>
     public void Started() => _isStarted = true;
 
     /// <inheritdoc/>

@@ -3,10 +3,10 @@ using Microsoft.Extensions.Logging.Console;
 
 namespace LogBroker.Server;
 
-/// <summary>Sets up logging: everything goes to stderr, as lines for people or as JSON.</summary>
+/// <summary>Sets up logging: everything goes to stderr, as text lines or as JSON.</summary>
 internal static class ServerLogging
 {
-    /// <summary>Makes the factory; dispose it last, it writes out what is queued.</summary>
+    /// <summary>Creates the factory. Dispose it last, because that flushes queued messages.</summary>
     public static ILoggerFactory Create(EffectiveConfig config) => LoggerFactory.Create(builder =>
     {
         var level = Enum.Parse<LogLevel>(config.Text(ConfigTable.LogLevel));
@@ -31,7 +31,7 @@ internal static class ServerLogging
             json.UseUtcTimestamp = true;
             json.TimestampFormat = "yyyy-MM-ddTHH:mm:ss.fffZ";
         });
-        // Each Add… above chose its formatter: the last word is ours.
+        // Each Add… above selected its own formatter, so select ours last.
         builder.AddConsole(console => console.FormatterName = isJson ? ConsoleFormatterNames.Json : ConsoleFormatterNames.Simple);
     });
 }

@@ -10,26 +10,26 @@ using Microsoft.Extensions.Logging;
 namespace LogBroker.Server;
 
 /// <summary>
-/// The wiring of the process, by hand, top to bottom: probe the ports, serve health, open the broker, serve gRPC, wait for a signal,
-/// drain, close. Nothing is created on the disk before the ports are known to be free. In a cluster the port of peers is bound before the
-/// broker opens, and so before it dials: who finds it refusing connections knows that no process is there.
+/// Wires up the process: probe the ports, serve health, open the broker, serve gRPC, wait for a signal, drain, close. Nothing is created on
+/// disk until the ports are known to be free. In a cluster the peer port is bound before the broker opens and dials, so a refused
+/// connection tells a peer that no process is running.
 /// </summary>
 internal static class ServerNode
 {
-    // The rest of the stop's time is for calls that have to be cancelled.
+    // The rest of the stop timeout is for calls that have to be cancelled.
     private const double DrainPart = 0.4;
 
     private static readonly TimeSpan FlushTime = TimeSpan.FromSeconds(60);
 
-    // .NET holds about 220 by itself, most of them for its assemblies; with fewer it ends the process somewhere on the way.
+    // .NET itself holds about 220, mostly for assemblies; with fewer the process crashes at some later point.
     private const int DescriptorsMin = 320;
 
     private const int OpenFilesMost = 65_536;
 
-    // Where the limit is not asked for. macOS gives a process of .NET 10,240 descriptors.
+    // Used where the limit is not queried. macOS gives a .NET process 10,240 descriptors.
     private const int OpenFilesPortable = 2_048;
 
-    /// <summary>Runs until a signal; the exit code.</summary>
+    /// <summary>Runs until a signal arrives, and returns the exit code.</summary>
     public static Task<int> RunAsync(BrokerOptions options)
     {
         RocksLibrary.LoadInBackground();
@@ -108,7 +108,7 @@ internal static class ServerNode
         return removed.Task.IsCompleted ? Refuse(ServerExit.Configuration, await removed.Task) : ServerExit.Ok;
     }
 
-    /// <summary>A node alone has no change of leaders to prepare for.</summary>
+    /// <summary>Warms up the JIT for leader changes, which a single node does not have.</summary>
     private static void RehearseIn(ClusterSettings? cluster)
     {
         if (cluster is not null)
@@ -117,7 +117,7 @@ internal static class ServerNode
         }
     }
 
-    /// <summary>The exit code where the machine lacks a port or descriptors, else null.</summary>
+    /// <summary>Returns an exit code if a port is unavailable or file descriptors are too few, else null.</summary>
     private static int? RefuseStart(BrokerOptions options, ILogger log) =>
         PortProbe.Check(options) is { } fault ? Refuse(ServerExit.Failed, fault.ToString())
         : SayStart(options, log) is { } tooFew ? Refuse(ServerExit.Configuration, tooFew)
@@ -127,7 +127,7 @@ internal static class ServerNode
         BrokerOptions options, Broker broker, GrpcServer grpc, GrpcPorts ports, KafkaDoor kafka) =>
         await BindAsync(() => ports.StartAsync(grpc), options, ConfigTable.ListenGrpc) ?? await kafka.OpenAsync(broker);
 
-    /// <summary>Null, or why a door could not be opened.</summary>
+    /// <summary>Starts a listener. Returns the bind error, or null.</summary>
     private static async Task<string?> BindAsync(Func<Task> start, BrokerOptions options, ConfigKey address)
     {
         try
@@ -141,7 +141,7 @@ internal static class ServerNode
         }
     }
 
-    /// <summary>Leaderships go to others first; then calls may finish, and logs are flushed.</summary>
+    /// <summary>Transfers leadership first, then lets calls finish and flushes the logs.</summary>
     private static async Task StopAsync(BrokerOptions options, Broker broker, GrpcServer grpc, KafkaDoor kafka, ILogger log)
     {
         long stoppedAt = TimeProvider.System.GetTimestamp();
@@ -152,7 +152,7 @@ internal static class ServerNode
         Log.Stopped(log, TimeProvider.System.GetElapsedTime(stoppedAt).TotalSeconds);
     }
 
-    /// <summary>What keeps it from starting, or null.</summary>
+    /// <summary>Logs the startup lines. Returns an error that prevents startup, or null.</summary>
     private static string? SayStart(BrokerOptions options, ILogger log)
     {
         Log.Starting(log, ServerVersion.Text, options.DataDirectory, Environment.ProcessId);
@@ -179,16 +179,16 @@ internal static class ServerNode
         }
 
         SystemdNotify.Stopping("finishing what is in flight");
-        // Leaderships and calls may take this long each, and logs are flushed behind them.
+        // Leadership transfer and draining may each take this long, and the logs are flushed after them.
         SystemdNotify.ExtendTimeout((2 * options.Config.Duration(ConfigTable.NodeStopTimeout)) + FlushTime);
     }
 
-    /// <summary>Half of the descriptors that .NET leaves, which goes on loading assemblies when the partitions are open.</summary>
+    /// <summary>Half of the descriptors that .NET leaves free, because it keeps loading assemblies after the partitions open.</summary>
     private static int OpenFilesMax => HostSystem.CallsLinux
         ? (int)Math.Clamp((DescriptorBudget.Ordinary.Limit - DescriptorsMin) / 2, 8, OpenFilesMost)
         : OpenFilesPortable;
 
-    /// <summary>Too few are what keeps it from starting, else null.</summary>
+    /// <summary>Logs the file descriptor limit. Returns an error if it is too low to start, else null.</summary>
     private static string? SayDescriptors(BrokerOptions options, ILogger log)
     {
         long connections = options.Config.Number(ConfigTable.MaxConnections);
@@ -208,7 +208,7 @@ internal static class ServerNode
         return null;
     }
 
-    /// <summary>Leaderships go to others first, while clients can still be told where.</summary>
+    /// <summary>Transfers leadership while the listeners can still redirect clients.</summary>
     private static async Task LeaveOfficeAsync(Broker broker, TimeSpan timeMax, ILogger log)
     {
         using var timeout = new CancellationTokenSource(timeMax);
@@ -242,7 +242,7 @@ internal static class ServerNode
         }
         catch (DllNotFoundException)
         {
-            // Another start on the same machine finds no library either: the code that is not restarted.
+            // A restart would not find the library either, so use the exit code that supervisors do not restart.
             return new BrokerError(ErrorCode.InvalidConfig, RocksLibrary.Missing);
         }
         catch (DiskException e)
@@ -252,7 +252,7 @@ internal static class ServerNode
         }
     }
 
-    /// <summary>What the configuration means for the broker.</summary>
+    /// <summary>Builds the broker's settings from the configuration.</summary>
     internal static BrokerSettings SettingsOf(BrokerOptions options, ClusterSettings? cluster, Func<bool> isReachable) => new()
     {
         DataDirectory = options.DataDirectory,
@@ -301,7 +301,7 @@ internal static class ServerNode
     private const int OffsetsSegmentBytesMin = 32 * 1024 * 1024;
     private const int OffsetsSegmentBytesMax = 100 * 1024 * 1024;
 
-    /// <summary>The port of clients, and every limit of it.</summary>
+    /// <summary>The options and limits of the gRPC server for clients.</summary>
     internal static GrpcServerOptions GrpcOptions(BrokerOptions options, IBroker broker, GrpcPorts ports, ServerMetrics metrics) => new()
     {
         EndPoints = ports.EndPoints,

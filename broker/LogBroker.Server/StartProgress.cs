@@ -3,11 +3,10 @@ using LogBroker.Cluster;
 namespace LogBroker.Server;
 
 /// <summary>
-/// How far the start is, for probes and for systemd. systemd is asked for more time at once and every few seconds until
-/// <see cref="Ready"/>: a recovery may take longer than any timeout of a unit, and one large partition longer than any pause between two
-/// reports. Thread-safe.
+/// Reports startup progress to probes and systemd. Extends systemd's timeout immediately and every few seconds until <see cref="Ready"/>,
+/// because recovery may outlast any unit timeout, and one large partition may go long without a report. Thread-safe.
 /// </summary>
-/// <remarks>A thread of its own asks, because recovery may keep those of the pool busy.</remarks>
+/// <remarks>Uses a dedicated thread, because recovery may keep the thread pool busy.</remarks>
 internal sealed class StartProgress : IProgress<RecoveryProgress>, IDisposable
 {
     private static readonly TimeSpan AskInterval = TimeSpan.FromSeconds(5);
@@ -19,7 +18,7 @@ internal sealed class StartProgress : IProgress<RecoveryProgress>, IDisposable
     private readonly Thread? _asking;
     private volatile string _status = "starting";
 
-    /// <summary>Begins to ask, where systemd has started the process.</summary>
+    /// <summary>Starts extending the timeout, if systemd started the process.</summary>
     public StartProgress(NodeHealth health, TimeSpan? interval = null)
     {
         _health = health;
@@ -42,7 +41,7 @@ internal sealed class StartProgress : IProgress<RecoveryProgress>, IDisposable
         _status = $"recovering, {percent} % of the log: {value.PartitionsOpened} of {value.Partitions} partitions are done";
     }
 
-    /// <summary>The start is done: nothing is asked for after this.</summary>
+    /// <summary>Reports that startup is complete, and stops extending the timeout.</summary>
     public void Ready(string status)
     {
         End();

@@ -1,6 +1,6 @@
 namespace LogBroker.Server;
 
-/// <summary>Loads the options of a start. At boot the node's own host name may not resolve yet, so that is waited for.</summary>
+/// <summary>Loads the startup options. At boot the node's own host name may not resolve yet, so it waits for that.</summary>
 internal static class StartupOptions
 {
     /// <summary>Shorter than the unit's TimeoutStartSec, and so long that restarts never reach its StartLimitBurst.</summary>
@@ -8,7 +8,7 @@ internal static class StartupOptions
 
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(1);
 
-    /// <summary>Returns the options, or null and everything that is wrong.</summary>
+    /// <summary>Returns the options, or null and all errors.</summary>
     public delegate BrokerOptions? Loader(out IReadOnlyList<ConfigFault> faults);
 
     /// <summary>Returns the options, or null and the exit code.</summary>
@@ -38,7 +38,7 @@ internal static class StartupOptions
         return (options, options is not null ? ServerExit.Ok : LacksOnlyNames() ? ServerExit.Failed : ServerExit.Configuration);
     }
 
-    /// <summary>Writes one line for each fault.</summary>
+    /// <summary>Writes one line for each error.</summary>
     public static void Report(IReadOnlyList<ConfigFault> faults, TextWriter errors)
     {
         foreach (ConfigFault fault in faults)

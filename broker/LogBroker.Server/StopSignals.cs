@@ -4,8 +4,8 @@ using LogBroker.Storage;
 namespace LogBroker.Server;
 
 /// <summary>
-/// SIGTERM, SIGINT (Ctrl-C), SIGQUIT and SIGHUP (a closed terminal; under nohup it stays ignored) ask for a stop; the second one ends the
-/// process at once, without clean-up: what was acknowledged is on the disk anyway. Thread-safe.
+/// SIGTERM, SIGINT (Ctrl-C), SIGQUIT and SIGHUP (a closed terminal; ignored under nohup) request a shutdown. A second signal exits
+/// immediately without cleanup, because acknowledged records are already on disk. Thread-safe.
 /// </summary>
 internal sealed class StopSignals : IDisposable
 {
@@ -13,7 +13,7 @@ internal sealed class StopSignals : IDisposable
     private readonly List<PosixSignalRegistration> _registrations = [];
     private int _count;
 
-    /// <summary>Begins to listen.</summary>
+    /// <summary>Registers the signal handlers.</summary>
     public StopSignals()
     {
         foreach (var signal in (PosixSignal[])[PosixSignal.SIGTERM, PosixSignal.SIGINT, PosixSignal.SIGQUIT, PosixSignal.SIGHUP])

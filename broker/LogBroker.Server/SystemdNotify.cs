@@ -5,7 +5,7 @@ using System.Text;
 namespace LogBroker.Server;
 
 /// <summary>
-/// Tells systemd how the service is doing, by the datagrams of <c>sd_notify(3)</c> to the socket in <c>NOTIFY_SOCKET</c>; a unit
+/// Reports the service's state to systemd, by the datagrams of <c>sd_notify(3)</c> to the socket in <c>NOTIFY_SOCKET</c>; a unit
 /// of <c>Type=notify</c> waits for <see cref="Ready"/>. Without that variable every call does nothing and returns false. Never
 /// throws: an unreachable service manager is no reason to stop serving. Thread-safe.
 /// </summary>
@@ -14,20 +14,20 @@ public static class SystemdNotify
     /// <summary>The environment variable that names the socket: a path, or <c>@name</c> in the abstract namespace.</summary>
     public const string SocketVariable = "NOTIFY_SOCKET";
 
-    /// <summary>Start-up is done: the service serves.</summary>
+    /// <summary>Reports that startup is complete.</summary>
     /// <param name="status">What <c>systemctl status</c> shows, one line; nothing when null.</param>
     public static bool Ready(string? status = null) => Send("READY=1", status);
 
-    /// <summary>The service is on its way out.</summary>
+    /// <summary>Reports that the service is shutting down.</summary>
     /// <param name="status">What <c>systemctl status</c> shows, one line; nothing when null.</param>
     public static bool Stopping(string? status = null) => Send("STOPPING=1", status);
 
-    /// <summary>How far it is, as "recovering, 40 % of the log": one line for <c>systemctl status</c>.</summary>
+    /// <summary>Sets the line that <c>systemctl status</c> shows, such as "recovering, 40 % of the log".</summary>
     public static bool Status(string status) => Send(null, status);
 
     /// <summary>
-    /// Asks for more time to start or stop: systemd gives up when neither this nor <see cref="Ready"/> comes again within
-    /// <paramref name="wait"/>. To be called all the time while a long recovery makes progress.
+    /// Requests more time to start or stop: systemd gives up unless this or <see cref="Ready"/> follows within <paramref name="wait"/>.
+    /// Call it repeatedly during a long recovery.
     /// </summary>
     public static bool ExtendTimeout(TimeSpan wait, string? status = null) =>
         Send("EXTEND_TIMEOUT_USEC=" + ((long)wait.TotalMicroseconds).ToString(CultureInfo.InvariantCulture), status);

@@ -3,7 +3,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Server;
 
-/// <summary>Groups without the topics that a caller may not know of.</summary>
+/// <summary>Removes from group descriptions the topics that the caller may not describe.</summary>
 internal static class VisibleGroups
 {
     /// <summary>Describes a group to a caller who may see it.</summary>
@@ -33,7 +33,7 @@ internal static class VisibleGroups
         };
     }
 
-    /// <summary>What a caller may know of an assignment. The coordinator matches a regular expression against all topics.</summary>
+    /// <summary>Filters an assignment for the caller, because the coordinator matches a regular expression against all topics.</summary>
     public static IReadOnlyList<GroupTopicPartitions> Visible(this Caller caller, IReadOnlyList<GroupTopicPartitions> topics) =>
         caller.IsUnrestricted ? topics : [.. topics.Where(topic => caller.SeesTopic(topic.Name))];
 

@@ -3,10 +3,10 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Server;
 
-/// <summary>One connection of a client: where it comes from, and what it counts against. Lets callers in. Thread-safe.</summary>
+/// <summary>One client connection: its origin and the quotas it counts against. Admits authenticated callers. Thread-safe.</summary>
 internal sealed class Visit(Gatekeeper gate, Door door, IPAddress host) : IDisposable
 {
-    /// <summary>As in Kafka: a connection waits this long for its turn, and is turned away when that is not enough.</summary>
+    /// <summary>As in Kafka: a connection is throttled for at most this long, and rejected if that is not enough.</summary>
     private static readonly TimeSpan WaitMax = TimeSpan.FromSeconds(1);
 
     private readonly Lock _lock = new();
@@ -14,9 +14,9 @@ internal sealed class Visit(Gatekeeper gate, Door door, IPAddress host) : IDispo
     private volatile Task<string?>? _ofClient;
     private bool _hasEnded;
 
-    /// <summary>The answer to all who come before the node can judge them.</summary>
+    /// <summary>The retriable failure for clients that connect before the node has loaded users and ACLs.</summary>
     public static Proof TooEarly { get; } =
-        Proof.Failed("the node has not caught up with the users and access rules of its cluster yet") with { IsOpen = true };
+        Proof.Failed("the node has not caught up with the users and ACLs of its cluster yet") with { IsOpen = true };
 
     public Gatekeeper Gate => gate;
 
@@ -33,7 +33,7 @@ internal sealed class Visit(Gatekeeper gate, Door door, IPAddress host) : IDispo
     /// <summary>The last <c>authorization</c> header that was accepted, so that it is not checked for each call.</summary>
     public AcceptedHeader? Accepted { get; set; }
 
-    /// <summary>Who the client is without a password or a token: the user of its certificate.</summary>
+    /// <summary>Authenticates a client that sent no password or token, by its certificate.</summary>
     public Proof ProofBy(TlsPeer? peer)
     {
         if (!gate.Options.Authenticates)
@@ -48,13 +48,13 @@ internal sealed class Visit(Gatekeeper gate, Door door, IPAddress host) : IDispo
 
         if (peer?.Certificate is not { } certificate)
         {
-            return Proof.Failed(peer?.Problem ?? $"no credentials were given; this node takes: {Methods}");
+            return Proof.Failed(peer?.Problem ?? $"no credentials were given; this node accepts: {Methods}");
         }
 
         return gate.Options.Principals.ProofOf(certificate);
     }
 
-    /// <summary>Lets in who has proven an identity, and audits the outcome. The error is Busy for who should try again.</summary>
+    /// <summary>Admits an authenticated client, and audits the result. The error is Busy if the client should retry.</summary>
     public Result<Caller> Admit(Proof proof)
     {
         if (proof.Identity is not { } identity)
@@ -67,7 +67,7 @@ internal sealed class Visit(Gatekeeper gate, Door door, IPAddress host) : IDispo
             return new BrokerError(proof.IsOpen ? ErrorCode.Busy : ErrorCode.Unauthenticated, proof.Problem);
         }
 
-        // Super users need no rules, so they can look at a cluster that has no majority.
+        // Super users need no ACLs, so they can inspect a cluster that has no majority.
         var caller = new Caller(this, identity);
         if (!caller.IsUnrestricted && !gate.IsStateKnown)
         {
@@ -78,10 +78,10 @@ internal sealed class Visit(Gatekeeper gate, Door door, IPAddress host) : IDispo
         return caller;
     }
 
-    /// <summary>Counts the connection for its address. Null, or why it is turned away.</summary>
+    /// <summary>Counts the connection against its address. Returns the reason to reject it, or null.</summary>
     public Task<string?> CountAddressAsync() => CountAsync(key => gate.Quotas.Find(key, host));
 
-    /// <summary>Counts the connection for its first user and client id. Null, or why it is turned away for now.</summary>
+    /// <summary>Counts the connection against its first user and client id. Returns the reason to reject it for now, or null.</summary>
     public Task<string?> CountClientAsync(Caller caller, string clientId) =>
         _ofClient is { IsCompletedSuccessfully: true, Result: null } counted ? counted : BeginCount(caller.Identity.User, clientId);
 

@@ -9,7 +9,7 @@ namespace LogBroker.Server;
 /// <summary>logbroker.v1.Access: translates only.</summary>
 internal sealed class AccessService(IBroker broker)
 {
-    /// <summary>Offers the methods.</summary>
+    /// <summary>Registers the methods.</summary>
     public void AddTo(GrpcServices services)
     {
         var table = new ServiceTable(services, ServiceNames.Access);

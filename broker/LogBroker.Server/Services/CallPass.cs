@@ -7,10 +7,10 @@ using Microsoft.AspNetCore.Http.Features;
 
 namespace LogBroker.Server;
 
-/// <summary>Who makes a gRPC call, and the request that they were allowed. Both are looked at again while it runs. Thread-safe.</summary>
+/// <summary>The caller of a gRPC call and its authorized request. Both are rechecked while the call runs. Thread-safe.</summary>
 internal sealed class CallPass(Caller caller, string clientId) : ICallPass
 {
-    /// <summary>Probes have no identity.</summary>
+    /// <summary>Health probes need no authentication.</summary>
     private const string Probe = "/grpc.health.v1.Health/Check";
 
     private volatile Allowed? _allowed;
@@ -25,10 +25,10 @@ internal sealed class CallPass(Caller caller, string clientId) : ICallPass
     /// <inheritdoc/>
     public bool MayConnectDirectly => !caller.Visit.HasConnectionQuota(caller.Identity.User, clientId);
 
-    /// <summary>The pass of a call that runs.</summary>
+    /// <summary>Returns the authorization of a running call.</summary>
     public static CallPass Of(ServerCallContext context) => (CallPass)context.GetHttpContext().Features.GetRequiredFeature<ICallPass>();
 
-    /// <summary>Gives a call its pass before any of its messages is read. Null, or the refusal.</summary>
+    /// <summary>Authenticates a call before any of its messages is read. Returns the error status, or null.</summary>
     public static async ValueTask<Google.Rpc.Status?> AdmitAsync(HttpContext context, IMethod method, IBroker broker)
     {
         if (method.FullName == Probe)
@@ -58,7 +58,7 @@ internal sealed class CallPass(Caller caller, string clientId) : ICallPass
         return null;
     }
 
-    /// <summary>Null when the caller has the rights that a request needs, else the refusal.</summary>
+    /// <summary>Authorizes a request. Returns the denial, or null.</summary>
     public BrokerError? Check(object request)
     {
         AccessRules rules = caller.Visit.Gate.State.Rules;
@@ -106,18 +106,18 @@ internal sealed class CallPass(Caller caller, string clientId) : ICallPass
     }
 }
 
-/// <summary>What services ask of the pass of their call.</summary>
+/// <summary>Gives services access to the caller of their call.</summary>
 internal static class CallPasses
 {
     extension(ServerCallContext context)
     {
-        /// <summary>Who makes the call.</summary>
+        /// <summary>The authenticated caller.</summary>
         public Caller Caller => CallPass.Of(context).Caller;
 
         /// <summary>The addresses of the nodes for the caller.</summary>
         public GrpcAddresses Addresses => CallPass.Of(context).Addresses;
 
-        /// <summary>Makes changes in the caller's name.</summary>
+        /// <summary>Makes changes on the caller's behalf.</summary>
         public AuditedChanges ChangesOf(IBroker broker) => new(broker, context.Caller, context.CancellationToken);
     }
 }

@@ -4,12 +4,10 @@ using static LogBroker.Protocol.AccessOperation;
 
 namespace LogBroker.Server;
 
-/// <summary>
-/// The rights that each gRPC request needs, as docs/reference/permissions.md lists them. A request without a row here is served to nobody.
-/// </summary>
+/// <summary>The permissions that each gRPC request needs, as in docs/reference/permissions.md. An unlisted request always fails.</summary>
 internal static class CallRights
 {
-    /// <summary>Null when the caller has them, else the refusal.</summary>
+    /// <summary>Returns null if the caller has the permissions, else the denial.</summary>
     public static BrokerError? Check(Caller caller, object request) => request switch
     {
         FetchRequest r => caller.CheckTopics(Read, r.Partitions.Select(p => p.Topic)),
@@ -55,10 +53,10 @@ internal static class CallRights
 
         // The lists leave out what the caller may not see.
         ListTopicsRequest or ListGroupsRequest or WhoAmIRequest => null,
-        _ => throw new InvalidOperationException($"{request.GetType().Name} has no row in {nameof(CallRights)}"),
+        _ => throw new InvalidOperationException($"{request.GetType().Name} has no entry in {nameof(CallRights)}"),
     };
 
-    /// <summary>Plans name the broker's own topics to everybody, so these can be handed back without a right on them.</summary>
+    /// <summary>Plans show internal topics to every caller, so a plan can be submitted without permission on those.</summary>
     private static BrokerError? CheckKnown(Caller caller, IEnumerable<string> topics) =>
         caller.CheckTopics(Describe, topics.Where(topic => !TopicName.IsInternal(topic)));
 }

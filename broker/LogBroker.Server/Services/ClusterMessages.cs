@@ -16,7 +16,7 @@ internal static class ClusterMessages
         Version = record.Version,
     };
 
-    /// <summary>A node for people; <paramref name="self"/> says what the node that answers knows of itself, registered or not.</summary>
+    /// <summary>Describes a node for operators. <paramref name="self"/> is this node's own data, whether registered or not.</summary>
     public static NodeInfo ToInfo(NodeDescription node, Node? self, GrpcAddresses addresses) => new()
     {
         NodeId = node.Node.Value,
@@ -32,7 +32,7 @@ internal static class ClusterMessages
         BeingRemoved = node.IsBeingRemoved,
     };
 
-    /// <summary>A partition for people.</summary>
+    /// <summary>Describes a partition for operators.</summary>
     public static PartitionInfo ToInfo(ClusterPartition partition)
     {
         var message = new PartitionInfo
@@ -56,14 +56,14 @@ internal static class ClusterMessages
         return message;
     }
 
-    /// <summary>True when the node that answers leads the partition and a replica of it is not in sync.</summary>
+    /// <summary>True when this node leads the partition and a replica of it is not in sync.</summary>
     public static bool IsUnderReplicated(ClusterPartition partition) => partition.Progress.Any(replica => !replica.IsInSync);
 
-    /// <summary>True when the node that answers knows no leader of the partition.</summary>
+    /// <summary>True when this node knows no leader of the partition.</summary>
     public static bool IsLeaderless(ClusterPartition partition) =>
         partition.Leader == NodeId.None || partition.State is PartitionState.Leaderless;
 
-    /// <summary>What a page is continued from: the last partition on it.</summary>
+    /// <summary>Creates the page token from the last partition of a page.</summary>
     public static string PageToken(TopicPartition last) => last.ToString();
 
     /// <summary>Reads what <see cref="PageToken"/> wrote; null when it is something else.</summary>
@@ -75,7 +75,7 @@ internal static class ClusterMessages
             : null;
     }
 
-    /// <summary>True when <paramref name="name"/> comes behind <paramref name="last"/> in the order of a description.</summary>
+    /// <summary>True when <paramref name="name"/> comes after <paramref name="last"/> in the order of a description.</summary>
     public static bool IsBehind(TopicPartition name, TopicPartition last)
     {
         int topics = string.CompareOrdinal(name.Topic, last.Topic);

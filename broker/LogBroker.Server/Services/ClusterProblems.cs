@@ -4,7 +4,7 @@ using LogBroker.Protocol.V1;
 
 namespace LogBroker.Server;
 
-/// <summary>What needs attention, as this node alone sees it, each in a sentence with the command that shows more. Pure.</summary>
+/// <summary>Lists the problems that this node sees, each as a sentence with a command that shows details. Pure.</summary>
 internal static class ClusterProblems
 {
     private const string NodesCommand = "logbroker cluster nodes";
@@ -24,7 +24,7 @@ internal static class ClusterProblems
         if (status.DiskFull)
         {
             Add(problems, Problem.Types.Scope.Node, true, NodesCommand,
-                $"the disk is full ({freePercent} % free): producers are refused until space returns");
+                $"the disk is full ({freePercent} % free): writes are rejected until space is freed");
         }
         else if (freePercent < diskLowPercent)
         {
@@ -55,7 +55,7 @@ internal static class ClusterProblems
         return problems;
     }
 
-    /// <summary>All of them in one sentence, or that there are none.</summary>
+    /// <summary>Summarizes the problems in one sentence.</summary>
     public static string Summary(IReadOnlyList<Problem> problems, BrokerStatus status) => problems.Count switch
     {
         0 => FormattableString.Invariant($"healthy: {status.Topics} topics, {status.Partitions} partitions, all online"),
@@ -71,7 +71,7 @@ internal static class ClusterProblems
         {
             Add(problems, Scope, true, NodesCommand, unheard.Length == 0
                 ? (FormattableString)$"the cluster is not formed yet"
-                : $"the cluster is not formed: no word from node {string.Join(", ", unheard)}");
+                : $"the cluster is not formed: cannot reach node {string.Join(", ", unheard)}");
             return;
         }
 
@@ -89,7 +89,7 @@ internal static class ClusterProblems
         if (unheard.Length > 0)
         {
             Add(problems, Scope, false, NodesCommand,
-                $"{(unheard.Length == 1 ? "node" : "nodes")} {string.Join(", ", unheard)} cannot be heard from node {cluster.Self}");
+                $"{(unheard.Length == 1 ? "node" : "nodes")} {string.Join(", ", unheard)} cannot be reached from node {cluster.Self}");
         }
 
         int lagging = cluster.Partitions.Count(ClusterMessages.IsUnderReplicated);

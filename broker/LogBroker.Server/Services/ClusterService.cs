@@ -16,7 +16,7 @@ internal sealed class ClusterService(IBroker broker, NodeFacts facts)
 
     private readonly RecentDescription _recent = new(broker, TimeProvider.System);
 
-    /// <summary>Offers the methods.</summary>
+    /// <summary>Registers the methods.</summary>
     public void AddTo(GrpcServices services)
     {
         var table = new ServiceTable(services, ServiceNames.Cluster);
@@ -153,10 +153,10 @@ internal sealed class ClusterService(IBroker broker, NodeFacts facts)
         var error = ErrorMap.OutOfRange("page_size", request.PageSize, 0, int.MaxValue);
         if (request.PageToken.Length > 0 && last is null)
         {
-            error ??= ErrorMap.Invalid("page_token", ShownValue.Of(request.PageToken), "is none of this server");
+            error ??= ErrorMap.Invalid("page_token", ShownValue.Of(request.PageToken), "was not issued by this server");
         }
 
-        // Health and drains are judged by this list: one that left partitions out would call a cluster well that is not.
+        // Health checks and drains rely on this list: an incomplete one could make an unhealthy cluster look healthy.
         error ??= request.Topic.Length > 0 ? broker.NotReady : context.Caller.CheckAllTopics(broker.Topics);
         if (error is not null)
         {
@@ -240,21 +240,20 @@ internal sealed class ClusterService(IBroker broker, NodeFacts facts)
     };
 }
 
-/// <summary>What the node knows of itself besides its data.</summary>
+/// <summary>Information about the running node.</summary>
 /// <param name="Config">The effective configuration.</param>
 /// <param name="Advertised">HOST:PORT for clients; known once the port is bound.</param>
-/// <param name="Uptime">Since the process began.</param>
+/// <param name="Uptime">Time since the process started.</param>
 internal sealed record NodeFacts(EffectiveConfig Config, Func<string> Advertised, Func<TimeSpan> Uptime)
 {
-    /// <summary>See <see cref="BrokerOptions.OpenPorts"/>; read anew each time.</summary>
+    /// <summary>See <see cref="BrokerOptions.OpenPorts"/>; evaluated on each read.</summary>
     public IEnumerable<string> OpenPorts { get; init; } = [];
 
     /// <summary>Storage:DiskLowWatermark.</summary>
     public long DiskLowPercent => Config.Number(ConfigTable.DiskLowWatermark);
 
     /// <summary>
-    /// The largest batch that a request has room for. A larger one would end the stream of its producer, and with it every batch that is
-    /// on its way there.
+    /// The largest batch that fits in a request. A larger one would end its produce stream and fail all batches in flight.
     /// </summary>
     public long BatchBytesMax => Config.Number(ConfigTable.MaxRequestBytes) - (64 * 1024);
 }

@@ -9,7 +9,7 @@ namespace LogBroker.Server;
 /// <summary>logbroker.v1.Consumer: translates only.</summary>
 internal sealed class ConsumerService(IBroker broker, StreamLimits limits)
 {
-    /// <summary>Offers the methods.</summary>
+    /// <summary>Registers the methods.</summary>
     public void AddTo(GrpcServices services)
     {
         var table = new ServiceTable(services, ServiceNames.Consumer);
@@ -27,7 +27,7 @@ internal sealed class ConsumerService(IBroker broker, StreamLimits limits)
             SearchStream.RunAsync(broker, turns, limits.Time, request, responses, context));
     }
 
-    /// <summary>What is asked for, as the broker's query.</summary>
+    /// <summary>Converts a requested position to the broker's query.</summary>
     public static Result<LogQuery> QueryOf(Position? position, string field) => position?.PositionCase switch
     {
         Position.PositionOneofCase.Start => new LogQuery(LogQueryKind.AfterStart, 0),

@@ -29,7 +29,7 @@ internal sealed class FetchOut
     }
 }
 
-/// <summary>Writes envelope and leased bytes straight into the response. Thread-safe.</summary>
+/// <summary>Writes envelope and slices straight into the response. Thread-safe.</summary>
 internal sealed class FetchOutMarshaller : Marshaller<FetchOut>
 {
     public override int GetSize(FetchOut message)
@@ -72,7 +72,7 @@ internal sealed class FetchOutMarshaller : Marshaller<FetchOut>
     }
 }
 
-/// <summary>An event of a read stream: a frame with its lease, or one of the rare others.</summary>
+/// <summary>An event of a read stream: a frame with its slice, or a control event.</summary>
 internal sealed class ReadOut
 {
     public ReadFrameHead Head { get; init; }
@@ -84,7 +84,7 @@ internal sealed class ReadOut
     public LogSlice Slice => Answer!.Items[0].Slice;
 }
 
-/// <summary>Writes frames from their leases, other events by the generated codec. Thread-safe.</summary>
+/// <summary>Writes frames from their slices, other events by the generated codec. Thread-safe.</summary>
 internal sealed class ReadOutMarshaller : Marshaller<ReadOut>
 {
     public override int GetSize(ReadOut message) =>

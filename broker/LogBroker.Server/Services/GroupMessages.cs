@@ -4,10 +4,10 @@ using Wire = LogBroker.Protocol.V1;
 
 namespace LogBroker.Server;
 
-/// <summary>The broker's words about groups as messages, and back. Pure.</summary>
+/// <summary>Converts the broker's group types to and from protobuf. Pure.</summary>
 internal static class GroupMessages
 {
-    /// <summary>How a member opens its stream, or which field cannot be read.</summary>
+    /// <summary>Parses the first message of a member's stream, or returns the invalid field.</summary>
     public static Result<MemberOpening> OpeningOf(Wire.JoinOpen open, string address)
     {
         var held = HeldOf(open.Held, "open.held");
@@ -28,7 +28,7 @@ internal static class GroupMessages
         };
     }
 
-    /// <summary>What a member says it holds.</summary>
+    /// <summary>Parses the partitions that a member reports as owned.</summary>
     public static Result<HeldPartitions[]> HeldOf(IReadOnlyList<Wire.AssignedPartitions> partitions, string field)
     {
         var held = new HeldPartitions[partitions.Count];
@@ -154,7 +154,7 @@ internal static class GroupMessages
         return message;
     }
 
-    /// <summary>To Kafka a group that has only commits is a classic one; to people it is neither.</summary>
+    /// <summary>Kafka calls a group with only committed offsets classic; this API leaves its kind unspecified.</summary>
     private static Wire.GroupKind KindOf(KafkaGroupFacts group) => group switch
     {
         { ProtocolType.Length: 0 } => Wire.GroupKind.Unspecified,

@@ -12,7 +12,7 @@ internal sealed class GroupsService(IBroker broker, NodeFacts facts)
     private const int DescribedAtOnce = 64;
     private const int PageBytes = 1024 * 1024;
 
-    /// <summary>Offers the methods.</summary>
+    /// <summary>Registers the methods.</summary>
     public void AddTo(GrpcServices services)
     {
         var table = new ServiceTable(services, ServiceNames.Groups);
@@ -200,7 +200,7 @@ internal sealed class GroupsService(IBroker broker, NodeFacts facts)
         return error is null ? new Wire.DeleteGroupResponse() : ErrorMap.Refuse<Wire.DeleteGroupResponse>(context, error);
     }
 
-    // gRPC writes "ipv4:" or "ipv6:" in front; people look for what netstat shows.
+    // Strip gRPC's "ipv4:" or "ipv6:" prefix, so that the address matches what netstat shows.
     private static string HostAndPort(string peer) =>
         peer.StartsWith("ipv4:", StringComparison.Ordinal) || peer.StartsWith("ipv6:", StringComparison.Ordinal) ? peer[5..] : peer;
 }

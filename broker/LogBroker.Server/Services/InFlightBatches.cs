@@ -1,11 +1,11 @@
 namespace LogBroker.Server;
 
-/// <summary>What a produce stream remembers of a batch until its answer is written.</summary>
+/// <summary>A batch that a produce stream tracks until its acknowledgement is written.</summary>
 internal readonly record struct InFlightBatch(ulong CorrelationId, int Bytes);
 
 /// <summary>
-/// The batches of one produce stream whose answer is not written yet, by slot number. Holds its one writer back when there are too many or
-/// too large ones. Thread-safe: one thread adds, any thread removes.
+/// The unacknowledged batches of one produce stream, by slot number. Applies backpressure when there are too many batches or bytes.
+/// Thread-safe: one thread adds, any thread removes.
 /// </summary>
 internal sealed class InFlightBatches(int batchesMax, long bytesMax)
 {
@@ -16,7 +16,7 @@ internal sealed class InFlightBatches(int batchesMax, long bytesMax)
     private long _bytes;
     private TaskCompletionSource? _changed;
 
-    /// <summary>How many there are, as of a moment ago.</summary>
+    /// <summary>The number of batches; may be slightly stale.</summary>
     public int Count => Volatile.Read(ref _count);
 
     /// <summary>The batch in a slot.</summary>
@@ -31,7 +31,7 @@ internal sealed class InFlightBatches(int batchesMax, long bytesMax)
         }
     }
 
-    /// <summary>Waits for room, then keeps the batch; its slot.</summary>
+    /// <summary>Waits for capacity, adds the batch, and returns its slot.</summary>
     public async ValueTask<int> AddAsync(InFlightBatch batch, CancellationToken cancellationToken)
     {
         while (true)

@@ -7,8 +7,8 @@ using Wire = LogBroker.Protocol.V1;
 namespace LogBroker.Server;
 
 /// <summary>
-/// One member's stream. What the coordinator says waits in two places, the newest assignment and the newest heartbeat: a client that does
-/// not read costs no memory. The next heartbeat is read when the last one was answered. Owned by its call; the sink is the broker's.
+/// One member's stream. Only the newest assignment and the newest heartbeat response are kept, so a client that does not read costs no
+/// memory. The next heartbeat is read after the previous one got its response. Owned by its call; the broker invokes the callbacks.
 /// </summary>
 internal sealed class JoinStream(
     IAsyncStreamReader<Wire.JoinRequest> requests,
@@ -24,7 +24,7 @@ internal sealed class JoinStream(
     private BrokerError? _error;
     private bool _hasEnded;
 
-    /// <summary>What the member may know of an assignment.</summary>
+    /// <summary>Filters an assignment to the topics that the member may describe.</summary>
     public Func<IReadOnlyList<GroupTopicPartitions>, IReadOnlyList<GroupTopicPartitions>> Visible { get; init; } = topics => topics;
 
     /// <summary>Runs until the client or the coordinator ends it, or the node stops.</summary>
@@ -56,7 +56,7 @@ internal sealed class JoinStream(
         lock (_lock)
         {
             _assignment = assignment;
-            _alive = null; // the assignment says the same and more
+            _alive = null; // the assignment supersedes it
         }
 
         _said.Writer.TryWrite(true);
@@ -87,7 +87,7 @@ internal sealed class JoinStream(
         _said.Writer.TryWrite(true);
     }
 
-    /// <summary>One place: what is said twice before it is looked at is said once. Never throws, whenever the broker comes.</summary>
+    /// <summary>A one-slot signal that coalesces notifications. Setting it never throws, even after the call has ended.</summary>
     private static Channel<bool> Signal() =>
         Channel.CreateBounded<bool>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
 
@@ -127,8 +127,8 @@ internal sealed class JoinStream(
     }
 
     /// <summary>
-    /// Waits for what is said until the token fires; what is being written then is written to its end, because a stream whose write is
-    /// cancelled is reset, and a member that is reset does not look for another coordinator.
+    /// Writes the coordinator's messages until the token fires. A write in progress is completed, because cancelling it resets the stream,
+    /// and a member whose stream is reset does not look for another coordinator.
     /// </summary>
     private async Task WriteAsync(CancellationToken ends)
     {

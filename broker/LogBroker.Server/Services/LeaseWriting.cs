@@ -18,10 +18,10 @@ internal static class LeaseWriting
     /// <summary>A smaller slice is copied, and goes out with its header in one system call.</summary>
     private const int SentBytesMin = 16 * 1024;
 
-    /// <summary>.NET can wait for a full socket only by sending to it. So many bytes are copied for that.</summary>
+    /// <summary>.NET can wait for a full socket only by sending to it, so this many bytes are copied and sent for that.</summary>
     private const int WaitingBytes = 256;
 
-    /// <summary>Writes all bytes of a lease without waiting.</summary>
+    /// <summary>Writes all bytes of a slice without waiting.</summary>
     public static void Write(LogSlice slice, IBufferWriter<byte> output)
     {
         for (int at = 0; at < slice.Length;)
@@ -31,8 +31,8 @@ internal static class LeaseWriting
     }
 
     /// <summary>
-    /// Writes all bytes of a lease, handing them to the network whenever <see cref="GrpcServer.BufferedBytesMax"/> wait. A smaller message
-    /// is not flushed in here.
+    /// Writes a whole slice, flushing whenever <see cref="GrpcServer.BufferedBytesMax"/> are buffered. A smaller message is not flushed
+    /// here.
     /// </summary>
     public static async ValueTask WriteAsync(LogSlice slice, PipeWriter output, CancellationToken cancellationToken)
     {
@@ -49,11 +49,11 @@ internal static class LeaseWriting
         }
     }
 
-    /// <summary>Hands what waits to the network when it is enough.</summary>
+    /// <summary>Flushes if enough bytes are buffered.</summary>
     public static ValueTask MakeRoomAsync(PipeWriter output, CancellationToken cancellationToken) =>
         output.UnflushedBytes >= GrpcServer.BufferedBytesMax ? FlushAsync(output, cancellationToken) : ValueTask.CompletedTask;
 
-    /// <summary>Writes the bytes of a lease from a place on, at most a piece; how many.</summary>
+    /// <summary>Copies at most one piece of a slice from an offset. Returns the number of bytes.</summary>
     public static int WritePiece(LogSlice slice, int at, IBufferWriter<byte> output, int bytesMax = PieceBytesMax)
     {
         int count = Math.Min(bytesMax, slice.Length - at);
@@ -82,7 +82,7 @@ internal static class LeaseWriting
         var flushed = await output.FlushAsync(cancellationToken);
         if (flushed.IsCompleted)
         {
-            throw new OperationCanceledException("the client has gone");
+            throw new OperationCanceledException("the client has disconnected");
         }
     }
 }

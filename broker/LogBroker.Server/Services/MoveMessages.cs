@@ -7,7 +7,7 @@ namespace LogBroker.Server;
 /// <summary>Plans and moves as messages of the public API. Pure.</summary>
 internal static class MoveMessages
 {
-    /// <summary>A plan, without the topics that the caller may not know of.</summary>
+    /// <summary>A plan, without the topics that the caller may not describe.</summary>
     public static MovePlanInfo ToInfo(MovePlan plan, Caller caller) => new()
     {
         Moves =
@@ -49,7 +49,7 @@ internal static class MoveMessages
         TimeLeftMs = move.Progress.TimeLeftMs,
     };
 
-    /// <summary>What a request wants for one partition.</summary>
+    /// <summary>The requested target assignment of one partition.</summary>
     public static WantedNodes ToWanted(ReassignRequest.Types.Wanted wanted) =>
         new(new TopicPartition(wanted.Topic, wanted.Partition), [.. wanted.NodeIds.Select(id => new NodeId(id))]);
 

@@ -8,7 +8,7 @@ namespace LogBroker.Server;
 /// <summary>The methods of logbroker.v1.Cluster that change its nodes and move replicas: translates only.</summary>
 internal sealed class MoveMethods(IBroker broker, RecentDescription recent)
 {
-    /// <summary>Offers the methods.</summary>
+    /// <summary>Registers the methods.</summary>
     public void AddTo(ServiceTable table)
     {
         table.Unary<AddNodeRequest, AddNodeResponse>(nameof(AddNode), AddNode);
@@ -48,7 +48,7 @@ internal sealed class MoveMethods(IBroker broker, RecentDescription recent)
 
     private async Task<MovePlanInfo> PlanMoves(PlanMovesRequest request, ServerCallContext context)
     {
-        // A plan is carried out as it is shown, and one that left topics out would not be even.
+        // A plan is executed as shown, and one that omitted topics would not be balanced.
         var error = ErrorMap.OutOfRange("replicas", request.Replicas, 0, int.MaxValue)
             ?? (request.Topics.Count > 0 ? null : context.Caller.CheckAllTopics(broker.Topics));
         return error is not null
@@ -79,7 +79,7 @@ internal sealed class MoveMethods(IBroker broker, RecentDescription recent)
 
     private async Task<ListMovesResponse> ListMoves(ListMovesRequest request, ServerCallContext context)
     {
-        // Read first: a node that becomes the controller meanwhile must not pass off what it knew before as the controller's word.
+        // Read first: a node that becomes the controller meanwhile must not present its earlier state as the controller's.
         NodeId controller = broker.Controller;
         Result<MovesReport> report = await broker.Moves.List(context.CancellationToken);
         if (!report.IsOk)

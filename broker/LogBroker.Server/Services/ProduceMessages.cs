@@ -9,8 +9,7 @@ using LogBroker.Rpc;
 namespace LogBroker.Server;
 
 /// <summary>
-/// A message of a produce stream. The records of a batch stand in a pooled buffer that its reader hands to the broker or gives
-/// back, exactly once.
+/// A produce request. A batch's records are in a pooled buffer that the reader passes to the broker or returns, exactly once.
 /// </summary>
 internal sealed class ProduceIn
 {
@@ -25,9 +24,7 @@ internal sealed class ProduceIn
     public BatchBuffer Records { get; init; }
 }
 
-/// <summary>
-/// Parses produce messages in place; records are copied once, into the buffer from which they are written to the log. Thread-safe.
-/// </summary>
+/// <summary>Parses produce requests in place; records are copied once, into the append buffer. Thread-safe.</summary>
 internal sealed class ProduceInMarshaller : Marshaller<ProduceIn>
 {
     public const int ClientIdBytesMax = 255;
@@ -69,7 +66,7 @@ internal sealed class ProduceInMarshaller : Marshaller<ProduceIn>
         throw new InvalidOperationException("the broker only reads this message");
 }
 
-/// <summary>An answer on a produce stream: an ack, or one of the rare others.</summary>
+/// <summary>A response on a produce stream: an ack or a control message.</summary>
 internal sealed class ProduceOut
 {
     public ProduceAckView Ack { get; set; }
@@ -77,7 +74,7 @@ internal sealed class ProduceOut
     public ProduceResponse? Other { get; set; }
 }
 
-/// <summary>Writes answers straight into the transport's buffer. Thread-safe.</summary>
+/// <summary>Writes responses straight into the transport's buffer. Thread-safe.</summary>
 internal sealed class ProduceOutMarshaller : Marshaller<ProduceOut>
 {
     public override int GetSize(ProduceOut message) => message.Other?.CalculateSize() ?? ProduceAckCodec.SizeOf(message.Ack);

@@ -4,14 +4,14 @@ using LogBroker.Protocol;
 namespace LogBroker.Server;
 
 /// <summary>
-/// Parses and checks one batch and writes its refusal, in memory, so that this code is loaded and compiled. A node of a cluster first needs
-/// it when a leadership changes, while producers wait. Touches no partition and no metric.
+/// JIT warm-up: parses and validates one batch and serializes an error response, in memory. A cluster node otherwise first runs this code
+/// during a leader change, while producers wait. Touches no partition and no metric.
 /// </summary>
 internal static class ProduceRehearsal
 {
     private const int BatchBytesMax = 1024;
 
-    /// <summary>The answer as it would be sent.</summary>
+    /// <summary>Runs the warm-up and returns the serialized response.</summary>
     public static ReadOnlyMemory<byte> Run()
     {
         ProduceIn request = new ProduceInMarshaller().Deserialize(new ReadOnlySequence<byte>(Request()));

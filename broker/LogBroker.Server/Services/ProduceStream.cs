@@ -8,15 +8,15 @@ using RequiredAcks = LogBroker.Cluster.RequiredAcks;
 namespace LogBroker.Server;
 
 /// <summary>
-/// One produce stream. Its reader hands batches to the broker in order; outcomes come back on the broker's threads and are queued
-/// for its writer, which sends as many as there are before each flush. An outcome that is ready as soon as its batch is handed over is
-/// sent on the reader's thread. Owned by one call.
+/// One produce stream. Its reader submits batches to the broker in order. Results arrive on the broker's threads and are queued for the
+/// writer, which drains the queue before each flush. A result that is ready during submission is sent on the reader's thread. Owned by one
+/// call.
 /// </summary>
 internal sealed class ProduceStream : IProduceSink, IDisposable
 {
     private const int NoSlot = -1;
 
-    /// <summary>A client with so many responses queued does not read them, and gets no more reports of throttling.</summary>
+    /// <summary>A client with this many responses queued does not read them, and gets no more reports of throttling.</summary>
     private const int UnreadResponsesMax = 4096;
 
     private static readonly ProduceResponse Heartbeat = new() { Heartbeat = new Protocol.V1.Heartbeat() };
@@ -31,7 +31,7 @@ internal sealed class ProduceStream : IProduceSink, IDisposable
     private volatile bool _isQuiet;
     private volatile bool _isComplete;
 
-    /// <summary>The reader's thread while it hands a batch to the broker; else 0.</summary>
+    /// <summary>The reader's thread while it submits a batch to the broker; else 0.</summary>
     private volatile int _handingThread;
 
     public ProduceStream(IBroker broker, StreamLimits limits, CallPass pass)
@@ -44,10 +44,10 @@ internal sealed class ProduceStream : IProduceSink, IDisposable
             static state => ((ProduceStream)state!).Beat(), this, limits.HeartbeatInterval, limits.HeartbeatInterval);
     }
 
-    /// <summary>Queues an answer that is no ack.</summary>
+    /// <summary>Queues a response that is not an ack.</summary>
     public void Say(ProduceResponse response) => Queue(new QueuedAnswer(default, response, NoSlot));
 
-    /// <summary>Hands one batch to the broker; completes when the next may follow.</summary>
+    /// <summary>Submits one batch to the broker; completes when the next may follow.</summary>
     public async ValueTask HandAsync(ProduceIn message, CancellationToken cancellationToken)
     {
         var head = message.Head;
@@ -93,20 +93,20 @@ internal sealed class ProduceStream : IProduceSink, IDisposable
         Queue(new QueuedAnswer(AckOf(_inFlight[slot], outcome), null, slot));
     }
 
-    /// <summary>Waits until every batch was answered.</summary>
+    /// <summary>Waits until every batch is acknowledged.</summary>
     public Task WhenAnsweredAsync(CancellationToken cancellationToken) => _inFlight.WhenEmptyAsync(cancellationToken);
 
-    /// <summary>No more answers will come: the writer ends when it has sent what is queued.</summary>
+    /// <summary>No more responses will come: the writer ends when it has sent what is queued.</summary>
     public void Complete()
     {
         _isComplete = true;
         _queued.Set();
     }
 
-    /// <summary>Sends answers until <see cref="Complete"/>.</summary>
+    /// <summary>Sends responses until <see cref="Complete"/>.</summary>
     public async Task SendAsync(IAsyncStreamWriter<ProduceOut> responses, CancellationToken cancellationToken)
     {
-        // One for all: it is written when WriteAsync has returned.
+        // Reused for all responses: WriteAsync has serialized it when it returns.
         var message = new ProduceOut();
         while (!_isComplete || !_answers.IsEmpty)
         {
@@ -122,7 +122,7 @@ internal sealed class ProduceStream : IProduceSink, IDisposable
                 (message.Ack, message.Other) = (answer.Ack, answer.Other);
                 await responses.WriteAsync(message, WriteHint.Buffer, cancellationToken);
 
-                // Only now: a client that does not read its acks is held back instead of filling the memory with them.
+                // Free the slot only now, so that a client that does not read its acks gets backpressure instead of filling memory.
                 if (answer.Slot != NoSlot)
                 {
                     _inFlight.Remove(answer.Slot);
@@ -215,9 +215,9 @@ internal sealed class ProduceStream : IProduceSink, IDisposable
     }
 }
 
-/// <summary>An ack, or something else for the client, and the slot that is free when it was written.</summary>
+/// <summary>An ack or a control message, and the slot to free once it is written.</summary>
 internal readonly record struct QueuedAnswer(ProduceAckView Ack, ProduceResponse? Other, int Slot);
 
-/// <summary>What one stream may hold, and its clock.</summary>
+/// <summary>The limits of one stream, and its clock.</summary>
 internal sealed record StreamLimits(
     int BatchesInFlightMax, long BytesInFlightMax, TimeSpan HeartbeatInterval, TimeSpan DrainTime, TimeProvider Time);

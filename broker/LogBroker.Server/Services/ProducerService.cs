@@ -9,7 +9,7 @@ namespace LogBroker.Server;
 /// <summary>logbroker.v1.Producer: translates only.</summary>
 internal sealed class ProducerService(IBroker broker, StreamLimits limits)
 {
-    /// <summary>Offers the methods.</summary>
+    /// <summary>Registers the methods.</summary>
     public void AddTo(GrpcServices services)
     {
         var table = new ServiceTable(services, ServiceNames.Producer);
@@ -34,7 +34,7 @@ internal sealed class ProducerService(IBroker broker, StreamLimits limits)
         }
         catch (OperationCanceledException) when (!context.CancellationToken.IsCancellationRequested)
         {
-            // The node stops and the client went on sending: what was taken is answered, then the stream ends with OK.
+            // The node is stopping and the client kept sending: acknowledge the accepted batches, then end with OK.
         }
         finally
         {

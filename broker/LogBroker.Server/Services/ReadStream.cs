@@ -25,7 +25,7 @@ internal sealed class ReadStream(
     private Offset? _until;
     private bool _isCaughtUp;
 
-    /// <summary>Runs until the end position, an error, or the client or node goes.</summary>
+    /// <summary>Runs until the end position, an error, a client disconnect or node shutdown.</summary>
     public async Task RunAsync()
     {
         if (await OpenAsync() is { } error)
@@ -110,7 +110,7 @@ internal sealed class ReadStream(
             : await broker.FindOffset(_partition, query.Value, context.CancellationToken);
     }
 
-    /// <summary>A replica that may be a follower finds what its own bounds say.</summary>
+    /// <summary>Resolves a position from the local replica's own bounds; the replica may be a follower.</summary>
     private async ValueTask<Result<OffsetAnswer>> FindHere(LogQuery query)
     {
         bool isOffset = query.Kind == LogQueryKind.Offset;
@@ -122,7 +122,7 @@ internal sealed class ReadStream(
 
         using var answer = result.Value;
         var item = answer.Items[0];
-        // That offset 0 was deleted does not matter to who asked for an end.
+        // A query relative to the start or end does not care that offset 0 was deleted.
         if (item.Error is not null && (isOffset || item.Error.Code != ErrorCode.OffsetOutOfRange))
         {
             return item.Error;
@@ -149,7 +149,7 @@ internal sealed class ReadStream(
     {
         await _throttle.WaitAsync(QuotaKeys.ConsumerByteRate, cancellationToken);
 
-        // The first look answers at once, so that a reader learns that it has caught up; later ones wait.
+        // The first fetch returns immediately, so that the client learns that it has caught up; later ones wait.
         int waitMs = _isCaughtUp ? (int)Math.Min(limits.HeartbeatInterval.TotalMilliseconds, Limits.FetchWaitMsMax) : 0;
         var result = await broker.Fetch(CommandAt(_next, waitMs), cancellationToken);
         if (!result.IsOk)

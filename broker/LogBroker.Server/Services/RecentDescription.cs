@@ -4,9 +4,8 @@ using LogBroker.Protocol;
 namespace LogBroker.Server;
 
 /// <summary>
-/// A description of the cluster that is at most a tenth of a second old: after a failover every client asks for metadata at once, and a
-/// description looks at all partitions. Only for what seldom changes: who is registered, and which replicas a partition has. Thread-safe;
-/// the one field that threads share is replaced as a whole.
+/// Caches the cluster description for 100 ms: after a failover all clients request metadata together, and a description visits every
+/// partition. Use it only for data that seldom changes: registered nodes and replica assignments. Thread-safe.
 /// </summary>
 internal sealed class RecentDescription(IBroker broker, TimeProvider time)
 {
@@ -14,7 +13,7 @@ internal sealed class RecentDescription(IBroker broker, TimeProvider time)
 
     private Entry? _entry;
 
-    /// <summary>The cluster, now or a moment ago.</summary>
+    /// <summary>The cluster description, at most 100 ms old.</summary>
     public ClusterDescription Get() => Current().Cluster;
 
     /// <summary>The voters of a partition, the preferred leader first; empty when there is no such partition.</summary>
@@ -26,7 +25,7 @@ internal sealed class RecentDescription(IBroker broker, TimeProvider time)
             return replicas;
         }
 
-        // The topic may be younger than the description.
+        // The topic may be newer than the description.
         return Refresh().Replicas.TryGetValue(partition, out replicas) ? replicas : [];
     }
 

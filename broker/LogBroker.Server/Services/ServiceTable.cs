@@ -8,12 +8,12 @@ using MethodType = LogBroker.Rpc.MethodType;
 namespace LogBroker.Server;
 
 /// <summary>
-/// Offers the methods of one service by their names in its proto file, each behind <see cref="CallRights"/>. Methods with many requests
-/// check each themselves. Used while wiring.
+/// Registers the methods of one service by their proto names, each guarded by <see cref="CallRights"/>. Methods with a request stream check
+/// each request themselves. Used at startup.
 /// </summary>
 internal sealed class ServiceTable(GrpcServices services, string service)
 {
-    /// <summary>What clients may be told of all services.</summary>
+    /// <summary>The service descriptors for server reflection.</summary>
     public static IEnumerable<ServiceDescriptor> Descriptors() =>
     [
         AccessReflection.Descriptor.Services[0],
@@ -31,7 +31,7 @@ internal sealed class ServiceTable(GrpcServices services, string service)
         where TResponse : class, IMessage<TResponse>, new() =>
         Unary(name, Codec<TResponse>(), handler);
 
-    /// <summary>The same with a codec of ours for the response.</summary>
+    /// <summary>The same with a custom codec for the response.</summary>
     public void Unary<TRequest, TResponse>(
         string name, Rpc.Marshaller<TResponse> responses, UnaryServerMethod<TRequest, TResponse> handler)
         where TRequest : class, IMessage<TRequest>, new()
@@ -51,7 +51,7 @@ internal sealed class ServiceTable(GrpcServices services, string service)
         where TResponse : class, IMessage<TResponse>, new() =>
         ServerStreaming(name, Codec<TResponse>(), handler);
 
-    /// <summary>The same with a codec of ours for the responses.</summary>
+    /// <summary>The same with a custom codec for the responses.</summary>
     public void ServerStreaming<TRequest, TResponse>(
         string name, Rpc.Marshaller<TResponse> responses, ServerStreamingServerMethod<TRequest, TResponse> handler)
         where TRequest : class, IMessage<TRequest>, new()
@@ -69,7 +69,7 @@ internal sealed class ServiceTable(GrpcServices services, string service)
         where TResponse : class, IMessage<TResponse>, new() =>
         services.Duplex(New(MethodType.DuplexStreaming, name, Codec<TRequest>(), Codec<TResponse>()), handler);
 
-    /// <summary>The same with codecs of ours.</summary>
+    /// <summary>The same with custom codecs.</summary>
     public void Duplex<TRequest, TResponse>(
         string name,
         Rpc.Marshaller<TRequest> requests,

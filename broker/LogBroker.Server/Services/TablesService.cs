@@ -11,7 +11,7 @@ namespace LogBroker.Server;
 /// <summary>logbroker.v1.Tables: translates only.</summary>
 internal sealed class TablesService(IBroker broker)
 {
-    /// <summary>Offers the methods.</summary>
+    /// <summary>Registers the methods.</summary>
     public void AddTo(GrpcServices services)
     {
         var table = new ServiceTable(services, ServiceNames.Tables);
@@ -85,7 +85,7 @@ internal sealed class TablesService(IBroker broker)
         return response;
     }
 
-    /// <summary>Page by page, each sent before the next one is read; at least one message, which says how fresh the view is.</summary>
+    /// <summary>Sends each page before it reads the next. Always sends at least one message, which reports the table's freshness.</summary>
     private async Task Scan(TableScanRequest request, IServerStreamWriter<TableScanResponse> responses, ServerCallContext context)
     {
         if (ErrorMap.OutOfRange("entries_max", request.EntriesMax, 0, long.MaxValue) is { } error)
@@ -132,7 +132,7 @@ internal sealed class TablesService(IBroker broker)
                 return;
             }
 
-            // The view only goes on: what the first page had seen, later ones have.
+            // The materialized table only advances, so later pages are at least as fresh as the first.
             ask = ask with { After = next, EntriesMax = left, Linearizable = false };
         }
     }

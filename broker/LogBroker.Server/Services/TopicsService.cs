@@ -20,7 +20,7 @@ internal sealed class TopicsService(IBroker broker)
 
     private readonly RecentDescription _cluster = new(broker, TimeProvider.System);
 
-    /// <summary>Offers the methods.</summary>
+    /// <summary>Registers the methods.</summary>
     public void AddTo(GrpcServices services)
     {
         var table = new ServiceTable(services, ServiceNames.Topics);

@@ -60,7 +60,7 @@ internal static class PreStopCommand
     }
 
     /// <summary>
-    /// True when DNS denies that a name exists; an outage of DNS is no denial. The final dot keeps the hosts file from answering, where
+    /// True when DNS reports that a name does not exist; a DNS outage does not count. The trailing dot bypasses the hosts file, where
     /// Kubernetes writes the pod's own name.
     /// </summary>
     private static async Task<bool> IsDeletedAsync(string host)

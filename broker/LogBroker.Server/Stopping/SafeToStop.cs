@@ -3,7 +3,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Server;
 
-/// <summary>The probe <c>/healthz/safe-to-stop</c>. It needs no identity, so it names no topic.</summary>
+/// <summary>The probe <c>/healthz/safe-to-stop</c>. It needs no authentication, so it names no topic.</summary>
 internal static class SafeToStop
 {
     /// <summary>The name of the probe.</summary>

@@ -4,10 +4,10 @@ using Microsoft.Extensions.Logging;
 
 namespace LogBroker.Server;
 
-/// <summary>Finds names in ACLs and quotas that match nobody. It refuses them where that is certain, and else warns. Thread-safe.</summary>
+/// <summary>Finds names in ACLs and quotas that match no user. Rejects them if that is certain, else warns. Thread-safe.</summary>
 internal sealed class PrincipalChecks(SecurityOptions options, Func<AccessState> state, ILogger log)
 {
-    /// <summary>The reason why a name may match nobody, or null.</summary>
+    /// <summary>The reason why a name may match no user, or null.</summary>
     public static string? WarningOf(string user, PrincipalMapping mapping) =>
         !PrincipalNames.IsSubject(user) ? PrincipalNames.WarningOf(user)
         : mapping.ProblemOfSubject(user) is { } problem ? $"user {ShownValue.Of(user)} matches no certificate: {problem}"
@@ -18,7 +18,7 @@ internal sealed class PrincipalChecks(SecurityOptions options, Func<AccessState>
     public BrokerError? Check(AccessChange change) => AccessChecks.Check(change) ?? (
         options is { Authenticates: true, Tokens: null } && UnknownUserOf(change) is { } user && PrincipalNames.IsSubject(user)
         && options.Principals.ProblemOfSubject(user) is { } problem
-            ? new BrokerError(ErrorCode.InvalidArgument, $"user {ShownValue.Of(user)} would match nobody: {problem}")
+            ? new BrokerError(ErrorCode.InvalidArgument, $"user {ShownValue.Of(user)} would match no client: {problem}")
             : null);
 
     /// <summary>Logs the doubtful names of changes that were made.</summary>
@@ -34,7 +34,7 @@ internal sealed class PrincipalChecks(SecurityOptions options, Func<AccessState>
 
     private string? WarningOf(AccessChange change) =>
         change is AccessChange.OfRule({ Principal: var principal }, true) && !IsUser(principal)
-            ? $"the ACL for {ShownValue.Of(principal)} matches nobody: every principal is User:NAME"
+            ? $"the ACL for {ShownValue.Of(principal)} matches no client: every principal is User:NAME"
         : UnknownUserOf(change) is { } user ? WarningOf(user, options.Principals)
         : null;
 

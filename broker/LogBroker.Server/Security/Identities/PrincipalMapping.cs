@@ -105,7 +105,7 @@ internal sealed partial class PrincipalMapping
         string[] known = IsNumber(reference) ? Array.ConvertAll(pattern.GetGroupNumbers(), n => $"{n}") : pattern.GetGroupNames();
         return known.LastOrDefault(k => IsNumber(reference) ? group.StartsWith(k, StringComparison.Ordinal) : group == k) is { } found
             ? "${" + found + "}" + group[found.Length..]
-            : throw new FormatException($"refers to {reference.Value}, which is no group of {ShownValue.Of(pattern.ToString())}");
+            : throw new FormatException($"refers to {reference.Value}, which is not a group of {ShownValue.Of(pattern.ToString())}");
     }
 
     private string? Map(params string[] names)

@@ -26,7 +26,7 @@ internal sealed class ProviderKeySource(TokenOptions options)
             return ReadFile(options.Keys);
         }
 
-        // A client for each load reads the file of CAs again, so that it can be replaced.
+        // A new client per load rereads the CA file, so that the file can be replaced.
         using var handler = new SocketsHttpHandler { SslOptions = options.AuthorityFile.Length > 0 ? OwnTrust() : new() };
         using var http = new HttpClient(handler) { Timeout = TimeSpan.FromSeconds(5), MaxResponseContentBufferSize = 1024 * 1024 };
         var documents = new HttpDocumentRetriever(http) { RequireHttps = !new Uri(Location).IsLoopback };

@@ -4,8 +4,8 @@ using Microsoft.IdentityModel.Tokens;
 namespace LogBroker.Server;
 
 /// <summary>
-/// The signing keys of an OpenID Connect provider. After a failure, the keys that it gave last stay. The library's own cache refreshes
-/// in the background and would refuse the first token of a new key, which Kafka's clients take for final. Thread-safe.
+/// Caches the signing keys of an OpenID Connect provider, and keeps them after a failed refresh. The library's own cache refreshes in the
+/// background and would reject the first token of a new key, which Kafka clients treat as fatal. Thread-safe.
 /// </summary>
 internal sealed class ProviderKeys : IDisposable
 {
@@ -28,10 +28,10 @@ internal sealed class ProviderKeys : IDisposable
         _timer = time.CreateTimer(_ => RefreshAsync(), null, TimeSpan.Zero, Period);
     }
 
-    /// <summary>The keys that are known.</summary>
+    /// <summary>The cached keys.</summary>
     public SecurityKey[] Current => _keys;
 
-    /// <summary>Asks the provider, at most once a second for all who wait. False when it does not answer.</summary>
+    /// <summary>Refreshes the keys, at most once a second; concurrent callers share one request. False if it fails.</summary>
     public Task<bool> RefreshAsync()
     {
         lock (_lock)

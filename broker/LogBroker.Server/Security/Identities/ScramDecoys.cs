@@ -7,8 +7,9 @@ using LogBroker.Cluster;
 namespace LogBroker.Server;
 
 /// <summary>
-/// Credentials for users that do not exist. SCRAM sends salt and iterations before the client has proven anything, and each tool makes
-/// them in its own way. So decoys have the formats of the real credentials, in the same proportions and alike on all nodes. Immutable.
+/// Credentials for users that do not exist. SCRAM sends salt and iterations before the client authenticates, and each tool generates them
+/// differently. Decoys therefore mimic the formats of the real credentials, in the same proportions and identically on all nodes.
+/// Immutable.
 /// </summary>
 internal sealed class ScramDecoys(AccessState state)
 {

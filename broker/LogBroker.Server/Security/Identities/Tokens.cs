@@ -5,7 +5,7 @@ using Microsoft.IdentityModel.Tokens;
 
 namespace LogBroker.Server;
 
-/// <summary>Which tokens are taken. Immutable.</summary>
+/// <summary>The settings for validating tokens. Immutable.</summary>
 internal sealed record TokenOptions(string Issuer, string Audience, string UserClaim, TimeSpan ClockSkew)
 {
     /// <summary>The address or file of the provider's key set; "" for discovery.</summary>
@@ -26,7 +26,7 @@ internal sealed class Tokens(TokenOptions options, TimeProvider time, ILogger lo
     private readonly JsonWebTokenHandler _handler = new();
     private readonly ProviderKeys _keys = new(options, time, log);
 
-    /// <summary>Who a token stands for.</summary>
+    /// <summary>Validates a token and returns its identity.</summary>
     public async Task<Proof> CheckAsync(string text, CancellationToken cancellation)
     {
         if (text.Length > Limits.TokenBytesMax)
@@ -47,7 +47,7 @@ internal sealed class Tokens(TokenOptions options, TimeProvider time, ILogger lo
         bool isKeyKnown = _keys.Current.Any(key => token.Kid.Length == 0 || key.KeyId == token.Kid);
         if (!isKeyKnown && !await _keys.RefreshAsync().WaitAsync(cancellation))
         {
-            return Proof.Failed("the token's key is not known, and the identity provider does not answer") with { IsOpen = true };
+            return Proof.Failed("the token's key is not known, and the identity provider is unreachable") with { IsOpen = true };
         }
 
         TokenValidationResult result = await _handler.ValidateTokenAsync(token, new TokenValidationParameters

@@ -4,12 +4,12 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Server;
 
-/// <summary>A quota as it holds for one client. Clients with the same account share the limit.</summary>
+/// <summary>A quota as it applies to one client. Clients with the same account share the limit.</summary>
 internal readonly record struct Quota(QuotaEntity Account, string Key, double Limit);
 
 /// <summary>
-/// Counts what clients use of their quotas on this node. A rate is kept as the moment until which it is used up; a second's worth may be
-/// used at once. Thread-safe.
+/// Tracks quota usage on this node. Each rate is stored as the time until which it is used up; a burst of one second's worth is allowed.
+/// Thread-safe.
 /// </summary>
 internal sealed class Quotas(Func<AccessState> state, TimeProvider time)
 {
@@ -77,7 +77,7 @@ internal sealed class Quotas(Func<AccessState> state, TimeProvider time)
         }
     }
 
-    /// <summary>Counts a connection, unless the account has all that it may.</summary>
+    /// <summary>Counts a connection, unless the account is at its limit.</summary>
     public bool TryConnect(Quota quota)
     {
         lock (_lock)

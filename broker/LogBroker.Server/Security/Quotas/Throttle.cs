@@ -14,14 +14,16 @@ internal readonly struct Throttle(Gatekeeper gate, string user, string clientId)
     /// <summary>True when the client must wait now.</summary>
     public bool Owes(string key) => Charge(key, 0) > TimeSpan.Zero;
 
-    /// <summary>Counts the time until it is disposed as spent on a request. For what a handler does before it first waits.</summary>
+    /// <summary>Charges the time until disposal as request time. Wrap what a handler does before it first awaits.</summary>
     public RequestTimer TimeRequest() => new(gate, gate.Quotas.Find(QuotaKeys.RequestPercentage, user, clientId));
 
-    /// <summary>So many bytes at most for one fetch: no more than a second's worth, so that the waits between stay short.</summary>
+    /// <summary>Caps a fetch at one second's worth of the quota, so that throttle delays stay short.</summary>
     public int FetchBytesOf(int asked) =>
         gate.Quotas.Find(QuotaKeys.ConsumerByteRate, user, clientId) is { } quota ? (int)Math.Clamp(quota.Limit, 1, asked) : asked;
 
-    /// <summary>Waits for what is owed now. What others add to the account meanwhile does not count, so nobody waits for ever.</summary>
+    /// <summary>
+    /// Waits out the current throttle time. Later charges by others on the account do not extend it, so the wait is bounded.
+    /// </summary>
     public ValueTask WaitAsync(string key, CancellationToken cancellation) => WaitAsync(key, null, cancellation);
 
     /// <summary>As the other overload, and announces each part of the wait, which is at most a second long.</summary>

@@ -3,15 +3,15 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Server;
 
-/// <summary>Which node a certificate proves. Whether its authority is trusted is not asked here. Pure.</summary>
+/// <summary>Checks which node a certificate identifies. Does not check whether its CA is trusted. Pure.</summary>
 internal static class NodeCertificate
 {
     private const string ServerAuth = "1.3.6.1.5.5.7.3.1";
     private const string ClientAuth = "1.3.6.1.5.5.7.3.2";
 
     /// <summary>
-    /// Why a certificate is not that of a node, or null. It names the node by a URI. One without such a URI, as other authorities issue
-    /// them, must name the node's host, where that is known.
+    /// Returns why a certificate does not identify a node, or null. It must name the node in a URI. A certificate without such a URI, as
+    /// other CAs issue them, must name the node's host if that is known.
     /// </summary>
     public static string? ProblemOf(X509Certificate2 certificate, NodeId node, string? host)
     {
@@ -30,7 +30,7 @@ internal static class NodeCertificate
         host.Length > 0 && certificate.MatchesHostname(host, allowsWildcards, allowCommonName: false)
             ? null
             : host.Length > 0 && certificate.MatchesHostname(host, allowWildcards: true, allowCommonName: false)
-            ? $"matches the host {host} only by a wildcard, which proves no node: add the host or the URI "
+            ? $"matches the host {host} only by a wildcard, which identifies no node: add the host or the URI "
                 + $"{CertificateChecks.NodeUriPrefix}ID to it, or give peers their own certificates with --peer-tls-dir"
             : $"is not for the host {host}; it names {string.Join(", ", CertificateChecks.HostsOf(certificate).DefaultIfEmpty("no host"))}";
 }

@@ -59,7 +59,7 @@ internal sealed class RevocationList
         }
         catch (Exception e) when (e is AsnContentException or CryptographicException or FormatException)
         {
-            throw new InvalidDataException($"{path} is cut off, or is no revocation list as DER or PEM (-----BEGIN X509 CRL-----)", e);
+            throw new InvalidDataException($"{path} is truncated, or is not a CRL in DER or PEM (-----BEGIN X509 CRL-----)", e);
         }
     }
 

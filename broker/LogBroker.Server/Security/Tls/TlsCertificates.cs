@@ -4,8 +4,8 @@ using Microsoft.Extensions.Logging;
 namespace LogBroker.Server;
 
 /// <summary>
-/// The node's certificates as they are now. The files are read every second and compared by content: file times and inotify miss the
-/// swap of links by which Kubernetes renews a secret. Files that cannot be used change nothing. Thread-safe.
+/// The node's current certificates. The files are read every second and compared by content, because file times and inotify miss the
+/// symlink swap by which Kubernetes renews a secret. Unusable files are ignored. Thread-safe.
 /// </summary>
 internal sealed class TlsCertificates : IDisposable
 {
@@ -28,13 +28,15 @@ internal sealed class TlsCertificates : IDisposable
         _timer = time.CreateTimer(_ => Look(), null, Period, Period);
     }
 
-    /// <summary>What new connections use.</summary>
+    /// <summary>The certificates for new connections.</summary>
     public TlsMaterial Current => _current;
 
     /// <summary>The revoked certificates, or null without a revocation list.</summary>
     public RevocationFile? Revocations { get; init; }
 
-    /// <summary>What an operator must attend to, or null. Short-lived certificates count in the last tenth of their life.</summary>
+    /// <summary>
+    /// A problem for the operator, or null. Short-lived certificates are reported only in the last tenth of their lifetime.
+    /// </summary>
     public string? Problem
     {
         get
@@ -72,7 +74,7 @@ internal sealed class TlsCertificates : IDisposable
             }
             catch (Exception e)
             {
-                // Certificate and key are replaced one after the other: only a fault that stays is told.
+                // Certificate and key are not replaced atomically, so report an error only if it persists.
                 if (e.Message == _lastProblem && e.Message != _refusal)
                 {
                     _refusal = e.Message;

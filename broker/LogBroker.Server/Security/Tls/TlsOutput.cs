@@ -3,23 +3,23 @@ using System.IO.Pipelines;
 namespace LogBroker.Server;
 
 /// <summary>
-/// Sends the TLS records of one flush together. SslStream flushes each record by itself, which would wake the socket's sender and the
+/// Sends the TLS records of one flush together. SslStream flushes each record separately, which would wake the socket's sender and the
 /// client for every 16 KiB. A feature of the connection; for one writer at a time.
 /// </summary>
 internal sealed class TlsOutput(IDuplexPipe socket)
 {
     private readonly Records _records = new(socket.Output);
 
-    /// <summary>What TLS reads from and writes to.</summary>
+    /// <summary>The pipe between TLS and the socket.</summary>
     public IDuplexPipe Below => new Duplex(socket.Input, _records);
 
-    /// <summary>What the door reads from and writes to.</summary>
+    /// <summary>The pipe between the listener and TLS.</summary>
     public IDuplexPipe Above(IDuplexPipe tls) => new Duplex(tls.Input, new Plaintext(tls.Output, this));
 
-    /// <summary>Records wait from here on, until <see cref="SendAsync"/>.</summary>
+    /// <summary>Buffers records until <see cref="SendAsync"/>.</summary>
     public void Hold() => _records.AreHeld = true;
 
-    /// <summary>Sends what waits.</summary>
+    /// <summary>Sends the buffered records.</summary>
     public ValueTask<FlushResult> SendAsync(CancellationToken cancellation = default)
     {
         _records.AreHeld = false;

@@ -17,19 +17,19 @@ namespace LogBroker.Server;
 /// <summary>The other end of a connection with TLS; a feature of the connection.</summary>
 internal sealed class TlsPeer
 {
-    /// <summary>Its certificate, if it has shown one that is trusted.</summary>
+    /// <summary>Its certificate, if it presented a trusted one.</summary>
     public X509Certificate2? Certificate => Path.Count > 0 ? Path[0] : null;
 
     /// <summary>That certificate and its CAs, or nothing.</summary>
     public IReadOnlyList<X509Certificate2> Path { get; private set; } = [];
 
-    /// <summary>Why the certificate that it has shown is not trusted, or null.</summary>
+    /// <summary>Why the certificate that it presented is not trusted, or null.</summary>
     public string? Problem { get; private set; }
 
     /// <summary>True when the handshake is complete.</summary>
     public bool IsEstablished { get; set; }
 
-    /// <summary>Takes what the handshake has found.</summary>
+    /// <summary>Records the certificate and the validation result of the handshake.</summary>
     public void Shows(X509Certificate2? certificate, X509Chain? chain, SslPolicyErrors errors, RevocationFile? revocations)
     {
         if (certificate is not null && chain is not null)
@@ -42,12 +42,12 @@ internal sealed class TlsPeer
 }
 
 /// <summary>
-/// Puts Kestrel's TLS in front of a port, and logs why a connection did not get through. A bad client certificate does not fail the
-/// handshake, where clients would see only a closed connection: the door refuses the caller with the reason. Thread-safe.
+/// Adds Kestrel's TLS to a port, and logs failed connections. A bad client certificate does not fail the handshake, because the client
+/// would see only a closed connection; the listener rejects the caller with the reason instead. Thread-safe.
 /// </summary>
 internal sealed class TlsPort(Door door, TlsCertificates certificates, TimeSpan handshakeTime, ILogger log)
 {
-    /// <summary>The versions that are spoken.</summary>
+    /// <summary>The supported TLS versions.</summary>
     public const SslProtocols Protocols = SslProtocols.Tls12 | SslProtocols.Tls13;
 
     private const byte HandshakeRecord = 0x16;
@@ -70,10 +70,10 @@ internal sealed class TlsPort(Door door, TlsCertificates certificates, TimeSpan 
     private readonly PeriodicLine _plaintext = new(LogPeriod, TimeProvider.System);
     private readonly PeriodicLine _failed = new(LogPeriod, TimeProvider.System);
 
-    /// <summary>True when the other end is asked for a certificate.</summary>
+    /// <summary>True when a client certificate is requested.</summary>
     public bool AsksForCertificate { get; init; }
 
-    /// <summary>True when connections without TLS pass as well: for peers, while a cluster changes over.</summary>
+    /// <summary>True when plaintext connections are accepted too: for peers, while a cluster migrates to TLS.</summary>
     public bool AllowsPlaintext { get; init; }
 
     /// <summary>Adds TLS to the middleware of a port.</summary>
@@ -96,7 +96,7 @@ internal sealed class TlsPort(Door door, TlsCertificates certificates, TimeSpan 
         });
     }
 
-    /// <summary>For a plaintext port that would not say so itself: closes connections that begin with TLS, and logs it.</summary>
+    /// <summary>Closes and logs TLS connections on a plaintext port that would not report them itself.</summary>
     public static void RefuseTls(ListenOptions listen, Door door, TimeSpan handshakeTime, ILogger log)
     {
         var line = new PeriodicLine(LogPeriod, TimeProvider.System);
@@ -129,7 +129,7 @@ internal sealed class TlsPort(Door door, TlsCertificates certificates, TimeSpan 
                 if (!peer.IsEstablished)
                 {
                     Say(_failed, connection, "the TLS handshake was not completed. The other end may not trust this node's certificate, "
-                        + $"show a forged one, offer neither TLS 1.2 nor 1.3, or take more than {handshakeTime.TotalSeconds} s");
+                        + $"present a forged one, offer neither TLS 1.2 nor 1.3, or take more than {handshakeTime.TotalSeconds} s");
                 }
 
                 break;
@@ -143,7 +143,7 @@ internal sealed class TlsPort(Door door, TlsCertificates certificates, TimeSpan 
         }
     }
 
-    /// <summary>The first byte, which stays unread; null when none comes, as from a probe of the port.</summary>
+    /// <summary>Peeks at the first byte; null when none arrives, as with a port probe.</summary>
     private static async Task<byte?> PeekAsync(PipeReader input, TimeSpan handshakeTime)
     {
         using var timeout = new CancellationTokenSource(handshakeTime);

@@ -68,7 +68,7 @@ internal static class FetchRequests
     private static BrokerError? Check(FetchPartition one, string list, int index) =>
         Negative(list, index, "max_bytes", one.MaxBytes) ?? Negative(list, index, "leader_epoch", one.LeaderEpoch);
 
-    /// <summary>The field's name is put together only for an error: every fetch comes here twice for each partition.</summary>
+    /// <summary>Builds the field name only on error, because every fetch calls this twice per partition.</summary>
     private static BrokerError? Negative(string list, int index, string field, int value) =>
         value >= 0 ? null : ErrorMap.OutOfRange(FieldOf(list, index, field), value, 0, int.MaxValue);
 

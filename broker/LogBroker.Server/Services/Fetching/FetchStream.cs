@@ -22,7 +22,7 @@ internal sealed class FetchStream(IBroker broker, ServerCallContext context)
     private readonly AsyncSignal _applied = new();
     private readonly FetchOut _response = new() { Addresses = context.Addresses };
 
-    /// <summary>Ends the wait of the current fetch. The send loop replaces it before it looks for the reason.</summary>
+    /// <summary>Interrupts the current fetch. The send loop replaces it before it checks for the cause.</summary>
     private CancellationTokenSource _interrupt = new();
     private StreamFetchRequest? _change;
     private long _creditBytes;
@@ -177,7 +177,7 @@ internal sealed class FetchStream(IBroker broker, ServerCallContext context)
         }
     }
 
-    /// <summary>Checks that the caller may still have a response, and takes its bytes from the credit and the quota.</summary>
+    /// <summary>Checks that the caller is still authorized, and charges a response's bytes to the credit and the quota.</summary>
     private void Charge(long bytes)
     {
         _pass.RequireValid();

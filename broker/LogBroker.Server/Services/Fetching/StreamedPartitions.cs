@@ -6,8 +6,8 @@ using LogBroker.Protocol.V1;
 namespace LogBroker.Server;
 
 /// <summary>
-/// The partitions of one fetch stream and their positions. It makes the next fetch, and turns its result into a response. Partitions take
-/// turns, so that one with a backlog starves no other. Not thread-safe.
+/// The partitions of one fetch stream and their positions. Builds the next fetch and turns its result into a response. Partitions are
+/// served round-robin, so that one with a backlog starves no other. Not thread-safe.
 /// </summary>
 internal sealed class StreamedPartitions(StreamFetchOptions options)
 {
@@ -17,7 +17,7 @@ internal sealed class StreamedPartitions(StreamFetchOptions options)
     private readonly int _bytesMin = options.MaxWaitMs == 0 ? 1 : FetchRequests.BytesMinOf(options.MinBytes);
     private readonly Dictionary<long, LinkedListNode<Streamed>> _byId = [];
 
-    /// <summary>In the order of their turns.</summary>
+    /// <summary>In round-robin order.</summary>
     private readonly LinkedList<Streamed> _partitions = [];
 
     /// <summary>The items of the current fetch: those of the first partitions.</summary>
@@ -69,7 +69,7 @@ internal sealed class StreamedPartitions(StreamFetchOptions options)
             waitMs = streamed.IsReported || _bytesMin > 1 ? waitMs : 0;
             if (streamed.HasBacklog)
             {
-                // It fills the response, so the partitions after it need not be looked at.
+                // It fills the response, so the partitions after it can be skipped.
                 waitMs = 0;
                 break;
             }
