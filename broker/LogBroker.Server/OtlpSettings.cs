@@ -111,7 +111,7 @@ internal sealed class OtlpSettings
         string[] unknown = [.. exporters.Where(e => e is not ("otlp" or "none"))];
         if (unknown.Length > 0)
         {
-            _notes.Add($"{variable} names {string.Join(", ", unknown)}; the supported exporters are otlp and none, and /metrics for Prometheus");
+            _notes.Add($"{variable} names {string.Join(", ", unknown)}; only otlp and none are supported; Prometheus uses /metrics");
         }
 
         return exporters.Contains("otlp");

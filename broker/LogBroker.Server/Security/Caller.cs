@@ -145,7 +145,8 @@ internal sealed class Caller(Visit visit, Identity identity)
         name = name[..Math.Min(name.Length, AccessChecks.NameBytesMax)];
         string kind = resource.ToString().ToLowerInvariant();
         what ??= resource == AccessResource.Cluster ? "the cluster" : $"{kind} {ShownValue.Of(name)}";
-        var denied = new BrokerError(ErrorCode.NotAuthorized, $"{identity.Principal} is not authorised: no permission to {operation} {what}")
+        string message = $"{identity.Principal} is not authorised: no permission to {operation} {what}";
+        var denied = new BrokerError(ErrorCode.NotAuthorized, message)
         {
             Metadata = new Dictionary<string, string>
             {
