@@ -108,7 +108,7 @@ until squeeze on; do
   [ "$waited" -lt 10 ] || fail "zstd is not taken after the upgrade: $(cat squeeze.out)"
   sleep 1
 done
-return_is_refused 3 'node 3 runs a version that does not read the feature codecs'
+return_is_refused 3 'node 3 runs a version that does not support the feature codecs'
 return_is_refused 2 'metadata record of unknown kind 9'
 [[ "$("$logbroker" consume squeezed)" = on0* ]] || fail "the record that was compressed by zstd is not there"
 pass "what the released version cannot read is taken after the upgrade, and that version is refused"

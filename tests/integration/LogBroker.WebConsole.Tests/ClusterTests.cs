@@ -39,9 +39,9 @@ public sealed class ClusterTests(Chromium browser) : IAsyncDisposable
         await _nodes[2].KillAsync();
         await Shop.WriteAsync(client, "orders", 3, Orders(9));
         await Expect(tail.Rows).ToHaveCountAsync(18);
-        await tab.SeesAsync("Node 3 is silent");
+        await tab.SeesAsync("Node 3 has been unreachable");
         await tab.SeesAsync("1 partition has no leader: metrics/");
-        await tab.SeesAsync("under-replicated, behind on node 3");
+        await tab.SeesAsync("under-replicated, lagging on node 3");
         await tab.SeesAsync("Nodes online2 of 3");
         await tab.LookAsync("cluster-broken");
         await tab.AuditAsync();

@@ -38,7 +38,7 @@ public sealed class SignInTests(Chromium browser)
         await tab.Link("Produce").ClickAsync();
         await tab.Button("Produce…").ClickAsync();
         await tab.Button("Write").ClickAsync();
-        await tab.SeesAsync("User:shop is not authorised: no right to Write");
+        await tab.SeesAsync("User:shop is not authorised: no permission to Write");
         await tab.Button("Cancel").ClickAsync();
         await tab.Link("Cluster").ClickAsync();
         await tab.Link("Go to your topics").ClickAsync();

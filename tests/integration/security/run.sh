@@ -80,7 +80,7 @@ change_over() {
   head -c 24 /dev/urandom | base64 > secret
   for node in 1 2 3; do open start_node "$node" "${secret[@]}"; done
   until_healthy
-  grep -q 'takes links without TLS' health.out || fail "cluster health does not name what is open: $(cat health.out)"
+  grep -q 'accepts connections without TLS' health.out || fail "cluster health does not name what is open: $(cat health.out)"
   begin_load
 
   # The first node that restarts knows the new secret only.
@@ -93,7 +93,7 @@ change_over() {
   # Its peers trust only the certificate in --peer-tls-dir.
   logbroker certs create --nodes "$nodes" --out public 2> /dev/null
   open restart_node 1 --tls-dir "$work/public/node-1" --tls:clients false --peer-tls-dir certs/node-1
-  ! grep 'takes links without TLS' health.out || fail "links are still open"
+  ! grep 'accepts connections without TLS' health.out || fail "links are still open"
   end_load "secret replaced, and links changed over to mutual TLS"
 }
 

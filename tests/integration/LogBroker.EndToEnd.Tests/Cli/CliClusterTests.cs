@@ -35,7 +35,7 @@ public sealed class CliClusterTests : IAsyncLifetime
         CliRun warning = await Run("cluster", "health");
         Assert.Equal(10, warning.ExitCode);
         Assert.Equal(
-            "WARNING: 1 partition is under-replicated, behind on node 3: orders/1; see: logbroker cluster partitions --under-replicated\n",
+            "WARNING: 1 partition is under-replicated, lagging on node 3: orders/1; see: logbroker cluster partitions --under-replicated\n",
             warning.Output);
         _cluster[1] = 0;
         CliRun critical = await Run("cluster", "health");
@@ -85,11 +85,11 @@ public sealed class CliClusterTests : IAsyncLifetime
         string[] sentences =
             [.. json.RootElement.GetProperty("problems").EnumerateArray().Select(p => p.GetProperty("sentence").GetString()!)];
         Assert.Equal(
-            ["1 partition has no leader: orders/1", $"node 2 is silent for 3.0s ({_cluster.Nodes[1].Address}: Connection refused)"],
+            ["1 partition has no leader: orders/1", $"node 2 has been unreachable for 3.0s ({_cluster.Nodes[1].Address}: Connection refused)"],
             sentences);
         CliRun partitions = await RunAt([1], "cluster", "partitions", "-l");
-        Assert.Contains("orders\t1\t0\t3\t1,2,3\t\t\t\tleaderless\tnode 2 led it and does not answer\n", partitions.Output);
-        Assert.Contains($"no answer from node 2 ({_cluster.Nodes[1].Address}: Connection refused)", partitions.Error);
+        Assert.Contains("orders\t1\t0\t3\t1,2,3\t\t\t\tleaderless\tnode 2 was the leader and does not respond\n", partitions.Output);
+        Assert.Contains($"no response from node 2 ({_cluster.Nodes[1].Address}: Connection refused)", partitions.Error);
     }
 
     [Theory]

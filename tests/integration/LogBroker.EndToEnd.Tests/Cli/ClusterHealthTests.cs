@@ -67,9 +67,9 @@ public sealed class ClusterHealthTests
             ],
             Sayings.Silence(3));
         Assert.Equal(
-            "node 3 is silent for 12.0s (127.0.0.1:7003: Connection refused) (and 1 more problem); see: logbroker cluster nodes", health.Summary);
+            "node 3 has been unreachable for 12.0s (127.0.0.1:7003: Connection refused) (and 1 more problem); see: logbroker cluster nodes", health.Summary);
         Assert.Equal(ExitCode.CheckWarning, health.Exit);
-        Assert.Equal("1 partition is under-replicated, behind on node 3: orders/0", health.Findings[1].Sentence);
+        Assert.Equal("1 partition is under-replicated, lagging on node 3: orders/0", health.Findings[1].Sentence);
         Assert.Equal("logbroker cluster partitions --under-replicated", health.Findings[1].Command);
     }
 
@@ -79,7 +79,7 @@ public sealed class ClusterHealthTests
         NodeDescription[] nodes = [Sayings.Node(1), Sayings.Node(2), Sayings.Node(3, NodeState.NeverHeard) with { Address = "" }];
         ClusterHealth health = Sayings.HealthOf(
             [Sayings.Answer(1, nodes, [Sayings.Metadata(1)]), Sayings.Answer(2, nodes, [Sayings.Metadata(2)])]);
-        Assert.Equal("node 3 was never heard; see: logbroker cluster nodes", health.Summary);
+        Assert.Equal("node 3 has never been reachable; see: logbroker cluster nodes", health.Summary);
     }
 
     [Fact]
@@ -87,7 +87,7 @@ public sealed class ClusterHealthTests
     {
         ClusterHealth health = Sayings.HealthOf(
             [Sayings.Answer(1, ThirdIsSilent, [.. Sayings.Healthy[0].Partitions]), .. Sayings.Healthy[1..]]);
-        Assert.StartsWith("node 3 is not heard by node 1: the network between them is cut", health.Summary);
+        Assert.StartsWith("node 3 is unreachable from node 1: check the network between them", health.Summary);
         Assert.Equal(ExitCode.CheckWarning, health.Exit);
     }
 
@@ -96,7 +96,7 @@ public sealed class ClusterHealthTests
     {
         ClusterHealth health = Sayings.HealthOf(Sayings.Healthy[..2], Sayings.Silence(3, "no answer in time"));
         Assert.StartsWith(
-            "node 3 does not answer here, though other nodes hear it (127.0.0.1:7003: no answer in time); see: ", health.Summary);
+            "node 3 is unreachable from this client, but other nodes reach it (127.0.0.1:7003: no answer in time); see: ", health.Summary);
     }
 
     [Fact]
@@ -104,7 +104,7 @@ public sealed class ClusterHealthTests
     {
         NodeDescription[] nodes = [Sayings.Node(1), Sayings.Node(2, NodeState.NeverHeard), Sayings.Node(3, NodeState.NeverHeard)];
         ClusterHealth health = Sayings.HealthOf([Sayings.Answer(1, nodes, [], cluster: "")]);
-        Assert.Equal("the cluster is not formed: no word from node 2, node 3; see: logbroker cluster nodes", health.Summary);
+        Assert.Equal("the cluster is not formed: no response from node 2, node 3; see: logbroker cluster nodes", health.Summary);
         Assert.Equal(ExitCode.CheckCritical, health.Exit);
     }
 
@@ -117,7 +117,7 @@ public sealed class ClusterHealthTests
             Sayings.Silence(1),
             Sayings.Silence(3));
         Assert.Equal(
-            "the cluster has no controller: topics cannot be changed; 2 of 3 nodes are silent, which is no majority left (and 3 more problems); "
+            "the cluster has no controller: topics cannot be changed; 2 of 3 nodes are unreachable, so there is no majority (and 3 more problems); "
                 + "see: logbroker cluster nodes",
             health.Summary);
         Assert.Equal("1 partition has no leader: orders/0", health.Findings[1].Sentence);
@@ -142,7 +142,7 @@ public sealed class ClusterHealthTests
         led = led with { Replicas = [led.Replicas[0], led.Replicas[1] with { IsReadmitted = false }, led.Replicas[2]] };
         ClusterHealth health = Sayings.HealthOf([Sayings.Answer(1, Sayings.Three, [Sayings.Metadata(1), led]), .. Sayings.Healthy[1..]]);
         Assert.Equal(
-            "1 partition is under-replicated, behind on node 2 (being readmitted after its disk was wiped): orders/0; "
+            "1 partition is under-replicated, lagging on node 2 (being readmitted after its disk was wiped): orders/0; "
                 + "see: logbroker cluster partitions --under-replicated",
             health.Summary);
     }
@@ -154,7 +154,7 @@ public sealed class ClusterHealthTests
         ClusterHealth health = Sayings.HealthOf([.. Sayings.Healthy.Select(a => a with { Nodes = a.Nodes with { Nodes = nodes } })]);
         Assert.True(health.IsHealthy);
         Assert.Equal(ExitCode.Ok, health.Exit);
-        Assert.EndsWith("in sync; node 2 is draining and leads 1 partition still; node 3 is draining and leads nothing", health.Summary);
+        Assert.EndsWith("in sync; node 2 is draining and leads 1 partition; node 3 is draining and leads nothing", health.Summary);
     }
 
     [Fact]
@@ -167,7 +167,7 @@ public sealed class ClusterHealthTests
                 Sayings.Answer(3, Sayings.Three, [Sayings.Metadata(3), Sayings.Led("orders", 0, 3, epoch: 6)]),
             ]);
         Assert.Equal(
-            "nodes 1 and 3 both say that they lead orders/0: node 3 does, the other has not noticed yet; see: logbroker cluster partitions",
+            "nodes 1 and 3 both claim to lead orders/0: node 3 does, the other has not noticed yet; see: logbroker cluster partitions",
             health.Summary);
     }
 

@@ -55,7 +55,7 @@ public sealed class ClusterMergeTests
         Assert.Equal(2, partition.LeaderNodeId);
         Assert.Empty(partition.Progress);
         Assert.False(partition.IsUnderReplicated);
-        Assert.Contains("node 2 does not answer", partition.Detail);
+        Assert.Contains("node 2 does not respond", partition.Detail);
         Assert.Equal([NodePresence.Online, NodePresence.Unreachable, NodePresence.Unreachable], view.Nodes.Select(n => n.Presence));
         Assert.Equal("Connection refused", view.Nodes[1].Failure);
     }
@@ -73,7 +73,7 @@ public sealed class ClusterMergeTests
             [Sayings.Silence(2)]);
         PartitionView partition = Assert.Single(view.Partitions);
         Assert.True(partition.IsLeaderless);
-        Assert.Equal("node 2 led it and does not answer", partition.Detail);
+        Assert.Equal("node 2 was the leader and does not respond", partition.Detail);
         Assert.Equal(NodePresence.Silent, view.Nodes[1].Presence);
         Assert.Equal(TimeSpan.FromMilliseconds(500), view.Nodes[1].Described.Silence);
     }

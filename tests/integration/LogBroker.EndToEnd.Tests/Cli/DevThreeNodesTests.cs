@@ -36,7 +36,7 @@ public sealed class DevThreeNodesTests : IAsyncLifetime
 
         (await Dev("kill", "1")).MustSucceed();
         (await CliRun.With(["produce", "orders", "--timeout", "2m", "-s", _servers], "a\nb\nc\n")).MustSucceed();
-        await UntilHealth(10, "WARNING: node 1 is silent");
+        await UntilHealth(10, "WARNING: node 1 has been unreachable");
         Assert.Equal("silent", (await Node(1)).GetProperty("state").GetString());
         (await Dev("restart", "1")).MustSucceed();
         (await Run("cluster", "health", "--wait-healthy", "--timeout", "2m")).MustSucceed();

@@ -26,8 +26,8 @@ public sealed class ClusterConfigurationTests : IDisposable
         { "too many", ["--cluster", string.Join(',', Enumerable.Range(1, 10).Select(i => $"{i}@127.0.0.1:{i}"))], "at most 9" },
         { "another machine without a secret", ["--cluster", "1@127.0.0.1:17071,2@192.0.2.1:17071"], "--peer-secret-file" },
         { "an open port without a secret", ["--cluster", Three, "--peer", "0.0.0.0:17071"], "--peer-secret-file" },
-        { "a port without a cluster", ["--peer", "127.0.0.1:17071"], "name all nodes with --cluster" },
-        { "a secret without a cluster", ["--peer-secret-file", "/dev/null"], "name all nodes with --cluster" },
+        { "a port without a cluster", ["--peer", "127.0.0.1:17071"], "list all nodes with --cluster" },
+        { "a secret without a cluster", ["--peer-secret-file", "/dev/null"], "list all nodes with --cluster" },
         { "no secret file", ["--cluster", Three, "--peer-secret-file", "/no/such/file"], "cannot be read" },
         { "an empty secret file", ["--cluster", Three, "--peer-secret-file", "/dev/null"], "has 0 bytes, at least 16" },
         { "joining without an id", ["--join", "127.0.0.1:17071"], "give --node-id" },
@@ -82,7 +82,7 @@ public sealed class ClusterConfigurationTests : IDisposable
         var open = options.OpenPortsWith(() => bound);
         Assert.Empty(open);
         bound = [System.Net.IPEndPoint.Parse("192.0.2.4:7071")];
-        Assert.Equal(["the peer port 192.0.2.4:7071 takes links without TLS"], open);
+        Assert.Equal(["the peer port 192.0.2.4:7071 accepts connections without TLS"], open);
     }
 
     [Fact]

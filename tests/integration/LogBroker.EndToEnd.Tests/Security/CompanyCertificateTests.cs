@@ -36,7 +36,7 @@ public sealed class CompanyCertificateTests : IDisposable
         ]);
         await using LogBrokerClient admin = ClientOf(server, Clients);
         var rule = new AccessRule("User:CN=shop", AccessOperation.All, AccessResource.Topic, "t");
-        Assert.Contains("would match nobody", await RefusalOf(admin.Access.CreateRulesAsync([rule])));
+        Assert.Contains("would match no client", await RefusalOf(admin.Access.CreateRulesAsync([rule])));
         await Assert.AllAsync([Public, peers], async other =>
         {
             await using LogBrokerClient stranger = ClientOf(server, other);
@@ -81,7 +81,7 @@ public sealed class CompanyCertificateTests : IDisposable
 
         File.WriteAllText(ListFile, pem[..^80]);
         time.Advance(TimeSpan.FromSeconds(1));
-        Assert.Contains("is cut off", file.Problem);
+        Assert.Contains("is truncated", file.Problem);
         Assert.Contains("CN=lost", file.Current.ProblemOf([lost]));
         Assert.Contains("CN=public", file.Current.ProblemOf([Public.Issue("any"), Public.Certificate]));
         Assert.Null(file.Current.ProblemOf([Clients.Issue("lost"), Clients.Certificate]));

@@ -42,8 +42,8 @@ public sealed class ListenerSecurityTests(SecuredServer secured)
     }
 
     [Theory]
-    [InlineData("mesh", "takes: password, token")]
-    [InlineData("mtls", "takes: certificate")]
+    [InlineData("mesh", "accepts: password, token")]
+    [InlineData("mtls", "accepts: certificate")]
     public Task A_listener_that_requires_credentials_names_its_own_methods(string listener, string reason) =>
         AssertRefusedAsync(OptionsOf(listener), reason);
 

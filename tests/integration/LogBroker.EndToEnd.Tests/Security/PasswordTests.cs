@@ -134,7 +134,7 @@ public sealed class PasswordTests(SecuredServer secured)
         {
             await secured.Admin.Access.DeleteUserAsync(user);
             Assert.Null(await kafka.ReceiveFrameAsync());
-            await secured.LoggedAsync("grpc port", user, "is cut off");
+            await secured.LoggedAsync("grpc port", user, "is disconnected");
         }
         else
         {

@@ -58,7 +58,7 @@ public sealed class TokenTests(SecuredServer secured)
             Provider.Rotate();
             Assert.Equal(HttpStatusCode.ServiceUnavailable, await StatusAsync(Provider.Token("admin")));
             Assert.Equal(HttpStatusCode.OK, await StatusAsync(old));
-            await secured.LoggedAsync("The identity provider does not answer");
+            await secured.LoggedAsync("The identity provider is unreachable");
         }
         finally
         {

@@ -136,7 +136,7 @@ public sealed class ClusterServiceTests : IAsyncLifetime
         Assert.Equal(
             [
                 "2 partitions have no leader",
-                "the disk is full (50 % free): producers are refused until space returns",
+                "the disk is full (50 % free): writes are rejected until space is freed",
                 "1 partitions led by node 2 have a replica that is not in sync",
             ],
             problems.Select(p => p.Sentence));
@@ -145,7 +145,7 @@ public sealed class ClusterServiceTests : IAsyncLifetime
         Assert.Equal("3 problems: 2 partitions have no leader", ClusterProblems.Summary(problems, status));
         NodeDescription[] nodes = [.. cluster.Nodes.Select(n => n with { IsHeard = n.Node == cluster.Self })];
         Assert.Equal(
-            "the cluster is not formed: no word from node 1, 3",
+            "the cluster is not formed: cannot reach node 1, 3",
             Assert.Single(ClusterProblems.Of(status, cluster with { Cluster = null, Nodes = nodes }, 10)).Sentence);
     }
 

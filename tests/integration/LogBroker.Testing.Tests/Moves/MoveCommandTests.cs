@@ -75,7 +75,7 @@ public sealed class MoveCommandTests(FourNodes cluster)
             ("replace-node 1 4 --dry-run", 0, "nothing was changed"),
             ("replace-node 1 77 -y", 2, "77"),
             ("remove-node one", 2, "'one' is no number of a node"),
-            ("add-node 8 nowhere", 2, "is no HOST:PORT"),
+            ("add-node 8 nowhere", 2, "is not HOST:PORT"),
             ("reassign -t kept --to 1,2,77 --apply", 2, "77"),
             ("reassign -t kept --to 1,2,2 --apply", 2, "node 2 is named twice"),
             ("reassign -t kept -p 5 --to 2,3,4 --apply", 3, "has no partition 5"),
