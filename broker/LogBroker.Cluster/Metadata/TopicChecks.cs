@@ -5,7 +5,7 @@ using LogBroker.Storage;
 
 namespace LogBroker.Cluster;
 
-/// <summary>Validates new and changed topics: inputs 1 to 11 of docs/faults.md. Pure.</summary>
+/// <summary>Validates new and changed topics: inputs 1 to 11 of docs/internals/faults.md. Pure.</summary>
 internal static class TopicChecks
 {
     private const int RequestIdBytesMax = 64;

@@ -3,7 +3,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cluster;
 
-/// <summary>Refusals of batches of idempotent producers, inputs 27 to 31 of docs/faults.md.</summary>
+/// <summary>Refusals of batches of idempotent producers, inputs 27 to 31 of docs/internals/faults.md.</summary>
 internal static class SequenceErrors
 {
     public static BrokerError UnknownProducer(in ProducerBatch batch) => new(

@@ -34,7 +34,7 @@ internal static class ConfigTable
     { AllowsEmpty = true, ShortFlag = "--advertise-kafka" };
 
     public static readonly ConfigKey NodeStopTimeout = new("Node:StopTimeout", ConfigType.Duration, "5s",
-        "How long calls in flight may take to finish after SIGTERM or Ctrl-C, before they are cancelled.")
+        "On SIGTERM or Ctrl-C, leadership transfer may take this long, then calls in flight as long again. Then logs are flushed.")
     { Min = 0, Max = 300_000 };
 
     public static readonly ConfigKey ListenGrpc = new("Listen:Grpc", ConfigType.Endpoint, "127.0.0.1:7070",
@@ -232,11 +232,11 @@ internal static class ConfigTable
     { Min = 64 * 1024, Max = Limits.RequestBytesMax };
 
     public static readonly ConfigKey MaxBatchesInFlight = new("Limits:MaxBatchesInFlight", ConfigType.Integer, "1024",
-        "The maximum number of unacknowledged batches on one produce stream; further ones get BUSY.")
+        "The maximum number of unacknowledged batches on one produce stream. At the limit the broker pauses reading the stream.")
     { Min = 1, Max = Limits.BatchesInFlightPerStreamMax };
 
     public static readonly ConfigKey MaxBytesInFlight = new("Limits:MaxBytesInFlight", ConfigType.Bytes, "64MiB",
-        "The maximum unacknowledged bytes on one produce stream; further batches get BUSY.")
+        "The maximum unacknowledged bytes on one produce stream. At the limit the broker pauses reading the stream.")
     { Min = 1024 * 1024, Max = Limits.BytesInFlightPerStreamMax };
 
     public static readonly ConfigKey MaxBytesInFlightTotal = new("Limits:MaxBytesInFlightTotal", ConfigType.Bytes, "256MiB",

@@ -43,7 +43,7 @@ public sealed class ReportPageTests
             [.. files.Select(f => ResultFileJson.Read(Path.Combine(RepositoryRoot.Path, "bench", "baselines", $"{f}.json")))]);
         Assert.Equal(page, ReportPage.Fill(page, "docs/reference/benchmarks.md", runs));
         Assert.All(ReportPage.ChartsOf(page), c => Assert.True(
-            System.IO.File.Exists(Path.Combine(RepositoryRoot.Path, "docs", c.Path)), c.Path));
+            System.IO.File.Exists(Path.Combine(RepositoryRoot.Path, "docs", "reference", c.Path)), c.Path));
     }
 
     [Fact]
