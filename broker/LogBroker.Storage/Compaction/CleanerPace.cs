@@ -1,18 +1,15 @@
 namespace LogBroker.Storage;
 
-/// <summary>
-/// Limits the reads and writes of a compaction to a number of bytes per second, and stops it when asked. For one thread; any thread may
-/// cancel the token.
-/// </summary>
+/// <summary>Throttles and cancels the reads and writes of a compaction. Single-threaded; any thread may cancel the token.</summary>
 /// <param name="time">The clock that the rate is measured by.</param>
-/// <param name="bytesPerSecond">The rate; 0 is no bound.</param>
+/// <param name="bytesPerSecond">The rate; 0 is unlimited.</param>
 /// <param name="stop">Ends the waiting, and the compaction.</param>
 public sealed class CleanerPace(TimeProvider time, long bytesPerSecond, CancellationToken stop)
 {
     private readonly long _started = time.GetTimestamp();
     private long _bytes;
 
-    /// <summary>No bound, and no end.</summary>
+    /// <summary>Never throttles and is never cancelled.</summary>
     public static CleanerPace Unbounded { get; } = new(TimeProvider.System, 0, CancellationToken.None);
 
     /// <summary>True when the compaction is to end.</summary>

@@ -5,7 +5,7 @@ namespace LogBroker.Storage;
 /// <summary>How far a log is compacted, and what compaction took out of it. Owner: the writer; any thread reads the offsets.</summary>
 internal sealed class CompactedPart
 {
-    /// <summary>What is not known may be long ago.</summary>
+    /// <summary>An unknown expiry time counts as long past.</summary>
     private const long TombstonesEndUnknownMs = 1;
 
     private readonly PublishedLog _log;
@@ -35,10 +35,10 @@ internal sealed class CompactedPart
     /// <summary>As <see cref="PartitionLog.SupersededUpto"/>.</summary>
     public Offset SupersededUpto => new(Volatile.Read(ref _supersededUpto));
 
-    /// <summary>True when all tombstones of the compacted part have had their time. One compaction removes them all.</summary>
+    /// <summary>True when all tombstones of the compacted part have expired. One compaction removes them all.</summary>
     public bool MayDropTombstones(long nowMs) => _tombstonesEndMs > 0 && nowMs >= _tombstonesEndMs;
 
-    /// <summary>Notes what a compaction removes. The batch must be synced before the new files replace the segments.</summary>
+    /// <summary>Records what a compaction removes. The batch must be synced before the new files replace the segments.</summary>
     public void NoteRemoved(CompactionResult result, StateBatch batch)
     {
         if (result.TombstonesDroppedUpTo > TombstonesDroppedUpTo)
@@ -54,7 +54,7 @@ internal sealed class CompactedPart
         }
     }
 
-    /// <summary>Notes how far the log is compacted, when the files of a compaction are in place.</summary>
+    /// <summary>Records how far the log is compacted, when the files of a compaction are in place.</summary>
     public void Extend(Offset cleanedUpto, long tombstonesEndMs, StateBatch batch)
     {
         Volatile.Write(ref _cleanedUpto, Math.Max(_cleanedUpto, cleanedUpto.Value));
@@ -63,7 +63,7 @@ internal sealed class CompactedPart
         RecoveryCheckpoint.StoreTombstonesEnd(batch, _log.Id, CleanedUpto, tombstonesEndMs);
     }
 
-    /// <summary>Ends the compacted part at a cut: what follows that is not compacted.</summary>
+    /// <summary>Shortens the compacted part after a truncation: later appends are not compacted.</summary>
     public void CutTo(Offset end, StateBatch batch)
     {
         if (CleanedUpto > end)
@@ -73,7 +73,7 @@ internal sealed class CompactedPart
         }
     }
 
-    /// <summary>Forgets it, of a log that begins anew. That tombstones were taken out of the old one stays known.</summary>
+    /// <summary>Clears the state when the log is reset. The offset up to which tombstones were dropped is kept.</summary>
     public void Reset()
     {
         Volatile.Write(ref _cleanedUpto, 0);

@@ -3,9 +3,9 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Storage;
 
-/// <summary>How much of a log waits for compaction. Bytes of closed segments; the open one does not count.</summary>
-/// <param name="CleanBytes">Of segments that were compacted.</param>
-/// <param name="DirtyBytes">Of segments that were not yet and may be.</param>
+/// <summary>How much of a log waits for compaction. Bytes of closed segments; the active segment does not count.</summary>
+/// <param name="CleanBytes">Bytes of compacted segments.</param>
+/// <param name="DirtyBytes">Bytes of segments that are eligible but not yet compacted.</param>
 /// <param name="OldestMs">Append time of the oldest dirty record, milliseconds since 1970-01-01; -1 without one.</param>
 /// <param name="IsDue">True when the topic's settings ask for a compaction now.</param>
 public readonly record struct LogDirt(long CleanBytes, long DirtyBytes, long OldestMs, bool IsDue)
@@ -65,9 +65,7 @@ public sealed class CompactionPlan
 /// <summary>A new file that will replace one or more neighbouring segments.</summary>
 internal sealed record Replacement(ImmutableArray<Segment> Old, Segment New, string Path);
 
-/// <summary>
-/// The result of <see cref="LogCleaner.Run"/>: temporary files, which <see cref="PartitionLog.FinishCompaction"/> puts in place.
-/// </summary>
+/// <summary>The temporary files from <see cref="LogCleaner.Run"/>, for <see cref="PartitionLog.FinishCompaction"/>.</summary>
 public sealed class CompactionResult
 {
     internal CompactionResult(CompactionPlan plan, Offset cleanedUpto, IReadOnlyList<Replacement> replacements)
@@ -86,7 +84,7 @@ public sealed class CompactionResult
     /// <summary>Bytes read, of both passes.</summary>
     public long BytesRead { get; init; }
 
-    /// <summary>Bytes of the segments that were looked at.</summary>
+    /// <summary>Bytes of the segments that were examined.</summary>
     public long BytesBefore { get; init; }
 
     /// <summary>Bytes that are left of them.</summary>
@@ -103,7 +101,7 @@ public sealed class CompactionResult
     /// </summary>
     public Offset SupersededUpto { get; init; } = Offset.Zero;
 
-    /// <summary>The offset after the last tombstone that was removed because its time is over; 0 without one.</summary>
+    /// <summary>The offset after the last expired tombstone that was removed; 0 if there was none.</summary>
     public Offset TombstonesDroppedUpTo { get; init; } = Offset.Zero;
 
     /// <summary>When the last remaining tombstone may go, in milliseconds since 1970-01-01; 0 without one.</summary>

@@ -6,7 +6,7 @@ namespace LogBroker.Storage;
 
 /// <summary>
 /// SipHash-2-4 with 128 bits and a key that is drawn per process. If two keys of records had the same hash, compaction would lose a record,
-/// so nobody may be able to construct such keys. Immutable, thread-safe.
+/// so clients must not be able to construct collisions. Immutable, thread-safe.
 /// </summary>
 internal sealed class KeyHash
 {

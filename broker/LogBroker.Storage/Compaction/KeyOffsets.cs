@@ -8,7 +8,6 @@ namespace LogBroker.Storage;
 /// </summary>
 internal sealed class KeyOffsets
 {
-    /// <summary>Bytes of one entry.</summary>
     public const int EntryBytes = 24;
 
     private readonly KeyHash _hash;
@@ -23,10 +22,9 @@ internal sealed class KeyOffsets
         _countMax = (int)(_entries.Length * 9L / 10);
     }
 
-    /// <summary>Keys in it.</summary>
     public int Count { get; private set; }
 
-    /// <summary>Notes the offset of a record. False, and nothing noted, when there is no room for another key.</summary>
+    /// <summary>Records the offset of a key. Returns false and changes nothing when the key is new and the map is full.</summary>
     public bool TryPut(ReadOnlySpan<byte> key, Offset offset)
     {
         ref Entry entry = ref Find(key, out (ulong Low, ulong High) hash);
@@ -45,7 +43,7 @@ internal sealed class KeyOffsets
         return true;
     }
 
-    /// <summary>The last offset noted for a key, or none.</summary>
+    /// <summary>The last offset recorded for a key, or none.</summary>
     public Offset Find(ReadOnlySpan<byte> key) => new(Find(key, out _).OffsetPlusOne - 1);
 
     private ref Entry Find(ReadOnlySpan<byte> key, out (ulong Low, ulong High) hash)

@@ -8,10 +8,10 @@ namespace LogBroker.Storage;
 /// to temporary files. Offsets and order never change, and neither does anything above the high watermark.
 /// </summary>
 /// <remarks>
-/// Memory is bounded: the map, a buffer of 512 KiB, one batch and its inflated records. When the map is full, only the part before the
+/// Memory is bounded: the map, a buffer of 512 KiB, one batch and its decompressed records. When the map is full, only the part before the
 /// first record that did not fit is compacted. Owner: one thread at a time; the log continues meanwhile.
 /// <para>
-/// Failure policy: when only the disk's headroom is left, the finished part counts and makes room for the next time. When the log was
+/// Failure policy: when only the disk's headroom is left, the finished part is kept and frees space for the next run. When the log was
 /// closed or its segments were removed, nothing has changed. Damage quarantines the partition. Any other failed write or sync ends the
 /// process.
 /// </para>
@@ -26,9 +26,7 @@ public sealed class LogCleaner(LogEnvironment env, long mapBytes)
     private KeyOffsets _map = null!;
     private long _bytesRead;
 
-    /// <summary>
-    /// Gives the calling thread a low priority, which the disk's scheduler respects. .NET's own priorities do nothing on Linux.
-    /// </summary>
+    /// <summary>Lowers the calling thread's CPU and I/O priority. .NET thread priorities have no effect on Linux.</summary>
     public static void LowerThisThread()
     {
         if (HostSystem.CallsLinux)
@@ -140,7 +138,7 @@ public sealed class LogCleaner(LogEnvironment env, long mapBytes)
             }
             catch (DiskException e) when (e is DiskFullException or DiskBusyException && replacements.Count > 0)
             {
-                upto = group[0].Base; // what is done makes room for the rest
+                upto = group[0].Base; // the finished part frees space for the rest
                 break;
             }
         }
@@ -158,12 +156,12 @@ public sealed class LogCleaner(LogEnvironment env, long mapBytes)
         };
     }
 
-    /// <summary>Room for as many keys as there may be records to look at.</summary>
+    /// <summary>Map size for the worst case, in which every dirty record has a distinct key.</summary>
     private static long MapBytesFor(CompactionPlan plan) =>
         Math.Min(plan.End - Offset.Min(plan.End, plan.FirstDirty), int.MaxValue) * KeyOffsets.EntryBytes * 10 / 9
         + (16 * KeyOffsets.EntryBytes);
 
-    /// <summary>Fills the map from the dirty part; the offset after the last record that it knows, null when it is to end.</summary>
+    /// <summary>Fills the map from the dirty part. Returns the offset after the last mapped record, or null if stopped.</summary>
     private Offset? Read(CompactionPlan plan, CleanerPace pace)
     {
         foreach (Segment segment in plan.Segments)
@@ -202,7 +200,7 @@ public sealed class LogCleaner(LogEnvironment env, long mapBytes)
         return plan.End;
     }
 
-    /// <summary>Notes the records of a batch; the offset of the first that the map has no room for, or null.</summary>
+    /// <summary>Adds a batch's keys to the map. Returns the offset of the first record that does not fit, or null.</summary>
     private Offset? Note(ReadOnlyMemory<byte> bytes, Offset from)
     {
         using var memory = new RecordMemory();
@@ -211,7 +209,7 @@ public sealed class LogCleaner(LogEnvironment env, long mapBytes)
             || batch.NextOffset <= from
             || RecordReader.TryOpen(bytes, InflationBounds.BytesMax, memory, out RecordReader records) is not null)
         {
-            return null; // what cannot be read is not compacted
+            return null; // unreadable batches are not compacted
         }
 
         while (records.MoveNext())

@@ -4,8 +4,8 @@ using LogBroker.Protocol;
 namespace LogBroker.Storage;
 
 /// <summary>
-/// Says when a log is due for compaction, plans it, and puts its files in place. A log to which nobody writes any more is compacted as
-/// well: no new record would trigger the next compaction. Owner: the writer.
+/// Decides when a log is due for compaction, plans it, and swaps in the new files. Idle logs are compacted too, because no new record would
+/// trigger their next compaction. Owner: the writer.
 /// </summary>
 internal sealed class LogCompaction(
     PublishedLog log, SegmentRoller roller, LogFlush flush, LogCheckpoint checkpoint, CompactedPart compacted)
@@ -225,8 +225,8 @@ internal sealed class LogCompaction(
     }
 
     /// <summary>
-    /// True when nothing was appended for delete.retention.ms. Tombstones that are not compacted yet would otherwise stay for ever: too
-    /// little of the log is dirty, or they are in the open segment.
+    /// True when nothing was appended for delete.retention.ms. Without this check, uncompacted tombstones would stay forever when the dirty
+    /// ratio is too low or they are in the active segment.
     /// </summary>
     private bool IsQuiet(long nowMs)
     {

@@ -293,7 +293,7 @@ internal sealed class SegmentRewrite : IDisposable
 /// <param name="newHorizonMs">When tombstones that are seen for the first time may go.</param>
 internal sealed class CompactionFilter(KeyOffsets map, Offset tombstonesStayFrom, Offset end, long nowMs, long newHorizonMs) : IRecordFilter
 {
-    /// <summary>A tombstone whose time is over and that somebody still needs is looked at again after this time.</summary>
+    /// <summary>Delay before an expired tombstone that is still needed is checked again.</summary>
     private const long LookAgainMs = 60_000;
 
     /// <summary>After the last tombstone that expired; 0 without one.</summary>

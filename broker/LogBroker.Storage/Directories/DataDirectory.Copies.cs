@@ -2,18 +2,18 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Storage;
 
-/// <content>What a directory is that was copied, or restored from a copy.</content>
+/// <content>Handles directories that were copied or restored from a backup.</content>
 public sealed partial class DataDirectory
 {
     private const string RestoredName = "restored.signal";
 
-    /// <summary>When the topics' directory was made, to be compared only: a copy has another birth. 0 where that is not known.</summary>
+    /// <summary>Creation time of the topics directory, or 0 if unknown. Only for comparison: a copy has a different one.</summary>
     public long Birth => _disk.BirthOf(TopicsPath);
 
-    /// <summary>True when an operator says that all nodes of the cluster start from copies: see <see cref="RestoreDone"/>.</summary>
+    /// <summary>True when an operator has signalled that all nodes start from backups: see <see cref="RestoreDone"/>.</summary>
     public bool IsRestored => _disk.FileExists(Path + "/" + RestoredName);
 
-    /// <summary>Removes the signal, after everything that it asks for is durable.</summary>
+    /// <summary>Removes the restore signal. Call after all changes of the restore are durable.</summary>
     public void RestoreDone()
     {
         _disk.DeleteFile(Path + "/" + RestoredName);
@@ -21,9 +21,8 @@ public sealed partial class DataDirectory
     }
 
     /// <summary>
-    /// Makes the directory another disk for the other nodes, because it no longer has what it promised them. Its data stays, as when a
-    /// state store was lost (R23). Durable when it returns; after a crash before that the next <see cref="Attach"/> finds all of it or
-    /// nothing.
+    /// Assigns a new directory id, because the directory has lost data that it acknowledged to other nodes. Its data stays, as after a lost
+    /// state store (R23). Durable on return; after a crash the next <see cref="Attach"/> sees the whole change or none.
     /// </summary>
     public void BecomeAnother(IStateStore state)
     {
@@ -37,7 +36,7 @@ public sealed partial class DataDirectory
 
     private void TakeNewDirectoryId() => ChangeMeta(meta => meta with { DirectoryId = new DirectoryId(_options.NewId()) });
 
-    /// <summary>Forgets readmissions of replicas: they held for the disk that this directory was before.</summary>
+    /// <summary>Deletes the replicas' readmissions, which were valid only for the previous directory id.</summary>
     private static void ForgetReplicaIdentities(IStateStore state, StateBatch batch)
     {
         foreach ((byte[] key, _) in state.Scan(StateKey.OfPartitions()))

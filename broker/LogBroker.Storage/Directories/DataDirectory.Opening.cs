@@ -2,7 +2,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Storage;
 
-/// <summary>Which directories may be used, and how a new one begins.</summary>
+/// <summary>Validates an existing directory or initializes a new one.</summary>
 public sealed partial class DataDirectory
 {
     private static Result<DataDirectory> OpenLocked(IDisk disk, string path, IDisposable fileLock, DataDirectoryOptions options)
@@ -35,7 +35,7 @@ public sealed partial class DataDirectory
         return new DataDirectory(disk, path, fileLock, fresh, options, isNew: true, wasClean: true);
     }
 
-    /// <summary>Why this node may not use the directory, or null, and its identity if it has one. Changes nothing.</summary>
+    /// <summary>Reads the directory's identity, if any, and returns why this node may not use it, or null. Changes nothing.</summary>
     private static BrokerError? Examine(IDisk disk, string path, DataDirectoryOptions options, out MetaFile? meta)
     {
         meta = null;
@@ -70,15 +70,15 @@ public sealed partial class DataDirectory
             : null;
     }
 
-    /// <summary>True for what an interrupted first start leaves, and for what comes with a volume.</summary>
+    /// <summary>True for leftovers of an interrupted first start, and for entries that the volume creates itself.</summary>
     private static bool MayBeInNew(IDisk disk, string path, DiskEntry entry) =>
         entry.Name is LockName or StateName or MetaFile.FileName + SegmentName.Temporary
         || VolumeEntry.IsKnown(entry.Name)
         || (entry.Name == TopicsName && entry.IsDirectory && disk.List(path + "/" + TopicsName).All(e => VolumeEntry.IsKnown(e.Name)));
 
     /// <summary>
-    /// A node of a cluster never starts alone, and a node alone becomes only a cluster of itself. Which other nodes a member names does
-    /// not matter: the metadata log says who belongs to the cluster.
+    /// A cluster member never starts standalone, and a standalone node can only become a cluster of one. The other nodes in a member's
+    /// configuration do not matter: the metadata log defines the membership.
     /// </summary>
     private static BrokerError? RefusalOfVoters(string path, MetaFile meta, DataDirectoryOptions options)
     {

@@ -2,7 +2,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Storage;
 
-/// <summary>Who opens a data directory.</summary>
+/// <summary>Identifies the node that opens a data directory.</summary>
 /// <param name="NodeId">The node; it must be the directory's.</param>
 /// <param name="ClusterId">The cluster, if the caller knows it; a new directory gets this one, or a new one.</param>
 public sealed record DataDirectoryOptions(NodeId NodeId, ClusterId? ClusterId = null)
@@ -10,7 +10,7 @@ public sealed record DataDirectoryOptions(NodeId NodeId, ClusterId? ClusterId = 
     /// <summary>Source of the ids of a new directory; simulations give their own.</summary>
     public Func<Guid> NewId { get; init; } = Guid.NewGuid;
 
-    /// <summary>The configured nodes of the cluster in order; empty for a node alone. They need not be those of the forming.</summary>
+    /// <summary>The configured nodes in order; empty for a standalone node. They may differ from those at bootstrap.</summary>
     public IReadOnlyList<NodeId> Voters { get; init; } = [];
 
     /// <summary>True for a node that is to join a running cluster, or has done so: it never forms one.</summary>
@@ -58,7 +58,7 @@ public sealed record PartitionDirectory(string TopicDirectory, int Index, string
 ///   clean-shutdown           there after an orderly end, removed at start
 ///   restored.signal          put there by an operator who restored the whole cluster, removed at start
 ///   state/                   the state store
-///   tables/                  views of tables, there once one was used; made anew from the logs where it is missing or damaged
+///   tables/                  materialized tables, created on first use; rebuilt from the logs if missing or damaged
 ///   topics/NAME~ID8/N/       partition N of a topic; NAME~ID8~deleted and N.K~deleted are being removed
 /// </code>
 /// </summary>
@@ -105,10 +105,10 @@ public sealed partial class DataDirectory : IDisposable
     /// <summary>Its identity. A change shows once it is durable.</summary>
     public MetaFile Meta => _meta;
 
-    /// <summary>True until <see cref="Attach"/> has made a new directory a whole one.</summary>
+    /// <summary>True until <see cref="Attach"/> has finished initializing a new directory.</summary>
     public bool IsNew { get; private set; }
 
-    /// <summary>True when the last process ended in good order.</summary>
+    /// <summary>True when the last process shut down cleanly.</summary>
     public bool WasCleanShutdown { get; }
 
     /// <summary>Where the state store lives.</summary>
@@ -130,7 +130,7 @@ public sealed partial class DataDirectory : IDisposable
             CreateWithParents(disk, path);
             if (Examine(disk, path, options, out _) is { } refusal)
             {
-                // Looked at before the lock is taken, which makes a file.
+                // Checked before locking, because the lock creates a file.
                 return refusal;
             }
 
@@ -184,7 +184,7 @@ public sealed partial class DataDirectory : IDisposable
         }
     }
 
-    /// <summary>Opens the RocksDB of table views. A damaged one is replaced by an empty one: the logs have all of it.</summary>
+    /// <summary>Opens the RocksDB of materialized tables. A damaged one is replaced by an empty one: the logs have all data.</summary>
     /// <exception cref="DiskException">The file system refused.</exception>
     public ITableStore OpenTableStore()
     {
@@ -202,7 +202,7 @@ public sealed partial class DataDirectory : IDisposable
 
     /// <summary>
     /// Ties directory and state store to each other: completes a new directory, and checks that the store belongs to it. Removes what a
-    /// crash left of deleted topics and partitions. A node alone that is started as a cluster of one becomes that here.
+    /// crash left of deleted topics and partitions. A standalone node that is started as a cluster of one becomes that here.
     /// </summary>
     public StateCondition Attach(IStateStore state)
     {
@@ -211,7 +211,7 @@ public sealed partial class DataDirectory : IDisposable
         var batch = new StateBatch();
         if (!isIntact && !IsNew && !Meta.IsLoneVoter)
         {
-            // R23: votes are gone, so this is another disk to the others; in that order, for a crash in between finds the same again.
+            // R23: the votes are lost, so the directory needs a new id. The id changes first, so a crash in between is detected again.
             TakeNewDirectoryId();
             own = Meta.DirectoryId.Value.ToByteArray(bigEndian: true);
             ForgetReplicaIdentities(state, batch);
@@ -219,11 +219,11 @@ public sealed partial class DataDirectory : IDisposable
 
         if (!isIntact && _disk.DirectoryExists(Path + "/" + TablesName))
         {
-            // Which tombstones compaction took out is forgotten: a view may have missed one.
+            // The record of dropped tombstones is lost, so a materialized table may have missed one.
             DirectoryTree.Delete(_disk, Path + "/" + TablesName);
         }
 
-        // Synced even when it says nothing new: a killed process may have left votes and log starts that only the page cache knows,
+        // Synced even when nothing changes: a killed process may have left votes and log starts that only the page cache knows,
         // and this start acts on what it reads.
         state.Write(batch.Put(DirectoryIdKey, own), sync: true);
         _disk.CreateDirectory(TopicsPath);
@@ -301,7 +301,7 @@ public sealed partial class DataDirectory : IDisposable
     }
 
     /// <summary>
-    /// Removes the replica of a partition that has moved away (R39): its state but for its identity, then its name, then its files. Its log
+    /// Removes the replica of a partition that has moved away (R39): its state except its identity, then its name, then its files. Its log
     /// must be closed, and its identity must have no vote. Durable when it returns, and safe to repeat.
     /// </summary>
     /// <remarks>
@@ -314,7 +314,7 @@ public sealed partial class DataDirectory : IDisposable
         _topics.Delete(topic, id, index);
     }
 
-    /// <summary>Forgets the state of a closed partition, and gives its directory a name that nothing opens; that path.</summary>
+    /// <summary>Deletes a closed partition's state and renames its directory so that it is never opened. Returns the new path.</summary>
     public string SetAside(PartitionDirectory partition, PartitionId? id, IStateStore state, Epoch recovery)
     {
         if (id is { } known)
@@ -335,7 +335,7 @@ public sealed partial class DataDirectory : IDisposable
     public static IReadOnlyList<PartitionDirectory> ListPartitions(IDisk disk, string dataDirectory) =>
         new TopicDirectories(disk, dataDirectory + "/" + TopicsName).List();
 
-    /// <summary>Notes that everything was closed in good order. Call last, before <see cref="Dispose"/>.</summary>
+    /// <summary>Writes the clean-shutdown marker. Call last, before <see cref="Dispose"/>.</summary>
     public void MarkCleanShutdown()
     {
         string path = Path + "/" + CleanName;
@@ -347,13 +347,13 @@ public sealed partial class DataDirectory : IDisposable
         }
         catch (DiskFullException)
         {
-            return; // the next start looks closer than it would have to
+            return; // the next start runs a full recovery
         }
 
         _disk.SyncDirectory(Path);
     }
 
-    /// <summary>Gives the lock back.</summary>
+    /// <summary>Releases the lock.</summary>
     public void Dispose() => _lock.Dispose();
 
     private static void DeleteState(IStateStore state, byte[] prefix, StateKind? kept)
@@ -385,8 +385,8 @@ public sealed partial class DataDirectory : IDisposable
     }
 
     /// <summary>
-    /// Makes a node alone the only founder of its cluster, in one write. The format rises with it: older programs would find no replicas
-    /// for the topics that were made alone.
+    /// Makes a standalone node the only bootstrap voter of its cluster, in one write. Also raises the format version, because older
+    /// programs would find no replicas for topics created in standalone mode.
     /// </summary>
     private void BecomeClusterOfOne() => ChangeMeta(meta => meta with
     {

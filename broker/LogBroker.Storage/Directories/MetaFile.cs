@@ -6,7 +6,7 @@ using LogBroker.Protocol;
 namespace LogBroker.Storage;
 
 /// <summary>
-/// Whose data directory this is; the file <c>meta.json</c>, written by writing it aside and renaming. Immutable.
+/// The identity of a data directory: the file <c>meta.json</c>, replaced atomically by a rename. Immutable.
 /// <code>
 /// { "formatVersion": 1, "clusterId": "32 hex", "nodeId": 1, "directoryId": "32 hex", "loneVoter": true }
 /// </code>
@@ -21,13 +21,10 @@ namespace LogBroker.Storage;
 /// <param name="IsLoneVoter">True while this node alone is the voter set, so that it may rebuild lost state from its log (R30).</param>
 public sealed record MetaFile(int FormatVersion, ClusterId ClusterId, NodeId NodeId, DirectoryId DirectoryId, bool IsLoneVoter)
 {
-    /// <summary>
-    /// The voters at forming and the directories they had then (R27), in order of id; empty for a node alone. A node that joined later is
-    /// not among them.
-    /// </summary>
+    /// <summary>The voters and their directory ids at cluster bootstrap (R27), ordered by id; empty for a standalone node.</summary>
     public IReadOnlyList<FormedVoter> FormedWith { get; init; } = [];
 
-    /// <summary>False of one that was read without a checksum: to be written again.</summary>
+    /// <summary>False when the file was read without a checksum and must be rewritten.</summary>
     public bool HasChecksum { get; init; } = true;
 
     /// <summary>True when the directory belongs to a cluster, of one node or more.</summary>

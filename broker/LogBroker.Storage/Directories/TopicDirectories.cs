@@ -14,7 +14,7 @@ internal sealed class TopicDirectories(IDisk disk, string root)
 
     private static readonly SearchValues<char> IdDigits = SearchValues.Create("0123456789abcdef");
 
-    private readonly Lock _gate = new(); // held while the directory of a topic comes, or goes for being empty
+    private readonly Lock _gate = new(); // held while a topic directory is created, or removed because it is empty
 
     public static string NameOf(string topic, TopicId id) =>
         string.Concat(topic.AsSpan(0, Math.Min(topic.Length, Limits.TopicNameInDirectoryCharsMax)), "~", id.Short);

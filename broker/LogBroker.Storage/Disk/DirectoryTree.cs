@@ -34,7 +34,7 @@ internal static class DirectoryTree
         }
         catch (DiskFailedException e) when (e.Errno == LinuxErrno.Enotempty)
         {
-            // What the volume has in it keeps it.
+            // The directory stays because the volume has its own entries in it.
         }
     }
 }

@@ -2,15 +2,13 @@ using System.Diagnostics.Metrics;
 
 namespace LogBroker.Storage;
 
-/// <summary>
-/// Buckets for histograms in seconds. The defaults of OpenTelemetry are for milliseconds: an fsync would always be in the first.
-/// </summary>
+/// <summary>Histogram buckets in seconds. OpenTelemetry's defaults assume milliseconds, so every fsync would be in the first.</summary>
 public static class SecondsBuckets
 {
     private static readonly double[] UpToTenSeconds =
         [0.0001, 0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10];
 
-    /// <summary>For what takes from a tenth of a millisecond to ten seconds.</summary>
+    /// <summary>Buckets from 0.1 ms to 10 s.</summary>
     public static InstrumentAdvice<double> Latency { get; } = new() { HistogramBucketBoundaries = UpToTenSeconds };
 
     /// <summary>The same, and up to an hour: recoveries, and calls that are streams.</summary>

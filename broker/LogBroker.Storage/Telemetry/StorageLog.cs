@@ -9,13 +9,13 @@ internal static partial class StorageLog
     [LoggerMessage(2000, LogLevel.Error, "Partition {Partition} is quarantined: {File} at byte {Position}: {Reason}")]
     public static partial void Quarantined(ILogger logger, PartitionId partition, string file, long position, string reason);
 
-    [LoggerMessage(2001, LogLevel.Warning, "Partition {Partition}: incomplete end cut: {File} at byte {Position}, {Bytes} bytes: {Reason}")]
+    [LoggerMessage(2001, LogLevel.Warning, "Partition {Partition}: torn tail truncated: {File} at byte {Position}, {Bytes} bytes: {Reason}")]
     public static partial void TailCut(ILogger logger, PartitionId partition, string file, long position, long bytes, string reason);
 
     [LoggerMessage(
         2002,
         LogLevel.Error,
-        "Partition {Partition}: valid batches behind a bad one above the last flush: {File} cut at byte {Position}: {Reason}; "
+        "Partition {Partition}: valid batches after a corrupt one above the last flush: {File} truncated at byte {Position}: {Reason}; "
         + "the bytes are kept in {CutFile}")]
     public static partial void DamageCut(ILogger logger, PartitionId partition, string file, long position, string reason, string cutFile);
 
@@ -28,10 +28,10 @@ internal static partial class StorageLog
     [LoggerMessage(
         2005,
         LogLevel.Warning,
-        "Partition {Partition}: the state store knew nothing of it; rebuilt from its segments: log start {LogStart}, end {End}")]
+        "Partition {Partition}: not found in the state store; rebuilt from its segments: log start {LogStart}, end {End}")]
     public static partial void StateRebuilt(ILogger logger, PartitionId partition, LogPosition logStart, LogPosition end);
 
-    [LoggerMessage(2006, LogLevel.Warning, "No room on the disk of {Directory}: appends are refused until there is")]
+    [LoggerMessage(2006, LogLevel.Warning, "The disk of {Directory} is full: appends are refused until space is freed")]
     public static partial void DiskFull(ILogger logger, string directory);
 
     [LoggerMessage(2020, LogLevel.Information, "Reads are mapped, at most {Count} segments at once: {Reason}")]

@@ -3,8 +3,8 @@ using System.Diagnostics.Metrics;
 namespace LogBroker.Storage;
 
 /// <summary>
-/// What storage counts and times, on the meter <see cref="MeterName"/>; durations in seconds. Thread-safe, no allocation per call.
-/// No instrument has labels: whoever shows them shows one series of each, from the start.
+/// Storage metrics, on the meter <see cref="MeterName"/>; durations in seconds. Thread-safe, no allocation per call. No instrument has
+/// labels, so an exporter shows one series for each from startup.
 /// </summary>
 public sealed class StorageMetrics : IDisposable
 {
@@ -17,23 +17,23 @@ public sealed class StorageMetrics : IDisposable
     public StorageMetrics()
     {
         FsyncSeconds = Seconds("logbroker_fsync_duration_seconds", "One fdatasync of a data file.", SecondsBuckets.Latency);
-        FlushTurnSeconds = Seconds("logbroker_flush_turn_duration_seconds", "One turn over all dirty files.", SecondsBuckets.Latency);
+        FlushTurnSeconds = Seconds("logbroker_flush_turn_duration_seconds", "One flush of all dirty files.", SecondsBuckets.Latency);
         AppendSeconds = Seconds("logbroker_append_duration_seconds", "One group written to the page cache.", SecondsBuckets.Latency);
         AppendedBytes = _meter.CreateCounter<long>("logbroker_append_bytes_total", "By", "Bytes appended to logs.");
         CorruptBatches = _meter.CreateCounter<long>("logbroker_corrupt_batches_total", null, "Damaged places found in logs.");
-        TornTails = _meter.CreateCounter<long>("logbroker_torn_tails_total", null, "Incomplete ends cut at recovery.");
+        TornTails = _meter.CreateCounter<long>("logbroker_torn_tails_total", null, "Torn tails truncated at recovery.");
         RecoverySeconds = Seconds("logbroker_recovery_duration_seconds", "Recovery of one partition.", SecondsBuckets.LatencyToHours);
-        SegmentsRolled = _meter.CreateCounter<long>("logbroker_segments_rolled_total", null, "Segments begun behind another.");
+        SegmentsRolled = _meter.CreateCounter<long>("logbroker_segments_rolled_total", null, "Segments rolled.");
         SegmentsDeleted = _meter.CreateCounter<long>("logbroker_segments_deleted_total", null, "Segments removed.");
         Compactions = _meter.CreateCounter<long>("logbroker_cleaner_runs_total", null, "Compactions of a log that were put in place.");
         CompactionsAbandoned = _meter.CreateCounter<long>(
-            "logbroker_cleaner_abandoned_total", null, "Compactions given up for want of room, to be tried again.");
+            "logbroker_cleaner_abandoned_total", null, "Compactions aborted for lack of disk space; they are retried.");
         CompactionBytesRead = _meter.CreateCounter<long>("logbroker_cleaner_read_bytes_total", "By", "Bytes of log read by compactions.");
         CompactionBytesWritten = _meter.CreateCounter<long>(
             "logbroker_cleaner_written_bytes_total", "By", "Bytes of segments that compactions put in place.");
         CompactionRecordsRemoved = _meter.CreateCounter<long>(
             "logbroker_cleaner_records_removed_total", null, "Superseded records and expired tombstones removed.");
-        DiskFullRefusals = _meter.CreateCounter<long>("logbroker_disk_full_refusals_total", null, "Groups refused for want of room.");
+        DiskFullRefusals = _meter.CreateCounter<long>("logbroker_disk_full_refusals_total", null, "Groups refused due to a full disk.");
         Mappings = _meter.CreateUpDownCounter<long>("logbroker_segment_mappings", null, "Memory mappings of segments.");
         MappedBytes = _meter.CreateUpDownCounter<long>("logbroker_segment_mapped_bytes", "By", "Address space that these mappings take.");
         MappedReadBytes = _meter.CreateCounter<long>("logbroker_read_mapped_bytes_total", "By", "Bytes served from mappings.");
@@ -45,7 +45,7 @@ public sealed class StorageMetrics : IDisposable
     /// <summary>Duration of single syncs of data files; its count is the number of syncs.</summary>
     public Histogram<double> FsyncSeconds { get; }
 
-    /// <summary>Duration of flush turns.</summary>
+    /// <summary>Duration of group commits.</summary>
     public Histogram<double> FlushTurnSeconds { get; }
 
     /// <summary>Duration of group writes.</summary>
@@ -57,13 +57,13 @@ public sealed class StorageMetrics : IDisposable
     /// <summary>Damaged places found, at recovery or read.</summary>
     public Counter<long> CorruptBatches { get; }
 
-    /// <summary>Torn tails cut at recovery.</summary>
+    /// <summary>Torn tails truncated at recovery.</summary>
     public Counter<long> TornTails { get; }
 
     /// <summary>Duration of recoveries, per partition.</summary>
     public Histogram<double> RecoverySeconds { get; }
 
-    /// <summary>Segments begun after another one.</summary>
+    /// <summary>Segments rolled.</summary>
     public Counter<long> SegmentsRolled { get; }
 
     /// <summary>Segments removed.</summary>
@@ -72,7 +72,7 @@ public sealed class StorageMetrics : IDisposable
     /// <summary>Compactions put in place.</summary>
     public Counter<long> Compactions { get; }
 
-    /// <summary>Compactions given up for want of room.</summary>
+    /// <summary>Compactions aborted for lack of disk space.</summary>
     public Counter<long> CompactionsAbandoned { get; }
 
     /// <summary>Bytes read by compactions, of both passes.</summary>
