@@ -1,6 +1,6 @@
 namespace LogBroker.Storage;
 
-/// <summary>An operation of the disk failed. The subclasses say what follows from that.</summary>
+/// <summary>A disk operation failed. The subclass determines how to handle it.</summary>
 public abstract class DiskException(string operation, string path, int errno, string reason)
     : IOException($"{operation} {path}: {reason}" + (errno == 0 ? "" : $" (errno {errno})"))
 {
@@ -14,7 +14,7 @@ public abstract class DiskException(string operation, string path, int errno, st
     public int Errno { get; } = errno;
 }
 
-/// <summary>No room on the disk (or in the quota). The operation may be tried again when there is.</summary>
+/// <summary>The disk or quota is full. The operation may be retried once space is freed.</summary>
 public sealed class DiskFullException(string operation, string path, int errno)
     : DiskException(operation, path, errno, "no space left on the disk");
 
@@ -27,8 +27,8 @@ public sealed class DiskReadException(string operation, string path, int errno, 
     : DiskException(operation, path, errno, reason);
 
 /// <summary>
-/// A write, sync or change of names failed for another reason than room. What is on the disk is unknown, and a later sync may succeed
-/// without having written anything. So the process ends, and acknowledges nothing more.
+/// A write, sync or directory change failed for a reason other than a full disk. The state on disk is unknown, and a later sync may succeed
+/// without writing anything, so the process exits and acknowledges nothing more.
 /// </summary>
 public sealed class DiskFailedException(string operation, string path, int errno, string reason)
     : DiskException(operation, path, errno, reason);

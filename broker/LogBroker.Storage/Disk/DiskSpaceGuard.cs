@@ -1,15 +1,14 @@
 namespace LogBroker.Storage;
 
 /// <summary>
-/// Keeps some room free on the data disk for rows, state, retention and recovery, by refusing producers in time. It asks the file system
-/// only after a share of the last known room was appended, and at every call while the disk is full, so that service resumes by itself.
-/// Thread-safe.
+/// Keeps headroom on the data disk for epoch markers, state, retention and recovery by refusing producers early. It queries the file system
+/// only after a share of the last known free space was appended, and on every call while the disk is full, so that service resumes
+/// automatically. Thread-safe.
 /// </summary>
 public sealed class DiskSpaceGuard
 {
     /// <summary>
-    /// How many more bytes must be free than when the file system refused a write, before there counts as room again. A quota shows in no
-    /// other way.
+    /// How much free space must grow after a refused write before the disk counts as not full. This is the only way to detect a quota.
     /// </summary>
     private const long RoomAgainBytes = 1 << 20;
 
@@ -22,7 +21,7 @@ public sealed class DiskSpaceGuard
     private long _neededBytes;
 
     /// <summary>Watches the file system that holds <paramref name="path"/>.</summary>
-    /// <param name="disk">Where to ask.</param>
+    /// <param name="disk">The disk to query.</param>
     /// <param name="path">The data directory.</param>
     /// <param name="headroomBytes">Bytes to keep free; null for a sixteenth of the disk, at least 2 MiB (but at most a quarter of the
     /// disk) and at most 1 GiB.</param>
@@ -33,7 +32,7 @@ public sealed class DiskSpaceGuard
         _headroomBytes = headroomBytes;
     }
 
-    /// <summary>True from a refusal for want of room until the disk has room again. Nobody has to append for that.</summary>
+    /// <summary>True from a disk-full refusal until space is free again. It clears without an append.</summary>
     public bool IsFull
     {
         get
@@ -54,14 +53,14 @@ public sealed class DiskSpaceGuard
         }
     }
 
-    /// <summary>Room as the file system has it now.</summary>
+    /// <summary>The current size and free space of the file system.</summary>
     public DiskSpace Space => _disk.Space(_path);
 
     /// <summary>Bytes kept free on a disk of this size.</summary>
     public long HeadroomBytes(long totalBytes) =>
         _headroomBytes ?? Math.Min(Math.Max(totalBytes / 16, Math.Min(totalBytes / 4, 2L << 20)), 1L << 30);
 
-    /// <summary>Takes this many bytes of the free room. False when that would touch the headroom.</summary>
+    /// <summary>Reserves this many bytes. False when that would use the headroom.</summary>
     public bool TryTake(long bytes)
     {
         if (Interlocked.Add(ref _budgetBytes, -bytes) >= 0)
@@ -77,7 +76,7 @@ public sealed class DiskSpaceGuard
         return room >= bytes;
     }
 
-    /// <summary>Notes that the file system itself said no.</summary>
+    /// <summary>Records that the file system refused a write.</summary>
     public void NoteFull()
     {
         Interlocked.Exchange(ref _budgetBytes, 0);
@@ -88,7 +87,7 @@ public sealed class DiskSpaceGuard
         }
     }
 
-    /// <summary>Carries out a change that cannot be left out, and repeats it for as long as the disk has no room.</summary>
+    /// <summary>Runs a mandatory change, retrying for as long as the disk is full.</summary>
     /// <param name="change">When it throws <see cref="DiskFullException"/> it has changed nothing, or can be repeated.</param>
     public void Insist(Action change)
     {

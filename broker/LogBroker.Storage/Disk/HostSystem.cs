@@ -3,8 +3,8 @@ using System.Runtime.Versioning;
 namespace LogBroker.Storage;
 
 /// <summary>
-/// How this process talks to its operating system: by system calls of Linux, or by the calls of .NET alone. Windows and macOS always get
-/// the second way; on Linux a setting chooses it, so that it can be tested there. Thread-safe.
+/// Selects Linux system calls or portable .NET calls. Windows and macOS always use the portable calls; on Linux a setting enables them for
+/// testing. Thread-safe.
 /// </summary>
 public static class HostSystem
 {
@@ -24,7 +24,7 @@ public static class HostSystem
     /// <summary>The files of this machine.</summary>
     public static IDisk Disk => CallsLinux ? new OsDisk() : new PortableDisk();
 
-    /// <summary>Takes the place of what the environment says. Call it before a file is opened.</summary>
+    /// <summary>Overrides the environment's setting. Call before any file is opened.</summary>
     public static void Choose(bool isPortable) => _isPortable = isPortable;
 
     /// <summary>Ends the process with as little clean-up as the system allows.</summary>

@@ -18,7 +18,7 @@ public enum DiskAccess
 /// <summary>One name in a directory.</summary>
 public readonly record struct DiskEntry(string Name, bool IsDirectory);
 
-/// <summary>Room on the file system of a path, in bytes; <paramref name="FreeBytes"/> is what an ordinary process may still use.</summary>
+/// <summary>Size of a file system in bytes; <paramref name="FreeBytes"/> is what an unprivileged process may still use.</summary>
 public readonly record struct DiskSpace(long FreeBytes, long TotalBytes);
 
 /// <summary>
@@ -61,16 +61,13 @@ public interface IDisk
     /// <summary>Makes the names in a directory durable.</summary>
     void SyncDirectory(string path);
 
-    /// <summary>Room on the file system that holds <paramref name="path"/>.</summary>
+    /// <summary>Size and free space of the file system that holds <paramref name="path"/>.</summary>
     DiskSpace Space(string path);
 
-    /// <summary>
-    /// When a directory was created, for comparison only: a copy has another time, and the directory itself always the same. 0 where the
-    /// file system does not say.
-    /// </summary>
+    /// <summary>A directory's creation time, or 0 if unknown. Only for comparison: it never changes, and a copy has another.</summary>
     long BirthOf(string path) => 0;
 
-    /// <summary>Returns how many files of a directory may be mapped at once (<see cref="IDiskFile.Map"/>).</summary>
+    /// <summary>Returns how many files of a directory may be mapped at a time (<see cref="IDiskFile.Map"/>).</summary>
     MappingLimit MappingLimitOf(string directory) => new(0, "mapped reads need Linux and Storage:Disk=auto");
 
     /// <summary>
@@ -81,8 +78,8 @@ public interface IDisk
 }
 
 /// <summary>
-/// An open file. Positions and lengths are in bytes. Reads and writes of different ranges may run on several threads at once;
-/// <see cref="IDisposable.Dispose"/> not beside them.
+/// An open file. Positions and lengths are in bytes. Reads and writes of different ranges may run concurrently, but not with
+/// <see cref="IDisposable.Dispose"/>.
 /// </summary>
 public interface IDiskFile : IDisposable
 {
@@ -115,7 +112,7 @@ public interface IDiskFile : IDisposable
     IDiskMapping Map(int bytes) => throw new NotSupportedException($"the disk of {Path} does not map files");
 
     /// <summary>Writes all bytes. On failure any part of them may have been written.</summary>
-    /// <exception cref="DiskFullException">No room.</exception>
+    /// <exception cref="DiskFullException">The disk is full.</exception>
     void Write(long at, ReadOnlySpan<byte> bytes);
 
     /// <summary>
@@ -124,13 +121,13 @@ public interface IDiskFile : IDisposable
     /// </summary>
     void Write(long at, ReadOnlySpan<ReadOnlyMemory<byte>> parts, bool isUncached = false);
 
-    /// <summary>Cuts the file, or lengthens it with zeros that take no room. Those may be gone when it is opened again.</summary>
+    /// <summary>Truncates the file, or extends it sparsely with zeros. The extension may be gone after reopening.</summary>
     void SetLength(long length);
 
     /// <summary>Makes bytes and length durable (fdatasync). A failure means that they may be lost for good: never retry.</summary>
     void SyncData();
 
-    /// <summary>As <see cref="SyncData"/>, and all metadata too (fsync): after a cut.</summary>
+    /// <summary>As <see cref="SyncData"/>, and all metadata too (fsync): after a truncation.</summary>
     void Sync();
 
     /// <summary>
@@ -138,14 +135,14 @@ public interface IDiskFile : IDisposable
     /// </summary>
     long FindData(long from);
 
-    /// <summary>Hints that a range will be read soon: the disk may begin to load it, and nobody waits for that.</summary>
+    /// <summary>Hints that a range will be read soon. Does not wait for it to load.</summary>
     void WillNeed(long at, long bytes)
     {
     }
 
     /// <summary>
-    /// False when some of the range, which may reach after the end, would probably have to come from the disk; null when the file system
-    /// does not say. A guess, without waiting: pages come and go.
+    /// False when part of the range, which may extend past the end, is probably not in the page cache; null when the file system cannot
+    /// report that. A non-blocking estimate.
     /// </summary>
     bool? IsInMemory(long at, long bytes) => null;
 }

@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 
 namespace LogBroker.Storage;
 
-/// <summary>The number of files that may be mapped at once, and what sets that number. With 0, all reads are copied.</summary>
+/// <summary>The maximum number of mapped files, and the reason for that limit. With 0, all reads are copied.</summary>
 public readonly record struct MappingLimit(int Count, string Reason)
 {
     /// <summary>Lowers the limit of the system to the configured one.</summary>

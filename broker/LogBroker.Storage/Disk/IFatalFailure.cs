@@ -6,11 +6,11 @@ namespace LogBroker.Storage;
 /// </summary>
 public interface IFatalFailure
 {
-    /// <summary>Says what failed and ends the process. If it does return, the caller must throw and do nothing else.</summary>
+    /// <summary>Reports the failure and ends the process. If it does return, the caller must throw and do nothing else.</summary>
     void Fail(string what, Exception cause);
 }
 
-/// <summary>Writes one line to standard error and leaves at once, without any clean-up that could write or acknowledge.</summary>
+/// <summary>Writes one line to standard error and exits immediately, without any clean-up that could write or acknowledge.</summary>
 public sealed class ProcessExit : IFatalFailure
 {
     /// <summary>EX_IOERR of sysexits: an input or output error.</summary>
@@ -20,7 +20,7 @@ public sealed class ProcessExit : IFatalFailure
     public void Fail(string what, Exception cause)
     {
         string line = $"LogBroker stopped: {what}: {cause.Message}. Nothing was acknowledged after this. "
-            + "Restarting at once will not help: check the disk first.";
+            + "An immediate restart will not help: check the disk first.";
         Console.Error.WriteLine(line.ReplaceLineEndings(" "));
         Console.Error.Flush();
         HostSystem.ExitNow(ExitCode);

@@ -1,13 +1,12 @@
 namespace LogBroker.Storage;
 
 /// <summary>
-/// The segment files that are open now, of all logs of a data directory. A file is opened when it is used. When as many are open as may be,
-/// one that was not used for long is closed first. So the limits of the process do not bound the number of segments and partitions.
-/// Thread-safe.
+/// The open segment files of all logs of a data directory. Files are opened on demand; at the limit, one that was not used recently is
+/// closed first. So the descriptor limit does not bound the number of segments and partitions. Thread-safe.
 /// </summary>
 /// <remarks>
-/// A file is synced before it is closed if something was written since its last sync. The kernel reports a failed write-back only to those
-/// who have the file open, or open it while it is still in memory. A failure there ends the process like any other.
+/// A dirty file is synced before it is closed, because the kernel reports a failed write-back only while the file is open or its inode is
+/// still cached. A failure there ends the process like any other.
 /// </remarks>
 internal sealed class OpenFiles(IDisk disk, IFatalFailure fatal, int filesMax)
 {
@@ -26,7 +25,6 @@ internal sealed class OpenFiles(IDisk disk, IFatalFailure fatal, int filesMax)
     private readonly List<SegmentFile> _open = [];
     private int _hand;
 
-    /// <summary>How many there are.</summary>
     public int Count
     {
         get
@@ -103,7 +101,7 @@ internal sealed class OpenFiles(IDisk disk, IFatalFailure fatal, int filesMax)
         }
     }
 
-    /// <summary>Closes a file that nobody is using, preferably one that needs no sync first.</summary>
+    /// <summary>Closes an unused file, preferably one that needs no sync first.</summary>
     private bool TryCloseOne()
     {
         lock (_gate)

@@ -127,7 +127,7 @@ public sealed class OsDisk : IDisk
         return errno == LinuxErrno.Eagain ? null : throw Failure("flock", path, errno);
     }
 
-    /// <summary>What an errno means for whoever changes the disk.</summary>
+    /// <summary>Maps the errno of a failed change to an exception.</summary>
     internal static DiskException Failure(string operation, string path, int errno) => errno switch
     {
         LinuxErrno.Enospc or LinuxErrno.Edquot => new DiskFullException(operation, path, errno),

@@ -83,7 +83,7 @@ internal sealed unsafe class OsDiskFile(string path, int handle) : IDiskFile
 
             if (errno != LinuxErrno.Eintr)
             {
-                break; // the socket is full or has ended, or the file has: who goes on by reading and sending is told
+                break; // socket full or closed, or end of file: the caller's read-and-send fallback finds out which
             }
         }
 
@@ -190,8 +190,8 @@ internal sealed unsafe class OsDiskFile(string path, int handle) : IDiskFile
     public void WillNeed(long at, long bytes) => PageLoader.Load(_handle, at, bytes);
 
     /// <summary>
-    /// Reads single bytes without waiting, at both ends of the range and at steps in between. A file system without such reads, or a
-    /// filter of system calls, says nothing about the pages.
+    /// Probes single bytes with non-blocking reads, at both ends of the range and at steps in between. The result is unknown if the file
+    /// system does not support such reads or a system call filter blocks them.
     /// </summary>
     public bool? IsInMemory(long at, long bytes)
     {

@@ -3,7 +3,7 @@ using System.Runtime.Versioning;
 
 namespace LogBroker.Storage;
 
-/// <summary>Finds out whether segments can be mapped safely on this system, and how many at once.</summary>
+/// <summary>Determines whether segments can be mapped safely on this system, and how many at a time.</summary>
 [SupportedOSPlatform("linux")]
 internal static class OsMappingLimit
 {

@@ -5,9 +5,8 @@ using System.Runtime.Versioning;
 namespace LogBroker.Storage;
 
 /// <summary>
-/// Loads ranges of files into the page cache, on threads of its own, for readers that are about to ask for them. A range goes to /dev/null
-/// by sendfile: the kernel then reads ahead in large pieces and copies nothing. With posix_fadvise it loads page by page, which takes twice
-/// the CPU time.
+/// Prefetches file ranges into the page cache on dedicated threads. It sends a range to /dev/null with sendfile, so the kernel reads ahead
+/// in large pieces and copies nothing. posix_fadvise loads page by page, which takes twice the CPU time.
 /// </summary>
 [SupportedOSPlatform("linux")]
 internal static unsafe class PageLoader
@@ -17,7 +16,7 @@ internal static unsafe class PageLoader
 
     private static readonly Lazy<BlockingCollection<Piece>> Waiting = new(Start);
 
-    /// <summary>Takes a range on, unless the disk is behind with what was asked for already.</summary>
+    /// <summary>Queues a range, unless the backlog is already too long.</summary>
     public static void Load(int file, long at, long bytes)
     {
         // Of its own, so that the file may be closed meanwhile.

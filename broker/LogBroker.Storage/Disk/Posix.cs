@@ -5,7 +5,7 @@ namespace LogBroker.Storage;
 
 /// <summary>
 /// The system calls of <see cref="OsDisk"/>, called directly because .NET's own wrappers hide a failed sync. Each returns -1 and
-/// leaves errno, which must be read at once. Linux with glibc, x64 and arm64.
+/// leaves errno, which must be read immediately. Linux with glibc, x64 and arm64.
 /// </summary>
 [SupportedOSPlatform("linux")]
 internal static unsafe partial class Posix
@@ -22,7 +22,7 @@ internal static unsafe partial class Posix
     /// <summary>For <see cref="PReadV2"/>: what is not in memory is not read (RWF_NOWAIT).</summary>
     public const int ReadNoWait = 8;
 
-    /// <summary>For <see cref="PWriteV2"/>: writeback begins at once, and new pages are dropped after it (RWF_DONTCACHE).</summary>
+    /// <summary>For <see cref="PWriteV2"/>: writeback starts immediately, and new pages are dropped after it (RWF_DONTCACHE).</summary>
     public const int WriteUncached = 0x80;
 
     /// <summary>
@@ -86,7 +86,7 @@ internal static unsafe partial class Posix
         public nint Length;
     }
 
-    /// <summary>What <see cref="StatX"/> fills in, as far as it is asked for.</summary>
+    /// <summary>The fields of the <see cref="StatX"/> result that are requested.</summary>
     [StructLayout(LayoutKind.Explicit, Size = 256)]
     public struct FileStatus
     {

@@ -178,14 +178,11 @@ internal sealed class SegmentFile : IDiskFile
         }
     }
 
-    /// <summary>Notes the file's new name. Only for the writer, before anybody else knows the file.</summary>
+    /// <summary>Records the file's new name. Writer only, before the file is shared.</summary>
     public void TakeName(string path) => Path = path;
 
-    /// <summary>
-    /// Keeps the file open until <see cref="Dispose"/>, because its name is about to be removed or taken over: it could not be opened
-    /// again.
-    /// </summary>
-    /// <param name="isNeeded">True when somebody reads it, so that a closed file must be opened now.</param>
+    /// <summary>Keeps the file open until <see cref="Dispose"/>, because it is about to be unlinked or replaced.</summary>
+    /// <param name="isNeeded">True when it has readers, so that a closed file must be opened now.</param>
     public void KeepOpen(bool isNeeded)
     {
         bool isOpened = false;
@@ -201,7 +198,7 @@ internal sealed class SegmentFile : IDiskFile
                 }
                 catch (DiskException)
                 {
-                    // Who reads it is told so.
+                    // The next read reports the error.
                 }
             }
 
@@ -233,7 +230,7 @@ internal sealed class SegmentFile : IDiskFile
         }
     }
 
-    /// <summary>True when it was used since this was last asked.</summary>
+    /// <summary>True when the file was used since the last call.</summary>
     internal bool TakeRecent()
     {
         bool wasUsed = _wasUsed;
@@ -241,12 +238,12 @@ internal sealed class SegmentFile : IDiskFile
         return wasUsed;
     }
 
-    /// <summary>Closes the file unless somebody uses or needs it. For <see cref="OpenFiles"/>, under its lock.</summary>
+    /// <summary>Closes the file unless it is in use or pinned. For <see cref="OpenFiles"/>, under its lock.</summary>
     internal bool TryClose(bool evenUnsynced)
     {
         if (!_gate.TryEnter())
         {
-            return false; // somebody opens it, and may wait for the lock that the caller holds
+            return false; // another thread is opening it, and may wait for the lock that the caller holds
         }
 
         try
@@ -260,7 +257,7 @@ internal sealed class SegmentFile : IDiskFile
             {
                 if (!evenUnsynced)
                 {
-                    Volatile.Write(ref _users, 0); // written between the two questions
+                    Volatile.Write(ref _users, 0); // written between the two checks
                     return false;
                 }
 
@@ -313,7 +310,7 @@ internal sealed class SegmentFile : IDiskFile
         {
             if (_users != NotOpen)
             {
-                Interlocked.Increment(ref _users); // somebody else was first, and the gate keeps it open
+                Interlocked.Increment(ref _users); // another thread opened it first, and the gate keeps it open
                 return _file!;
             }
 
@@ -361,7 +358,7 @@ internal sealed class SegmentFile : IDiskFile
 
         try
         {
-            _isUnsynced = false; // what is written from here on says so when it is written
+            _isUnsynced = false; // later writes set the flag again
             sync(file);
         }
         catch

@@ -10,10 +10,10 @@ internal static class SegmentName
     public const string OffsetIndex = ".index";
     public const string TimeIndex = ".timeindex";
 
-    /// <summary>Bytes that were cut off a damaged log, kept for people.</summary>
+    /// <summary>Bytes truncated from a damaged log, kept for inspection.</summary>
     public const string Cut = ".cut";
 
-    /// <summary>What compaction leaves of segments, before it takes the name of the first of them; removed at start.</summary>
+    /// <summary>The output of a compaction, before it is renamed to the first segment it replaces; removed at startup.</summary>
     public const string Cleaned = ".cleaned" + Temporary;
 
     /// <summary>A file being made; removed at start.</summary>

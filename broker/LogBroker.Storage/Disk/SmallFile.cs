@@ -11,7 +11,7 @@ public static class SmallFile
         string temporary = path + SegmentName.Temporary;
         if (disk.FileExists(temporary))
         {
-            disk.DeleteFile(temporary); // of a crash, or of a time when there was no room
+            disk.DeleteFile(temporary); // left by a crash or a full disk
         }
 
         using (IDiskFile file = disk.Open(temporary, DiskAccess.CreateNew))

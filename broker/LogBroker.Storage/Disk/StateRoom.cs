@@ -1,13 +1,12 @@
 namespace LogBroker.Storage;
 
 /// <summary>
-/// Makes sure that the state store has room on its disk. RocksDB ends the process when the disk is full while it opens. While it runs, it
-/// writes to blocks that were reserved before, as many as its logs may have bytes, so the state of a node can be written even on a full
-/// disk.
+/// Ensures that the state store has disk space. RocksDB ends the process if the disk fills up while it opens. Once open, it writes to
+/// blocks preallocated for the maximum size of its logs, so a node's state can be written even on a full disk.
 /// </summary>
 internal static class StateRoom
 {
-    /// <summary>What opening the store writes besides its logs: files of its own, and the first table file.</summary>
+    /// <summary>Bytes that opening the store writes besides its logs: metadata files and the first table file.</summary>
     private const long OpeningBytes = 512 * 1024;
 
     private const long LogBytesMin = 1 << 20;
@@ -16,7 +15,7 @@ internal static class StateRoom
     /// <summary>The logs may take this part of a disk: one in so many bytes.</summary>
     private const int DiskPerLog = 32;
 
-    /// <summary>Checks that there is room to open the store in a directory, and returns the size that its logs may have.</summary>
+    /// <summary>Checks that there is enough space to open the store in a directory, and returns the size that its logs may have.</summary>
     /// <exception cref="DiskFullException">There is too little.</exception>
     public static ulong Require(string directory)
     {
@@ -55,7 +54,7 @@ internal static class StateRoom
             }
             catch (DiskFullException)
             {
-                // A file system that needs room even for this.
+                // Some file systems need free space even for this.
             }
         }
     }

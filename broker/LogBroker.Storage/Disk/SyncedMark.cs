@@ -5,15 +5,14 @@ using LogBroker.Protocol;
 namespace LogBroker.Storage;
 
 /// <summary>
-/// What the state store has promised, told from beside it. RocksDB takes a damaged end of its log or of its MANIFEST for one that was torn
-/// in a crash, in every recovery mode but one that refuses real crashes too, and goes on without what stood there. This file, <c>SYNCED</c>
-/// in the directory of the store, holds the number of the last synced batch, which the store holds as well, and how far the MANIFEST was:
-/// a store that knows less has lost something.
-/// <code>u8 version = 1 | i64 number of the batch | i64 number, i64 bytes, u32 CRC-32C of the MANIFEST | u32 CRC-32C of all in front</code>
+/// Detects a state store that has lost synced writes. RocksDB treats a damaged end of its log or MANIFEST as a torn write and drops it, in
+/// every recovery mode except one that also refuses real crashes. This file, <c>SYNCED</c> in the store's directory, holds the number of
+/// the last synced batch (also kept in the store) and the length of the MANIFEST. A store that has less has lost data.
+/// <code>u8 version = 1 | i64 number of the batch | i64 number, i64 bytes, u32 CRC-32C of the MANIFEST | u32 CRC-32C of the above</code>
 /// </summary>
 /// <remarks>
-/// Written in place after each synced batch and not synced itself: it never says more than is durable, and after a power cut it may say
-/// what was so some seconds before. Thread-safe.
+/// Overwritten after each synced batch, but not synced itself. It never claims more than is durable; after a power failure it may be a few
+/// seconds out of date. Thread-safe.
 /// </remarks>
 internal sealed class SyncedMark : IDisposable
 {
@@ -71,9 +70,7 @@ internal sealed class SyncedMark : IDisposable
             BinaryPrimitives.ReadUInt32BigEndian(bytes.AsSpan(25)));
     }
 
-    /// <summary>
-    /// Why the store in a directory has less than the file says, as far as that can be told before opening it; null when it does not.
-    /// </summary>
+    /// <summary>Checks the MANIFEST against this file before the store is opened. Returns what is missing, or null.</summary>
     public static string? FaultOfManifest(string directory, Content promised)
     {
         IDisk disk = HostSystem.Disk;
@@ -84,7 +81,7 @@ internal sealed class SyncedMark : IDisposable
 
         if (number > promised.Manifest)
         {
-            return null; // a start that was killed before it could say so
+            return null; // a start that was killed before it could update this file
         }
 
         string path = PathOf(directory, number);
@@ -118,7 +115,7 @@ internal sealed class SyncedMark : IDisposable
         return mark;
     }
 
-    /// <summary>Notes that all batches up to this one are durable.</summary>
+    /// <summary>Records that all batches up to this one are durable.</summary>
     public void Raise(long batch)
     {
         lock (_gate)
@@ -134,7 +131,7 @@ internal sealed class SyncedMark : IDisposable
             }
             catch (DiskFullException)
             {
-                // A file system that copies on write: what the file says stays true.
+                // On a copy-on-write file system. The old content is still true.
             }
         }
     }
@@ -198,7 +195,7 @@ internal sealed class SyncedMark : IDisposable
             from += count;
             if (count == 0)
             {
-                break; // it was longer a moment ago; the checksum will tell
+                break; // it was longer a moment ago; the checksum will detect it
             }
         }
 

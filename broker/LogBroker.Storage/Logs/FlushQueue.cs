@@ -1,23 +1,23 @@
 namespace LogBroker.Storage;
 
 /// <summary>
-/// Group commit. A flush turn syncs every log that requested it since the last turn, stores their checkpoints, and tells their listeners.
-/// Requests during a turn form the next one. A disk has one turn at a time.
+/// Runs group commits. Each one syncs every log that requested a flush since the previous one, stores their checkpoints, and notifies their
+/// listeners. Requests that arrive meanwhile form the next one. A disk runs one at a time.
 /// </summary>
 /// <remarks>
-/// Owner: any thread may call <see cref="Request"/>. Turns run on a thread of the queue, or, when it is made without one, on the caller of
-/// <see cref="RunTurn"/> (simulation). Failure policy: a failed sync or state write ends the process and is never repeated. No listener is
-/// told anything about that turn or a later one.
+/// Owner: any thread may call <see cref="Request"/>. Group commits run on the queue's thread or, without one (simulation), on the caller of
+/// <see cref="RunTurn"/>. Failure policy: a failed sync or state write ends the process and is never retried. No listener is notified of
+/// that group commit or a later one.
 /// </remarks>
 public sealed class FlushQueue : IWorker, IDisposable
 {
-    /// <summary>Longest time between two synced checkpoints while there are turns.</summary>
+    /// <summary>Longest time between two synced checkpoints while logs are being flushed.</summary>
     private static readonly TimeSpan CheckpointSyncInterval = TimeSpan.FromSeconds(10);
 
-    /// <summary>Threads beside the queue's own that sync files of one turn.</summary>
+    /// <summary>Additional threads that sync the files of one group commit.</summary>
     private const int SyncThreads = 3;
 
-    /// <summary>How long to wait before trying a log again that ran into a limit of the system.</summary>
+    /// <summary>Delay before retrying a log that hit a system limit.</summary>
     private const int BusyPauseMs = 10;
 
     private readonly LogEnvironment _env;
@@ -31,7 +31,7 @@ public sealed class FlushQueue : IWorker, IDisposable
     private List<PartitionLog> _wanting = [];
     private bool _stopping;
 
-    // Of the turn.
+    // State of the current group commit.
     private readonly List<PartitionLog> _turn = [];
     private readonly Action<int> _syncOne;
     private FlushMark?[] _marks = [];
@@ -42,7 +42,7 @@ public sealed class FlushQueue : IWorker, IDisposable
     private long _turns;
     private long _syncs;
 
-    /// <summary>Turns that synced something, so far.</summary>
+    /// <summary>The number of group commits that synced something.</summary>
     public long Turns => Volatile.Read(ref _turns);
 
     /// <inheritdoc/>
@@ -60,7 +60,7 @@ public sealed class FlushQueue : IWorker, IDisposable
     /// <inheritdoc/>
     public long StepsDone => Turns + Volatile.Read(ref _syncs);
 
-    /// <summary>Makes the queue of a disk; with a thread it starts serving at once.</summary>
+    /// <summary>Creates a disk's queue. With a thread, it starts immediately.</summary>
     public FlushQueue(LogEnvironment env, bool withThread)
     {
         _env = env;
@@ -74,7 +74,9 @@ public sealed class FlushQueue : IWorker, IDisposable
         }
     }
 
-    /// <summary>Requests a flush of everything appended to a log so far. Its listener is told when that is durable. Any thread.</summary>
+    /// <summary>
+    /// Requests a flush of everything appended to a log so far. Its listener is notified when that is durable. Any thread.
+    /// </summary>
     public void Request(PartitionLog log)
     {
         if (!log.Flush.TryWant())
@@ -93,9 +95,7 @@ public sealed class FlushQueue : IWorker, IDisposable
         }
     }
 
-    /// <summary>
-    /// Runs a turn for all requests so far, and returns the number of logs synced. Only without a thread of its own, or from it.
-    /// </summary>
+    /// <summary>Runs one group commit and returns the number of logs synced. If the queue has a thread, only that may call it.</summary>
     public int RunTurn()
     {
         if (_failed)
@@ -155,7 +155,7 @@ public sealed class FlushQueue : IWorker, IDisposable
         return served;
     }
 
-    /// <summary>Serves what has asked, then ends the thread.</summary>
+    /// <summary>Serves pending requests, then ends the thread.</summary>
     public void Dispose()
     {
         lock (_gate)
@@ -175,8 +175,8 @@ public sealed class FlushQueue : IWorker, IDisposable
     }
 
     /// <summary>
-    /// Syncs the logs and stores their checkpoints. The gate of each log is held from the sync to the end of the state write: a cut in
-    /// between would have its lower checkpoint overwritten.
+    /// Syncs the logs and stores their checkpoints. Each log's gate is held from the sync to the end of the state write; otherwise the
+    /// lower checkpoint of a truncation in between would be overwritten.
     /// </summary>
     private void SyncAll()
     {

@@ -12,7 +12,7 @@ namespace LogBroker.Storage;
 /// <param name="Error">Why some batches were not appended, or null.</param>
 public readonly record struct AppendOutcome(int Count, Offset BaseOffset, BrokerError? Error);
 
-/// <summary>Appends to the end of a log, and refuses what the disk has no room for. Owner: the writer.</summary>
+/// <summary>Appends to the end of a log, and refuses appends when the disk is full. Owner: the writer.</summary>
 internal sealed class LogAppender(PublishedLog log, LogEnd end, SegmentRoller roller, LogCheckpoint checkpoint, AppendTimes appendTimes)
 {
     private bool _isRefusing;
@@ -60,7 +60,7 @@ internal sealed class LogAppender(PublishedLog log, LogEnd end, SegmentRoller ro
         return AppendRow(row, bytes);
     }
 
-    /// <summary>Appends a row as it stands, at the end of the log.</summary>
+    /// <summary>Appends an epoch marker unchanged.</summary>
     public BrokerError? AppendRow(EpochRow row, ReadOnlySpan<byte> bytes)
     {
         if (!end.TryClean())

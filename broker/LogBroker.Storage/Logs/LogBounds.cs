@@ -29,10 +29,10 @@ public sealed class LogBounds
     /// <summary>Log start: first offset kept, and the epoch of the record before it.</summary>
     public LogPosition Start { get; }
 
-    /// <summary>Position after the last item that is known to survive a power cut.</summary>
+    /// <summary>Position after the last entry that is known to be durable.</summary>
     public LogPosition Durable { get; }
 
-    /// <summary>Position after the last item.</summary>
+    /// <summary>Position after the last entry.</summary>
     public LogPosition Appended { get; }
 
     /// <summary>First offset kept.</summary>
@@ -41,7 +41,7 @@ public sealed class LogBounds
     /// <summary>Offset after the last record that consumers may see.</summary>
     public Offset HighWatermark { get; }
 
-    /// <summary>Offset after the last record that is known to survive a power cut.</summary>
+    /// <summary>Offset after the last record that is known to be durable.</summary>
     public Offset Flushed => Durable.Offset;
 
     /// <summary>Offset after the last record.</summary>

@@ -3,8 +3,8 @@ using LogBroker.Protocol;
 namespace LogBroker.Storage;
 
 /// <summary>
-/// Keeps the recovery checkpoint of a log in the state store (<see cref="RecoveryCheckpoint"/>). It knows what is there, and writes only
-/// what changed. Under the flush gate, unless said otherwise.
+/// Keeps a log's <see cref="RecoveryCheckpoint"/> in the state store, writing only what changed. Call under the flush gate, unless a member
+/// states otherwise.
 /// </summary>
 internal sealed class LogCheckpoint(PublishedLog log, AppendTimes appendTimes)
 {
@@ -13,7 +13,7 @@ internal sealed class LogCheckpoint(PublishedLog log, AppendTimes appendTimes)
     private int _segmentsVersion = 1;
     private int _storedSegmentsVersion;
 
-    /// <summary>Notes that segments came, went or changed: the next flush stores them. For the writer, also without the gate.</summary>
+    /// <summary>Marks the segment list as changed, so the next flush stores it. Writer only; does not need the gate.</summary>
     public void NoteSegments() => _segmentsVersion++;
 
     /// <summary>Adds the checkpoint of a flush, and other state of the log that has changed.</summary>
@@ -43,7 +43,7 @@ internal sealed class LogCheckpoint(PublishedLog log, AppendTimes appendTimes)
         appendTimes.Store(batch, log.Id, log.Bounds.End, isLast: false);
     }
 
-    /// <summary>Adds the mark alone. Without the gate too.</summary>
+    /// <summary>Adds only the mark. Does not need the gate.</summary>
     public void AddMark(StateBatch batch, FlushMark mark) =>
         RecoveryCheckpoint.StoreMark(batch, log.Id, new RecoveryCheckpoint(mark.Position, mark.TailBase, mark.TailBytes));
 
@@ -57,14 +57,14 @@ internal sealed class LogCheckpoint(PublishedLog log, AppendTimes appendTimes)
     public void AddWithout(HashSet<Offset> forgotten, StateBatch batch, FlushMark mark)
     {
         AddMark(batch, mark);
-        _storedEpochs = log.Epochs.CutTo(mark.Position); // a flush turn that nobody was told of yet may have stored more rows
+        _storedEpochs = log.Epochs.CutTo(mark.Position); // an unreported flush may have stored more epoch markers
         StoredRows.Put(batch, log.Id, _storedEpochs);
         RecoveryCheckpoint.StoreSegments(batch, log.Id, [.. Facts(mark.TailBase).Where(f => !forgotten.Contains(f.Base))]);
     }
 
     /// <summary>
-    /// Stores a lower checkpoint before a cut, because a later recovery would take the cut for damage. The stored checkpoint may be above
-    /// what is known to be durable, by a flush turn that the owner has not heard of yet. Durable when it returns, with what the batch has.
+    /// Durably stores a lower checkpoint, together with the batch, before a truncation; otherwise recovery would report it as damage. The
+    /// stored checkpoint may be above the known durable position if the owner has not seen the latest flush yet.
     /// </summary>
     public void Lower(StateBatch batch, LogPosition cut, LogEpochs epochs, Offset fileBase, long fileBytes)
     {
@@ -89,7 +89,7 @@ internal sealed class LogCheckpoint(PublishedLog log, AppendTimes appendTimes)
         }
     }
 
-    /// <summary>Begins anew at a log start, when the state store has forgotten the checkpoint.</summary>
+    /// <summary>Restarts at a log start, after the checkpoint was deleted from the state store.</summary>
     public void Reset(LogPosition start)
     {
         _storedMark = start;

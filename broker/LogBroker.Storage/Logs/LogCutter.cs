@@ -3,8 +3,7 @@ using LogBroker.Protocol;
 namespace LogBroker.Storage;
 
 /// <summary>
-/// Cuts the end off a log, or all of it, where the leader has other items. Waits for a running flush; durable when a call returns.
-/// Owner: the writer.
+/// Truncates or resets a log that diverges from the leader's. Waits for a running flush; durable when a call returns. Owner: the writer.
 /// </summary>
 internal sealed class LogCutter(
     PublishedLog log,
@@ -69,9 +68,9 @@ internal sealed class LogCutter(
     }
 
     /// <summary>
-    /// Empties the log and begins it at a restated row. With lists the new start is stored first, together with a note that the files are
-    /// void. Otherwise a crash could leave an empty log at the old start, whose voters are those of a time long past: with others who
-    /// slept through the change, it could elect a second leader.
+    /// Empties the log and restarts it at a restated epoch marker. If the marker has voter sets, the new start is stored first, with a flag
+    /// that voids the files. Otherwise a crash could leave an empty log at the old start with outdated voters, which could elect a second
+    /// leader together with other replicas that missed the change.
     /// </summary>
     public void Reset(EpochRow restated)
     {
@@ -100,7 +99,7 @@ internal sealed class LogCutter(
                 {
                     if (i == 0 && old.Segments.Length > 1)
                     {
-                        log.Env.Disk.SyncDirectory(log.Directory); // a later file that came back alone would pass for the log start
+                        log.Env.Disk.SyncDirectory(log.Directory); // a later file that alone survived would be taken for the log start
                     }
 
                     log.Delete(old.Segments[i]);
@@ -121,7 +120,7 @@ internal sealed class LogCutter(
         }
     }
 
-    /// <summary>The position after the remaining items, and the byte at which the cut begins.</summary>
+    /// <summary>Returns the position after the remaining entries, and the byte at which to truncate.</summary>
     private LogPosition CutPosition(Epoch epoch, Offset offset, out Segment target, out long position)
     {
         Offset end = Offset.Min(offset, log.Bounds.End);
@@ -184,8 +183,8 @@ internal sealed class LogCutter(
     }
 
     /// <summary>
-    /// Ends the file at a byte. If a lease may still read beyond it, the kept part is written to a new file that takes the name: a file
-    /// never shrinks below a lease.
+    /// Truncates the file at a byte. If a slice may still read beyond it, the kept part is copied to a new file that replaces it: a file
+    /// never shrinks under a slice.
     /// </summary>
     private Segment CutFile(Segment old, long position)
     {
@@ -255,7 +254,7 @@ internal sealed class LogCutter(
         return file;
     }
 
-    /// <summary>Looks for damage before the cut, while nothing is changed yet.</summary>
+    /// <summary>Checks the part to be kept for damage, before anything is changed.</summary>
     private static void RequireIntact(Segment segment, long bytes)
     {
         using var scanner = new BatchScanner(segment.File, 0);

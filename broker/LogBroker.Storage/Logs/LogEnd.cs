@@ -1,14 +1,14 @@
 namespace LogBroker.Storage;
 
 /// <summary>
-/// Writes after the last item of a log. A write that finds no room is taken back, durably before the refusal is answered: a recovery could
-/// otherwise find whole batches of it, and refused means that they are never written. Owner: the writer.
+/// Writes at the end of a log. A write that hits a full disk is rolled back durably before the error is returned; otherwise recovery could
+/// find complete batches that were reported as not written. Owner: the writer.
 /// </summary>
 internal sealed class LogEnd(PublishedLog log)
 {
     /// <summary>
-    /// Part of a refused group is still after the end, because the file system had no room to remove it. Until it is gone nothing is
-    /// appended and no segment begun.
+    /// True while part of a refused group remains after the end, because the disk was too full to remove it. Until it is gone, nothing is
+    /// appended and no segment is rolled.
     /// </summary>
     public bool HasLeftover { get; private set; }
 
@@ -23,7 +23,7 @@ internal sealed class LogEnd(PublishedLog log)
         return !HasLeftover;
     }
 
-    /// <exception cref="DiskFullException">There was no room; nothing of it counts.</exception>
+    /// <exception cref="DiskFullException">The disk is full; nothing was appended.</exception>
     public void Write(Segment tail, ReadOnlySpan<byte> bytes)
     {
         try
@@ -59,8 +59,8 @@ internal sealed class LogEnd(PublishedLog log)
         }
     }
 
-    /// <summary>Removes what stands after the end, durably.</summary>
-    /// <returns>False when there is no room for that either: btrfs needs some to cut a file or to overwrite a part of it.</returns>
+    /// <summary>Durably removes the bytes after the end.</summary>
+    /// <returns>False when the disk is too full even for that: btrfs needs free space to truncate or overwrite a file.</returns>
     private bool TryErase(Segment tail)
     {
         try

@@ -3,10 +3,10 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace LogBroker.Storage;
 
-/// <summary>What all logs of one data directory share. Thread-safe; lives longer than the logs.</summary>
+/// <summary>The services that all logs of a data directory share. Thread-safe; outlives the logs.</summary>
 public sealed class LogEnvironment
 {
-    /// <summary>How many segment files are open at once unless somebody says how many may be.</summary>
+    /// <summary>The default limit on open segment files.</summary>
     public const int OpenFilesMaxDefault = 1024;
 
     /// <summary>Puts the parts together.</summary>
@@ -39,13 +39,13 @@ public sealed class LogEnvironment
     /// <summary>Where failed writes and syncs go.</summary>
     public IFatalFailure Fatal { get; }
 
-    /// <summary>Decides whether there is room to append.</summary>
+    /// <summary>Decides whether there is enough disk space to append.</summary>
     public DiskSpaceGuard Space { get; }
 
     /// <summary>Counters and timers.</summary>
     public StorageMetrics Metrics { get; }
 
-    /// <summary>Ages of leases and durations; never the time of records.</summary>
+    /// <summary>Measures slice ages and durations; never used for record timestamps.</summary>
     public TimeProvider Time { get; }
 
     /// <summary>The segment files that are open.</summary>
@@ -54,10 +54,10 @@ public sealed class LogEnvironment
     /// <summary>The segments that are mapped.</summary>
     public MappingCache Mappings { get; }
 
-    /// <summary>Deleted files that leases still hold.</summary>
+    /// <summary>Deleted files that slices still hold.</summary>
     public DeletedSegments DeletedSegments { get; }
 
-    /// <summary>How far recoveries are.</summary>
+    /// <summary>The progress of recoveries.</summary>
     public ScanProgress Scans { get; } = new();
 
     /// <summary>

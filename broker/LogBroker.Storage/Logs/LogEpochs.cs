@@ -4,8 +4,8 @@ using LogBroker.Protocol;
 namespace LogBroker.Storage;
 
 /// <summary>
-/// The epoch rows of one log in order: an index in memory, built from the files. When earlier files are gone it begins with the restated
-/// row of the first remaining file, whose start is later than the true one. Immutable, thread-safe.
+/// An in-memory index of one log's epoch markers, built from the files. When earlier files are gone, it begins with the restated marker of
+/// the first remaining file, whose start is later than the epoch's true start. Immutable, thread-safe.
 /// </summary>
 public sealed class LogEpochs
 {
@@ -13,19 +13,19 @@ public sealed class LogEpochs
 
     private LogEpochs(ImmutableArray<EpochRow> rows) => _rows = rows;
 
-    /// <summary>No rows: epoch 0 everywhere.</summary>
+    /// <summary>No markers: epoch 0 everywhere.</summary>
     public static LogEpochs None { get; } = new([]);
 
-    /// <summary>The rows, epochs ascending, starts never decreasing.</summary>
+    /// <summary>The markers, epochs ascending, starts never decreasing.</summary>
     public ImmutableArray<EpochRow> Rows => _rows;
 
-    /// <summary>Epoch of the last row, with or without records after it.</summary>
+    /// <summary>Epoch of the last marker, with or without records after it.</summary>
     public Epoch Last => _rows.IsEmpty ? Epoch.None : _rows[^1].Epoch;
 
-    /// <summary>The lists of the last row; null while the voters are those of the forming (R31).</summary>
+    /// <summary>The voter sets of the last marker; null while the voters are still those of cluster bootstrap (R31).</summary>
     public VoterLists? LastLists => _rows.IsEmpty ? null : _rows[^1].Lists;
 
-    /// <summary>The rows given, in order.</summary>
+    /// <summary>Builds the index from markers in log order.</summary>
     public static LogEpochs Of(IEnumerable<EpochRow> rows)
     {
         LogEpochs epochs = None;
@@ -37,7 +37,7 @@ public sealed class LogEpochs
         return epochs;
     }
 
-    /// <summary>With one row more. Once a row has lists, all rows behind it must have some (R31).</summary>
+    /// <summary>Returns a copy with one more marker. Once a marker has voter sets, all later ones must too (R31).</summary>
     public LogEpochs Add(EpochRow row)
     {
         Invariant.Require(_rows.IsEmpty || (row.Epoch > _rows[^1].Epoch && row.Start >= _rows[^1].Start));
@@ -45,13 +45,13 @@ public sealed class LogEpochs
         return new LogEpochs(_rows.Add(row.Lists == LastLists ? row with { Lists = LastLists } : row)); // equal lists are kept once
     }
 
-    /// <summary>The restated row for a place behind a record: epoch and lists of that record (R9, R31).</summary>
+    /// <summary>The restated marker for an offset that follows a record: that record's epoch and voter sets (R9, R31).</summary>
     public EpochRow RestatedAt(Offset offset) => RowAt(offset - 1) with { Start = offset };
 
-    /// <summary>Epoch of the record at an offset: of the last row that starts there or before.</summary>
+    /// <summary>Epoch of the record at an offset: that of the last marker that starts there or before.</summary>
     public Epoch At(Offset offset) => RowAt(offset).Epoch;
 
-    /// <summary>The start of the first row after an offset: one read from the offset ends there.</summary>
+    /// <summary>The start of the first marker after an offset. A read from that offset ends there.</summary>
     public Offset NextStartBehind(Offset offset)
     {
         Offset next = new(long.MaxValue);
@@ -63,9 +63,7 @@ public sealed class LogEpochs
         return next;
     }
 
-    /// <summary>
-    /// Where an epoch of the table ends: start of the next row, or the log end for the last. Null when there is no such row.
-    /// </summary>
+    /// <summary>The end of an epoch: the next marker's start, or the log end for the last. Null if the epoch has no marker.</summary>
     public Offset? EndOf(Epoch epoch, Offset logEnd)
     {
         int at = IndexOf(epoch);
@@ -88,15 +86,15 @@ public sealed class LogEpochs
         return Epoch.None;
     }
 
-    /// <summary>True when the table has a row of this epoch.</summary>
+    /// <summary>True when this epoch has a marker.</summary>
     public bool Has(Epoch epoch) => IndexOf(epoch) >= 0;
 
-    /// <summary>True of a row without lists where the last one has some: it cannot follow (R31).</summary>
+    /// <summary>True when a marker has no voter sets but the last one does, so it may not be appended (R31).</summary>
     internal bool LacksLists(EpochRow next) => next.Lists is null && LastLists is not null;
 
     /// <summary>
-    /// The rows that remain after a cut: without those of a higher epoch, and those that start after the position. This very table when all
-    /// remain, for every flush asks.
+    /// The markers that remain after truncating at a position: drops higher epochs and later starts. Returns this instance when all remain,
+    /// because every flush calls it.
     /// </summary>
     internal LogEpochs CutTo(LogPosition position)
     {
@@ -109,7 +107,7 @@ public sealed class LogEpochs
         return kept == _rows.Length ? this : new LogEpochs(_rows[..kept]);
     }
 
-    /// <summary>The rows when the first remaining file begins with this one: earlier rows are replaced by it.</summary>
+    /// <summary>Replaces earlier markers with the restated marker of the first remaining file.</summary>
     internal LogEpochs StartingWith(EpochRow restated) =>
         new([restated, .. _rows.Where(r => r.Epoch > restated.Epoch)]);
 

@@ -34,11 +34,11 @@ internal static class LogErrors
         };
 
     public static BrokerError DiskFull(string directory) =>
-        new(ErrorCode.DiskFull, $"the disk of {directory} has no room beyond the headroom; nothing was written");
+        new(ErrorCode.DiskFull, $"the disk of {directory} has no free space beyond the headroom; nothing was written");
 
     public static BrokerError NotErased(string directory) => new(
         ErrorCode.OutcomeUnknown,
-        $"the disk of {directory} has no room, not even to take back what was written of the batch: it may or may not survive a crash");
+        $"the disk of {directory} is too full to roll back the partly written batch: it may or may not survive a crash");
 
     public static BrokerError NotOpened(DiskException cause) =>
         new(ErrorCode.Busy, $"the process is at a limit of the system, the segment cannot be opened: {cause.Message}");
@@ -47,24 +47,21 @@ internal static class LogErrors
         new(ErrorCode.Busy, $"the process is at a limit of the system, nothing was written: {cause.Message}");
 }
 
-/// <summary>A place in a log that does not hold together, or cannot be read.</summary>
+/// <summary>A place in a log that is corrupt or unreadable.</summary>
 /// <param name="File">The segment or index file.</param>
-/// <param name="Position">The byte at which the bad item begins.</param>
+/// <param name="Position">The byte at which the bad entry begins.</param>
 /// <param name="Reason">What is wrong with it.</param>
 public sealed record LogDamage(string File, long Position, string Reason)
 {
-    /// <summary>
-    /// True when nothing is known to be damaged: the disk has no room for what the recovery has to write, or the process no descriptor for
-    /// its files, and a later one may do.
-    /// </summary>
+    /// <summary>True when no damage is known: recovery ran out of disk space or file descriptors, and a retry may succeed.</summary>
     public bool IsForRoom { get; init; }
 
-    /// <summary>True when nothing is damaged: the partition goes on without this log, see <see cref="PartitionLog.GiveUp"/>.</summary>
+    /// <summary>True when nothing is damaged, but this log was abandoned: see <see cref="PartitionLog.GiveUp"/>.</summary>
     public bool IsGivenUp { get; init; }
 
     /// <summary>
-    /// True when nothing is damaged: the partition goes on without the newest items of this log, and first without the high watermark that
-    /// says they are committed; see <see cref="PartitionLog.GiveUp"/>.
+    /// True when nothing is damaged, but this log's newest entries were abandoned, starting with the high watermark that marks them
+    /// committed: see <see cref="PartitionLog.GiveUp"/>.
     /// </summary>
     public bool IsGivenUpInPart { get; init; }
 

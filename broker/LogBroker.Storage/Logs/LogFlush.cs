@@ -3,8 +3,8 @@ using LogBroker.Protocol;
 namespace LogBroker.Storage;
 
 /// <summary>
-/// Syncs the files of a log, and knows up to where that was done. The flush thread syncs under the flush gate; the writer completes what it
-/// is told of, and discards what was cut meanwhile.
+/// Syncs a log's files and tracks the durable position. The flush thread syncs under the flush gate; the writer completes the marks that it
+/// receives, and discards those that a truncation has voided.
 /// </summary>
 internal sealed class LogFlush(PublishedLog log)
 {
@@ -15,12 +15,10 @@ internal sealed class LogFlush(PublishedLog log)
     public FlushMark LastMark { get; private set; } =
         new(log.Bounds.Durable, 0, log.Bounds.TailBase, log.Bounds.TailBytes);
 
-    /// <summary>True for the first who asks between two turns.</summary>
+    /// <summary>True for the first request between two group commits.</summary>
     public bool TryWant() => Interlocked.Exchange(ref _isWanted, 1) == 0;
 
-    /// <summary>
-    /// Begins the flush thread's work on this log. Cuts and closing wait until <see cref="Exit"/>. False when closed.
-    /// </summary>
+    /// <summary>Starts flushing this log. Truncation and closing wait until <see cref="Exit"/>. False when closed.</summary>
     public bool TryEnter()
     {
         log.FlushGate.Enter();
@@ -67,7 +65,7 @@ internal sealed class LogFlush(PublishedLog log)
         return mark;
     }
 
-    /// <summary>Publishes what a turn made durable. False, and nothing changed, when the log was cut in between.</summary>
+    /// <summary>Publishes the new durable position. Returns false and changes nothing if the log was truncated meanwhile.</summary>
     public bool Complete(FlushMark mark)
     {
         if (mark.Cuts != _cuts)
@@ -85,10 +83,10 @@ internal sealed class LogFlush(PublishedLog log)
         return true;
     }
 
-    /// <summary>Begins a change of what was appended. Marks of turns before it do not count any more. Under the flush gate.</summary>
+    /// <summary>Starts a truncation, which voids the marks of earlier flushes. Call under the flush gate.</summary>
     public void BeginCut() => _cuts++;
 
-    /// <summary>Sets the mark after a cut, which was synced by itself.</summary>
+    /// <summary>Sets the mark after a truncation, which does its own sync.</summary>
     public void MarkCut(LogPosition position, Offset tailBase, long tailBytes) =>
         LastMark = new FlushMark(position, _cuts, tailBase, tailBytes);
 

@@ -9,7 +9,6 @@ internal sealed class LogIndexes(PublishedLog log)
     /// <summary>Where reads ended.</summary>
     public ReadCursors Cursors { get; } = new();
 
-    /// <summary>The epoch rows as last published.</summary>
     public LogEpochs Epochs => log.Epochs;
 
     /// <summary>The entries of a segment's index, rebuilt from the log when the files cannot be used.</summary>

@@ -3,8 +3,8 @@ using LogBroker.Protocol;
 namespace LogBroker.Storage;
 
 /// <summary>
-/// Leases batches and items to readers, from published snapshots and without entering the writer. Every batch is checked at least once
-/// since the process started, before it is served; a bad one quarantines the partition. Any thread.
+/// Serves slices to readers from published snapshots, without involving the writer. Every batch is verified at least once per process
+/// before it is served; a corrupt one quarantines the partition. Any thread.
 /// </summary>
 internal sealed class LogReader(PublishedLog log, LogIndexes indexes)
 {
@@ -144,7 +144,7 @@ internal sealed class LogReader(PublishedLog log, LogIndexes indexes)
         }
         catch (Exception e) when (e is DiskException or LogDamageException)
         {
-            return true; // the read itself will say what is wrong
+            return true; // the read itself will report the error
         }
         finally
         {
@@ -152,9 +152,7 @@ internal sealed class LogReader(PublishedLog log, LogIndexes indexes)
         }
     }
 
-    /// <summary>
-    /// Leases batches below a limit, or, without one, the items after a position. Null when the segment was removed meanwhile: try again.
-    /// </summary>
+    /// <summary>Slices batches below a limit or, without one, entries after a position. Null if the segment was removed: retry.</summary>
     private Result<LogSlice>? TryLease(Segment segment, LogPosition from, Offset? limit, int bytesMax)
     {
         var slice = new SegmentSlice(segment, log.Env.Time.GetTimestamp());
@@ -195,7 +193,7 @@ internal sealed class LogReader(PublishedLog log, LogIndexes indexes)
 
     /// <summary>
     /// Quarantines the partition. Returns null instead when the segment was removed meanwhile, or the log start has passed the offset.
-    /// Bounds, rows and segments are published one after the other, so an apparent fault may come from a mix of old and new.
+    /// Bounds, epochs and segments are published one after the other, so an apparent fault may come from a mix of old and new.
     /// </summary>
     private Result<LogSlice>? QuarantineUnlessGone(Segment segment, Offset from, LogDamage damage)
     {

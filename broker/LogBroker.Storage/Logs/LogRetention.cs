@@ -94,9 +94,7 @@ internal sealed class LogRetention(PublishedLog log, SegmentRoller roller, LogFl
         return drop > 0 ? Offset.Max(log.Bounds.LogStart, map.Segments[drop].Base) : log.Bounds.LogStart;
     }
 
-    /// <summary>
-    /// Stores a log start inside a segment in its second place. If the disk has no room this waits: the deletion itself may make some.
-    /// </summary>
+    /// <summary>Writes a mid-segment log start to its backup file. Deferred on a full disk: the deletion may free space.</summary>
     private void StoreStartAgain(EpochRow start)
     {
         _startToStoreAgain = null;

@@ -4,11 +4,11 @@ using LogBroker.Protocol;
 namespace LogBroker.Storage;
 
 /// <summary>
-/// The second place of a log start that lies inside a segment: the file <c>log-start</c> beside the segments. The first is the state store;
-/// where that is lost or damaged, what was deleted stays deleted. A log start at which a segment begins needs no second place.
-/// <code>u8 version = 1 | i32 epoch | i64 offset | voter lists, if the epoch has any | u32 CRC-32C of all in front</code>
+/// The file <c>log-start</c>: a backup of a log start that lies inside a segment. It keeps deleted records deleted if the state store,
+/// which has the primary copy, is lost or damaged. A log start at a segment boundary needs no backup.
+/// <code>u8 version = 1 | i32 epoch | i64 offset | voter sets, if the epoch has any | u32 CRC-32C of the above</code>
 /// </summary>
-/// <remarks>A file that is damaged counts as none; the greater of the two places is the log start.</remarks>
+/// <remarks>A damaged file is ignored. The greater of the two copies is the log start.</remarks>
 internal static class LogStartFile
 {
     public const string Name = "log-start";

@@ -3,17 +3,17 @@ using LogBroker.Protocol;
 namespace LogBroker.Storage;
 
 /// <summary>
-/// The log of one partition: record batches and epoch rows in one order, in segment files. Rules R9, R10, R17, R20 and R26 of
+/// The log of one partition: record batches and epoch markers, in segment files. Implements rules R9, R10, R17, R20 and R26 of
 /// docs/internals/replication.md.
 /// </summary>
 /// <remarks>
-/// Owner: one thread at a time, the writer, calls everything but what is said to be for any thread: <see cref="Bounds"/>,
-/// <see cref="Epochs"/>, <see cref="Read"/>, <see cref="FindTimestamp"/>, <see cref="Damage"/>, <see cref="SizeBytes"/>, and the flush
-/// thread's part. Readers work on published snapshots and never enter the writer.
-/// Failure policy: a full disk or a limit of the system is a result, and the log is as before. Any other failed write, and any
-/// failed sync, ends the process (<see cref="IFatalFailure"/>); nothing is retried. Damage found by a read quarantines the
-/// partition: it serves and takes nothing until it is opened again.
-/// It puts the parts together; each owns its state, and they share <see cref="PublishedLog"/>.
+/// Owner: one thread at a time, the writer. Any thread may use <see cref="Bounds"/>, <see cref="Epochs"/>, <see cref="Read"/>,
+/// <see cref="FindTimestamp"/>, <see cref="Damage"/>, <see cref="SizeBytes"/> and the flush thread's members. Readers work on published
+/// snapshots and never involve the writer.
+/// Failure policy: a full disk or a system limit is returned as an error and leaves the log unchanged. Any other failed write, and any
+/// failed sync, ends the process (<see cref="IFatalFailure"/>) without a retry. Damage found by a read quarantines the partition: it
+/// refuses reads and appends until it is reopened.
+/// This is a facade: each component owns its state, and they share <see cref="PublishedLog"/>.
 /// </remarks>
 public sealed class PartitionLog : IDisposable
 {
@@ -59,10 +59,10 @@ public sealed class PartitionLog : IDisposable
     /// <summary>The ends as last published. Any thread.</summary>
     public LogBounds Bounds => _log.Bounds;
 
-    /// <summary>The epoch rows as last published. Any thread.</summary>
+    /// <summary>The epoch markers as last published. Any thread.</summary>
     public LogEpochs Epochs => _log.Epochs;
 
-    /// <summary>What quarantined the partition, or null. Any thread.</summary>
+    /// <summary>The damage that quarantined the partition, or null. Any thread.</summary>
     public LogDamage? Damage => _log.Damage;
 
     /// <summary>True once the log was closed. Any thread.</summary>
@@ -91,7 +91,7 @@ public sealed class PartitionLog : IDisposable
         set => _log.MayUseHeadroom = value;
     }
 
-    /// <summary>Called for finished flush turns, on the flush thread.</summary>
+    /// <summary>Called on the flush thread after each group commit.</summary>
     public IFlushListener? FlushListener { get; set; }
 
     /// <summary>Before this offset the log has each key once, as far as this replica knows. Any thread.</summary>
@@ -104,8 +104,8 @@ public sealed class PartitionLog : IDisposable
     public Offset TombstonesDroppedUpTo => _compacted.TombstonesDroppedUpTo;
 
     /// <summary>
-    /// The offset after the newest record that replaced older ones of its key. A log that is cut before it would lack both, and so would a
-    /// reader that has not reached it. It is published before the segments are replaced. Any thread.
+    /// The offset after the newest record that replaced older ones of its key. A log truncated before it would lack both, and so would a
+    /// reader that has not reached it. Published before the segments are replaced. Any thread.
     /// </summary>
     public Offset SupersededUpto => _compacted.SupersededUpto;
 
@@ -117,7 +117,6 @@ public sealed class PartitionLog : IDisposable
     /// <summary>The flush thread's work on this log.</summary>
     internal LogFlush Flush { get; }
 
-    /// <summary>What the state store has of this log.</summary>
     internal LogCheckpoint Checkpoint { get; }
 
     /// <summary>
@@ -135,8 +134,8 @@ public sealed class PartitionLog : IDisposable
 
     /// <summary>
     /// Opens a log whose <see cref="Open"/> reported damage, for a replica that has durably given up its vote (R21). It keeps the intact
-    /// part at the front and cuts the rest; when valid batches follow the damage, the bytes are kept in <c>.cut</c> files. Without an
-    /// intact front, and when it was given up, the log begins empty.
+    /// prefix and truncates the rest; when valid batches follow the damage, the bytes are saved in <c>.cut</c> files. The log starts empty
+    /// if it has no intact prefix or was abandoned.
     /// </summary>
     public static LogOpening OpenDamaged(
         LogEnvironment env, PartitionId id, string directory, TopicConfig config, LogOpenOptions options, bool wasGivenUp = false)
@@ -164,40 +163,34 @@ public sealed class PartitionLog : IDisposable
     /// not cover, and appends the group with one write, or one per segment when it rolls in between. Not durable before the next flush.
     /// </summary>
     /// <param name="batches">Whole valid batches with records, one per element; their headers are changed.</param>
-    /// <param name="epoch">The leader's epoch, which must be that of the last row.</param>
+    /// <param name="epoch">The leader's epoch, which must be that of the last epoch marker.</param>
     /// <param name="nowMs">The broker's clock, for age and retention.</param>
     public AppendOutcome Append(ReadOnlySpan<Memory<byte>> batches, Epoch epoch, long nowMs) =>
         _appender.Append(batches, epoch, nowMs);
 
-    /// <summary>
-    /// Appends the row with which a leader begins its epoch, at the end of the log. Not durable before the next flush. It may use
-    /// the headroom of the disk.
-    /// </summary>
+    /// <summary>Appends the marker that starts a leader's epoch. It may use the disk's headroom. Durable after the next flush.</summary>
     /// <param name="epoch">The new epoch.</param>
     /// <param name="nowMs">The broker's clock.</param>
-    /// <param name="lists">Who votes in it. Null only while no row has lists (R31).</param>
+    /// <param name="lists">The epoch's voter sets. Null only while no marker has any (R31).</param>
     /// <returns>Null, or why nothing was written.</returns>
     public BrokerError? AppendRow(Epoch epoch, long nowMs, VoterLists? lists = null) => _appender.AppendRow(epoch, lists);
 
     /// <summary>
-    /// Appends items from the leader: record batches and epoch rows in log order, with the leader's bytes (R10). A batch is accepted only
-    /// at the end of the log and with the epoch of the last row. A row is accepted only at the end and with a higher epoch, at most
-    /// <paramref name="epochMax"/>; a restated row is skipped (R9 c). When the log ends inside an empty batch, the rest of that batch is
+    /// Appends entries from the leader byte for byte: record batches and epoch markers in log order (R10). A batch must start at the log
+    /// end and have the last marker's epoch. A marker must start at the log end and have a higher epoch, at most
+    /// <paramref name="epochMax"/>; a restated marker is skipped (R9 c). When the log ends inside an empty batch, the rest of that batch is
     /// appended (C3). Every CRC is checked. Not durable before the next flush.
     /// </summary>
-    /// <param name="items">Whole items.</param>
+    /// <param name="items">Complete entries.</param>
     /// <param name="epochMax">The stored epoch of the partition.</param>
     /// <param name="nowMs">The broker's clock, for age and retention.</param>
-    /// <param name="sinceMs">When the leader's log got the first of them; null when it does not say.</param>
-    /// <param name="committed">The leader's high watermark. Items far below it are not kept in the page cache.</param>
+    /// <param name="sinceMs">When the leader's log appended the first of them; null if unknown.</param>
+    /// <param name="committed">The leader's high watermark. Entries far below it are not kept in the page cache.</param>
     public ReplicationOutcome AppendReplicated(
         Memory<byte> items, Epoch epochMax, long nowMs, long? sinceMs = null, Offset committed = default) =>
         _replicated.Append(items, epochMax, nowMs, sinceMs, committed);
 
-    /// <summary>
-    /// Moves the durable position to the mark of a flush turn; only for the owner. False, and nothing changed, when the log was cut in
-    /// between.
-    /// </summary>
+    /// <summary>Advances the durable position to a flush mark. Owner only. False if the log was truncated meanwhile.</summary>
     public bool CompleteFlush(FlushMark mark) => Flush.Complete(mark);
 
     /// <summary>Raises the high watermark, at most to the end; a lower value is ignored.</summary>
@@ -212,8 +205,8 @@ public sealed class PartitionLog : IDisposable
     }
 
     /// <summary>
-    /// Leases whole batches, beginning with the one that holds <paramref name="from"/>: at least one, and at most
-    /// <paramref name="bytesMax"/> bytes. They are of one segment, end before the next epoch row, and are all below
+    /// Reads whole batches, beginning with the one that holds <paramref name="from"/>: at least one, and at most
+    /// <paramref name="bytesMax"/> bytes. They are from one segment, end before the next epoch marker, and are all below
     /// <paramref name="limit"/> and the high watermark. Empty when there is nothing to read yet, or the log is closed. Any thread.
     /// </summary>
     /// <remarks>
@@ -224,15 +217,14 @@ public sealed class PartitionLog : IDisposable
     public Result<LogSlice> Read(Offset from, Offset limit, int bytesMax) => _reader.Read(from, limit, bytesMax);
 
     /// <summary>
-    /// As <see cref="Read"/>, but passes over what compaction has emptied, however long it is: there are records in the slice, unless none
-    /// follow at all. It may then begin behind <paramref name="from"/>.
+    /// Like <see cref="Read"/>, but skips any range that compaction has emptied, so the slice has records unless none follow at all. It may
+    /// then begin after <paramref name="from"/>.
     /// </summary>
     public Result<LogSlice> ReadRecords(Offset from, Offset limit, int bytesMax) => _reader.ReadRecords(from, limit, bytesMax);
 
     /// <summary>
-    /// Leases the items after a position of this log (R15 e): record batches and epoch rows in log order, durable or not. They are of one
-    /// segment and at most <paramref name="bytesMax"/> bytes, but at least one item. Empty at the end, and when the log is closed. Any
-    /// thread.
+    /// Reads the entries after a position (R15 e): record batches and epoch markers in log order, durable or not. Returns at least one
+    /// entry and at most <paramref name="bytesMax"/> bytes, from one segment. Empty at the end and when closed. Any thread.
     /// </summary>
     /// <returns>A slice to dispose; or OffsetOutOfRange, or PartitionQuarantined.</returns>
     public Result<LogSlice> ReadItems(LogPosition position, int bytesMax) => _reader.ReadItems(position, bytesMax);
@@ -270,12 +262,10 @@ public sealed class PartitionLog : IDisposable
     public long AppendedMsOf(Offset offset, long timestampMs) => _appendTimes.Find(offset, timestampMs) ?? Math.Max(0, timestampMs);
 
     /// <summary>
-    /// Cuts the log as a leader's answer <em>diverging (d, o)</em> says (R17): keeps the longest prefix of items with no row of an
-    /// epoch above d and no record at or after o. Waits for a running flush; durable when it returns.
+    /// Truncates the log after a leader's response <em>diverging (d, o)</em> (R17): keeps the longest prefix with no marker of an epoch
+    /// above d and no record at or after o. Waits for a running flush; durable when it returns.
     /// </summary>
-    /// <returns>
-    /// False when the part to be kept is damaged, or the log was given up: nothing was cut, and the log is not used any more.
-    /// </returns>
+    /// <returns>False when the part to keep is damaged or the log was abandoned: nothing was truncated, and it is unusable.</returns>
     public bool Truncate(Epoch epoch, Offset offset) => _cutter.Truncate(epoch, offset);
 
     /// <summary>Empties the log and begins it at a leader's log start (R26, <em>reset</em>). Durable when it returns.</summary>
@@ -285,8 +275,8 @@ public sealed class PartitionLog : IDisposable
         _cutter.Reset(new EpochRow(start.Epoch, start.Offset) { Lists = lists });
 
     /// <summary>
-    /// Gives the log up, because the other replicas lost a part of it and go on without that. It is neither read nor written any more, as
-    /// if it were damaged. Then it is opened again without its high watermark, or replaced by an empty one.
+    /// Abandons the log, because the other replicas lost part of it and continue without that part. It refuses reads and writes as if it
+    /// were damaged. It is then reopened without its high watermark, or replaced by an empty one.
     /// </summary>
     public void GiveUp(bool isWhole) => _log.GiveUp(isWhole);
 
@@ -297,30 +287,26 @@ public sealed class PartitionLog : IDisposable
     public void AdvanceLogStart(Offset offset) => _retention.Advance(offset);
 
     /// <summary>
-    /// Deletes the files before the log start, and the open one when nothing of it is left. A file that must stay for now, for a lease, a
-    /// flush or want of room, goes at a later call.
+    /// Deletes the segments before the log start, including the active one if all its records are deleted. A file that is blocked by a
+    /// slice, a flush or a full disk is deleted by a later call.
     /// </summary>
-    /// <returns>True when a file went.</returns>
+    /// <returns>True when a file was deleted.</returns>
     public bool RemoveDeleted() => _retention.RemoveDeleted();
 
-    /// <summary>
-    /// Deletes the oldest segments by retention.bytes and retention.ms, as <see cref="RetentionStart"/> says.
-    /// </summary>
+    /// <summary>Deletes the oldest segments by retention.bytes and retention.ms: see <see cref="RetentionStart"/>.</summary>
     /// <param name="nowMs">The broker's clock.</param>
     /// <returns>Segments deleted.</returns>
     public int ApplyRetention(long nowMs) => _retention.Apply(nowMs);
 
     /// <summary>
     /// The log start by retention.bytes and retention.ms, the latter by append time; the present one when nothing is to be deleted. First
-    /// rolls the open segment when it is older than segment.ms or all of it has expired. The result is never above what is committed and
+    /// rolls the active segment when it is older than segment.ms or all of it has expired. The result is never above what is committed and
     /// durable, and an append time in the future never counts as old.
     /// </summary>
     /// <param name="nowMs">The broker's clock.</param>
     public Offset RetentionStart(long nowMs) => _retention.RetentionStart(nowMs);
 
-    /// <summary>
-    /// How much waits for compaction. First rolls the open segment when it is too old, or when nobody writes to the log any more.
-    /// </summary>
+    /// <summary>Measures the bytes awaiting compaction. First rolls the active segment if it is too old or the log is idle.</summary>
     /// <param name="nowMs">The broker's clock.</param>
     public LogDirt LookAtDirt(long nowMs) => _compaction.LookAt(nowMs);
 
@@ -330,21 +316,21 @@ public sealed class PartitionLog : IDisposable
     /// </summary>
     /// <param name="nowMs">The broker's clock.</param>
     /// <param name="kept">The last batches of producers that are alive.</param>
-    /// <param name="tombstonesStayFrom">Tombstones from here on stay, however old; null when nobody needs them.</param>
+    /// <param name="tombstonesStayFrom">Tombstones from here on stay, however old; null when none must be kept.</param>
     public CompactionPlan? PlanCompaction(long nowMs, KeptBatches kept, Offset? tombstonesStayFrom = null) =>
         _compaction.Plan(this, nowMs, kept, tombstonesStayFrom);
 
     /// <summary>
     /// Replaces segments by the files that a compaction made of them; durable when it returns. Segments that were deleted meanwhile are
-    /// left out. Readers keep the old segments until they return their leases. It takes two or three syncs, of the state store and the
+    /// left out. Readers keep the old segments until they dispose their slices. It takes two or three syncs, of the state store and the
     /// directory.
     /// </summary>
     /// <returns>False when the log is closed or damaged, and nothing was changed.</returns>
     public bool FinishCompaction(CompactionResult result) => _compaction.Finish(result);
 
     /// <summary>
-    /// Syncs the log, trims the open segment, and writes its indexes and the checkpoint, so that the next start has nothing to scan. No
-    /// flush turn may still want this log.
+    /// Syncs the log, trims the active segment, and writes its indexes and the checkpoint, so that the next start has nothing to scan. No
+    /// flush may be pending for this log.
     /// </summary>
     /// <param name="syncState">False when the caller closes many logs and syncs the state store once after them.</param>
     public void Close(bool syncState = true)
@@ -365,7 +351,7 @@ public sealed class PartitionLog : IDisposable
         Dispose();
     }
 
-    /// <summary>Closes all files as they are, as a crash would. Leases stay valid.</summary>
+    /// <summary>Closes all files as they are, as a crash would. Slices stay valid.</summary>
     public void Dispose()
     {
         lock (_log.FlushGate)

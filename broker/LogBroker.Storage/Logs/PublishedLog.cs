@@ -2,17 +2,14 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Storage;
 
-/// <summary>
-/// The present state of one partition's log, which the parts of <see cref="PartitionLog"/> share: bounds, epochs and segments, and whether
-/// the log may be used.
-/// </summary>
+/// <summary>The state that the components of <see cref="PartitionLog"/> share: bounds, epochs, segments and usability.</summary>
 /// <remarks>
-/// Owner: the writer of the log, who publishes new snapshots; any thread reads them. <see cref="FlushGate"/> keeps cuts and the flush
-/// thread apart.
+/// Owner: the writer, which publishes new snapshots; any thread reads them. <see cref="FlushGate"/> serializes truncation with the flush
+/// thread.
 /// </remarks>
 internal sealed class PublishedLog(LogEnvironment env, PartitionId id, string directory, TopicConfig config, RecoveredLog recovered)
 {
-    /// <summary>Room after the limit of segment.bytes that rows and one group may need before positions overflow an int32.</summary>
+    /// <summary>Slack above segment.bytes for epoch markers and one group, so that positions never overflow an int32.</summary>
     private const int PositionSlackBytes = 64 * 1024 * 1024;
 
     private LogBounds _bounds = recovered.Bounds;
@@ -33,7 +30,7 @@ internal sealed class PublishedLog(LogEnvironment env, PartitionId id, string di
     /// <summary>True for the broker's own partitions: they may use the headroom of the disk.</summary>
     public bool MayUseHeadroom { get; set; }
 
-    /// <summary>Held by a flush turn, and by whoever cuts, replaces or closes segments.</summary>
+    /// <summary>Held during a group commit, and while segments are truncated, replaced or closed.</summary>
     public Lock FlushGate { get; } = new();
 
     public LogBounds Bounds => Volatile.Read(ref _bounds);
@@ -42,7 +39,7 @@ internal sealed class PublishedLog(LogEnvironment env, PartitionId id, string di
 
     public SegmentMap Map => Volatile.Read(ref _map);
 
-    /// <summary>What quarantined the partition, or null.</summary>
+    /// <summary>The damage that quarantined the partition, or null.</summary>
     public LogDamage? Damage => Volatile.Read(ref _damage);
 
     public bool IsClosed => Volatile.Read(ref _isClosed);
@@ -52,7 +49,7 @@ internal sealed class PublishedLog(LogEnvironment env, PartitionId id, string di
 
     public int SegmentBytesLimit => SegmentBytesLimitOf(Config);
 
-    /// <summary>How long a segment may become.</summary>
+    /// <summary>The maximum segment size in bytes.</summary>
     public static int SegmentBytesLimitOf(TopicConfig config) => Math.Min(config.SegmentBytesMax, int.MaxValue - PositionSlackBytes);
 
     public void Publish(LogBounds bounds) => Volatile.Write(ref _bounds, bounds);
@@ -61,7 +58,7 @@ internal sealed class PublishedLog(LogEnvironment env, PartitionId id, string di
 
     public void Publish(LogEpochs epochs) => Volatile.Write(ref _epochs, epochs);
 
-    /// <summary>Publishes a new end of the log, in the open segment.</summary>
+    /// <summary>Publishes a new end of the log, in the active segment.</summary>
     public void PublishAppended(Segment tail, Offset end) => Publish(_bounds.With(
         appended: new LogPosition(_epochs.Last, end),
         tailBase: tail.Base,
@@ -73,7 +70,7 @@ internal sealed class PublishedLog(LogEnvironment env, PartitionId id, string di
         Invariant.Require(!_isBroken);
     }
 
-    /// <summary>Runs disk changes whose failure ends the process; want of room too, unless the caller can wait for it.</summary>
+    /// <summary>Runs disk changes whose failure ends the process. So does a full disk, unless the caller can retry later.</summary>
     public void GuardedByFatal(string what, Action change, bool mayLackRoom = false)
     {
         try
@@ -86,8 +83,8 @@ internal sealed class PublishedLog(LogEnvironment env, PartitionId id, string di
         }
     }
 
-    /// <summary>Makes sure that older programs refuse the data directory, before voter lists are stored (R44).</summary>
-    /// <exception cref="DiskFullException">There was no room; it can be tried again.</exception>
+    /// <summary>Makes sure that older programs refuse the data directory, before voter sets are stored (R44).</summary>
+    /// <exception cref="DiskFullException">The disk is full; the call can be retried.</exception>
     /// <exception cref="DiskBusyException">The process is at a limit; it can be tried again.</exception>
     public void RaiseFormat()
     {
@@ -97,7 +94,7 @@ internal sealed class PublishedLog(LogEnvironment env, PartitionId id, string di
         }
         catch (DiskFailedException e)
         {
-            throw EndProcess("raising of the format version for a row", e);
+            throw EndProcess("raising of the format version for an epoch marker", e);
         }
     }
 
@@ -131,10 +128,10 @@ internal sealed class PublishedLog(LogEnvironment env, PartitionId id, string di
         _ = Interlocked.CompareExchange(ref _damage, reason, null);
     }
 
-    /// <summary>Deletes a segment's files. Their room is free when the last lease is returned.</summary>
+    /// <summary>Deletes a segment's files. Their space is freed when the last slice is disposed.</summary>
     public void Delete(Segment segment)
     {
-        bool isHeld = !segment.Retire(); // first: who holds it keeps the file open
+        bool isHeld = !segment.Retire(); // first: current holders keep the file open
         segment.DeleteFiles();
         if (isHeld)
         {
@@ -144,7 +141,7 @@ internal sealed class PublishedLog(LogEnvironment env, PartitionId id, string di
         Env.Metrics.SegmentsDeleted.Add(1);
     }
 
-    /// <summary>Releases a segment whose files stay or are gone already. Its leases stay valid.</summary>
+    /// <summary>Reslices a segment whose files stay or are gone already. Its slices stay valid.</summary>
     public void Release(Segment segment)
     {
         if (!segment.Retire())

@@ -3,15 +3,12 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Storage;
 
-/// <summary>The result of appending items from a leader.</summary>
-/// <param name="Position">The appended position now; items before a refused one were appended.</param>
-/// <param name="Error">Why an item was refused, or null.</param>
+/// <summary>The result of appending entries from a leader.</summary>
+/// <param name="Position">The appended position now; entries before a refused one were appended.</param>
+/// <param name="Error">Why an entry was refused, or null.</param>
 public readonly record struct ReplicationOutcome(LogPosition Position, BrokerError? Error);
 
-/// <summary>
-/// Appends what a leader sends, as <see cref="PartitionLog.AppendReplicated"/> says: only what follows the end of the log, and after a
-/// check of every checksum. Owner: the writer.
-/// </summary>
+/// <summary>Implements <see cref="PartitionLog.AppendReplicated"/>. Owner: the writer.</summary>
 internal sealed class ReplicatedAppender(PublishedLog log, LogAppender appender)
 {
     /// <summary>So many of the newest bytes of a partition stay in the page cache when a replica catches up: readers want those.</summary>
@@ -38,7 +35,7 @@ internal sealed class ReplicatedAppender(PublishedLog log, LogAppender appender)
 
             if (fault != BatchFault.None)
             {
-                error = Refused($"an item behind {next} is no valid batch: {BatchScanner.Describe(fault)}");
+                error = Refused($"an entry after {next} is not a valid batch: {BatchScanner.Describe(fault)}");
             }
             else if (!batch.IsEpochRow)
             {
@@ -85,17 +82,17 @@ internal sealed class ReplicatedAppender(PublishedLog log, LogAppender appender)
     {
         if (row.BaseOffset != log.Bounds.End)
         {
-            return Refused($"a row at offset {row.BaseOffset} where {log.Bounds.End} is due");
+            return Refused($"an epoch marker at offset {row.BaseOffset} where {log.Bounds.End} is due");
         }
 
         if (row.LeaderEpoch < log.Epochs.Last || row.LeaderEpoch > epochMax)
         {
-            return Refused($"a row of epoch {row.LeaderEpoch} behind epoch {log.Epochs.Last}, at most {epochMax} is known");
+            return Refused($"a marker of epoch {row.LeaderEpoch} after epoch {log.Epochs.Last}, at most {epochMax} is known");
         }
 
         EpochRow taken = EpochRow.Of(row);
         return log.Epochs.LacksLists(taken)
-            ? Refused($"a row of epoch {row.LeaderEpoch} without voter lists behind one with {log.Epochs.LastLists}")
+            ? Refused($"a marker of epoch {row.LeaderEpoch} without voter sets after one with {log.Epochs.LastLists}")
             : appender.AppendRow(taken, row.Bytes);
     }
 
@@ -114,8 +111,8 @@ internal sealed class ReplicatedAppender(PublishedLog log, LogAppender appender)
     }
 
     /// <summary>
-    /// True when much more will follow these bytes, if later records are of their size. They would push the newest records of all
-    /// partitions out of memory. A compacted log is read again at once, by its table and the cleaner.
+    /// True when a large backlog follows these bytes, assuming records of similar size. Caching it would evict the newest records of all
+    /// partitions. Compacted logs are exempt, because their table and the cleaner reread them immediately.
     /// </summary>
     private bool IsBacklog(long bytes, Offset next, Offset committed) =>
         !log.Config.IsCompacted && (double)bytes * (committed - next) / (next - log.Bounds.End) > CachedBytes;

@@ -2,10 +2,10 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Storage;
 
-/// <summary>Closes the open segment of a log and begins the next one. Owner: the writer.</summary>
+/// <summary>Closes a log's active segment and starts the next one. Owner: the writer.</summary>
 internal sealed class SegmentRoller(PublishedLog log, LogEnd end, LogFlush flush, LogCheckpoint checkpoint)
 {
-    /// <summary>Closes the open segment and begins the next one. Only after a record (R9 b).</summary>
+    /// <summary>Rolls the active segment. Allowed only after a record (R9 b).</summary>
     public Segment Roll()
     {
         Segment full = log.Map.Tail!;
@@ -25,7 +25,7 @@ internal sealed class SegmentRoller(PublishedLog log, LogEnd end, LogFlush flush
         return begun;
     }
 
-    /// <summary>Creates the file for the end of the log, with its restated row unless the base is 0.</summary>
+    /// <summary>Creates the file for the end of the log, with its restated epoch marker unless the base is 0.</summary>
     public Segment Begin()
     {
         Offset baseOffset = log.Map.Tail is { } tail ? tail.Next : log.Bounds.End;
@@ -38,8 +38,8 @@ internal sealed class SegmentRoller(PublishedLog log, LogEnd end, LogFlush flush
     }
 
     /// <summary>
-    /// Closes an idle open segment, so that it can be deleted or compacted. False when it has no records, or must stay for now for a lease,
-    /// a flush or want of room.
+    /// Rolls an idle active segment, so that it can be deleted or compacted. False when it has no records, or is blocked by a slice, a
+    /// flush or a full disk.
     /// </summary>
     public bool TryRollIdle()
     {
@@ -62,13 +62,13 @@ internal sealed class SegmentRoller(PublishedLog log, LogEnd end, LogFlush flush
         }
         catch (DiskException e) when (e is DiskFullException or DiskBusyException)
         {
-            // Without room for an empty segment the open one stays until there is.
+            // The active segment stays until the disk has space for a new one.
             log.Env.Metrics.DiskFullRefusals.Add(1);
             return false;
         }
     }
 
-    /// <summary>Closes the open segment when it is older than segment.ms, or when all of it has expired.</summary>
+    /// <summary>Rolls the active segment when it is older than segment.ms, or when all of it has expired.</summary>
     public void RollIfDue(long nowMs)
     {
         Segment tail = log.Map.Tail!;
@@ -82,8 +82,8 @@ internal sealed class SegmentRoller(PublishedLog log, LogEnd end, LogFlush flush
     }
 
     /// <summary>
-    /// Begins a new segment when epoch rows follow the last record, as after each start. The rows move into the new segment, after its
-    /// restated row. No item and no position changes.
+    /// Rolls when epoch markers follow the last record, as after each restart. The markers move into the new segment, after its restated
+    /// marker. No entry and no position changes.
     /// </summary>
     /// <remarks>
     /// A crash at any point is safe. The new file gets its name when it is complete and durable. From then on the bytes after the records
@@ -103,7 +103,7 @@ internal sealed class SegmentRoller(PublishedLog log, LogEnd end, LogFlush flush
                 Offset next = full.Next;
                 EpochRow[] rows = [.. log.Epochs.Rows.Where(r => r.Start == next)];
                 Segment begun = CreateWhole(next, [log.Epochs.RestatedAt(next), .. rows]);
-                log.GuardedByFatal("roll behind epoch rows", () => MoveRows(full, full.Bytes - rows.Sum(r => r.Length), begun));
+                log.GuardedByFatal("roll after epoch markers", () => MoveRows(full, full.Bytes - rows.Sum(r => r.Length), begun));
                 return true;
             }
             finally
@@ -114,8 +114,8 @@ internal sealed class SegmentRoller(PublishedLog log, LogEnd end, LogFlush flush
     }
 
     /// <summary>
-    /// Makes the name of a first file durable that no flush has covered yet. A power cut could keep the second name alone. Recovery would
-    /// take that for the log start, and the other replicas would take it over (R26).
+    /// Syncs the directory entry of a first segment that no flush has covered yet. Otherwise a power failure could keep only the second
+    /// segment; recovery would take it for the log start, and the other replicas would adopt that (R26).
     /// </summary>
     private void SyncFirstName()
     {
@@ -144,7 +144,7 @@ internal sealed class SegmentRoller(PublishedLog log, LogEnd end, LogFlush flush
         log.Env.Metrics.SegmentsRolled.Add(1);
     }
 
-    /// <summary>A segment with these rows, whose file gets its name only when it is complete and durable.</summary>
+    /// <summary>Creates a segment with these markers. Its file gets its name only when it is complete and durable.</summary>
     private Segment CreateWhole(Offset baseOffset, EpochRow[] rows)
     {
         string path = SegmentName.PathOf(log.Directory, baseOffset, SegmentName.Log);
@@ -161,13 +161,13 @@ internal sealed class SegmentRoller(PublishedLog log, LogEnd end, LogFlush flush
         }
         catch (DiskException e) when (e is DiskFullException or DiskBusyException)
         {
-            log.GuardedByFatal("removal of a segment that found no room", () =>
+            log.GuardedByFatal("removal of a segment after the disk filled up", () =>
             {
                 _ = segment.Retire();
                 log.Env.Disk.DeleteFile(temporary);
                 log.Env.Disk.DeleteFile(path);
             });
-            log.Map.Tail!.MarkNameUnsynced(); // the next flush makes that durable, in front of what it syncs
+            log.Map.Tail!.MarkNameUnsynced(); // the next flush makes that durable before it syncs data
             throw;
         }
         catch (DiskFailedException e)
@@ -176,7 +176,7 @@ internal sealed class SegmentRoller(PublishedLog log, LogEnd end, LogFlush flush
         }
     }
 
-    /// <summary>A file with the room of a segment, beginning with these rows. Nothing is left of it when there is no room.</summary>
+    /// <summary>Creates a full-length segment file that begins with these markers. Leaves nothing if the disk is full.</summary>
     private Segment CreateSegment(string path, Offset baseOffset, EpochRow[] rows)
     {
         SegmentFile? file = null;
@@ -206,7 +206,7 @@ internal sealed class SegmentRoller(PublishedLog log, LogEnd end, LogFlush flush
             if (file is not null)
             {
                 file.Dispose();
-                log.GuardedByFatal("removal of a segment that found no room", () =>
+                log.GuardedByFatal("removal of a segment after the disk filled up", () =>
                 {
                     log.Env.Disk.DeleteFile(path);
                     log.Env.Disk.SyncDirectory(log.Directory);

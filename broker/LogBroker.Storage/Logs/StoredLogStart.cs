@@ -4,8 +4,8 @@ using LogBroker.Protocol;
 namespace LogBroker.Storage;
 
 /// <summary>
-/// The log start in the state store. It is kept as the restated row of that place, so a log without files still knows its epoch and its
-/// voters (R31). Numbers are big-endian.
+/// The log start in the state store. It is stored as a restated epoch marker, so a log without files still has its epoch and voters (R31).
+/// Numbers are big-endian.
 /// <code>
 ///   l  int32 epoch, int64 offset, then the <see cref="VoterLists"/> of that epoch if it has any
 ///   r  int8 version 1; there while a reset is under way: all segment files are from before it

@@ -4,10 +4,10 @@ using LogBroker.Protocol;
 namespace LogBroker.Storage;
 
 /// <summary>
-/// The copy of a log's epoch rows that belongs to its <see cref="RecoveryCheckpoint"/>. Numbers are big-endian.
+/// The copy of a log's epoch markers that belongs to its <see cref="RecoveryCheckpoint"/>. Numbers are big-endian.
 /// <code>
-///   e  int8 version 1, or 2 when rows have lists; then per row int32 epoch, int64 start
-///   v  with version 2 only: int8 version 1, then per row whose lists differ from those in front int32 epoch, <see cref="VoterLists"/>
+///   e  int8 version 1, or 2 when markers have voter sets; then per marker int32 epoch, int64 start
+///   v  with version 2 only: int8 version 1, then per marker that changes the voter sets int32 epoch, <see cref="VoterLists"/>
 /// </code>
 /// </summary>
 internal static class StoredRows
@@ -17,9 +17,7 @@ internal static class StoredRows
     private const byte ListsVersion = 1;
     private const int RowBytes = 4 + 8;
 
-    /// <summary>
-    /// The stored rows; null when there is no copy that can be read. Without their lists they count as none, so recovery reads the files.
-    /// </summary>
+    /// <summary>Loads the stored markers. Null if they or their voter sets are unreadable; recovery then reads the files.</summary>
     public static LogEpochs? Load(IStateStore state, PartitionId partition)
     {
         byte[]? value = state.Get(StateKey.Of(partition, StateKind.EpochRows));

@@ -35,7 +35,7 @@ internal sealed class SyncCrew : IDisposable
     {
         if (count == 0)
         {
-            return; // every log of a turn can have been closed since it asked
+            return; // all logs may have been closed since they requested the flush
         }
 
         int helpers = Math.Min(_threads.Length, count - 1);

@@ -7,7 +7,7 @@ namespace LogBroker.Storage;
 /// <param name="TimestampMs">Its timestamp, in milliseconds since 1970-01-01.</param>
 public readonly record struct TimestampHit(Offset Offset, long TimestampMs);
 
-/// <summary>Finds the first record of a log from a timestamp on, as <see cref="PartitionLog.FindTimestamp"/> says. Any thread.</summary>
+/// <summary>Implements <see cref="PartitionLog.FindTimestamp"/>. Any thread.</summary>
 internal sealed class TimestampSearch(PublishedLog log, LogIndexes indexes)
 {
     public Result<TimestampHit?> Find(long timestampMs, Offset limit)
@@ -30,7 +30,7 @@ internal sealed class TimestampSearch(PublishedLog log, LogIndexes indexes)
         return (Result<TimestampHit?>)(TimestampHit?)null;
     }
 
-    /// <summary>The first record with the largest timestamp, as <see cref="PartitionLog.FindLargestTimestamp"/> says.</summary>
+    /// <summary>Implements <see cref="PartitionLog.FindLargestTimestamp"/>.</summary>
     public Result<TimestampHit?> FindLargest(Offset limit)
     {
         long aboveAll = 0;
@@ -123,7 +123,7 @@ internal sealed class TimestampSearch(PublishedLog log, LogIndexes indexes)
         return (Result<TimestampHit?>)(TimestampHit?)null;
     }
 
-    /// <summary>True of a segment wholly before the log start; one that was let go after it was cut or compacted.</summary>
+    /// <summary>True for a segment entirely before the log start; other released segments were truncated or compacted.</summary>
     private bool IsDeleted(Segment segment) => segment.Next <= log.Bounds.LogStart;
 
     private TimestampHit? FindIn(Segment segment, long timestampMs, Offset start, Offset limit)
@@ -215,7 +215,7 @@ internal sealed class TimestampSearch(PublishedLog log, LogIndexes indexes)
         return null;
     }
 
-    /// <summary>A batch that cannot be inflated is found as a whole.</summary>
+    /// <summary>A batch that cannot be decompressed matches as a whole.</summary>
     private static TimestampHit? FindInCompressed(ReadOnlyMemory<byte> bytes, long timestampMs, Offset start, Offset limit)
     {
         using var memory = new RecordMemory();

@@ -3,7 +3,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Storage;
 
-/// <summary>What an acknowledgement of a topic's records means.</summary>
+/// <summary>The durability that an acknowledgement guarantees.</summary>
 public enum TopicDurability
 {
     /// <summary>Fsynced before it is acknowledged.</summary>
@@ -23,7 +23,7 @@ public enum TopicTimestampType
     LogAppendTime = 1,
 }
 
-/// <summary>What happens to old records; a set.</summary>
+/// <summary>The cleanup policies for old records; they can be combined.</summary>
 [Flags]
 public enum TopicCleanup
 {

@@ -3,12 +3,12 @@ using Microsoft.Win32.SafeHandles;
 namespace LogBroker.Storage;
 
 /// <summary>
-/// Files by the calls of .NET alone, for development on Windows and macOS. What is written survives the end of the process, and a sync is
-/// the strongest that .NET has. Names are synced on Windows only: elsewhere .NET cannot open a directory. Stateless and thread-safe.
+/// A disk that uses only .NET calls, for development on Windows and macOS. Writes survive a process exit, and syncs are the strongest that
+/// .NET offers. Directories are synced only on Windows: elsewhere .NET cannot open one. Stateless and thread-safe.
 /// </summary>
 public sealed class PortableDisk : IDisk
 {
-    /// <summary>On Windows a file that is open can be renamed and deleted only where everybody who opened it allows that.</summary>
+    /// <summary>On Windows, an open file can be renamed or deleted only if every handle allows it.</summary>
     private const FileShare Shared = FileShare.ReadWrite | FileShare.Delete;
 
     /// <summary>FILE_FLAG_BACKUP_SEMANTICS, with which Windows opens a directory.</summary>
@@ -98,7 +98,7 @@ public sealed class PortableDisk : IDisk
         }
         catch (Exception e) when (PortableErrors.IsOfDisk(e))
         {
-            // Directories of others and those of network shares cannot be flushed. A disk that fails says so at the next sync of a file.
+            // Other users' directories and network shares cannot be flushed. A failing disk is reported by the next file sync.
         }
     }
 
@@ -122,7 +122,7 @@ public sealed class PortableDisk : IDisk
         : 0;
 
     /// <inheritdoc/>
-    /// <remarks>The holder owns the directory of the file, so this is where renames that a crash interrupted are mended.</remarks>
+    /// <remarks>The holder owns the directory of the file, so this is where renames that a crash interrupted are repaired.</remarks>
     public IDisposable? TryLock(string path) => Change("flock", path, at =>
     {
         SafeFileHandle held;

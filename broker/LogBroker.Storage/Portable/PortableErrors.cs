@@ -1,9 +1,6 @@
 namespace LogBroker.Storage;
 
-/// <summary>
-/// Turns the exceptions of .NET's file calls into those of <see cref="IDisk"/>. Their HResult is an error of Windows, or the errno of the
-/// system. Pure.
-/// </summary>
+/// <summary>Maps .NET file exceptions to those of <see cref="IDisk"/>. Their HResult is a Windows error or an errno. Pure.</summary>
 internal static class PortableErrors
 {
     private const int FacilityWin32 = unchecked((int)0x8007_0000);
@@ -12,7 +9,7 @@ internal static class PortableErrors
     /// <summary>True for what .NET throws when the system refuses.</summary>
     public static bool IsOfDisk(Exception e) => e is IOException or UnauthorizedAccessException;
 
-    /// <summary>What a failure means for whoever changes the disk.</summary>
+    /// <summary>Maps a failed change to an exception.</summary>
     public static DiskException Failure(string operation, string path, Exception e) => ErrnoOf(e) switch
     {
         (LinuxErrno.Enospc or LinuxErrno.Edquot) and var errno => new DiskFullException(operation, path, errno),

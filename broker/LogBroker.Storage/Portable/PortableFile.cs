@@ -6,8 +6,8 @@ namespace LogBroker.Storage;
 
 /// <summary>An open file of <see cref="PortableDisk"/>.</summary>
 /// <remarks>
-/// A segment is given its full length when it is begun. Windows would take all that room from the disk, and .NET cannot ask where a file
-/// has holes, so a recovery would read it all. So zeros at the end are only remembered, for as long as the file is open.
+/// A segment gets its full length when it is created. Windows would allocate all that space, and .NET cannot query a file's holes, so
+/// recovery would read it all. Trailing zeros are therefore only tracked in memory while the file is open.
 /// </remarks>
 internal sealed class PortableFile(string path, SafeFileHandle handle) : IDiskFile
 {

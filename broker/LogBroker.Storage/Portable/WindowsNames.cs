@@ -11,7 +11,7 @@ internal sealed class WindowsNames(Action<string, string> move)
     private const string ReplacedSuffix = ".replaced";
     private const string DeletedSuffix = ".deleted";
 
-    /// <summary>In front of a name that is aside: a dot, 32 digits and a dot.</summary>
+    /// <summary>Prefix of a file that was moved aside: a dot, 32 digits and a dot.</summary>
     private const int PrefixChars = 34;
 
     /// <summary>The waits for another program double up to this one: two seconds in all.</summary>
@@ -56,7 +56,7 @@ internal sealed class WindowsNames(Action<string, string> move)
         }
     }
 
-    /// <summary>The name is free at once, whoever has the file open.</summary>
+    /// <summary>Frees the name immediately, even while the file is open.</summary>
     public void Delete(string path) => Discard(MoveAside(path, DeletedSuffix));
 
     /// <summary>Finishes or takes back what the end of a process left aside, in a directory and all below it.</summary>
@@ -104,11 +104,11 @@ internal sealed class WindowsNames(Action<string, string> move)
         }
         catch (Exception e) when (IsHeld(e))
         {
-            // Nobody sees it, and the next start removes it.
+            // The file is hidden, and the next start removes it.
         }
     }
 
-    /// <summary>Between the first two steps the name has no file: <see cref="Mend"/> then gives it the old one back.</summary>
+    /// <summary>After a crash between the first two steps the file is missing; <see cref="Mend"/> restores the old one.</summary>
     private void Replace(string from, string to)
     {
         string aside = MoveAside(to, ReplacedSuffix);
@@ -122,7 +122,7 @@ internal sealed class WindowsNames(Action<string, string> move)
             throw;
         }
 
-        // Under another suffix, so that it does not come back when the new file is deleted in its turn.
+        // Change the suffix, so that the old file is not restored when the new one is deleted later.
         string deleted = Path.ChangeExtension(aside, DeletedSuffix);
         Insist(() => move(aside, deleted));
         Discard(deleted);

@@ -2,9 +2,9 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Storage;
 
-/// <summary>What recovery needs to know besides the files.</summary>
+/// <summary>The inputs of recovery besides the files.</summary>
 /// <param name="NowMs">The broker's clock; append times that are not known become this.</param>
-/// <param name="EpochMax">The stored epoch of the partition: no row may be above it. Null when it is not known.</param>
+/// <param name="EpochMax">The stored epoch of the partition: no marker may be above it. Null when it is not known.</param>
 public sealed record LogOpenOptions(long NowMs, Epoch? EpochMax = null);
 
 /// <summary>An opened log, or why its partition is quarantined; nothing was changed on the disk then.</summary>
@@ -13,7 +13,7 @@ public sealed record LogOpenOptions(long NowMs, Epoch? EpochMax = null);
 /// <param name="Report">What recovery did.</param>
 public sealed record LogOpening(PartitionLog? Log, LogDamage? Damage, RecoveryReport Report);
 
-/// <summary>What recovery of one partition found and did.</summary>
+/// <summary>The findings and actions of one partition's recovery.</summary>
 public sealed record RecoveryReport
 {
     /// <summary>Bytes of log that were read and checked.</summary>
@@ -22,15 +22,15 @@ public sealed record RecoveryReport
     /// <summary>Bytes above the last known flush that were written again.</summary>
     public long RewrittenBytes { get; init; }
 
-    /// <summary>Where the log was cut and why, or null.</summary>
+    /// <summary>Where the log was truncated and why, or null.</summary>
     public LogDamage? Cut { get; init; }
 
-    /// <summary>Files that keep cut bytes: there were valid batches after the bad one, so it may not have been a torn end.</summary>
+    /// <summary>Files that keep truncated bytes. Valid batches followed the corrupt one, so it may not have been a torn tail.</summary>
     public IReadOnlyList<string> CutFiles { get; init; } = [];
 
     /// <summary>True when the state store knew nothing of the log though it has segments.</summary>
     public bool StateWasLost { get; init; }
 }
 
-/// <summary>What a log begins its life with.</summary>
+/// <summary>The initial state of a log after recovery.</summary>
 internal sealed record RecoveredLog(SegmentMap Map, LogEpochs Epochs, LogBounds Bounds);

@@ -4,11 +4,12 @@ namespace LogBroker.Storage;
 
 /// <summary>Recovers the log of one partition after a start: rules R20 and R21 of docs/internals/replication.md.</summary>
 /// <remarks>
-/// Owner: made and run once by whoever opens the log. Running it again after a crash at any point gives the same log. Failure policy:
+/// Owner: created and run once by the thread that opens the log. Running it again after a crash at any point gives the same log. Failure
+/// policy:
 /// <list type="bullet">
 /// <item>An inconsistency below the checkpoint is damage: nothing on the disk is changed, and the partition is quarantined.</item>
-/// <item>Above the checkpoint the log is cut at the first bad item. If a valid batch follows it, the bytes are first kept in <c>.cut</c>
-/// files.</item>
+/// <item>Above the checkpoint the log is truncated at the first corrupt entry. If a valid batch follows it, the bytes are first saved in
+/// <c>.cut</c> files.</item>
 /// <item>A failed write or sync ends the process.</item>
 /// </list>
 /// </remarks>
@@ -48,7 +49,7 @@ internal sealed class LogRecovery
         }
         catch (DiskFullException e)
         {
-            return Quarantined(new LogDamage(e.Path, 0, $"no room to repair it: {e.Message}") { IsForRoom = true });
+            return Quarantined(new LogDamage(e.Path, 0, $"not enough disk space to repair it: {e.Message}") { IsForRoom = true });
         }
         catch (DiskBusyException e)
         {
@@ -80,7 +81,7 @@ internal sealed class LogRecovery
         env.Disk.SyncDirectory(directory);
         if (first is not null)
         {
-            // Last: a later segment that a power cut brought back alone would pass for the log start.
+            // Deleted last: if only a later segment survived a power failure, it would be taken for the log start.
             env.Disk.DeleteFile(directory + "/" + first);
             env.Disk.SyncDirectory(directory);
         }
@@ -171,7 +172,7 @@ internal sealed class LogRecovery
         }
     }
 
-    /// <summary>Removes all files when none has an item at or after the log start (R20 3).</summary>
+    /// <summary>Removes all files when none has an entry at or after the log start (R20 3).</summary>
     private void RemoveAllIfBelowStart()
     {
         if (_log.Segments.Count > 0 && _log.End >= _log.Start.Offset)

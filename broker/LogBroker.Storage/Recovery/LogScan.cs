@@ -3,8 +3,8 @@ using LogBroker.Protocol;
 namespace LogBroker.Storage;
 
 /// <summary>
-/// Reads the segments that a recovery does not trust, checks every item, and has the log cut at the first bad one above the checkpoint.
-/// Damage below the checkpoint is thrown, and nothing is changed.
+/// Verifies every entry of the segments that recovery does not trust, and truncates the log at the first corrupt one above the checkpoint.
+/// Damage below the checkpoint throws, and nothing is changed.
 /// </summary>
 internal sealed class LogScan(RecoveringLog log, RecoveryCut cut, LogOpenOptions options)
 {
@@ -16,7 +16,7 @@ internal sealed class LogScan(RecoveringLog log, RecoveryCut cut, LogOpenOptions
     /// <summary>Bytes of log that were read and checked.</summary>
     public long ScannedBytes { get; private set; }
 
-    /// <summary>Checks every batch from a file on, also across files. Where a check fails above the checkpoint, the log is cut.</summary>
+    /// <summary>Verifies all batches from a file on, and continuity across files. A failure above the checkpoint truncates.</summary>
     public void From(List<Offset> bases, int first)
     {
         _firstScanned = first;
@@ -43,7 +43,7 @@ internal sealed class LogScan(RecoveringLog log, RecoveryCut cut, LogOpenOptions
         }
     }
 
-    /// <summary>Reads all items of a file. Returns what is wrong after them, or null.</summary>
+    /// <summary>Reads all entries of a file. Returns what is wrong after them, or null.</summary>
     private LogDamage? Scan(Segment segment, List<Offset> bases, int at)
     {
         if (segment.Base != log.End)
@@ -106,8 +106,8 @@ internal sealed class LogScan(RecoveringLog log, RecoveryCut cut, LogOpenOptions
     }
 
     /// <summary>
-    /// Ends a segment after its records, where the next file begins. What follows was moved to the next file or is left from a cut that a
-    /// crash interrupted. It is no part of the log, flushed or not.
+    /// Ends a segment after its last record, where the next file begins. The remaining bytes were moved to the next file or are left from
+    /// an interrupted truncation. They are not part of the log, flushed or not.
     /// </summary>
     private void EndBehindRecords(Segment segment, long recordsEnd, LogEpochs epochs)
     {
@@ -117,7 +117,7 @@ internal sealed class LogScan(RecoveringLog log, RecoveryCut cut, LogOpenOptions
         segment.File.Sync();
     }
 
-    /// <summary>True of a file that begins with the expected restated row. Such a file was complete before it got its name.</summary>
+    /// <summary>True for a file that begins with the expected restated marker. Such a file was complete before it was renamed.</summary>
     private bool HasTakenOver(Offset baseOffset, LogEpochs before) =>
         log.FindRestatedRow(baseOffset) is { } row && row.Epoch == before.Last && row.Lists == before.LastLists;
 
@@ -142,7 +142,7 @@ internal sealed class LogScan(RecoveringLog log, RecoveryCut cut, LogOpenOptions
         bases.RemoveRange(at + 1, behind - at - 1);
     }
 
-    /// <summary>Adds a batch or row to the recovered log. Returns why it does not fit, or null.</summary>
+    /// <summary>Adds a batch or epoch marker to the recovered log. Returns why it does not fit, or null.</summary>
     private string? TakeItem(Segment segment, RecordBatch batch, long position)
     {
         if (position == 0 && segment.Base > Offset.Zero)
@@ -159,18 +159,18 @@ internal sealed class LogScan(RecoveringLog log, RecoveryCut cut, LogOpenOptions
         {
             if (batch.LeaderEpoch <= log.Epochs.Last)
             {
-                return $"a row of epoch {batch.LeaderEpoch} behind one of epoch {log.Epochs.Last}";
+                return $"a marker of epoch {batch.LeaderEpoch} after one of epoch {log.Epochs.Last}";
             }
 
             if (options.EpochMax is { } max && batch.LeaderEpoch > max)
             {
-                return $"a row of epoch {batch.LeaderEpoch}, above the stored epoch {max}";
+                return $"a marker of epoch {batch.LeaderEpoch}, above the stored epoch {max}";
             }
 
             EpochRow row = EpochRow.Of(batch);
             if (log.Epochs.LacksLists(row))
             {
-                return $"a row without voter lists behind one with {log.Epochs.LastLists}";
+                return $"an epoch marker without voter sets after one with {log.Epochs.LastLists}";
             }
 
             log.Epochs = log.Epochs.Add(row);
@@ -191,7 +191,7 @@ internal sealed class LogScan(RecoveringLog log, RecoveryCut cut, LogOpenOptions
     {
         if (!batch.IsEpochRow || batch.BaseOffset != segment.Base)
         {
-            return "the segment does not begin with a restated row";
+            return "the segment does not begin with a restated epoch marker";
         }
 
         EpochRow row = EpochRow.Of(batch);
@@ -203,33 +203,33 @@ internal sealed class LogScan(RecoveringLog log, RecoveryCut cut, LogOpenOptions
 
         if (row.Epoch != log.Epochs.Last)
         {
-            return $"a restated row of epoch {row.Epoch} behind a record of epoch {log.Epochs.Last}";
+            return $"a restated marker of epoch {row.Epoch} after a record of epoch {log.Epochs.Last}";
         }
 
-        return row.Lists == log.Epochs.LastLists ? null : $"a restated row with other voter lists than epoch {row.Epoch} has";
+        return row.Lists == log.Epochs.LastLists ? null : $"a restated marker with other voter sets than epoch {row.Epoch} has";
     }
 
-    /// <summary>Checks what follows the items of a file: nothing, or, in an earlier file, the beginning of the next one.</summary>
+    /// <summary>Checks what follows the entries of a file: nothing, or, in an earlier file, the beginning of the next one.</summary>
     private string? FaultBehind(Segment segment, Offset? nextBase)
     {
         if (SegmentTail.HasBytes(segment.File, segment.Bytes))
         {
-            return "bytes behind the last item";
+            return "bytes after the last entry";
         }
 
         if (segment.Bytes == 0 && segment.Base > Offset.Zero)
         {
-            return "the segment has no restated row";
+            return "the segment has no restated epoch marker";
         }
 
         if (nextBase is { } due && log.End != due)
         {
-            return $"the items end at {log.End}, the next segment begins at {due}";
+            return $"the entries end at {log.End}, the next segment begins at {due}";
         }
 
         bool mayHoldMore = nextBase is null || segment.Base == log.Checkpoint?.FileBase;
         return mayHoldMore && IsBelowCheckpoint(segment.Base, segment.Bytes)
-            ? $"the items end before the last known flush at byte {log.Checkpoint!.FileBytes} of segment {log.Checkpoint.FileBase}"
+            ? $"the entries end before the last known flush at byte {log.Checkpoint!.FileBytes} of segment {log.Checkpoint.FileBase}"
             : null;
     }
 

@@ -47,8 +47,8 @@ internal sealed class RecoveredTail(RecoveringLog log)
     }
 
     /// <summary>
-    /// Closes the scanned segments before the last one, and gives the last one room to grow. If the last file does not have the length of
-    /// an open one, a process cut it, or removed the files after it, and may have been killed before that was durable. Then it is made
+    /// Closes the scanned segments before the last one, and extends the last one for appends. If that file does not have the length of an
+    /// active segment, a process truncated it or removed later files, and may have been killed before syncing. The change is then made
     /// durable before anything is appended (R17).
     /// </summary>
     public void Open(bool wasTrusted)

@@ -2,10 +2,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Storage;
 
-/// <summary>
-/// The log that a recovery puts together, and what the files and the state store say of it: what the parts of <see cref="LogRecovery"/>
-/// share.
-/// </summary>
+/// <summary>The state that the steps of <see cref="LogRecovery"/> share: the log so far, its files and its stored state.</summary>
 internal sealed class RecoveringLog(LogEnvironment env, PartitionId id, string directory, TopicConfig config)
 {
     public LogEnvironment Env { get; } = env;
@@ -28,17 +25,17 @@ internal sealed class RecoveringLog(LogEnvironment env, PartitionId id, string d
     /// <summary>The segments so far.</summary>
     public List<Segment> Segments { get; } = [];
 
-    /// <summary>Their epoch rows.</summary>
+    /// <summary>Their epoch markers.</summary>
     public LogEpochs Epochs { get; set; } = LogEpochs.None;
 
     /// <summary>The offset after their last record.</summary>
     public Offset End { get; set; }
 
-    /// <summary>The restated row of a file that must have one.</summary>
+    /// <summary>The restated epoch marker of a file that must have one.</summary>
     public EpochRow RestatedRowOf(Offset baseOffset) =>
-        FindRestatedRow(baseOffset) ?? throw Damaged(PathOf(baseOffset), 0, "the first segment does not begin with a restated row");
+        FindRestatedRow(baseOffset) ?? throw Damaged(PathOf(baseOffset), 0, "the first segment does not begin with a restated epoch marker");
 
-    /// <summary>The restated row of a file; null when it begins with something else.</summary>
+    /// <summary>The restated epoch marker of a file; null when it begins with something else.</summary>
     public EpochRow? FindRestatedRow(Offset baseOffset)
     {
         using IDiskFile file = Env.Disk.Open(PathOf(baseOffset), DiskAccess.ReadOnly);

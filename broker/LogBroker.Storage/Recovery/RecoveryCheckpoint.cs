@@ -4,9 +4,9 @@ using LogBroker.Protocol;
 namespace LogBroker.Storage;
 
 /// <summary>
-/// A past flush of one log: up to here everything was on the disk, so damage below is damage and not a torn tail. With a copy of the
-/// epoch rows up to it and of what is known of the segments. Written unsynced at every flush turn, synced at rolls and at
-/// intervals, lowered and synced before a cut. In one batch with <see cref="StoredRows"/>; numbers big-endian:
+/// A past flush of one log. Everything up to it was durable, so corruption below it is damage, not a torn tail. It includes a copy of the
+/// epoch markers and segment metadata. Written unsynced at every group commit, synced at rolls and periodically, lowered and synced before
+/// a truncation. Stored in one batch with <see cref="StoredRows"/>; numbers are big-endian:
 /// <code>
 ///   c  int8 version 1, int32 epoch and int64 offset of the position, int64 base of the file, int64 byte in it
 ///   s  int8 version 1, then per segment int64 base, bytes, largest timestamp, first and last append time (ms, -1 unknown)
@@ -18,7 +18,7 @@ internal sealed record RecoveryCheckpoint(LogPosition Position, Offset FileBase,
     private const int MarkBytes = 1 + 4 + 8 + 8 + 8;
     private const int SegmentBytes = 5 * 8;
 
-    /// <summary>Rows up to the position, or empty when the copy is missing.</summary>
+    /// <summary>Epoch markers up to the position, or empty when the copy is missing.</summary>
     public LogEpochs Epochs { get; init; } = LogEpochs.None;
 
     /// <summary>Known segments in order of base; the last may be the open one.</summary>
@@ -119,7 +119,7 @@ internal sealed record RecoveryCheckpoint(LogPosition Position, Offset FileBase,
     public static void StoreSupersededUpto(StateBatch batch, PartitionId partition, Offset offset) =>
         StoreOffset(batch, partition, StateKind.SupersededUpto, offset);
 
-    /// <summary>What it knows of a segment, or null.</summary>
+    /// <summary>The stored metadata of a segment, or null.</summary>
     public SegmentFacts? FactsOf(Offset baseOffset)
     {
         int at = IndexOf(baseOffset);
@@ -177,5 +177,5 @@ internal sealed record RecoveryCheckpoint(LogPosition Position, Offset FileBase,
     private static long ReadInt64(byte[] value, int at) => BinaryPrimitives.ReadInt64BigEndian(value.AsSpan(at));
 }
 
-/// <summary>What the state store knows of a segment.</summary>
+/// <summary>A segment's metadata in the state store.</summary>
 internal readonly record struct SegmentFacts(Offset Base, long Bytes, long MaxTimestampMs, long FirstAppendMs, long LastAppendMs);

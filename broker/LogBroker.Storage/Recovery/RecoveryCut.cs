@@ -4,8 +4,8 @@ using LogBroker.Protocol;
 namespace LogBroker.Storage;
 
 /// <summary>
-/// Cuts a log at the first bad item above the checkpoint. If a valid batch follows, it is damage and not a torn end, and the bytes are
-/// first kept in <c>.cut</c> files.
+/// Truncates a log at the first corrupt entry above the checkpoint. If a valid batch follows, it is damage rather than a torn tail, and the
+/// bytes are first saved in <c>.cut</c> files.
 /// </summary>
 internal sealed class RecoveryCut(RecoveringLog log)
 {
@@ -13,15 +13,13 @@ internal sealed class RecoveryCut(RecoveringLog log)
 
     private readonly List<string> _files = [];
 
-    /// <summary>Where the log was cut and why, or null.</summary>
+    /// <summary>Where the log was truncated and why, or null.</summary>
     public LogDamage? Fault { get; private set; }
 
-    /// <summary>Files that keep cut bytes.</summary>
+    /// <summary>Files that keep truncated bytes.</summary>
     public IReadOnlyList<string> Files => _files;
 
-    /// <summary>
-    /// Cuts the log after the good items of a segment and removes later files, durably before anything is appended (R17, R20 2).
-    /// </summary>
+    /// <summary>Durably truncates a segment after its valid entries and removes later files, before any append (R17, R20 2).</summary>
     public void At(Segment segment, LogDamage fault, List<Offset> laterBases)
     {
         long position = segment.Bytes;
@@ -79,7 +77,7 @@ internal sealed class RecoveryCut(RecoveringLog log)
         log.Env.Disk.SyncDirectory(log.Directory);
     }
 
-    /// <summary>Copies bytes that are to be cut into a file of their own, durably.</summary>
+    /// <summary>Durably copies the bytes to be truncated into a separate file.</summary>
     private void KeepBytes(Segment segment, long from, long to)
     {
         string path = CutPath(segment.Base, from);

@@ -10,7 +10,7 @@ public sealed class ScanProgress
 {
     private readonly ConcurrentDictionary<PartitionId, double> _parts = [];
 
-    /// <summary>Called every few mebibytes by the threads that read; null while nobody asks.</summary>
+    /// <summary>Progress callback, called every few MiB by the scanning threads; may be null.</summary>
     public Action? Moved { get; set; }
 
     /// <summary>The parts that were read of each log, added up: 1 for two logs of which half was read.</summary>

@@ -106,8 +106,8 @@ internal sealed class SegmentTrust(RecoveringLog log)
     }
 
     /// <summary>
-    /// True when the stored epoch rows are usable for the part before the checkpoint's file: they end with the checkpoint's epoch, and that
-    /// file begins as they say.
+    /// True when the stored epoch markers are usable for the part before the checkpoint's file: they end with the checkpoint's epoch, and
+    /// match the start of that file.
     /// </summary>
     private bool CopyOfRowsFits(RecoveryCheckpoint checkpoint)
     {

@@ -4,14 +4,14 @@ using RocksDbSharp;
 namespace LogBroker.Storage;
 
 /// <summary>
-/// The state store of a real node: one RocksDB in the directory <c>state/</c>. A failed write ends the use of it, see
-/// <see cref="IStateStore"/>; want of room is none: the write waits until there is some, and readers wait with it.
+/// A node's state store: one RocksDB in the directory <c>state/</c>. A failed write makes it unusable, see <see cref="IStateStore"/>. A
+/// full disk is not a failure: the write blocks until space is freed, and so do readers.
 /// </summary>
 /// <remarks>
-/// What a power cut left of batches that were not synced may have holes, and is dropped at opening from the first one on
-/// (<see cref="Recovery.PointInTime"/>). That would forget synced batches too where a log is damaged, so these are numbered, and
-/// <see cref="SyncedMark"/> says which was the last. Without that file only an incomplete record at the end of a log is dropped.
-/// RocksDB does not go on after a write for which there was no room, and ends the process at a second one: it is closed and opened again.
+/// After a power failure, unsynced batches may have holes; opening drops everything from the first hole on
+/// (<see cref="Recovery.PointInTime"/>). In a damaged log that would drop synced batches too, so these are numbered and
+/// <see cref="SyncedMark"/> records the last. Without that file, only an incomplete record at the end of a log is dropped. RocksDB does not
+/// recover from a write to a full disk, and ends the process on a second one, so it is closed and reopened.
 /// </remarks>
 public sealed class RocksStateStore : IStateStore
 {
@@ -24,7 +24,7 @@ public sealed class RocksStateStore : IStateStore
     /// <summary>Held by readers, and by the writer that puts another store in place.</summary>
     private readonly ReaderWriterLockSlim _inUse = new();
 
-    /// <summary>Held by writers: nothing may be synced behind a write that failed.</summary>
+    /// <summary>Held by writers: nothing may be synced after a failed write.</summary>
     private readonly Lock _gate = new();
 
     private OpenState _open;
@@ -40,7 +40,7 @@ public sealed class RocksStateStore : IStateStore
 
     /// <summary>Opens or creates the store.</summary>
     /// <exception cref="StateStoreDamagedException">It is there but does not hold together, or has lost what was synced.</exception>
-    /// <exception cref="DiskFullException">There is no room to open it; nothing was changed.</exception>
+    /// <exception cref="DiskFullException">The disk is too full to open it; nothing was changed.</exception>
     /// <exception cref="DiskFailedException">The file system refused.</exception>
     public static RocksStateStore Open(string directory) => new(directory, OpenState.In(directory));
 
@@ -86,7 +86,7 @@ public sealed class RocksStateStore : IStateStore
             if (_durable < number)
             {
                 long upTo = _written;
-                _open.Store.SyncLog(); // for all who wait here
+                _open.Store.SyncLog(); // one sync for all waiting writers
                 _durable = upTo;
                 _open.Mark.Raise(upTo);
             }
@@ -141,7 +141,7 @@ public sealed class RocksStateStore : IStateStore
         }
     }
 
-    /// <summary>At once, before RocksDB tries by itself to go on. Of the batch that found no room nothing is there, or all of it.</summary>
+    /// <summary>Reopens immediately, before RocksDB tries to resume. The batch that hit the full disk is complete or absent.</summary>
     private void OpenAgain(long written)
     {
         _inUse.EnterWriteLock();
@@ -181,7 +181,7 @@ public sealed class RocksStateStore : IStateStore
         }
     }
 
-    /// <summary>An open RocksDB, the number of the last synced batch in it, and the file that says so.</summary>
+    /// <summary>An open RocksDB, the number of the last synced batch in it, and the file that records it.</summary>
     private sealed record OpenState(RocksStore Store, SyncedMark Mark, long Batch) : IDisposable
     {
         public static OpenState In(string directory)

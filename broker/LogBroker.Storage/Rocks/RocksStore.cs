@@ -8,7 +8,7 @@ namespace LogBroker.Storage;
 /// </summary>
 internal sealed class RocksStore : IDisposable
 {
-    /// <summary>A file beside those of RocksDB that says that damage was met: it would be met again.</summary>
+    /// <summary>A marker file that records detected damage, which would otherwise be hit again.</summary>
     private const string DamagedName = "DAMAGED";
 
     private readonly string _directory;
@@ -96,7 +96,7 @@ internal sealed class RocksStore : IDisposable
         }
     }
 
-    /// <summary>Makes all that was written durable. No failure of that is want of room: what was written may be gone.</summary>
+    /// <summary>Makes all writes durable. A failure is never treated as a full disk, because written data may be lost.</summary>
     public void SyncLog()
     {
         try
@@ -130,7 +130,7 @@ internal sealed class RocksStore : IDisposable
         }
     }
 
-    /// <summary>What a failure means for the caller. Damage is noted for the next opening.</summary>
+    /// <summary>Maps a failure to an exception. Damage is recorded for the next open.</summary>
     public DiskException Failed(string operation, RocksDbException e)
     {
         if (e.IsCorruption())
@@ -156,7 +156,7 @@ internal sealed class RocksStore : IDisposable
         }
         catch (DiskException)
         {
-            // It is met again, and noted then.
+            // The damage will be detected and recorded again.
         }
     }
 

@@ -85,7 +85,7 @@ public sealed class RocksTableStore : ITableStore
     /// <inheritdoc/>
     public void Dispose() => _store.Dispose();
 
-    /// <summary>The first key behind all that begin with a prefix.</summary>
+    /// <summary>The first key after all keys with this prefix.</summary>
     private static byte[] EndOf(ReadOnlySpan<byte> prefix)
     {
         int last = prefix.LastIndexOfAnyExcept((byte)0xFF);

@@ -4,10 +4,9 @@ using LogBroker.Protocol;
 namespace LogBroker.Storage;
 
 /// <summary>
-/// When the records of a log were appended, by the brokers' clocks. A record's own timestamp does not say that: it may be imported history,
-/// or come from a wrong clock. Marks pair offsets with times, and a record between two marks was appended between their times. Marks are at
-/// least a second apart and become sparser with age. All of it is a hint: a crash that loses some makes it less exact. The writer of the
-/// log changes it, any thread reads.
+/// Tracks when records were appended, by broker clocks. Record timestamps cannot be used: they may be imported history or come from a wrong
+/// clock. Marks pair offsets with times; a record between two marks was appended between their times. Marks are at least a second apart and
+/// become sparser with age. Losing some in a crash only reduces precision. The log's writer updates it; any thread reads.
 /// </summary>
 internal sealed class AppendTimes
 {
@@ -31,7 +30,7 @@ internal sealed class AppendTimes
     private long _lastMs;
     private long _storedMs = long.MinValue;
 
-    /// <summary>Items from this offset on were appended at this time or later.</summary>
+    /// <summary>Entries from this offset on were appended at this time or later.</summary>
     private readonly record struct Mark(long Offset, long Ms);
 
     /// <summary>Loads what is known of a log that ends at an offset.</summary>
@@ -64,7 +63,7 @@ internal sealed class AppendTimes
         return times;
     }
 
-    /// <summary>Notes that items were appended. Only for the writer; cheap, except once a second.</summary>
+    /// <summary>Records an append. Only for the writer; cheap, except once a second.</summary>
     /// <param name="first">Offset of the first.</param>
     /// <param name="sinceMs">When that was appended first, here or at the leader that it comes from.</param>
     /// <param name="nowMs">The broker's clock.</param>
@@ -79,7 +78,7 @@ internal sealed class AppendTimes
         Volatile.Write(ref _lastMs, Math.Max(sinceMs, nowMs));
     }
 
-    /// <summary>Forgets the marks after an offset at which the log was cut. Only for the writer.</summary>
+    /// <summary>Drops the marks after a truncation point. Writer only.</summary>
     public void CutTo(Offset end)
     {
         lock (_lock)
@@ -153,7 +152,7 @@ internal sealed class AppendTimes
             _marks.Add(new Mark(BinaryPrimitives.ReadInt64BigEndian(value[at..]), BinaryPrimitives.ReadInt64BigEndian(value[(at + 8)..])));
         }
 
-        // What was appended between the last storing and a crash came later than what is stored.
+        // Entries appended between the last save and a crash are newer than the stored marks.
         if (upTo > _marks[^1].Offset)
         {
             _marks.Add(new Mark(upTo, _lastMs));

@@ -3,10 +3,10 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Storage;
 
-/// <summary>What stands at a position of a segment file.</summary>
+/// <summary>The result of scanning one position of a segment file.</summary>
 internal enum ScanStep
 {
-    /// <summary>A batch or row whose header and checksum are right.</summary>
+    /// <summary>A batch or epoch marker with a valid header and checksum.</summary>
     Batch,
 
     /// <summary>Zeros where a header would be, or the end of the file.</summary>
@@ -22,7 +22,7 @@ internal enum ScanStep
 /// </summary>
 internal sealed class BatchScanner(IDiskFile file, long from) : IDisposable
 {
-    /// <summary>Larger than any batch that the broker takes, with room for a raised limit.</summary>
+    /// <summary>Larger than any batch that the broker accepts, with slack for a raised limit.</summary>
     public const int BatchBytesMax = Limits.BatchBytesMax + 1024;
 
     private const int ReadBytes = 256 * 1024;
@@ -49,7 +49,7 @@ internal sealed class BatchScanner(IDiskFile file, long from) : IDisposable
     /// <summary>After the present batch.</summary>
     public long NextPosition => Position + _batchBytes;
 
-    /// <summary>What is wrong, after <see cref="ScanStep.Bad"/>.</summary>
+    /// <summary>The reason for <see cref="ScanStep.Bad"/>.</summary>
     public string Fault { get; private set; } = "";
 
     /// <summary>The present batch, good until the next step.</summary>
@@ -103,7 +103,7 @@ internal sealed class BatchScanner(IDiskFile file, long from) : IDisposable
 
         if (batch.IsEpochRow && batch.Check() != BatchFault.None)
         {
-            return Bad("the voter lists of an epoch row cannot be read");
+            return Bad("the voter sets of an epoch marker cannot be read");
         }
 
         _batchBytes = (int)totalBytes;

@@ -1,8 +1,8 @@
 namespace LogBroker.Storage;
 
 /// <summary>
-/// Segments whose files were deleted while readers still have leases on them. Their disk space is free only when the last lease is
-/// returned, so a lease that is too old is revoked. Thread-safe.
+/// Deleted segments that readers still hold slices of. Their disk space is freed only when the last slice is disposed, so slices that are
+/// too old are revoked. Thread-safe.
 /// </summary>
 public sealed class DeletedSegments(TimeProvider time)
 {
@@ -27,7 +27,7 @@ public sealed class DeletedSegments(TimeProvider time)
         }
     }
 
-    /// <summary>Revokes leases that are too old and forgets segments nobody holds. Called at intervals.</summary>
+    /// <summary>Revokes slices that are too old and drops unreferenced segments. Called periodically.</summary>
     public void Sweep() => Sweep(SliceAgeMsMax);
 
     internal void Sweep(int leaseAgeMsMax)

@@ -5,18 +5,18 @@ using LogBroker.Protocol;
 namespace LogBroker.Storage;
 
 /// <summary>
-/// A lease on whole record batches of one segment, with the bytes as they are in the file. They can be read until it is disposed of,
-/// whatever happens to the file meanwhile. Dispose of it exactly once. Not thread-safe, but it may move between threads.
+/// Whole record batches of one segment, exactly as stored. They stay readable until the slice is disposed, whatever happens to the file.
+/// Dispose exactly once. Not thread-safe, but it may move between threads.
 /// </summary>
 public abstract class LogSlice : IDisposable
 {
-    /// <summary>Bytes in the slice: whole batches, never an epoch row; 0 for <see cref="Empty"/>.</summary>
+    /// <summary>Bytes in the slice: whole batches, never an epoch marker; 0 for <see cref="Empty"/>.</summary>
     public abstract int Length { get; }
 
     /// <summary>False when compaction has left no record in any of the batches.</summary>
     public virtual bool HasRecords => Length > 0;
 
-    /// <summary>Base offset of the first batch; it may lie before the offset that was asked for.</summary>
+    /// <summary>Base offset of the first batch; it may lie before the requested offset.</summary>
     public abstract Offset BaseOffset { get; }
 
     /// <summary>The offset after the last record in the slice.</summary>
@@ -48,7 +48,7 @@ public abstract class LogSlice : IDisposable
         return new SliceMemory(rented, Length);
     }
 
-    /// <summary>Gives the lease back.</summary>
+    /// <summary>Releases the slice.</summary>
     public abstract void Dispose();
 
     private sealed class EmptyLogSlice(Offset at) : LogSlice

@@ -23,7 +23,7 @@ internal sealed class ReadCursors
     public void Note(Segment segment, Offset offset, long position) =>
         Volatile.Write(ref _slots[SlotOf(offset)], new Cursor(segment, offset, position));
 
-    /// <summary>Forgets all; after a cut.</summary>
+    /// <summary>Call after a truncation.</summary>
     public void Clear() => Array.Clear(_slots);
 
     private static int SlotOf(Offset offset) => (int)((ulong)(offset.Value * -7046029254386353131L) >> 59);

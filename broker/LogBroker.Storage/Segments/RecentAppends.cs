@@ -2,7 +2,7 @@ namespace LogBroker.Storage;
 
 /// <summary>
 /// Tracks which bytes at the end of a segment were written within the last second. Readers assume that those are in the page cache, and
-/// save the system calls that would ask. It is only a hint, so a race between the writer and a reader does no harm.
+/// save the system calls that would check. It is only a hint, so a race between the writer and a reader does no harm.
 /// </summary>
 internal struct RecentAppends
 {

@@ -3,8 +3,8 @@ using LogBroker.Protocol;
 namespace LogBroker.Storage;
 
 /// <summary>
-/// One segment file with its indexes and leases. Owner: the writer of the log appends, closes and removes. Readers take leases and the
-/// flush thread syncs; both hold the segment meanwhile. The file is closed when the log has released it and the last holder has too.
+/// One segment file with its indexes and slices. Owner: the log's writer appends, closes and removes. Readers take slices and the flush
+/// thread syncs; both hold the segment meanwhile. The file is closed when the log and the last holder have released it.
 /// Failure policy: disk exceptions go to the caller, which ends the process on failed writes and syncs.
 /// </summary>
 internal sealed class Segment
@@ -71,7 +71,7 @@ internal sealed class Segment
     /// <summary>Offset after the last record.</summary>
     public Offset Next => new(Volatile.Read(ref _next));
 
-    /// <summary>Length of the file, room included. Exact only for the owner.</summary>
+    /// <summary>Length of the file, including the unwritten tail. Exact only for the owner.</summary>
     public long FileBytes { get; private set; }
 
     /// <summary>Append time of the first record, by the broker's clock; -1 without records. Owner only.</summary>
@@ -84,7 +84,7 @@ internal sealed class Segment
     public bool HasExpired(long retentionMs, long nowMs) =>
         retentionMs >= 0 && LastAppendMs >= 0 && LastAppendMs <= nowMs && nowMs - LastAppendMs > retentionMs;
 
-    /// <summary>True when the last item is a record, and not an epoch row. Owner only.</summary>
+    /// <summary>True when the last entry is a record, not an epoch marker. Owner only.</summary>
     public bool EndsWithRecord { get; set; }
 
     /// <summary>True when nothing is appended any more.</summary>
@@ -118,7 +118,7 @@ internal sealed class Segment
 
     public bool TakeDirty() => Interlocked.Exchange(ref _dirty, 0) != 0;
 
-    /// <summary>Lengthens or trims the file. Never below the appended bytes, so never below a lease.</summary>
+    /// <summary>Lengthens or trims the file. Never below the appended bytes, so never under a slice.</summary>
     public void SetFileBytes(long bytes)
     {
         Invariant.Require(bytes >= Bytes);
@@ -126,7 +126,7 @@ internal sealed class Segment
         FileBytes = bytes;
     }
 
-    /// <summary>Reserves the segment until <see cref="EndReserve"/>; others are told to try again. False while somebody holds it.</summary>
+    /// <summary>Reserves the segment until <see cref="EndReserve"/>; readers must retry meanwhile. False while it is held.</summary>
     public bool TryReserve()
     {
         lock (_gate)
@@ -161,7 +161,7 @@ internal sealed class Segment
         }
         catch (DiskFullException)
         {
-            // btrfs needs room to cut a file: the zeros after the end stay, and a later start cuts them off.
+            // btrfs needs free space to truncate a file. The trailing zeros stay until a later start removes them.
         }
 
         Index.Close(Env.Disk);
@@ -171,8 +171,8 @@ internal sealed class Segment
     }
 
     /// <summary>
-    /// Its names are removed, or taken over by the segment that replaces it. Present holders read on. Nobody new gets hold of it, if a read
-    /// would have to open the file.
+    /// Call before the files are unlinked or replaced. Current holders can continue to read; new holders are refused if a read would have
+    /// to open the file.
     /// </summary>
     public void LoseName()
     {
@@ -184,7 +184,7 @@ internal sealed class Segment
         }
     }
 
-    /// <summary>Notes that the segment was found closed.</summary>
+    /// <summary>Marks a segment that was found already closed.</summary>
     public void MarkClosed() => IsClosed = true;
 
     /// <summary>Keeps the segment readable until <see cref="Release"/>. False when the log has released or reserved it.</summary>
@@ -217,7 +217,7 @@ internal sealed class Segment
         }
     }
 
-    /// <summary>Takes a lease. False when the log has released or reserved the segment.</summary>
+    /// <summary>Registers a slice. False when the log has released or reserved the segment.</summary>
     public bool TryLease(SegmentSlice slice)
     {
         lock (_gate)
@@ -239,7 +239,7 @@ internal sealed class Segment
         }
     }
 
-    /// <summary>Gives a lease back.</summary>
+    /// <summary>Unregisters a slice.</summary>
     public void Return(SegmentSlice slice)
     {
         lock (_gate)
@@ -264,7 +264,7 @@ internal sealed class Segment
         Release();
     }
 
-    /// <summary>The log releases it, once. True when nobody holds it any more, so that it is closed.</summary>
+    /// <summary>Releases the log's reference; call once. True when no holder is left, so the segment is closed.</summary>
     public bool Retire()
     {
         lock (_gate)
@@ -310,7 +310,7 @@ internal sealed class Segment
         }
     }
 
-    /// <summary>Revokes the leases of a released segment that are older than allowed. True while some are left.</summary>
+    /// <summary>Revokes the slices of a released segment that are older than allowed. True while some are left.</summary>
     public bool RevokeLeases(long issuedBefore)
     {
         List<SegmentSlice>? old = null;
@@ -337,7 +337,7 @@ internal sealed class Segment
 
     /// <summary>
     /// Announces that a reader of the whole segment is about to read this range. The disk then loads what follows while the range is
-    /// checked and sent. By itself the kernel reads ahead only a little at a time.
+    /// checked and sent. Without the hint the kernel reads ahead only a little at a time.
     /// </summary>
     public void ReadAhead(long at, int bytes)
     {
@@ -362,8 +362,8 @@ internal sealed class Segment
     }
 
     /// <summary>
-    /// True when a read of this range would probably wait for the disk. Where the file system does not say, the open segment and everything
-    /// read since the start count as in memory. Call while holding the segment.
+    /// True when a read of this range would probably wait for the disk. If the file system cannot report that, the active segment and
+    /// everything read since startup count as cached. Call while holding the segment.
     /// </summary>
     public bool IsProbablyCold(long at, long bytes) =>
         !_file.IsOpen || !(IsJustWritten(at) || (_file.IsInMemory(at, bytes) ?? (!IsClosed || Verified.Contains(at, at + bytes))));

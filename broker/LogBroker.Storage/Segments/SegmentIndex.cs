@@ -9,10 +9,10 @@ namespace LogBroker.Storage;
 ///   %020d.index      int32 last offset of a batch - base offset, int32 byte at which that batch begins
 ///   %020d.timeindex  int64 largest timestamp so far, int32 last offset of the batch that has it - base offset
 /// </code>
-/// Sparse: an entry per index.interval.bytes of log. The open segment's index is in memory alone; the files are written when it
-/// is closed. Never trusted: a file that is missing, too short or out of order is rebuilt from the log, and whoever looks up
-/// checks the batch that an entry points to. Epoch rows are never indexed.
-/// Owner: the writer of the log adds and closes; look-ups may run beside it on any thread.
+/// Sparse: one entry per index.interval.bytes of log. The active segment's index is only in memory; the files are written when it is
+/// closed. Never trusted: a file that is missing, too short or out of order is rebuilt from the log, and every lookup verifies the batch
+/// that an entry points to. Epoch markers are never indexed.
+/// Owner: the log's writer adds and closes; lookups may run concurrently on any thread.
 /// </summary>
 internal sealed class SegmentIndex(string directory, Offset baseOffset)
 {
@@ -45,7 +45,7 @@ internal sealed class SegmentIndex(string directory, Offset baseOffset)
     /// <summary>True when the next entry would not fit; one slot is kept for the entry at closing.</summary>
     public bool IsFull => _open is { } open && Math.Max(open.Offsets.Length, open.Times.Length) >= EntriesMax - 1;
 
-    /// <summary>Notes a batch with records that begins at a byte; the interval decides whether it gets entries.</summary>
+    /// <summary>Adds a batch with records that begins at a byte; the interval decides whether it gets entries.</summary>
     public void Add(RecordBatch batch, long position, int intervalBytes) =>
         Add((int)(batch.LastOffset - baseOffset), (int)position, batch.TotalBytes, batch.MaxTimestampMs, intervalBytes);
 
@@ -91,7 +91,7 @@ internal sealed class SegmentIndex(string directory, Offset baseOffset)
         return loaded;
     }
 
-    /// <summary>Writes both files and frees the memory. Without room for them nothing is left: they will be rebuilt.</summary>
+    /// <summary>Writes both files and frees the memory. On a full disk it leaves no files; they are rebuilt later.</summary>
     public void Close(IDisk disk)
     {
         IndexEntries open = _open!;
@@ -141,7 +141,7 @@ internal sealed class SegmentIndex(string directory, Offset baseOffset)
     public void Detach() => Volatile.Write(ref _isDetached, true);
 
     /// <summary>
-    /// Uses rebuilt entries for a closed segment, and writes the files if asked. The entries are valid even when that fails. Any thread.
+    /// Installs rebuilt entries for a closed segment and optionally saves them. They stay valid if that fails. Any thread.
     /// </summary>
     public IndexEntries Replace(IDisk disk, SegmentIndex rebuilt, bool save)
     {
@@ -206,7 +206,7 @@ internal sealed class SegmentIndex(string directory, Offset baseOffset)
         _closed = null;
     }
 
-    /// <summary>Removes both files if that is possible; for files nobody looks at.</summary>
+    /// <summary>Removes both files, best effort; for files that are no longer read.</summary>
     public void DropFiles(IDisk disk)
     {
         try

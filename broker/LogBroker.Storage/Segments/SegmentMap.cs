@@ -74,6 +74,6 @@ internal sealed class SegmentMap(ImmutableArray<Segment> segments)
     /// <summary>Without the first ones.</summary>
     public SegmentMap From(int first) => new(Segments.RemoveRange(0, first));
 
-    /// <summary>The first ones alone.</summary>
+    /// <summary>Keeps only the first segments.</summary>
     public SegmentMap Upto(int count) => new(Segments.RemoveRange(count, Segments.Length - count));
 }

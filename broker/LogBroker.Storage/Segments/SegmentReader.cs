@@ -75,8 +75,8 @@ internal readonly struct SegmentReader(LogIndexes indexes, Segment segment)
     }
 
     /// <summary>
-    /// Fills a slice with the items after a position, epoch rows included. False when the segment ends there. The first item may be an
-    /// empty batch that holds the position: a replica that has its beginning takes the rest.
+    /// Fills a slice with the entries after a position, including epoch markers. False when the segment ends there. The first entry may be
+    /// an empty batch that spans the position: a replica that has its beginning appends the rest.
     /// </summary>
     public bool TryFillItems(SegmentSlice slice, LogPosition from, int bytesMax)
     {
@@ -125,7 +125,7 @@ internal readonly struct SegmentReader(LogIndexes indexes, Segment segment)
         }
     }
 
-    /// <summary>Skips rows of epochs that the position has, and records before it.</summary>
+    /// <summary>Skips markers up to the position's epoch, and records before its offset.</summary>
     private long SkipItems(ref SegmentWindow window, LogPosition from, long end)
     {
         OffsetEntry? entry = indexes.EntriesOf(segment).FloorByOffset(from.Offset - segment.Base - 1);
@@ -178,7 +178,7 @@ internal readonly struct SegmentReader(LogIndexes indexes, Segment segment)
 
         if (batch.TotalBytes < BatchHeader.Bytes || position + batch.TotalBytes > segment.Bytes)
         {
-            throw Damaged(position, $"batch length {batch.TotalBytes} reaches behind the end of the segment");
+            throw Damaged(position, $"batch length {batch.TotalBytes} extends past the end of the segment");
         }
 
         return batch;
@@ -236,10 +236,7 @@ internal readonly struct SegmentReader(LogIndexes indexes, Segment segment)
         return position;
     }
 
-    /// <summary>
-    /// Skips batches with the help of the index, if they were checked before and fit. It never skips a row, because the limit is before the
-    /// next one.
-    /// </summary>
+    /// <summary>Uses the index to skip verified batches that fit. Never skips an epoch marker: the limit is before the next.</summary>
     private long SkipVerified(ref SegmentWindow window, long start, long position, Offset limit, int bytesMax, ref Offset next)
     {
         long verifiedEnd = segment.Verified.EndFrom(position);
@@ -266,7 +263,7 @@ internal readonly struct SegmentReader(LogIndexes indexes, Segment segment)
         return target.Position;
     }
 
-    /// <summary>True when the entry points to the batch that it says.</summary>
+    /// <summary>True when the index entry matches the batch that it points to.</summary>
     private bool IsTrue(ref SegmentWindow window, OffsetEntry entry)
     {
         ReadOnlySpan<byte> bytes = window.At(entry.Position, BatchHeader.Bytes);

@@ -4,9 +4,9 @@ using LogBroker.Protocol;
 namespace LogBroker.Storage;
 
 /// <summary>
-/// A lease on whole batches of one segment. <c>_state</c> coordinates its holder with a thread that revokes it: a running copy is waited
-/// for, and a revoked lease refuses further copies. Until it is filled it counts as copying. It holds the mapping that it was read
-/// from, if any, until it is returned or revoked.
+/// Whole batches of one segment. <c>_state</c> coordinates the holder with a revoking thread: revocation waits for a running copy, and a
+/// revoked slice refuses further copies. Until it is filled it counts as copying. It holds its mapping, if any, until it is disposed or
+/// revoked.
 /// </summary>
 internal sealed class SegmentSlice(Segment segment, long issuedAt) : LogSlice
 {
@@ -38,7 +38,7 @@ internal sealed class SegmentSlice(Segment segment, long issuedAt) : LogSlice
 
     internal SegmentSlice? PreviousLease { get; set; }
 
-    /// <summary>Says what is leased, before the slice is handed out.</summary>
+    /// <summary>Sets the range, before the slice is handed out.</summary>
     public void Fill(MappedRange mapped, long start, int length, Offset baseOffset, Offset next, bool hasRecords)
     {
         _mapped = mapped;
@@ -50,7 +50,7 @@ internal sealed class SegmentSlice(Segment segment, long issuedAt) : LogSlice
         Volatile.Write(ref _state, Idle);
     }
 
-    /// <summary>Gives back a lease that was never filled.</summary>
+    /// <summary>Releases a slice that was never filled.</summary>
     public void Abandon()
     {
         Volatile.Write(ref _state, Returned);
@@ -128,7 +128,7 @@ internal sealed class SegmentSlice(Segment segment, long issuedAt) : LogSlice
     /// <summary>Ends a copy, a send or a read in place: the slice can be revoked again.</summary>
     public void EndAccess() => Volatile.Write(ref _state, Idle);
 
-    /// <summary>Revokes the lease, unless a copy is running: then the next sweep does.</summary>
+    /// <summary>Revokes the slice, unless a copy is running: then the next sweep does.</summary>
     public void Revoke() => Dispose();
 
     /// <summary>The holder may have waited for its client since the range was populated, so the file is checked again.</summary>

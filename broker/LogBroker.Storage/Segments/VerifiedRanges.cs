@@ -31,7 +31,7 @@ internal sealed class VerifiedRanges
         }
     }
 
-    /// <summary>Notes that these bytes were checked.</summary>
+    /// <summary>Marks these bytes as verified.</summary>
     public void Add(long start, long end)
     {
         if (start >= end)

@@ -33,7 +33,7 @@ public static class StateKey
     /// <summary>The prefix of all keys of all partitions.</summary>
     public static byte[] OfPartitions() => [(byte)'p'];
 
-    /// <summary>What a key of a partition holds; null for other keys.</summary>
+    /// <summary>The kind of a partition's key; null for other keys.</summary>
     public static StateKind? KindOf(ReadOnlySpan<byte> key) =>
         key.Length > PartitionPrefixBytes && key[0] == (byte)'p' ? (StateKind)key[PartitionPrefixBytes] : null;
 
@@ -60,16 +60,16 @@ public static class StateKey
     }
 }
 
-/// <summary>What a key of a partition holds; the letters are part of the format on disk.</summary>
+/// <summary>The kinds of state per partition. The letters are part of the on-disk format.</summary>
 public enum StateKind : byte
 {
     /// <summary>Recovery checkpoint: position, file and byte of a past flush. Written by the log.</summary>
     Checkpoint = (byte)'c',
 
-    /// <summary>Epoch rows up to the checkpoint. Written by the log, in one batch with it.</summary>
+    /// <summary>Epoch markers up to the checkpoint. Written by the log, in one batch with it.</summary>
     EpochRows = (byte)'e',
 
-    /// <summary>Voter lists of these rows, where they have any. Written by the log, in one batch with them.</summary>
+    /// <summary>Voter sets of these markers, where they have any. Written by the log, in one batch with them.</summary>
     VoterLists = (byte)'v',
 
     /// <summary>Closed segments up to the checkpoint, with lengths and append times. Written by the log, in one batch with it.</summary>
@@ -99,7 +99,7 @@ public enum StateKind : byte
     /// <summary>Raft hard state. Written by the replica.</summary>
     HardState = (byte)'h',
 
-    /// <summary>Directory id and readmission, where the forming does not say it. Written by the replica.</summary>
+    /// <summary>Directory id and readmission, where they differ from cluster bootstrap. Written by the replica.</summary>
     ReplicaIdentity = (byte)'d',
 
     /// <summary>High watermark, a hint. Written by the replica.</summary>

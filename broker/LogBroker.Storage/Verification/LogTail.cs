@@ -2,9 +2,9 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Storage;
 
-/// <summary>Where a log ends, read offline from its last segment, which explains itself (R9).</summary>
-/// <param name="End">The position after the last intact item.</param>
-/// <param name="Lists">The voter lists of its last epoch row, if that has any.</param>
+/// <summary>Where a log ends, read offline from its last segment, which is self-describing (R9).</summary>
+/// <param name="End">The position after the last intact entry.</param>
+/// <param name="Lists">The voter sets of its last epoch marker, if that has any.</param>
 /// <param name="LastTimestampMs">The largest timestamp of the segment's last batch of records, or -1.</param>
 public sealed record LogTail(LogPosition End, VoterLists? Lists, long LastTimestampMs)
 {

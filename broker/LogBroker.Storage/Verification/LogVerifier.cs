@@ -3,8 +3,8 @@ using LogBroker.Protocol;
 namespace LogBroker.Storage;
 
 /// <summary>
-/// Checks log files offline, reading only: header and checksum of every batch, dense offsets across files, order of epochs, voter lists,
-/// restated rows, stamps, and the entries of both indexes. Needs no state store.
+/// Verifies log files offline and read-only: header and checksum of every batch, dense offsets across files, epoch order, voter sets,
+/// restated epoch markers, stamps, and the entries of both indexes. Needs no state store.
 /// </summary>
 /// <remarks>
 /// Failure policy: a file that cannot be read is a finding like any other. Nothing is written. It may run beside a broker; a batch that is
@@ -59,7 +59,7 @@ public static class LogVerifier
         }
     }
 
-    /// <summary>Reads the good batches and rows of one segment file in order, up to the first bad one.</summary>
+    /// <summary>Reads the valid batches and epoch markers of one segment file in order, up to the first bad one.</summary>
     public static IEnumerable<DumpedBatch> Dump(IDisk disk, string segmentFile)
     {
         using IDiskFile file = disk.Open(segmentFile, DiskAccess.ReadOnly);
@@ -75,7 +75,7 @@ public static class LogVerifier
         string path = SegmentName.PathOf(partition, baseOffset, SegmentName.Log);
         using IDiskFile file = disk.Open(path, DiskAccess.ReadOnly);
         var note = new VerifyFinding(
-            VerifySeverity.Note, path, 0, "was merged into the segment in front of it by compaction; the broker removes it");
+            VerifySeverity.Note, path, 0, "was merged into the previous segment by compaction; the broker removes it");
         return new SegmentReport(
             partition, path, baseOffset, reached.Offset, 0, file.Length, 0, 0, 0, reached.Epoch, -1, [note]);
     }

@@ -3,8 +3,8 @@ using LogBroker.Protocol;
 namespace LogBroker.Storage;
 
 /// <summary>
-/// Examines what follows the last good item of a segment file. Recovery uses it to tell a torn end from damage, and the verifier reports
-/// the same. Reads only; no state, any thread.
+/// Examines the bytes after the last valid entry of a segment file. Recovery and the verifier both use it to distinguish a torn tail from
+/// damage. Read-only and stateless; any thread.
 /// </summary>
 internal static class SegmentTail
 {
@@ -44,7 +44,7 @@ internal static class SegmentTail
         return end;
     }
 
-    /// <summary>Looks at every byte for a batch or row whose header and checksum are right.</summary>
+    /// <summary>Searches every byte position for a batch or epoch marker with a valid header and checksum.</summary>
     public static bool HasValidBatchBehind(IDiskFile file, long from, long to)
     {
         var buffer = new byte[BufferBytes];

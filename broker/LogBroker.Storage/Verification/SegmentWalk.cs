@@ -74,7 +74,7 @@ internal sealed class SegmentWalk
 
         if (fault is null && SegmentTail.HasBytes(file, Bytes))
         {
-            fault = "bytes behind the last item";
+            fault = "bytes after the last entry";
         }
 
         long recordsEnd = _places.Count > 0 ? _places[^1].End : 0;
@@ -85,7 +85,7 @@ internal sealed class SegmentWalk
                 VerifySeverity.Note,
                 _path,
                 recordsEnd,
-                "epoch rows behind the last record, which the next segment has; cut at the next start"));
+                "epoch markers after the last record, which the next segment has; truncated at the next start"));
         }
         else if (fault is not null)
         {
@@ -100,7 +100,7 @@ internal sealed class SegmentWalk
         if (isLast && !SegmentTail.HasValidBatchBehind(file, Bytes, dataEnd))
         {
             Findings.Add(new VerifyFinding(
-                VerifySeverity.Note, _path, Bytes, $"torn tail of {dataEnd - Bytes} bytes, cut at the next start: {fault}"));
+                VerifySeverity.Note, _path, Bytes, $"torn tail of {dataEnd - Bytes} bytes, truncated at the next start: {fault}"));
         }
         else
         {
@@ -123,7 +123,7 @@ internal sealed class SegmentWalk
 
         if (isRestated)
         {
-            return "the segment does not begin with a restated row";
+            return "the segment does not begin with a restated epoch marker";
         }
 
         if (batch.LeaderEpoch != LastEpoch)
@@ -144,22 +144,22 @@ internal sealed class SegmentWalk
     {
         if (isRestated && _reached is not null && row.Epoch != LastEpoch)
         {
-            return $"a restated row of epoch {row.Epoch} behind a record of epoch {LastEpoch}";
+            return $"a restated marker of epoch {row.Epoch} after a record of epoch {LastEpoch}";
         }
 
         if (isRestated && _reached is not null && row.Lists != LastLists)
         {
-            return $"a restated row with other voter lists than epoch {row.Epoch} has";
+            return $"a restated marker with other voter sets than epoch {row.Epoch} has";
         }
 
         if (!isRestated && row.Epoch <= LastEpoch)
         {
-            return $"a row of epoch {row.Epoch} behind one of epoch {LastEpoch}";
+            return $"a marker of epoch {row.Epoch} after one of epoch {LastEpoch}";
         }
 
         if (row.Lists is null && LastLists is not null)
         {
-            return $"a row without voter lists behind one with {LastLists}";
+            return $"an epoch marker without voter sets after one with {LastLists}";
         }
 
         _lastRow = row;

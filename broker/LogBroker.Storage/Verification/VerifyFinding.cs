@@ -2,10 +2,10 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Storage;
 
-/// <summary>How bad a finding of the verifier is.</summary>
+/// <summary>The severity of a verifier finding.</summary>
 public enum VerifySeverity
 {
-    /// <summary>The broker repairs it by itself at its next start, and no acknowledged record is affected.</summary>
+    /// <summary>The broker repairs it automatically at its next start, and no acknowledged record is affected.</summary>
     Note,
 
     /// <summary>Bytes are missing or wrong.</summary>
@@ -32,8 +32,8 @@ public sealed record VerifyFinding(VerifySeverity Severity, string File, long Po
 /// <param name="FileBytes">Length of the file; a segment that is written to is longer than its bytes, and sparse.</param>
 /// <param name="Batches">Batches with records.</param>
 /// <param name="Records">Records.</param>
-/// <param name="EpochRows">Epoch rows, a restated one included.</param>
-/// <param name="LastEpoch">Epoch of the last row.</param>
+/// <param name="EpochRows">Epoch markers, a restated one included.</param>
+/// <param name="LastEpoch">Epoch of the last marker.</param>
 /// <param name="MaxTimestampMs">Largest record timestamp, -1 without records.</param>
 /// <param name="Findings">What is wrong with it and its indexes.</param>
 public sealed record SegmentReport(
@@ -50,11 +50,11 @@ public sealed record SegmentReport(
     long MaxTimestampMs,
     IReadOnlyList<VerifyFinding> Findings)
 {
-    /// <summary>The voter lists of the last row, if it has any.</summary>
+    /// <summary>The voter sets of the last epoch marker, if it has any.</summary>
     public VoterLists? LastLists { get; init; }
 }
 
-/// <summary>One batch or epoch row of a segment file, with memory of its own.</summary>
+/// <summary>One batch or epoch marker of a segment file, with memory of its own.</summary>
 /// <param name="Position">The byte it begins at.</param>
 /// <param name="Bytes">The whole batch, its checksum found right.</param>
 public sealed record DumpedBatch(long Position, byte[] Bytes)

@@ -84,7 +84,7 @@ public sealed record ErrorCatalogueEntry(
     string Cause,
     string ClientAction);
 
-/// <summary>The one list of error codes, from which gRPC statuses, SDK exceptions, exit codes and docs/reference/errors.md follow.</summary>
+/// <summary>The list of error codes: the source of gRPC statuses, SDK exceptions, exit codes and docs/reference/errors.md.</summary>
 public static class ErrorCatalogue
 {
     /// <summary>The domain of every <c>google.rpc.ErrorInfo</c>.</summary>
