@@ -33,7 +33,7 @@ internal sealed class RecoveringLog(LogEnvironment env, PartitionId id, string d
 
     /// <summary>The restated epoch marker of a file that must have one.</summary>
     public EpochRow RestatedRowOf(Offset baseOffset) =>
-        FindRestatedRow(baseOffset) ?? throw Damaged(PathOf(baseOffset), 0, "the first segment does not begin with a restated epoch marker");
+        FindRestatedRow(baseOffset) ?? throw Damaged(PathOf(baseOffset), 0, "the first segment lacks a leading restated epoch marker");
 
     /// <summary>The restated epoch marker of a file; null when it begins with something else.</summary>
     public EpochRow? FindRestatedRow(Offset baseOffset)

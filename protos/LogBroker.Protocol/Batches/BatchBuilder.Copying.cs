@@ -3,10 +3,10 @@ namespace LogBroker.Protocol;
 /// <summary>Takes records over from another builder: a refused batch is sent again without the records that it was refused for.</summary>
 public sealed partial class BatchBuilder
 {
-    /// <summary>A cursor in front of the first record; good until <see cref="Reset"/>, also when the batch is finished.</summary>
+    /// <summary>A cursor before the first record; valid until <see cref="Reset"/>, also when the batch is finished.</summary>
     public BuiltRecordCursor Records() => new(_buffer.AsSpan(BatchHeader.Bytes, _length - BatchHeader.Bytes), _baseTimestampMs);
 
-    /// <summary>Appends a copy of a record of another builder; answers as the other overload does.</summary>
+    /// <summary>Appends a copy of a record of another builder; returns what the other overload does.</summary>
     public bool TryAppend(in BuiltRecordCursor record)
     {
         Invariant.Require(!IsFinished);
@@ -46,13 +46,13 @@ public ref struct BuiltRecordCursor
     /// <summary>False when the key is null.</summary>
     public bool HasKey { get; private set; }
 
-    /// <summary>Bytes of a batch of this record alone, header included.</summary>
+    /// <summary>Size of a batch with only this record, including the header.</summary>
     public readonly int BytesAlone => BatchHeader.Bytes + Varint.SizeOf(3 + Body.Length) + 3 + Body.Length;
 
     /// <summary>Key, value and headers as they stand in a batch.</summary>
     internal ReadOnlySpan<byte> Body { get; private set; }
 
-    /// <summary>Goes to the next record; false behind the last one.</summary>
+    /// <summary>Advances to the next record; false after the last one.</summary>
     public bool MoveNext()
     {
         if (_at == _records.Length)

@@ -6,12 +6,12 @@ namespace LogBroker.Protocol;
 
 /// <summary>
 /// Builds one record batch v2 in a pooled buffer: records are encoded as they are appended, the header and the checksum when the
-/// batch is finished. May be used again after <see cref="Reset"/>. Not thread-safe. Disposing gives the buffers back to the pool, so
-/// it must wait until nobody uses the finished bytes.
+/// batch is finished. Reusable after <see cref="Reset"/>. Not thread-safe. Disposing returns the buffers to the pool, so it must wait until
+/// the finished bytes are no longer in use.
 /// </summary>
 /// <remarks>
 /// A finished batch may be stamped with another producer id, epoch or sequence as often as needed, because a batch is
-/// resequenced when one in front of it fails for good.
+/// resequenced when an earlier one fails permanently.
 /// </remarks>
 public sealed partial class BatchBuilder : IDisposable
 {
@@ -79,7 +79,7 @@ public sealed partial class BatchBuilder : IDisposable
     }
 
     /// <summary>
-    /// Appends a record, or answers false and changes nothing when the batch would exceed its byte limit or
+    /// Appends a record, or returns false and changes nothing when the batch would exceed its byte limit or
     /// <see cref="Limits.RecordsPerBatchMax"/>. False for the first record means that it fits no batch.
     /// </summary>
     /// <param name="timestampMs">Milliseconds since 1970-01-01; need not rise.</param>
@@ -116,7 +116,7 @@ public sealed partial class BatchBuilder : IDisposable
         return true;
     }
 
-    /// <summary>Writes what stands in front of a record's key.</summary>
+    /// <summary>Writes the fields that precede a record's key.</summary>
     private int WriteStart(Span<byte> free, long bodyBytes, long timestampDeltaMs)
     {
         int at = Varint.Write(free, bodyBytes);
@@ -139,7 +139,7 @@ public sealed partial class BatchBuilder : IDisposable
 
     /// <summary>
     /// The bytes of the batch, base offset 0, ready to send; valid until <see cref="Reset"/>, <see cref="Dispose"/> or the next call.
-    /// The first call closes the batch and compresses it (unless that makes it larger); later ones only stamp anew.
+    /// The first call closes the batch and compresses it (unless that makes it larger); later ones only restamp the header.
     /// </summary>
     /// <param name="producerId">The idempotent producer.</param>
     /// <param name="producerEpoch">Its epoch.</param>
@@ -237,8 +237,8 @@ public sealed partial class BatchBuilder : IDisposable
     }
 
     /// <summary>
-    /// Compresses the records behind room for a header; false, with nothing kept, without a codec, when they do not shrink, or when they
-    /// shrink more than <see cref="InflationBounds"/> allow.
+    /// Compresses the records, leaving space for a header. Returns false and keeps nothing when there is no codec, they do not shrink, or
+    /// they shrink more than <see cref="InflationBounds"/> allows.
     /// </summary>
     private bool TryCompress()
     {

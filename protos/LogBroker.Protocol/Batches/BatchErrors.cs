@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace LogBroker.Protocol;
 
-/// <summary>The errors that a bad batch is answered with: position, value and limit in the message and again as metadata.</summary>
+/// <summary>The errors for invalid batches. Position, value and limit appear in both the message and the metadata.</summary>
 internal static class BatchErrors
 {
     private const string Codecs = "none,gzip,snappy,lz4,zstd";
@@ -88,7 +88,7 @@ internal static class BatchErrors
     public static BrokerError InflatesTooMuch(int compressedBytes, long inflatedBytesMax) =>
         new(
             ErrorCode.RecordTooLarge,
-            $"compressed batch of {Number(compressedBytes)} bytes inflates to more than {Number(inflatedBytesMax)} bytes")
+            $"compressed batch of {Number(compressedBytes)} bytes decompresses to more than {Number(inflatedBytesMax)} bytes")
         {
             Metadata = new Dictionary<string, string>
             {
@@ -108,13 +108,13 @@ internal static class BatchErrors
     {
         RecordFault.Length => "length is negative, malformed or reaches beyond the batch",
         RecordFault.Attributes => "attributes are missing or not 0",
-        RecordFault.TimestampDelta => "timestamp delta is malformed or cut off",
-        RecordFault.OffsetDelta => "offset delta is malformed or cut off",
+        RecordFault.TimestampDelta => "timestamp delta is malformed or truncated",
+        RecordFault.OffsetDelta => "offset delta is malformed or truncated",
         RecordFault.KeyLength => "key length is below -1, malformed or reaches beyond the record",
         RecordFault.ValueLength => "value length is below -1, malformed or reaches beyond the record",
-        RecordFault.HeadersCount => "headers count is negative, malformed or cut off",
+        RecordFault.HeadersCount => "headers count is negative, malformed or truncated",
         RecordFault.HeaderKeyLength => "header key length is negative, malformed or reaches beyond the record",
         RecordFault.HeaderValueLength => "header value length is below -1, malformed or reaches beyond the record",
-        _ => "bytes are left over behind its last field",
+        _ => "bytes are left over after its last field",
     };
 }

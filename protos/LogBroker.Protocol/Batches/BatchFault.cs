@@ -1,6 +1,6 @@
 namespace LogBroker.Protocol;
 
-/// <summary>What is wrong with bytes that should be a batch in a log.</summary>
+/// <summary>The reasons why stored bytes are not a valid batch.</summary>
 public enum BatchFault
 {
     /// <summary>Nothing.</summary>
@@ -15,7 +15,7 @@ public enum BatchFault
     /// <summary>The format version is not 2.</summary>
     BadMagic,
 
-    /// <summary>Counts, deltas or attributes contradict each other; also a row whose two copies of its facts differ.</summary>
+    /// <summary>Counts, deltas or attributes contradict each other; or an epoch marker's two copies differ.</summary>
     BadHeader,
 
     /// <summary>The checksum does not fit the bytes.</summary>

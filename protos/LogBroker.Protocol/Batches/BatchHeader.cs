@@ -7,12 +7,12 @@ namespace LogBroker.Protocol;
 /// <code>
 ///   at  size  field                 rule
 ///    0   8    baseOffset            set by the leader, outside the CRC; 0 from a client
-///    8   4    batchLength           bytes behind this field; whole batch = 12 + batchLength, at least 61
+///    8   4    batchLength           bytes after this field; whole batch = 12 + batchLength, at least 61
 ///   12   4    partitionLeaderEpoch  set by the leader, outside the CRC
 ///   16   1    magic = 2             checked before anything but the length is trusted
 ///   17   4    crc                   CRC-32C of byte 21 to the end of the batch
 ///   21   2    attributes            bits 0-2 codec; 3 timestamp type; 4 transactional; 5 control; 6 delete horizon; 7-15 zero
-///   23   4    lastOffsetDelta       last offset - base offset; -1 in an epoch row
+///   23   4    lastOffsetDelta       last offset - base offset; -1 in an epoch marker
 ///   27   8    baseTimestamp         milliseconds since 1970-01-01; record timestamps are deltas to it
 ///   35   8    maxTimestamp          largest record timestamp, or the append time
 ///   43   8    producerId            -1 without one
@@ -28,7 +28,7 @@ public static class BatchHeader
     /// <summary>Size of the header in bytes, so of the smallest batch.</summary>
     public const int Bytes = 61;
 
-    /// <summary>What <c>batchLength</c> does not count: base offset and the length itself, 12 bytes.</summary>
+    /// <summary>The bytes that <c>batchLength</c> does not count: base offset and the length itself, 12 bytes.</summary>
     public const int LengthPrefixBytes = 12;
 
     /// <summary>The only format version spoken.</summary>
@@ -85,7 +85,7 @@ public static class BatchHeader
     /// <summary>Attribute bit 4: part of a transaction.</summary>
     public const int TransactionalBit = 0x10;
 
-    /// <summary>Attribute bit 5: not for applications; a batch of it without records is an epoch row.</summary>
+    /// <summary>Attribute bit 5: not for applications; a control batch without records is an epoch marker.</summary>
     public const int ControlBit = 0x20;
 
     /// <summary>Attribute bit 6: <c>baseTimestamp</c> is the delete horizon of a compacted batch.</summary>
@@ -110,8 +110,8 @@ public static class BatchHeader
         BinaryPrimitives.WriteInt32BigEndian(batch[LeaderEpochAt..], leaderEpoch.Value);
 
     /// <summary>
-    /// Makes <paramref name="appendTimeMs"/> the time of every record: sets the timestamp type and <c>maxTimestamp</c>, and computes
-    /// the CRC anew over the whole batch.
+    /// Makes <paramref name="appendTimeMs"/> the time of every record: sets the timestamp type and <c>maxTimestamp</c>, and recomputes the
+    /// CRC.
     /// </summary>
     /// <param name="batch">Exactly one whole batch.</param>
     /// <param name="appendTimeMs">Milliseconds since 1970-01-01.</param>

@@ -1,6 +1,6 @@
 namespace LogBroker.Protocol;
 
-/// <summary>What a topic demands of a batch from a client.</summary>
+/// <summary>A topic's requirements for produced batches.</summary>
 /// <param name="BatchBytesMax">max.message.bytes: largest batch in bytes, header included.</param>
 /// <param name="TimestampType">With <see cref="TimestampType.LogAppendTime"/> the client's timestamps are not checked.</param>
 /// <param name="TimestampMsMin">Smallest accepted timestamp, milliseconds since 1970-01-01.</param>
@@ -15,7 +15,7 @@ public readonly record struct BatchRules(
     /// </summary>
     public bool IsFromKafka { get; init; }
 
-    /// <summary>True when nodes or clients of the first release must be able to inflate what is inflated here.</summary>
+    /// <summary>True when nodes or clients of the first release must be able to decompress the batch too.</summary>
     public bool IsForFirstRelease { get; init; }
 
     internal int HeadersMax => IsFromKafka ? int.MaxValue : Limits.HeadersPerRecordMax;
@@ -27,7 +27,7 @@ public readonly record struct BatchRules(
         || (IsFromKafka && timestampMs == -1);
 }
 
-/// <summary>What is known of a batch that was found valid.</summary>
+/// <summary>The metadata of a validated batch.</summary>
 /// <param name="TotalBytes">Its size, header included.</param>
 /// <param name="RecordsCount">Its records, at least 1; also the offsets it will take.</param>
 /// <param name="Codec">How the records are compressed.</param>
@@ -36,7 +36,7 @@ public readonly record struct BatchRules(
 /// <param name="ProducerEpoch">Its epoch, or -1.</param>
 /// <param name="BaseSequence">Sequence of the first record, or -1.</param>
 /// <param name="LastSequence">Sequence of the last record, or -1.</param>
-/// <param name="Crc">The checksum, which tells a resent batch from another one with the same sequences.</param>
+/// <param name="Crc">The checksum, which distinguishes a resent batch from another one with the same sequences.</param>
 public readonly record struct BatchFacts(
     int TotalBytes,
     int RecordsCount,
@@ -49,9 +49,8 @@ public readonly record struct BatchFacts(
     uint Crc);
 
 /// <summary>
-/// Decides whether the bytes of a produce request are one well-formed record batch, so that whatever is appended can be read by
-/// every consumer. The records get one walk over their lengths and counts; compressed ones are inflated into pooled memory for it.
-/// Allocates nothing per record. Pure and thread-safe.
+/// Validates that the bytes of a produce request are one well-formed record batch, so that every consumer can read it. Checks record
+/// lengths and counts in one pass, decompressing into pooled memory if needed. No allocation per record. Pure and thread-safe.
 /// </summary>
 public static class BatchValidator
 {
@@ -269,7 +268,7 @@ public static class BatchValidator
                 $"{BatchErrors.Number(batch.MaxTimestampMs)} is not the largest of the records, {BatchErrors.Number(maxTimestampMs)}")
             : null;
 
-    /// <summary>Inflates a batch within the limits that its readers have, and looks at every record.</summary>
+    /// <summary>Decompresses a batch within its readers' limits, and validates every record.</summary>
     private static BrokerError? WalkInflated(RecordBatch batch, in BatchRules rules, out long maxTimestampMs)
     {
         maxTimestampMs = long.MinValue;
@@ -331,10 +330,10 @@ public static class BatchValidator
 
         return at == records.Length ? null : BatchErrors.Corrupt(
             PositionOf(at, batch),
-            $"{BatchErrors.Number(records.Length - at)} bytes behind the last of {BatchErrors.Number(count)} records");
+            $"{BatchErrors.Number(records.Length - at)} bytes after the last of {BatchErrors.Number(count)} records");
     }
 
-    /// <summary>Positions inside a compressed blob mean nothing to anybody: there the blob's own is given.</summary>
+    /// <summary>Positions inside compressed data are meaningless, so this returns the start of that data instead.</summary>
     private static int PositionOf(int recordsAt, RecordBatch batch) =>
         BatchHeader.Bytes + (batch.Codec == CompressionCodec.None ? recordsAt : 0);
 }

@@ -3,8 +3,8 @@ using System.Buffers.Binary;
 namespace LogBroker.Protocol;
 
 /// <summary>
-/// A batch with one record that Kafka's clients take note of and never hand to the application: the end of a transaction. Epoch rows are
-/// control batches too, and have no record. Pure and thread-safe.
+/// A transaction marker: a batch with one record that Kafka's clients process but never return to the application. Epoch markers are
+/// control batches too, without a record. Pure and thread-safe.
 /// <code>
 ///   key    int16 version 0, int16 type: 1 for a commit
 ///   value  int16 version 0, int32 epoch of the coordinator

@@ -3,8 +3,8 @@ using System.Buffers.Binary;
 namespace LogBroker.Protocol;
 
 /// <summary>
-/// A batch of which compaction has left no record: a header alone, 61 bytes, that stands for its range of offsets, so that a log has no
-/// holes. It is what it says: everything in its range was committed, and is superseded or deleted.
+/// A batch that compaction has emptied: only a 61-byte header that covers its offset range, so that the log has no gaps. Every record in
+/// the range was committed, and has been superseded or deleted.
 /// <code>
 ///   baseOffset, lastOffsetDelta  the range; of one batch, or of neighbours of one leader epoch made into one
 ///   batchLength                  49           recordsCount               0
@@ -55,7 +55,7 @@ public static class EmptyBatch
     public static bool CanCutFront(RecordBatch batch, Offset end) =>
         batch.IsEmpty && !batch.ProducerId.IsSome && batch.BaseOffset < end && end < batch.NextOffset;
 
-    /// <summary>Makes it begin at an offset inside it, in place. Only where <see cref="CanCutFront"/> says so.</summary>
+    /// <summary>Moves the batch's start to an offset inside it, in place. Requires <see cref="CanCutFront"/>.</summary>
     public static void CutFront(Span<byte> batch, Offset from)
     {
         var whole = new RecordBatch(batch);

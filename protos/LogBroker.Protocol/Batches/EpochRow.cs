@@ -3,38 +3,38 @@ using System.Buffers.Binary;
 namespace LogBroker.Protocol;
 
 /// <summary>
-/// The start of a leader epoch in the log: a control batch without records that takes no offset. It stands in front of record
-/// <see cref="Start"/>. A restated row, with which every segment but the first begins, has the same bytes: it says the epoch of the
-/// record in front of the segment. A row is a header of 61 bytes, followed by its <see cref="VoterLists"/> if it has any.
+/// An epoch marker: a control batch without records that starts a leader epoch and takes no offset. It precedes record <see cref="Start"/>.
+/// Every segment but the first begins with a restated marker, which has the same format and gives the epoch of the record before the
+/// segment. A marker is a 61-byte header, followed by its <see cref="VoterLists"/> if it has any.
 /// <code>
 ///   baseOffset            start s           lastOffsetDelta          -1, so that the last offset is s - 1
 ///   batchLength           49, and the lists both timestamps          -1
 ///   partitionLeaderEpoch  epoch e           producerId, baseSequence s and e once more
 ///   magic, attributes     2, control bit    producerEpoch, count     -1, 0
 /// </code>
-/// A batch's CRC covers neither base offset nor leader epoch, and these are all that a row says: hence the second copies, which the
-/// CRC covers. A row whose copies differ is damage.
+/// A batch's CRC covers neither base offset nor leader epoch, which are a marker's whole content, so both are repeated in fields that the
+/// CRC covers. A marker whose copies differ is corrupt.
 /// </summary>
-/// <param name="Epoch">The epoch that starts, at least 1 (0 only in a restated row of a log without leaders).</param>
+/// <param name="Epoch">The epoch that starts, at least 1 (0 only in a restated marker of a log without leaders).</param>
 /// <param name="Start">The offset of the first record that may be of it.</param>
 public readonly record struct EpochRow(Epoch Epoch, Offset Start)
 {
-    /// <summary>Size in bytes of a row without lists.</summary>
+    /// <summary>Size in bytes of a marker without voter sets.</summary>
     public const int Bytes = BatchHeader.Bytes;
 
-    /// <summary>Size in bytes of a row with the longest lists.</summary>
+    /// <summary>Size in bytes of a marker with the largest voter sets.</summary>
     public const int BytesMax = Bytes + VoterLists.BytesMax;
 
-    /// <summary>Who votes from this row on; null while the voters are those of the forming (R31).</summary>
+    /// <summary>The voters from this marker on; null while they are still those of cluster bootstrap (R31).</summary>
     public VoterLists? Lists { get; init; }
 
-    /// <summary>Size of this row in bytes.</summary>
+    /// <summary>Size of this marker in bytes.</summary>
     public int Length => Bytes + (Lists?.Length ?? 0);
 
-    /// <summary>The position behind the row.</summary>
+    /// <summary>The position after the marker.</summary>
     public LogPosition Position => new(Epoch, Start);
 
-    /// <summary>The row in a whole batch that <see cref="RecordBatch.Check"/> has accepted as one.</summary>
+    /// <summary>The marker in a whole batch that <see cref="RecordBatch.Check"/> has accepted as one.</summary>
     public static EpochRow Of(RecordBatch batch)
     {
         BatchFault fault = TryRead(batch.Bytes, out EpochRow row);
@@ -42,7 +42,7 @@ public readonly record struct EpochRow(Epoch Epoch, Offset Start)
         return row;
     }
 
-    /// <summary>Writes the row, restated or not, into the first <see cref="Length"/> bytes of <paramref name="destination"/>.</summary>
+    /// <summary>Writes the marker, restated or not, into the first <see cref="Length"/> bytes of <paramref name="destination"/>.</summary>
     public void WriteTo(Span<byte> destination)
     {
         Invariant.Require(Start.Value >= 0 && Epoch.Value >= 0);
@@ -62,8 +62,8 @@ public readonly record struct EpochRow(Epoch Epoch, Offset Start)
     }
 
     /// <summary>
-    /// Reads the row that these bytes begin with, checking every field, both copies and the CRC. Bytes that are no row but may be a
-    /// batch are <see cref="BatchFault.BadHeader"/>: ask <see cref="RecordBatch.IsEpochRow"/> first.
+    /// Reads the marker at the start of these bytes, checking every field, both copies and the CRC. An ordinary batch gives
+    /// <see cref="BatchFault.BadHeader"/>: check <see cref="RecordBatch.IsEpochRow"/> first.
     /// </summary>
     public static BatchFault TryRead(ReadOnlySpan<byte> bytes, out EpochRow row)
     {
@@ -103,7 +103,7 @@ public readonly record struct EpochRow(Epoch Epoch, Offset Start)
         return BatchFault.None;
     }
 
-    /// <summary>True when every field of the header but the CRC is what a row has.</summary>
+    /// <summary>True when every field of the header but the CRC is valid for an epoch marker.</summary>
     internal static bool HeaderIsValid(RecordBatch batch) =>
         batch.IsEpochRow
         && (batch.TotalBytes == Bytes || VoterLists.IsLength(batch.TotalBytes - (long)Bytes))

@@ -50,7 +50,7 @@ public readonly struct LogRecord
     /// <summary>True when the value is null: the key is deleted.</summary>
     public bool IsTombstone => _value.IsNull;
 
-    /// <summary>The headers, read when asked for.</summary>
+    /// <summary>The headers, parsed on demand.</summary>
     public RecordHeaders Headers => new(_records, _headersAt, _headersCount);
 
     /// <summary>A copy of the record that outlives the bytes of its batch.</summary>

@@ -3,8 +3,8 @@ using System.Buffers.Binary;
 namespace LogBroker.Protocol;
 
 /// <summary>
-/// A read-only view of one record batch v2 in place; fields as in <see cref="BatchHeader"/>. It may stand on the header alone (61
-/// bytes) or on the whole batch, which <see cref="Records"/>, <see cref="ComputeCrc"/> and <see cref="Bytes"/> need. Nothing is
+/// A read-only view of one record batch v2 in place; fields as in <see cref="BatchHeader"/>. It may cover only the header (61
+/// bytes) or the whole batch, which <see cref="Records"/>, <see cref="ComputeCrc"/> and <see cref="Bytes"/> need. Nothing is
 /// checked on construction: <see cref="TryParse"/> and <see cref="Check"/> do that. Lives as long as its bytes.
 /// </summary>
 public readonly ref struct RecordBatch
@@ -49,7 +49,7 @@ public readonly ref struct RecordBatch
     /// <summary>True for batches that are not for applications.</summary>
     public bool IsControl => (Attributes & BatchHeader.ControlBit) != 0;
 
-    /// <summary>True for an epoch row, restated or not: a control batch without records; not checked further.</summary>
+    /// <summary>True for an epoch marker, restated or not: a control batch without records; not checked further.</summary>
     public bool IsEpochRow => RecordsCount == 0 && IsControl;
 
     /// <summary>True for a batch whose records were all compacted away: it stands for its offsets, see <see cref="EmptyBatch"/>.</summary>
@@ -67,10 +67,10 @@ public readonly ref struct RecordBatch
     /// <summary>Last offset minus base offset.</summary>
     public int LastOffsetDelta => BinaryPrimitives.ReadInt32BigEndian(_bytes[BatchHeader.LastOffsetDeltaAt..]);
 
-    /// <summary>Offset of the last record; in front of the base offset for an epoch row.</summary>
+    /// <summary>Offset of the last record; before the base offset for an epoch marker.</summary>
     public Offset LastOffset => BaseOffset + LastOffsetDelta;
 
-    /// <summary>The offset behind the last record.</summary>
+    /// <summary>The offset after the last record.</summary>
     public Offset NextOffset => BaseOffset + LastOffsetDelta + 1;
 
     /// <summary>Milliseconds since 1970-01-01 that record timestamps are deltas to.</summary>
@@ -92,7 +92,7 @@ public readonly ref struct RecordBatch
     public int LastSequence => BaseSequence < 0 ? -1 : (int)(((long)BaseSequence + LastOffsetDelta) & int.MaxValue);
 
     /// <summary>
-    /// Number of records; below <see cref="LastOffsetDelta"/> + 1 only after compaction, 0 only in an epoch row and an empty batch.
+    /// Number of records; below <see cref="LastOffsetDelta"/> + 1 only after compaction, 0 only in an epoch marker and an empty batch.
     /// </summary>
     public int RecordsCount => BinaryPrimitives.ReadInt32BigEndian(_bytes[BatchHeader.RecordsCountAt..]);
 
@@ -102,15 +102,13 @@ public readonly ref struct RecordBatch
     /// <summary>The whole batch.</summary>
     public ReadOnlySpan<byte> Bytes => _bytes[..TotalBytes];
 
-    /// <summary>What follows the header: records, or with a codec one compressed blob.</summary>
+    /// <summary>The bytes after the header: records, or with a codec one compressed blob.</summary>
     public ReadOnlySpan<byte> Records => _bytes[BatchHeader.Bytes..TotalBytes];
 
-    /// <summary>
-    /// Views the batch that these bytes begin with, after checking that it is all there and of a version that is spoken.
-    /// </summary>
+    /// <summary>Views the batch at the start of these bytes, after checking that it is complete and of a supported version.</summary>
     /// <param name="bytes">The batch and whatever follows it.</param>
-    /// <param name="batchBytesMax">Largest batch believed: a larger length is <see cref="BatchFault.BadLength"/>.</param>
-    /// <param name="batch">The view, when the answer is <see cref="BatchFault.None"/>.</param>
+    /// <param name="batchBytesMax">Largest batch accepted: a larger length is <see cref="BatchFault.BadLength"/>.</param>
+    /// <param name="batch">The view, when the result is <see cref="BatchFault.None"/>.</param>
     public static BatchFault TryParse(ReadOnlySpan<byte> bytes, int batchBytesMax, out RecordBatch batch)
     {
         batch = default;
@@ -140,8 +138,8 @@ public readonly ref struct RecordBatch
     }
 
     /// <summary>
-    /// Checks that the header fields agree with each other as they must in a log: a batch with records, an empty batch, or an epoch
-    /// row whose facts stand in it twice. Needs the header only; the CRC is a check of its own.
+    /// Checks that the header is consistent for a batch with records, an empty batch, or an epoch marker with its two copies. Needs only
+    /// the header; the CRC is checked separately.
     /// </summary>
     public BatchFault CheckHeader()
     {
@@ -165,7 +163,7 @@ public readonly ref struct RecordBatch
         return isValid ? BatchFault.None : BatchFault.BadHeader;
     }
 
-    /// <summary>All checks of a whole batch: header and CRC, and the lists of an epoch row.</summary>
+    /// <summary>All checks of a whole batch: header and CRC, and the voter sets of an epoch marker.</summary>
     public BatchFault Check()
     {
         if (IsEpochRow)

@@ -1,8 +1,8 @@
 namespace LogBroker.Protocol;
 
 /// <summary>
-/// Walks over the records of an uncompressed batch in place, without allocating: for look-ups in the broker. Not for compressed
-/// batches. Ends early when a record does not parse: <see cref="IsDamaged"/> tells.
+/// Iterates over the records of an uncompressed batch in place, without allocating; for lookups in the broker. Stops early and sets
+/// <see cref="IsDamaged"/> when a record does not parse.
 /// </summary>
 public ref struct RecordCursor
 {
@@ -12,7 +12,7 @@ public ref struct RecordCursor
     private int _at;
     private int _left;
 
-    /// <summary>A cursor in front of the first record of a whole batch.</summary>
+    /// <summary>A cursor before the first record of a whole batch.</summary>
     public RecordCursor(RecordBatch batch)
     {
         Invariant.Require(batch.Codec == CompressionCodec.None && batch.IsWhole);
@@ -38,7 +38,7 @@ public ref struct RecordCursor
     /// <summary>Its value.</summary>
     public readonly OptionalBytes Value => At(_current.Value);
 
-    /// <summary>Goes to the next record; false behind the last one or at damage.</summary>
+    /// <summary>Advances to the next record; false after the last one or at a corrupt one.</summary>
     public bool MoveNext()
     {
         if (_left <= 0)

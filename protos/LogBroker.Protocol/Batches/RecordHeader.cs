@@ -6,7 +6,7 @@ namespace LogBroker.Protocol;
 /// <summary>A header of a record: a name, not null and not necessarily unique, and a value that may be null.</summary>
 public readonly record struct RecordHeader(string Key, ReadOnlyMemory<byte>? Value)
 {
-    /// <summary>As the other; a null array is null. By its conversion to memory alone it would become an empty value.</summary>
+    /// <summary>Keeps a null array as a null value; the implicit conversion to memory would make it empty.</summary>
     public RecordHeader(string key, byte[]? value)
         : this(key, value is null ? default(ReadOnlyMemory<byte>?) : value)
     {
@@ -14,7 +14,7 @@ public readonly record struct RecordHeader(string Key, ReadOnlyMemory<byte>? Val
 }
 
 /// <summary>
-/// The headers of one record, in order, read from its bytes only when asked for. Lives as long as the bytes of the batch;
+/// The headers of one record, in order, parsed on demand. Lives as long as the bytes of the batch;
 /// thread-safe. Enumerating makes one string per header; <see cref="TryGet"/> makes none.
 /// </summary>
 public readonly struct RecordHeaders : IReadOnlyCollection<RecordHeader>
@@ -29,7 +29,7 @@ public readonly struct RecordHeaders : IReadOnlyCollection<RecordHeader>
         Count = count;
     }
 
-    /// <summary>How many there are.</summary>
+    /// <summary>The number of headers.</summary>
     public int Count { get; }
 
     /// <summary>The value of the last header whose key has these UTF-8 bytes.</summary>

@@ -20,9 +20,9 @@ internal enum RecordFault
 }
 
 /// <summary>
-/// Where the parts of one record stand in the record area of its batch (uncompressed, without the 61-byte header).
+/// The positions of one record's fields in the record area of its batch (uncompressed, without the 61-byte header).
 /// <code>
-///   length varint (bytes behind it) · attributes int8, unused · timestampDelta varlong · offsetDelta varint
+///   length varint (bytes after it) · attributes int8, unused · timestampDelta varlong · offsetDelta varint
 ///   keyLength varint (-1 null) · key · valueLength varint (-1 null) · value
 ///   headersCount varint · per header: keyLength varint, key (UTF-8), valueLength varint (-1 null), value
 /// </code>
@@ -46,7 +46,7 @@ internal readonly struct RecordLayout
         HeadersCount = headersCount;
     }
 
-    /// <summary>Position behind the record.</summary>
+    /// <summary>Position after the record.</summary>
     public int End { get; }
 
     /// <summary>0, or bits that nothing has a use for: Kafka's clients could send them.</summary>
@@ -171,7 +171,7 @@ internal readonly record struct BytesAt(int Start, int Length)
     public ReadOnlyMemory<byte>? In(ReadOnlyMemory<byte> bytes) =>
         IsNull ? default(ReadOnlyMemory<byte>?) : bytes.Slice(Start, Length);
 
-    /// <summary>Reads a length and moves behind the bytes it counts; false when they are not there.</summary>
+    /// <summary>Reads a length and skips that many bytes; false when they are missing.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static bool TryRead(ReadOnlySpan<byte> bytes, ref int at, out BytesAt found)
     {

@@ -3,9 +3,8 @@ using System.Runtime.CompilerServices;
 namespace LogBroker.Protocol;
 
 /// <summary>
-/// Reads the records of one batch out of memory: keys, values and headers are slices of the given bytes, or, for a compressed
-/// batch, of those that it was inflated to. Allocates nothing per record. A mutable struct:
-/// do not copy it while reading; not thread-safe. The records stay valid as long as the bytes do.
+/// Reads the records of one batch from memory. Keys, values and headers are slices of the given or decompressed bytes, and stay valid as
+/// long as those do. No allocation per record. A mutable struct: do not copy it while reading. Not thread-safe.
 /// <code>
 ///   while (rest.Length > 0)
 ///   {
@@ -45,19 +44,19 @@ public struct RecordReader
         IsControl = batch.IsControl;
     }
 
-    /// <summary>Size of the batch in bytes, as it was given: the next one begins behind it.</summary>
+    /// <summary>Size of the batch in bytes, as it was given: the next one begins after it.</summary>
     public int TotalBytes { get; }
 
     /// <summary>Offset of the batch's first record.</summary>
     public Offset BaseOffset { get; }
 
-    /// <summary>The offset behind its last record.</summary>
+    /// <summary>The offset after its last record.</summary>
     public Offset NextOffset { get; }
 
     /// <summary>The epoch of the leader that appended it.</summary>
     public Epoch LeaderEpoch { get; }
 
-    /// <summary>How many records it has.</summary>
+    /// <summary>The number of records.</summary>
     public int RecordsCount { get; }
 
     /// <summary>Whose clock the timestamps are.</summary>
@@ -87,13 +86,12 @@ public struct RecordReader
         TimestampType == TimestampType.LogAppendTime ? MaxTimestampMs : unchecked(_baseTimestampMs + _layout.TimestampDeltaMs);
 
     /// <summary>
-    /// Checks header and CRC of the batch that <paramref name="bytes"/> begin with and inflates it if need be, into an array that belongs
-    /// to its records alone.
+    /// Checks header and CRC of the batch at the start of <paramref name="bytes"/> and, if needed, decompresses it into a new array.
     /// </summary>
     /// <param name="bytes">A batch, and whatever follows it.</param>
-    /// <param name="inflatedBytesMax">Most bytes of inflated records; those of <see cref="InflationBounds"/> hold as well.</param>
-    /// <param name="reader">In front of the first record, when the answer is null.</param>
-    /// <returns>Null, or CorruptBatch, UnsupportedVersion, UnsupportedCompression, or RecordTooLarge beyond a bound of inflation.</returns>
+    /// <param name="inflatedBytesMax">Limit on the decompressed size; <see cref="InflationBounds"/> applies too.</param>
+    /// <param name="reader">Positioned before the first record, when the result is null.</param>
+    /// <returns>Null, or CorruptBatch, UnsupportedVersion, UnsupportedCompression, or RecordTooLarge beyond a size limit.</returns>
     public static BrokerError? TryOpen(ReadOnlyMemory<byte> bytes, int inflatedBytesMax, out RecordReader reader)
     {
         using var memory = new RecordMemory();
@@ -107,8 +105,8 @@ public struct RecordReader
     }
 
     /// <summary>
-    /// As the other, but inflates into memory that is used again for the next batch: then, or when the memory is disposed of, records of a
-    /// compressed batch end to be valid.
+    /// Like the other overload, but decompresses into reusable memory. The records of a compressed batch become invalid when that memory is
+    /// reused or disposed.
     /// </summary>
     public static BrokerError? TryOpen(ReadOnlyMemory<byte> bytes, int inflatedBytesMax, RecordMemory memory, out RecordReader reader)
     {
@@ -124,7 +122,7 @@ public struct RecordReader
         return error;
     }
 
-    /// <summary>Goes to the next record; false behind the last one, or with <see cref="Error"/> when the bytes do not parse.</summary>
+    /// <summary>Advances to the next record; false after the last one, or with <see cref="Error"/> when the bytes do not parse.</summary>
     public bool MoveNext()
     {
         if (Error is not null)
@@ -136,7 +134,7 @@ public struct RecordReader
         {
             if (_at != _records.Length)
             {
-                Error = Corrupt("bytes are left over behind the last record");
+                Error = Corrupt("bytes are left over after the last record");
             }
 
             return false;
@@ -181,6 +179,6 @@ public struct RecordReader
 
     private readonly BrokerError Corrupt(string problem) => BatchErrors.Corrupt(PositionOf(_at), problem);
 
-    /// <summary>Positions inside a compressed blob mean nothing to anybody: there the blob's own is given.</summary>
+    /// <summary>Positions inside compressed data are meaningless, so this returns the start of that data instead.</summary>
     private readonly int PositionOf(int recordsAt) => BatchHeader.Bytes + (_isCompressed ? 0 : recordsAt);
 }

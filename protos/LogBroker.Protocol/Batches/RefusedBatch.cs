@@ -1,6 +1,6 @@
 namespace LogBroker.Protocol;
 
-/// <summary>Tells apart what is wrong with a refused batch, for protocols that have several errors for it.</summary>
+/// <summary>Classifies why a batch was refused, for protocols that have several error codes for it.</summary>
 public static class RefusedBatch
 {
     /// <summary>True when the error is about the bytes of a batch, and not about where or when it came.</summary>
@@ -8,7 +8,7 @@ public static class RefusedBatch
         error.Metadata.TryGetValue("field", out string? field)
         && (field == "records" || field.StartsWith("records.", StringComparison.Ordinal));
 
-    /// <summary>True when a checksum does not fit its batch: the bytes changed on their way. Other corrupt batches were made so.</summary>
+    /// <summary>True for a checksum mismatch: the bytes changed in transit. Other corrupt batches were built that way.</summary>
     public static bool HasWrongChecksum(BrokerError error) =>
         error.Code == ErrorCode.CorruptBatch && error.Metadata.ContainsKey("expected");
 }

@@ -5,9 +5,9 @@ using System.Text;
 namespace LogBroker.Protocol;
 
 /// <summary>
-/// Names the records for whose sake a batch is refused, so that a client can send the others again without them. The names are metadata
-/// of the error: places in the batch from 0, in rising order, as in <c>3,17-20</c>. All of them have the fault that the error tells;
-/// records with another one are named when that is the only one left, and so are those that a long list leaves out. Pure and thread-safe.
+/// Lists the records that caused a batch to be refused, so that a client can resend the others. The list is error metadata: ascending
+/// zero-based indexes such as <c>3,17-20</c>. All of them have the reported fault. Records with another fault, and those omitted from a
+/// long list, are reported on a later attempt. Pure and thread-safe.
 /// </summary>
 public static class RefusedRecords
 {

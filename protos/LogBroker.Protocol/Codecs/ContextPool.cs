@@ -8,7 +8,6 @@ internal sealed class ContextPool<T>(Func<T> make)
 {
     private readonly ConcurrentQueue<T> _free = new();
 
-    /// <summary>One that nobody else uses.</summary>
     public T Rent() => _free.TryDequeue(out T? free) ? free : make();
 
     /// <summary>Gives one back, whatever became of its run.</summary>

@@ -3,7 +3,7 @@ using System.IO.Compression;
 
 namespace LogBroker.Protocol;
 
-/// <summary>gzip: writes one member, reads any number of them behind each other.</summary>
+/// <summary>gzip: writes one member, reads any number of concatenated members.</summary>
 internal sealed class GzipCodec : IRecordCodec
 {
     private const int HeaderBytes = 10;
@@ -18,7 +18,7 @@ internal sealed class GzipCodec : IRecordCodec
     {
         if (compressed.Length < HeaderBytes + TrailerBytes)
         {
-            return BatchErrors.Corrupt(BatchHeader.Bytes, "gzip data is cut off");
+            return BatchErrors.Corrupt(BatchHeader.Bytes, "gzip data is truncated");
         }
 
         uint lastMemberBytes = BinaryPrimitives.ReadUInt32LittleEndian(compressed[^4..]);
@@ -54,9 +54,9 @@ internal sealed class GzipCodec : IRecordCodec
             return BatchErrors.Corrupt(BatchHeader.Bytes, "gzip data is malformed");
         }
 
-        // The stream does not tell that its end is missing.
+        // The stream does not report a missing end.
         return output.Length < lastMemberBytes
-            ? BatchErrors.Corrupt(BatchHeader.Bytes, "gzip data is cut off or its length is wrong")
+            ? BatchErrors.Corrupt(BatchHeader.Bytes, "gzip data is truncated or its length is wrong")
             : null;
     }
 
@@ -70,12 +70,12 @@ internal sealed class GzipCodec : IRecordCodec
     }
 
     /// <summary>
-    /// Makes a member as large as a reader of the first release needs it, who takes everything that inflates more than tenfold for a bomb:
-    /// a comment in the header fills it up.
+    /// Pads a member with a header comment, because readers of the first release reject anything that expands more than tenfold as a
+    /// decompression bomb.
     /// </summary>
     /// <param name="output">Ends with the member.</param>
     /// <param name="start">Where it begins.</param>
-    /// <param name="recordsBytes">What it inflates to.</param>
+    /// <param name="recordsBytes">Its decompressed size.</param>
     public static void PadForFirstRelease(RecordMemory output, int start, int recordsBytes)
     {
         int bytesMin = (recordsBytes + Limits.InflationRatioMax - 1) / Limits.InflationRatioMax;

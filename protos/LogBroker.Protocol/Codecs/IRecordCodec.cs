@@ -6,7 +6,7 @@ namespace LogBroker.Protocol;
 /// </summary>
 internal interface IRecordCodec
 {
-    /// <summary>Inflates everything into empty memory; CorruptBatch, or RecordTooLarge beyond the limit.</summary>
+    /// <summary>Decompresses everything into empty memory; CorruptBatch, or RecordTooLarge beyond the limit.</summary>
     BrokerError? Inflate(ReadOnlySpan<byte> compressed, int bytesMax, RecordMemory output);
 
     /// <summary>Appends the compressed records.</summary>

@@ -1,8 +1,8 @@
 namespace LogBroker.Protocol;
 
 /// <summary>
-/// How far the records of a compressed batch are inflated. Log lines in a JSON envelope shrink to a fortieth at best (zstd, level 19), and
-/// equal records to much less; whoever sends more than these bounds means harm.
+/// Limits on the decompressed size of a batch. Log lines in a JSON envelope compress at most 40:1 (zstd, level 19), and identical records
+/// much more; a batch beyond these limits is treated as malicious.
 /// </summary>
 public static class InflationBounds
 {

@@ -5,8 +5,8 @@ using Lz4Block = K4os.Compression.LZ4.LZ4Codec;
 namespace LogBroker.Protocol;
 
 /// <summary>
-/// LZ4: writes one frame of independent blocks without checksums, which is all that Java's clients read. Reads any frames behind each
-/// other, with blocks that refer to earlier ones, checksums, sizes, and bytes to be skipped.
+/// LZ4: writes one frame of independent blocks without checksums, the only form that Java clients read. Reads any concatenated frames,
+/// including linked blocks, checksums, content sizes and skippable frames.
 /// </summary>
 internal sealed class Lz4Codec : IRecordCodec
 {
@@ -127,5 +127,5 @@ internal sealed class Lz4Codec : IRecordCodec
         return true;
     }
 
-    private static BrokerError CutOff() => BatchErrors.Corrupt(BatchHeader.Bytes, "lz4 data is cut off");
+    private static BrokerError CutOff() => BatchErrors.Corrupt(BatchHeader.Bytes, "lz4 data is truncated");
 }

@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 
 namespace LogBroker.Protocol;
 
-/// <summary>What stands in front of the blocks of an LZ4 frame. A frame that only carries other people's bytes is skipped.</summary>
+/// <summary>The header of an LZ4 frame. Skippable frames, which carry only user data, are skipped.</summary>
 internal readonly struct Lz4FrameHeader
 {
     private const uint Magic = 0x184D2204;
@@ -32,13 +32,13 @@ internal readonly struct Lz4FrameHeader
     /// <summary>True when blocks refer to earlier ones.</summary>
     public bool IsLinked => (_flags & IndependentBit) == 0;
 
-    /// <summary>Bytes behind each block.</summary>
+    /// <summary>Bytes after each block.</summary>
     public int BlockChecksumBytes => (_flags & BlockChecksumBit) != 0 ? sizeof(uint) : 0;
 
-    /// <summary>Bytes behind the end of the blocks.</summary>
+    /// <summary>Bytes after the end of the blocks.</summary>
     public int ContentChecksumBytes => (_flags & ContentChecksumBit) != 0 ? sizeof(uint) : 0;
 
-    /// <summary>Reads the header and moves behind it, or behind the whole of a skipped frame.</summary>
+    /// <summary>Reads the header and advances past it, or past a whole skippable frame.</summary>
     public static bool TryRead(ReadOnlySpan<byte> bytes, ref int at, out Lz4FrameHeader header)
     {
         header = default;

@@ -13,7 +13,7 @@ internal static class RecordCodecs
     /// <summary>True for none, and for what <see cref="Find"/> finds.</summary>
     public static bool Knows(CompressionCodec codec) => codec == CompressionCodec.None || Find(codec) is not null;
 
-    /// <summary>The records of a whole batch: its own bytes, or memory that they are inflated to as <see cref="Inflate"/> does.</summary>
+    /// <summary>Returns a batch's records: its own bytes, or the memory that <see cref="Inflate"/> decompressed them into.</summary>
     public static BrokerError? Open(RecordBatch batch, int bytesMax, RecordMemory memory, out ReadOnlySpan<byte> records)
     {
         if (batch.Codec == CompressionCodec.None)
@@ -28,8 +28,7 @@ internal static class RecordCodecs
     }
 
     /// <summary>
-    /// Inflates the records of a whole batch with a codec into memory, whose content they replace; else CorruptBatch,
-    /// UnsupportedCompression or RecordTooLarge.
+    /// Decompresses a batch's records, replacing the memory's content. Errors: CorruptBatch, UnsupportedCompression, RecordTooLarge.
     /// </summary>
     /// <param name="batch">The batch.</param>
     /// <param name="bytesMax">Most bytes; see <see cref="InflationBounds"/>.</param>

@@ -13,7 +13,7 @@ public sealed class RecordMemory : IDisposable
     /// <summary>Bytes written.</summary>
     internal int Length { get; private set; }
 
-    /// <summary>What was written; good until more is, or until <see cref="Dispose"/>.</summary>
+    /// <summary>The written bytes; valid until the next write or <see cref="Dispose"/>.</summary>
     internal Memory<byte> Written => _array.AsMemory(0, Length);
 
     /// <inheritdoc/>
@@ -30,7 +30,7 @@ public sealed class RecordMemory : IDisposable
     /// <summary>Forgets what was written, and keeps the memory.</summary>
     internal void Clear() => Length = 0;
 
-    /// <summary>All free bytes behind what was written, at least so many; <see cref="Advance"/> counts those that were used.</summary>
+    /// <summary>Returns the free space, at least this many bytes; report the used part with <see cref="Advance"/>.</summary>
     internal Span<byte> Room(int bytes)
     {
         if (bytes > _array.Length - Length)

@@ -5,7 +5,7 @@ namespace LogBroker.Protocol;
 
 /// <summary>
 /// snappy: writes one block, as librdkafka does. Reads that, and the blocks of xerial's library, which Java's clients write: eight fixed
-/// bytes and two numbers, then each block behind its length.
+/// bytes and two numbers, then length-prefixed blocks.
 /// </summary>
 internal sealed class SnappyCodec : IRecordCodec
 {
@@ -40,13 +40,13 @@ internal sealed class SnappyCodec : IRecordCodec
         {
             if (rest.Length >= StreamHeaderBytes && rest.StartsWith(StreamMagic))
             {
-                rest = rest[StreamHeaderBytes..]; // streams may stand behind each other
+                rest = rest[StreamHeaderBytes..]; // streams may be concatenated
                 continue;
             }
 
             if (rest.Length < sizeof(int) || BinaryPrimitives.ReadUInt32BigEndian(rest) > rest.Length - sizeof(int))
             {
-                return BatchErrors.Corrupt(BatchHeader.Bytes, "snappy data is cut off");
+                return BatchErrors.Corrupt(BatchHeader.Bytes, "snappy data is truncated");
             }
 
             int blockBytes = BinaryPrimitives.ReadInt32BigEndian(rest);

@@ -2,7 +2,7 @@ using ZstdSharp;
 
 namespace LogBroker.Protocol;
 
-/// <summary>Zstandard: writes one frame with its size, reads any frames behind each other, with a size or without.</summary>
+/// <summary>Zstandard: writes one frame with its size, reads any concatenated frames, with a size or without.</summary>
 internal sealed class ZstdCodec : IRecordCodec
 {
     private readonly ContextPool<Compressor> _compressors = new(static () => new Compressor());
@@ -28,7 +28,7 @@ internal sealed class ZstdCodec : IRecordCodec
         }
         catch (ZstdException)
         {
-            return BatchErrors.Corrupt(BatchHeader.Bytes, "zstd data is malformed or cut off");
+            return BatchErrors.Corrupt(BatchHeader.Bytes, "zstd data is malformed or truncated");
         }
         finally
         {

@@ -67,7 +67,7 @@ public enum ExitCode
     Interrupted = 130,
 }
 
-/// <summary>One row of the error catalogue.</summary>
+/// <summary>One entry of the error catalogue.</summary>
 /// <param name="Code">The code.</param>
 /// <param name="Reason">The name on the wire: <c>ErrorInfo.reason</c>.</param>
 /// <param name="Status">The gRPC status.</param>

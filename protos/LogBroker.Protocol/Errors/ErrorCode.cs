@@ -6,7 +6,7 @@ namespace LogBroker.Protocol;
 /// </summary>
 public enum ErrorCode
 {
-    /// <summary>No error; never in an error answer.</summary>
+    /// <summary>No error; never in an error response.</summary>
     None = 0,
 
     /// <summary>A field is missing, unknown or out of its range.</summary>
@@ -33,7 +33,7 @@ public enum ErrorCode
     /// <summary>A produce batch has no records.</summary>
     EmptyBatch = 8,
 
-    /// <summary>A batch is larger than max.message.bytes of the topic, or inflates beyond the limit.</summary>
+    /// <summary>A batch is larger than max.message.bytes of the topic, or decompresses beyond the limit.</summary>
     RecordTooLarge = 9,
 
     /// <summary>A batch does not parse or its checksum is wrong; nothing was written.</summary>
@@ -48,7 +48,7 @@ public enum ErrorCode
     /// <summary>A client tried to write to or change a topic that belongs to the broker.</summary>
     InternalTopic = 13,
 
-    /// <summary>A request asks for more at once than the limit allows; nothing was done.</summary>
+    /// <summary>The request exceeds a per-request limit; nothing was done.</summary>
     LimitExceeded = 14,
 
     /// <summary>A record without a key was sent to a compacted topic; nothing was written.</summary>
@@ -60,10 +60,10 @@ public enum ErrorCode
     /// <summary>A topic of this name exists.</summary>
     TopicAlreadyExists = 21,
 
-    /// <summary>The name equals an existing one when "." and "_" are not told apart.</summary>
+    /// <summary>The name equals an existing one when "." and "_" are treated as the same character.</summary>
     TopicCollision = 22,
 
-    /// <summary>The offset is in front of the log start (deleted) or behind the end.</summary>
+    /// <summary>The offset is before the log start (deleted) or after the log end.</summary>
     OffsetOutOfRange = 23,
 
     /// <summary>Damage was found in the partition; it serves nothing until an operator decides.</summary>
@@ -108,7 +108,7 @@ public enum ErrorCode
     /// <summary>A queue of the broker is full; nothing was written.</summary>
     Busy = 50,
 
-    /// <summary>The disk has no room beyond the headroom; nothing was written. Reads and retention go on.</summary>
+    /// <summary>The disk has no free space beyond the headroom; nothing was written. Reads and retention continue.</summary>
     DiskFull = 51,
 
     /// <summary>The node is stopping; nothing was written.</summary>
@@ -120,7 +120,7 @@ public enum ErrorCode
     /// <summary>The batch was appended but not acknowledged in time, or leadership was lost: it may or may not survive.</summary>
     OutcomeUnknown = 54,
 
-    /// <summary>A bug or an unforeseen condition in the broker; the log of the broker says more.</summary>
+    /// <summary>A bug or an unforeseen condition in the broker; see the broker's log for details.</summary>
     Internal = 55,
 
     /// <summary>A group id is empty, too long, or has control characters.</summary>
@@ -132,7 +132,7 @@ public enum ErrorCode
     /// <summary>The group has no such member: its session ended, or it left.</summary>
     UnknownMember = 62,
 
-    /// <summary>The member's epoch is not the one the group knows: it was replaced or left behind.</summary>
+    /// <summary>The member's epoch is not the one the group knows: the member was replaced or its epoch is outdated.</summary>
     FencedMemberEpoch = 63,
 
     /// <summary>The commit was made in an older epoch of the member; nothing was stored.</summary>
@@ -171,7 +171,7 @@ public enum ErrorCode
     /// <summary>The caller has no credentials, or the broker does not accept them.</summary>
     Unauthenticated = 90,
 
-    /// <summary>No access rule allows it, or one denies it; nothing was changed.</summary>
+    /// <summary>No ACL allows the operation, or one denies it; nothing was changed.</summary>
     NotAuthorized = 91,
 
     /// <summary>No user of this name has a password.</summary>

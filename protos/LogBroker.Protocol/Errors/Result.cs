@@ -2,9 +2,9 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace LogBroker.Protocol;
 
-/// <summary>An expected failure: what callers can meet and handle. Immutable.</summary>
+/// <summary>An expected failure that callers can handle. Immutable.</summary>
 /// <param name="Code">The entry of <see cref="ErrorCatalogue"/>.</param>
-/// <param name="Message">One sentence that names the field, the value (cut to 64 escaped characters) and the limit.</param>
+/// <param name="Message">One sentence that names the field, the value (truncated to 64 escaped characters) and the limit.</param>
 public sealed record BrokerError(ErrorCode Code, string Message)
 {
     /// <summary>Every dynamic part of the message once more, for programs; keys in lower camel case.</summary>
@@ -34,7 +34,7 @@ public readonly struct Result<T>
     [MemberNotNullWhen(false, nameof(Error))]
     public bool IsOk => Error is null;
 
-    /// <summary>The value; asking for it on a failure is a bug.</summary>
+    /// <summary>The value; reading it on a failure is a bug.</summary>
     public T Value
     {
         get

@@ -66,7 +66,7 @@ public static class StatusDetails
     /// <summary>The reason, domain and metadata of a status; null when it has none, or they do not parse.</summary>
     public static ErrorInfo? InfoOf(RpcStatus status) => Find(status, ErrorInfoPath, ErrorInfo.Parser);
 
-    /// <summary>How long to wait before a retry, as the broker says it, or null.</summary>
+    /// <summary>The retry delay that the broker sent, or null.</summary>
     public static TimeSpan? RetryDelayOf(RpcStatus status)
     {
         try
@@ -94,7 +94,7 @@ public static class StatusDetails
         }
     }
 
-    /// <summary>How long a client should wait where waiting is what helps; null elsewhere.</summary>
+    /// <summary>The retry delay for errors that waiting resolves; otherwise null.</summary>
     private static TimeSpan? RetryAfter(ErrorCode code) => code switch
     {
         ErrorCode.Busy or ErrorCode.UnknownEpoch or ErrorCode.OffsetNotAvailable => TimeSpan.FromMilliseconds(100),

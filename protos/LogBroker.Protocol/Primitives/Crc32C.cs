@@ -11,7 +11,7 @@ namespace LogBroker.Protocol;
 /// </summary>
 /// <remarks>
 /// One CRC instruction has a latency of three cycles and a throughput of one per cycle, so a single chain of them leaves two
-/// thirds of the unit idle. Large inputs are therefore cut in three lanes that run interleaved; CRCs are linear, so a lane's
+/// thirds of the unit idle. Large inputs are therefore split into three lanes that run interleaved; CRCs are linear, so a lane's
 /// state is moved past the bytes of the next lane by one table look-up per byte of the state.
 /// </remarks>
 public static class Crc32C
@@ -42,9 +42,7 @@ public static class Crc32C
         return crc;
     }
 
-    /// <summary>
-    /// Goes on from the checksum of the bytes in front: <c>Append(Compute(a), b)</c> is the checksum of a followed by b. Begin with 0.
-    /// </summary>
+    /// <summary>Continues a checksum: <c>Append(Compute(a), b)</c> is the checksum of a followed by b. Start with 0.</summary>
     public static uint Append(uint crc, ReadOnlySpan<byte> bytes)
     {
         ref byte at = ref MemoryMarshal.GetReference(bytes);

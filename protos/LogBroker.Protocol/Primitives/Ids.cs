@@ -19,7 +19,7 @@ public readonly record struct DirectoryId(Guid Value)
     public override string ToString() => Value.ToString("N");
 }
 
-/// <summary>Identifies a cluster; given at forming and never changed.</summary>
+/// <summary>Identifies a cluster; assigned at bootstrap and never changed.</summary>
 public readonly record struct ClusterId(Guid Value)
 {
     /// <inheritdoc/>

@@ -40,8 +40,5 @@ public static class Invariant
         throw new InvariantViolationException($"invariant broken: {what} at {Path.GetFileName(file)}:{line}");
 }
 
-/// <summary>
-/// The program is wrong about its own state. Never caught to go on: whoever owns the thread ends the process with one line
-/// and a non-zero exit code.
-/// </summary>
+/// <summary>A broken invariant. Never recovered from: the thread's owner logs one line and exits with a non-zero code.</summary>
 public sealed class InvariantViolationException(string message) : Exception(message);

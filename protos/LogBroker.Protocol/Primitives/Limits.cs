@@ -42,13 +42,13 @@ public static class Limits
     /// <summary>Most partitions of one fetch or offset listing.</summary>
     public const int PartitionsPerFetchMax = 1_000;
 
-    /// <summary>Default and largest sum of bytes in one fetch answer.</summary>
+    /// <summary>Default and largest sum of bytes in one fetch response.</summary>
     public const int FetchBytesMax = 32 * 1024 * 1024;
 
-    /// <summary>Sum of bytes in a fetch answer when the request does not say.</summary>
+    /// <summary>Sum of bytes in a fetch response when the request sets no limit.</summary>
     public const int FetchBytesDefault = 4 * 1024 * 1024;
 
-    /// <summary>Bytes per partition in a fetch answer when the request does not say.</summary>
+    /// <summary>Bytes per partition in a fetch response when the request sets no limit.</summary>
     public const int FetchPartitionBytesDefault = 1024 * 1024;
 
     /// <summary>Longest wait of a fetch, in milliseconds.</summary>
@@ -57,7 +57,7 @@ public static class Limits
     /// <summary>Keys in one read of a table.</summary>
     public const int TableKeysMax = 1_000;
 
-    /// <summary>Bytes of keys and values in one answer to a read of a table, but at least one record.</summary>
+    /// <summary>Bytes of keys and values in one table read response, but at least one record.</summary>
     public const int TableGetBytesMax = 16 * 1024 * 1024;
 
     /// <summary>Characters in the text of a search, and in each text of conditions.</summary>
@@ -69,13 +69,13 @@ public static class Limits
     /// <summary>Names and indexes in the path of a JSON field.</summary>
     public const int SearchPathStepsMax = 64;
 
-    /// <summary>Searches that one node runs at once.</summary>
+    /// <summary>Searches that one node runs concurrently.</summary>
     public const int SearchesPerNodeMax = 32;
 
     /// <summary>Longest wait for acks, in milliseconds.</summary>
     public const int ProduceTimeoutMsMax = 300_000;
 
-    /// <summary>Wait for acks when the request does not say, in milliseconds.</summary>
+    /// <summary>Wait for acks when the request sets no timeout, in milliseconds.</summary>
     public const int ProduceTimeoutMsDefault = 30_000;
 
     /// <summary>Default largest gRPC message that the broker takes: a largest batch and its envelope.</summary>
@@ -91,12 +91,11 @@ public static class Limits
     public const int ProducerWindowBatches = 5;
 
     /// <summary>
-    /// How much a gzip batch may grow where the first release inflates it; the SDK still writes none that grows more. Today's readers take
-    /// what <see cref="InflationBounds"/> says.
+    /// The gzip ratio that the first release accepts, and the SDK never exceeds. Readers use <see cref="InflationBounds"/>.
     /// </summary>
     public const int InflationRatioMax = 10;
 
-    /// <summary>Most bytes of inflated records that nodes of the first release take.</summary>
+    /// <summary>The largest decompressed size that nodes of the first release accept.</summary>
     public const int InflatedBytesMax = BatchBytesMax;
 
     /// <summary>How far a client's timestamp may lie ahead of the broker's clock, in milliseconds.</summary>

@@ -1,9 +1,8 @@
 namespace LogBroker.Protocol;
 
 /// <summary>
-/// Names a prefix of a partition's log: the epoch of its last epoch row and the offset behind its last record.
-/// Compared lexicographically; a longer prefix has a greater position. An offset alone is no position, because rows take no
-/// offset.
+/// Identifies a prefix of a partition's log: the epoch of its last epoch marker and the offset after its last record. Compared
+/// lexicographically, so a longer prefix is greater. An offset alone is not enough, because markers take no offset.
 /// </summary>
 public readonly record struct LogPosition(Epoch Epoch, Offset Offset) : IComparable<LogPosition>
 {

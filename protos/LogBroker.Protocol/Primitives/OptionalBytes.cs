@@ -20,7 +20,7 @@ public readonly ref struct OptionalBytes
     /// <summary>The bytes; empty when null.</summary>
     public ReadOnlySpan<byte> Span { get; }
 
-    /// <summary>What the length field of the format says: -1 for null.</summary>
+    /// <summary>The encoded length: -1 for null.</summary>
     public int LengthField => _isSome ? Span.Length : -1;
 
     /// <summary>Bytes, possibly none, but not null.</summary>

@@ -15,7 +15,7 @@ internal static class Varint
     /// <summary>Longest encoding of 64 bits.</summary>
     public const int Int64BytesMax = 10;
 
-    /// <summary>Reads a number and moves behind it; false, and not moved, when it is cut off or too long.</summary>
+    /// <summary>Reads a number and advances past it. Returns false without advancing when it is truncated or too long.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static bool TryRead(ReadOnlySpan<byte> bytes, ref int at, out int value)
     {

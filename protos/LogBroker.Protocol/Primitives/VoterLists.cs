@@ -4,13 +4,13 @@ using System.Diagnostics.CodeAnalysis;
 namespace LogBroker.Protocol;
 
 /// <summary>
-/// Who votes from an epoch row on (R31): one list, or during a change the old and the new one. Each has the preferred leader first.
+/// The voters from an epoch marker on (R31): one set, or old and new in a joint configuration. Each lists the preferred leader first.
 /// Immutable; equal by content. On disk, big-endian:
-/// <code>u8 version = 1 | i64 change | u8 count, i32 node ids | u8 count, i32 node ids of the new list</code>
+/// <code>u8 version = 1 | i64 change | u8 count, i32 node ids | u8 count, i32 node ids of the new set</code>
 /// </summary>
 /// <param name="Voters">The list; the old one during a change.</param>
 /// <param name="Next">The new list; empty when there is one list.</param>
-/// <param name="Change">Offset of the metadata record that asked for the last change, or <see cref="NoChange"/>.</param>
+/// <param name="Change">Id (metadata log offset) of the last reassignment, or <see cref="NoChange"/>.</param>
 public sealed record VoterLists(IReadOnlyList<NodeId> Voters, IReadOnlyList<NodeId> Next, long Change)
 {
     /// <summary>Most nodes in one list.</summary>

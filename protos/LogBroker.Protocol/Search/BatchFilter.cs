@@ -2,25 +2,25 @@ using System.Buffers.Binary;
 
 namespace LogBroker.Protocol;
 
-/// <summary>Which records a <see cref="BatchFilter"/> looks at.</summary>
+/// <summary>The records that a <see cref="BatchFilter"/> searches.</summary>
 /// <param name="From">The first offset.</param>
-/// <param name="Until">The offset behind the last one.</param>
+/// <param name="Until">The offset after the last one.</param>
 /// <param name="FirstMs">The earliest timestamp.</param>
 /// <param name="LastMs">The latest timestamp, which is included.</param>
 public readonly record struct RecordRange(Offset From, Offset Until, long FirstMs, long LastMs);
 
 /// <summary>
-/// Looks once through batches of a log, and copies the records that match into uncompressed batches with gaps, as compaction leaves them.
+/// Scans batches in one pass, and copies the records that match into uncompressed batches with gaps, as compaction leaves them.
 /// The records of a batch are walked only when its bytes may hold a match. Allocates nothing per record. Not thread-safe.
 /// </summary>
 /// <param name="matcher">Chooses the records.</param>
-/// <param name="range">Those that it is asked about.</param>
-/// <param name="mayKeep">Asked before each match is kept; false ends the look in front of that record.</param>
+/// <param name="range">The records to search.</param>
+/// <param name="mayKeep">Called before each match is kept; false ends the scan before that record.</param>
 public sealed class BatchFilter(IRecordMatcher matcher, RecordRange range, Func<bool> mayKeep) : IDisposable
 {
     /// <summary>
-    /// A look ends when it has seen so many inflated bytes, and in front of a record that would make its matches larger. So its time
-    /// and its matches are bounded, however well the log is compressed.
+    /// A scan ends after this many decompressed bytes, or before a record that would make its matches exceed that size. This bounds its
+    /// time and output regardless of the compression ratio.
     /// </summary>
     private const int BytesPerLook = 8 * 1024 * 1024;
 
@@ -31,16 +31,16 @@ public sealed class BatchFilter(IRecordMatcher matcher, RecordRange range, Func<
     /// <summary>The matches; good until the disposal.</summary>
     public ReadOnlyMemory<byte> Kept => _kept.Written;
 
-    /// <summary>Everything in front of this offset was looked at.</summary>
+    /// <summary>All records before this offset were searched.</summary>
     public Offset Next { get; private set; } = range.From;
 
-    /// <summary>How many records between the offsets were looked at.</summary>
+    /// <summary>The number of records searched within the offset range.</summary>
     public long Records { get; private set; }
 
-    /// <summary>How many bytes of batches were looked at, as they are stored.</summary>
+    /// <summary>The stored size of the searched batches.</summary>
     public int Bytes { get; private set; }
 
-    /// <summary>Looks through whole batches whose checksums were checked. It may end early: <see cref="Next"/> tells.</summary>
+    /// <summary>Scans whole batches whose checksums were verified. It may stop early, at <see cref="Next"/>.</summary>
     /// <returns>Null, or why the batch at <see cref="Next"/> cannot be read.</returns>
     public BrokerError? Look(ReadOnlySpan<byte> batches)
     {
@@ -162,7 +162,7 @@ public sealed class BatchFilter(IRecordMatcher matcher, RecordRange range, Func<
         return timestampMs >= range.FirstMs && timestampMs <= range.LastMs;
     }
 
-    /// <summary>Makes the header that was copied true for the records behind it.</summary>
+    /// <summary>Updates the copied header to match the records after it.</summary>
     private static void Seal(Span<byte> batch, int recordsCount)
     {
         int attributes = new RecordBatch(batch).Attributes & ~BatchHeader.CodecMask;

@@ -3,7 +3,7 @@ namespace LogBroker.Protocol;
 /// <summary>Chooses the records that a <see cref="BatchFilter"/> keeps.</summary>
 public interface IRecordMatcher
 {
-    /// <summary>A quick look at the bytes of one record or of many. False only when none of them can match.</summary>
+    /// <summary>A fast prefilter on the bytes of one record or of many. False only when none of them can match.</summary>
     bool MayMatch(ReadOnlySpan<byte> records);
 
     /// <summary>True when the record matches.</summary>
@@ -28,7 +28,7 @@ public readonly ref struct RecordParts
     /// <summary>The value.</summary>
     public OptionalBytes Value => HeaderCursor.PartOf(_records, _layout.Value);
 
-    /// <summary>A cursor in front of the first header.</summary>
+    /// <summary>A cursor before the first header.</summary>
     public HeaderCursor Headers => new(_records, _layout.HeadersAt, _layout.HeadersCount);
 }
 
@@ -54,7 +54,7 @@ public ref struct HeaderCursor
     /// <summary>Its value.</summary>
     public readonly OptionalBytes Value => PartOf(_records, _value);
 
-    /// <summary>Goes to the next header; false behind the last one.</summary>
+    /// <summary>Advances to the next header; false after the last one.</summary>
     public bool MoveNext() =>
         _left-- > 0 && BytesAt.TryRead(_records, ref _at, out _name) && BytesAt.TryRead(_records, ref _at, out _value);
 

@@ -2,7 +2,7 @@ using System.Text;
 
 namespace LogBroker.Protocol;
 
-/// <summary>The part of a record that a condition looks at.</summary>
+/// <summary>The part of a record that a condition tests.</summary>
 public enum SearchPart
 {
     /// <summary>The key.</summary>
@@ -15,7 +15,7 @@ public enum SearchPart
     Header,
 }
 
-/// <summary>What a condition asks of a field.</summary>
+/// <summary>The comparison that a condition applies to a field.</summary>
 public enum SearchOperator
 {
     /// <summary><c>exists</c>; negated, <c>missing</c>.</summary>
@@ -64,20 +64,20 @@ public sealed record SearchCondition
     /// <summary>The way to a field of the part's JSON; empty for the whole part.</summary>
     public IReadOnlyList<SearchStep> Path { get; internal init; } = [];
 
-    /// <summary>What is asked.</summary>
+    /// <summary>The comparison.</summary>
     public SearchOperator Operator { get; internal init; }
 
     /// <summary>True when the condition holds for exactly the records for which <see cref="Operator"/> does not.</summary>
     public bool IsNegated { get; internal init; }
 
-    /// <summary>What the field is compared with: text as UTF-8, or the bytes after <c>hex:</c>.</summary>
+    /// <summary>The value to compare with: text as UTF-8, or the bytes after <c>hex:</c>.</summary>
     public ReadOnlyMemory<byte> Operand { get; internal init; }
 
     /// <summary>True when the operand was written as <c>hex:</c>.</summary>
     public bool IsBinary { get; internal init; }
 
     /// <summary>Parses one condition, or several with <c>and</c> between them. Blank text has none.</summary>
-    /// <exception cref="SearchSyntaxException">It says what is wrong, and where.</exception>
+    /// <exception cref="SearchSyntaxException">The text is invalid.</exception>
     public static IReadOnlyList<SearchCondition> Parse(string text)
     {
         ArgumentNullException.ThrowIfNull(text);
@@ -85,7 +85,7 @@ public sealed record SearchCondition
     }
 
     /// <summary>Parses the path to a JSON field as it stands after <c>value.</c> in a condition, such as <c>items[0].sku</c>.</summary>
-    /// <exception cref="SearchSyntaxException">It says what is wrong, and where.</exception>
+    /// <exception cref="SearchSyntaxException">The text is invalid.</exception>
     public static IReadOnlyList<SearchStep> ParsePath(string text)
     {
         ArgumentNullException.ThrowIfNull(text);

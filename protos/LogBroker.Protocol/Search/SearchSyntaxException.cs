@@ -11,12 +11,12 @@ public sealed class SearchSyntaxException : FormatException
         Problem = problem;
     }
 
-    /// <summary>What was parsed.</summary>
+    /// <summary>The input text.</summary>
     public string Text { get; }
 
     /// <summary>Where the fault is in <see cref="Text"/>, from 0; its length when something is missing at the end.</summary>
     public int Index { get; }
 
-    /// <summary>What is wrong there, and what to write instead.</summary>
+    /// <summary>The problem at that position, and how to fix it.</summary>
     public string Problem { get; }
 }

@@ -2,7 +2,7 @@ using LogBroker.Protocol.V1;
 
 namespace LogBroker.Protocol;
 
-/// <summary>Access rules and quotas as messages of the gRPC API, and back. Nothing is checked here.</summary>
+/// <summary>Converts ACLs and quotas to and from gRPC messages, without validation.</summary>
 public static class AccessMessages
 {
     /// <summary>The header in which a call names its client id, percent-encoded, for quotas.</summary>

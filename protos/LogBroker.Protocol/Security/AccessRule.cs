@@ -1,6 +1,6 @@
 namespace LogBroker.Protocol;
 
-/// <summary>What can be done to a resource. The numbers are Kafka's, and are stored.</summary>
+/// <summary>An operation on a resource. The numbers are Kafka's, and are stored.</summary>
 public enum AccessOperation
 {
     /// <summary>Every operation.</summary>
@@ -18,13 +18,13 @@ public enum AccessOperation
     /// <summary>Delete a topic, its records, or a group. Allows <see cref="Describe"/> too.</summary>
     Delete = 6,
 
-    /// <summary>Add partitions; on the cluster, change users, access rules and leaders. Allows <see cref="Describe"/> too.</summary>
+    /// <summary>Add partitions; on the cluster, change users, ACLs and leaders. Allows <see cref="Describe"/> too.</summary>
     Alter = 7,
 
     /// <summary>See that it exists, and its state.</summary>
     Describe = 8,
 
-    /// <summary>What Kafka's brokers need of each other. No call needs it here.</summary>
+    /// <summary>Used between Kafka brokers. No LogBroker call requires it.</summary>
     ClusterAction = 9,
 
     /// <summary>See its configuration; on the cluster, quotas too.</summary>
@@ -33,11 +33,11 @@ public enum AccessOperation
     /// <summary>Change its configuration; on the cluster, quotas. Allows <see cref="DescribeConfigs"/> too.</summary>
     AlterConfigs = 11,
 
-    /// <summary>Get a producer id, as everybody may who may write a topic.</summary>
+    /// <summary>Get a producer id. Write permission on any topic allows this too.</summary>
     IdempotentWrite = 12,
 }
 
-/// <summary>What an access rule is about. The numbers are Kafka's, and are stored.</summary>
+/// <summary>The resource type of an ACL. The numbers are Kafka's, and are stored.</summary>
 public enum AccessResource
 {
     /// <summary>A topic.</summary>
@@ -53,7 +53,7 @@ public enum AccessResource
     TransactionalId = 5,
 }
 
-/// <summary>How the name in an access rule is compared. The numbers are Kafka's, and are stored.</summary>
+/// <summary>The pattern type of an ACL. The numbers are Kafka's, and are stored.</summary>
 public enum AccessPattern
 {
     /// <summary>In filters only: every rule that covers the name.</summary>
@@ -66,7 +66,7 @@ public enum AccessPattern
     Prefixed = 4,
 }
 
-/// <summary>What an access rule says. The numbers are Kafka's, and are stored.</summary>
+/// <summary>Whether an ACL allows or denies. The numbers are Kafka's, and are stored.</summary>
 public enum AccessPermission
 {
     /// <summary>Forbidden, whatever other rules allow.</summary>
@@ -76,8 +76,8 @@ public enum AccessPermission
     Allow = 3,
 }
 
-/// <summary>An access rule (ACL) of Kafka's model. What no rule allows is denied.</summary>
-/// <param name="Principal"><c>User:NAME</c>, or <c>User:*</c> for everybody who has an identity.</param>
+/// <summary>An ACL, as in Kafka. Anything that no ACL allows is denied.</summary>
+/// <param name="Principal"><c>User:NAME</c>, or <c>User:*</c> for every authenticated user.</param>
 /// <param name="Operation">What they do.</param>
 /// <param name="Resource">To which kind of thing.</param>
 /// <param name="Name">Its name, the beginning of its name, or <see cref="Any"/>.</param>
@@ -89,10 +89,10 @@ public sealed record AccessRule(string Principal, AccessOperation Operation, Acc
     /// <summary>The name of the cluster in rules, as Kafka's tools write it.</summary>
     public const string ClusterName = "kafka-cluster";
 
-    /// <summary>What a principal begins with.</summary>
+    /// <summary>The prefix of every principal.</summary>
     public const string UserPrefix = "User:";
 
-    /// <summary>How the name is compared; default: as a whole.</summary>
+    /// <summary>The pattern type of the name; literal by default.</summary>
     public AccessPattern Pattern { get; init; } = AccessPattern.Literal;
 
     /// <summary>The IP address that the caller comes from; default: any.</summary>

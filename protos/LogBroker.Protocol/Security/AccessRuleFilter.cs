@@ -1,6 +1,6 @@
 namespace LogBroker.Protocol;
 
-/// <summary>Chooses access rules. What is null matches everything.</summary>
+/// <summary>Selects ACLs. A null property matches everything.</summary>
 public sealed record AccessRuleFilter
 {
     /// <summary>The principal, as the rule has it.</summary>
@@ -15,7 +15,7 @@ public sealed record AccessRuleFilter
     /// <summary>The name as the rule has it; with <see cref="AccessPattern.Match"/>, a name that the rule covers.</summary>
     public string? Name { get; init; }
 
-    /// <summary>How the rule compares names.</summary>
+    /// <summary>The pattern type.</summary>
     public AccessPattern? Pattern { get; init; }
 
     /// <summary>The host, as the rule has it.</summary>

@@ -5,7 +5,7 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace LogBroker.Protocol;
 
-/// <summary>What brokers and clients ask of the other end's certificate, and the words for what .NET finds wrong with one.</summary>
+/// <summary>Validates the remote certificate for brokers and clients, and explains .NET's validation errors.</summary>
 public static class CertificateChecks
 {
     /// <summary>A node's certificate has this URI, followed by the node id, among its subject alternative names.</summary>
@@ -13,7 +13,7 @@ public static class CertificateChecks
 
     private static readonly Asn1Tag UriName = new(TagClass.ContextSpecific, 6);
 
-    /// <summary>Trusts these authorities alone, and fetches nothing from addresses that a certificate names.</summary>
+    /// <summary>Trusts only these CAs, and never fetches from URLs in a certificate.</summary>
     public static X509ChainPolicy PolicyOf(X509Certificate2Collection authorities)
     {
         var policy = new X509ChainPolicy
@@ -46,7 +46,7 @@ public static class CertificateChecks
             _ when (flags & Foreign) != 0 && certificate.Subject == certificate.Issuer => "is self-signed",
             _ when (flags & Foreign) != 0 => $"was issued by {ShownValue.Of(certificate.Issuer)}, which is not a trusted authority",
             _ when flags.HasFlag(X509ChainStatusFlags.NotTimeValid) =>
-                TimeProblemOf(certificate, DateTimeOffset.UtcNow) ?? "has an authority that has expired or is not valid yet",
+                TimeProblemOf(certificate, DateTimeOffset.UtcNow) ?? "has a CA certificate that has expired or is not valid yet",
             _ when flags.HasFlag(X509ChainStatusFlags.NotValidForUsage) => "has no extended key usage for this end of a connection",
             X509ChainStatusFlags.NoError => $"is for other hosts: {string.Join(", ", HostsOf(certificate).DefaultIfEmpty("none"))}",
             _ => $"is not valid: {flags}",

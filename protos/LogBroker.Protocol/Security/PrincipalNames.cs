@@ -8,7 +8,7 @@ public static partial class PrincipalNames
     /// <summary>True for a name that looks like a certificate's subject, such as <c>CN=shop,O=Example</c>.</summary>
     public static bool IsSubject(string user) => SubjectStart().IsMatch(user);
 
-    /// <summary>The reason why a name, given without <c>User:</c>, may match nobody; or null.</summary>
+    /// <summary>The reason why a name, given without <c>User:</c>, may match no client; or null.</summary>
     public static string? WarningOf(string user)
     {
         string? cause = IsSubject(user) ? "a certificate's user is its common name, unless Auth:PrincipalMappingRules keeps the subject"

@@ -15,7 +15,7 @@ public readonly record struct QuotaEntity(string? User = null, string? ClientId 
     private static string Part(string kind, string? name) => name is null ? "" : $" {kind}={(name == Default ? "<default>" : name)}";
 }
 
-/// <summary>What a quota can limit, by Kafka's names. Each node counts for itself.</summary>
+/// <summary>The quota types, by their Kafka names. Each node enforces them separately.</summary>
 public static class QuotaKeys
 {
     /// <summary>Bytes written a second.</summary>

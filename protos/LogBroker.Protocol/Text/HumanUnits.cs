@@ -89,7 +89,7 @@ public static class HumanUnits
         return number.ToString(CultureInfo.InvariantCulture);
     }
 
-    /// <summary>What .NET writes: <c>00:00:45</c>, <c>1.02:00:00</c>.</summary>
+    /// <summary>Parses .NET's TimeSpan format: <c>00:00:45</c>, <c>1.02:00:00</c>.</summary>
     private static bool IsClock(ReadOnlySpan<char> text, out long milliseconds)
     {
         bool isClock = text.Count(':') == 2 & TimeSpan.TryParseExact(text, "c", CultureInfo.InvariantCulture, out TimeSpan span);

@@ -5,8 +5,8 @@ using System.Text;
 namespace LogBroker.Protocol;
 
 /// <summary>
-/// Turns the UTF-8 bytes of names that come again and again (topics in requests) into strings without making a new string each
-/// time. Bounded: beyond its capacity strings are made anew, so that a client cannot fill it with nonsense. Thread-safe.
+/// Interns recurring UTF-8 names, such as topics in requests, to avoid allocating a string each time. Names beyond its capacity are not
+/// cached, so a client cannot grow it without bound. Thread-safe.
 /// </summary>
 /// <param name="namesMax">How many names are kept.</param>
 public sealed class NameCache(int namesMax)

@@ -9,7 +9,7 @@ namespace LogBroker.Protocol;
 /// </summary>
 public static class SavedText
 {
-    /// <summary>What a byte-order mark is in UTF-8.</summary>
+    /// <summary>The UTF-8 byte-order mark.</summary>
     public static ReadOnlySpan<byte> Utf8Mark => [0xef, 0xbb, 0xbf];
 
     private const char MarkChar = '\ufeff';
@@ -34,7 +34,7 @@ public static class SavedText
     };
 
     /// <summary>A whole JSON or other ASCII-led file as UTF-8 without byte-order marks between its lines.</summary>
-    /// <exception cref="FormatException">It begins in UTF-16 and goes on in something else.</exception>
+    /// <exception cref="FormatException">It begins in UTF-16 and continues in another encoding.</exception>
     public static byte[] ToUtf8(byte[] content)
     {
         if (Utf16OfAscii(content) is { } utf16)
@@ -46,7 +46,7 @@ public static class SavedText
             catch (DecoderFallbackException e)
             {
                 throw new FormatException(
-                    $"begins in UTF-16, which ends at byte {e.Index}: files in two encodings were joined, or it is cut");
+                    $"begins in UTF-16, which ends at byte {e.Index}: files in two encodings were joined, or it is truncated");
             }
         }
 
@@ -83,7 +83,7 @@ public static class SavedText
             0 => "a NUL byte: part of the file is in UTF-16, or it is no text",
             MarkChar => "a byte-order mark: files were joined there",
             0x00a0 or 0x202f or 0x2007 => "a non-breaking space in place of a space",
-            0x200b or 0x200c or 0x200d or 0x2060 => "a space without width, which nobody sees",
+            0x200b or 0x200c or 0x200d or 0x2060 => "an invisible zero-width space",
             0x201c or 0x201d or 0x201e or 0x00ab or 0x00bb or 0x2033 => "a typographic quotation mark in place of \"",
             0x2018 or 0x2019 or 0x201a => "a typographic apostrophe",
             0x2013 or 0x2014 or 0x2212 => "a dash in place of -",
@@ -93,9 +93,7 @@ public static class SavedText
         return name is null ? null : $"{name} (U+{rune.Value.ToString("X4", CultureInfo.InvariantCulture)})";
     }
 
-    /// <summary>
-    /// Marks stand in front of the first line and, where files were joined, of others; within a line they are somebody's text.
-    /// </summary>
+    /// <summary>Removes byte-order marks at line starts, where concatenated files have them. Within a line they are content.</summary>
     private static byte[] WithoutMarks(ReadOnlySpan<byte> utf8)
     {
         byte[] clean = new byte[utf8.Length];

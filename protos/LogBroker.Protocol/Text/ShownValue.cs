@@ -7,7 +7,7 @@ namespace LogBroker.Protocol;
 public static class ShownValue
 {
     /// <summary>
-    /// The text in double quotes, cut to <see cref="Limits.ShownValueCharsMax"/> characters, with everything outside printable ASCII
+    /// The text in double quotes, truncated to <see cref="Limits.ShownValueCharsMax"/> characters, with everything outside printable ASCII
     /// as <c>\uXXXX</c>.
     /// </summary>
     public static string Of(string value)

@@ -33,23 +33,22 @@ public struct FetchedPartitionView
     /// <summary>First offset kept.</summary>
     public long LogStartOffset { get; internal set; }
 
-    /// <summary>The offset behind the last one that may be read.</summary>
+    /// <summary>The offset after the last one that may be read.</summary>
     public long HighWatermark { get; internal set; }
 
-    /// <summary>The epoch of the leader that answered.</summary>
+    /// <summary>The epoch of the responding leader.</summary>
     public int LeaderEpoch { get; internal set; }
 
     /// <summary>The id of the partition in a fetch stream; else 0.</summary>
     public long Id { get; internal set; }
 
-    /// <summary>Record batches behind each other.</summary>
+    /// <summary>Concatenated record batches.</summary>
     public ReadOnlySequence<byte> Batches { get; internal set; }
 }
 
 /// <summary>
-/// The hand codec of <c>FetchResponse</c>: the same bytes as the generated one. A response is its partitions behind each other, and
-/// the batches are the last bytes of a partition, so a writer alternates between <see cref="WriteHead"/> and copying from a lease.
-/// Pure and thread-safe.
+/// A manual codec for <c>FetchResponse</c>, byte-identical to the generated one. A response is a sequence of partitions, each ending with
+/// its batches, so a writer alternates between <see cref="WriteHead"/> and copying from a slice. Pure and thread-safe.
 /// </summary>
 public static class FetchCodec
 {
@@ -66,11 +65,11 @@ public static class FetchCodec
     /// <summary>Bytes of one partition with its batches; a response has the sum of its partitions.</summary>
     public static int SizeOf(in FetchedHead head, int batchesBytes) => WireFormat.MessageSize(BodyBytes(head, batchesBytes));
 
-    /// <summary>Bytes that <see cref="WriteHead"/> writes: those of one partition in front of its batches.</summary>
+    /// <summary>Bytes that <see cref="WriteHead"/> writes: those of one partition before its batches.</summary>
     public static int HeadBytes(in FetchedHead head, int batchesBytes) => SizeOf(head, batchesBytes) - batchesBytes;
 
     /// <summary>
-    /// Writes everything of a partition in front of its batches into exactly <see cref="HeadBytes"/> bytes;
+    /// Writes everything of a partition before its batches into exactly <see cref="HeadBytes"/> bytes;
     /// <paramref name="batchesBytes"/> bytes must follow.
     /// </summary>
     public static void WriteHead(in FetchedHead head, int batchesBytes, Span<byte> destination)

@@ -2,10 +2,7 @@ using System.Buffers;
 
 namespace LogBroker.Protocol;
 
-/// <summary>
-/// All of a <c>FetchAnswer</c> between nodes but its items; fields as in peer.proto. Nothing is checked but that it parses: the outcome
-/// may be a number without a name.
-/// </summary>
+/// <summary>A peer <c>FetchAnswer</c> (see peer.proto) without its entries. Not validated: the outcome may be undefined.</summary>
 public readonly record struct PeerFetchAnswer(
     PartitionId Partition,
     DirectoryId Directory,
@@ -20,7 +17,7 @@ public readonly record struct PeerFetchAnswer(
     NodeId Leader,
     bool Readmit)
 {
-    /// <summary>When the first item was appended, milliseconds since 1970-01-01; 0 when that is not said.</summary>
+    /// <summary>When the first entry was appended, in milliseconds since 1970-01-01; 0 if not reported.</summary>
     public long AppendedMs { get; init; }
 
     /// <summary>The lists of the target's epoch as <see cref="VoterLists.WriteTo"/> writes them; empty when it has none.</summary>
@@ -28,9 +25,8 @@ public readonly record struct PeerFetchAnswer(
 }
 
 /// <summary>
-/// The hand codec of <c>FetchAnswer</c> frames: the same bytes as the generated one, written around items that are copied once, from
-/// the lease into the transport, and parsed without copying them. Behind the items stands whether they could be read to their end,
-/// which is known only then. Pure and thread-safe.
+/// A manual codec for <c>FetchAnswer</c> frames, byte-identical to the generated one. Entries are copied once, from the slice to the
+/// transport, and parsed without copying. The intact flag follows them, because it is known only after the copy. Pure and thread-safe.
 /// </summary>
 public static class PeerFetchAnswerCodec
 {
@@ -61,20 +57,20 @@ public static class PeerFetchAnswerCodec
     /// <summary>Bytes of the whole frame.</summary>
     public static int SizeOf(in PeerFetchAnswer answer, int itemsBytes) => PeerFrameCodec.SizeOf(BodyBytes(answer, itemsBytes));
 
-    /// <summary>Bytes that <see cref="WriteTail"/> writes behind so many bytes of items; 0 without items.</summary>
+    /// <summary>Bytes that <see cref="WriteTail"/> writes after the entries; 0 without entries.</summary>
     public static int TailBytes(int itemsBytes) => itemsBytes == 0 ? 0 : FlagBytes;
 
     /// <summary>Bytes that <see cref="WriteLists"/> writes at the end of the frame; 0 without lists.</summary>
     public static int ListsBytes(in PeerFetchAnswer answer) =>
         answer.TargetLists.IsEmpty ? 0 : WireFormat.MessageSize(answer.TargetLists.Length) + 1;
 
-    /// <summary>Bytes that <see cref="WriteHead"/> writes in front of the items.</summary>
+    /// <summary>Bytes that <see cref="WriteHead"/> writes before the entries.</summary>
     public static int HeadBytes(in PeerFetchAnswer answer, int itemsBytes) =>
         SizeOf(answer, itemsBytes) - itemsBytes - TailBytes(itemsBytes) - ListsBytes(answer);
 
     /// <summary>
-    /// Writes everything in front of the items into exactly <see cref="HeadBytes"/> bytes; <paramref name="itemsBytes"/> bytes, the
-    /// tail and the lists must follow.
+    /// Writes the fields before the entries into exactly <see cref="HeadBytes"/> bytes; <paramref name="itemsBytes"/> bytes, the tail and
+    /// the voter sets must follow.
     /// </summary>
     public static void WriteHead(in PeerFetchAnswer answer, int itemsBytes, Span<byte> destination)
     {
@@ -104,7 +100,7 @@ public static class PeerFetchAnswerCodec
         Invariant.Require(writer.Written == destination.Length);
     }
 
-    /// <summary>Writes what stands behind items, into exactly <see cref="TailBytes"/> bytes; nothing without items.</summary>
+    /// <summary>Writes the fields after the entries into exactly <see cref="TailBytes"/> bytes; nothing without entries.</summary>
     public static void WriteTail(bool isIntact, Span<byte> destination)
     {
         if (destination.IsEmpty)
@@ -130,9 +126,7 @@ public static class PeerFetchAnswerCodec
         }
     }
 
-    /// <summary>
-    /// Parses the member of a frame; false when the bytes are no such message. The items are a slice of the given bytes and die with them.
-    /// </summary>
+    /// <summary>Parses a frame's body; false when it is malformed. The entries are a slice of the input and share its lifetime.</summary>
     public static bool TryParse(
         in ReadOnlySequence<byte> body, out PeerFetchAnswer answer, out ReadOnlySequence<byte> items, out bool isIntact)
     {

@@ -15,10 +15,10 @@ public readonly record struct PeerFetch(
     bool WantsItems,
     Offset LogStart)
 {
-    /// <summary>The change number of the wish that the replica was made for.</summary>
+    /// <summary>The id of the reassignment that created the replica.</summary>
     public long MadeFor { get; init; } = VoterLists.NoChange;
 
-    /// <summary>True when a new high watermark may wait for the next items, or the next tick.</summary>
+    /// <summary>True when a high watermark update may be deferred to the next entries or tick.</summary>
     public bool IsPatient { get; init; }
 }
 

@@ -8,10 +8,10 @@ public enum PeerFrameKind
     /// <summary>None, or one that this version does not know.</summary>
     None = 0,
 
-    /// <summary>Who dials.</summary>
+    /// <summary>Identifies the dialing node.</summary>
     Hello = 1,
 
-    /// <summary>Who was dialed.</summary>
+    /// <summary>Identifies the dialed node.</summary>
     Challenge = 2,
 
     /// <summary>The dialer's proof.</summary>
@@ -23,7 +23,7 @@ public enum PeerFrameKind
     /// <summary>A replica's place in its log; see <see cref="PeerFetchCodec"/>.</summary>
     Fetch = 5,
 
-    /// <summary>The answer to it; see <see cref="PeerFetchAnswerCodec"/>.</summary>
+    /// <summary>A fetch response; see <see cref="PeerFetchAnswerCodec"/>.</summary>
     FetchAnswer = 6,
 
     /// <summary>A sign of life; see <see cref="PeerHeartbeatCodec"/>.</summary>
@@ -32,22 +32,22 @@ public enum PeerFrameKind
     /// <summary>The rare messages between two replicas.</summary>
     Replica = 8,
 
-    /// <summary>What a node leads.</summary>
+    /// <summary>The partitions that a node leads.</summary>
     Led = 9,
 
-    /// <summary>Asks for it.</summary>
+    /// <summary>Requests <see cref="Led"/>.</summary>
     LedAsked = 10,
 
-    /// <summary>Asks who is empty.</summary>
+    /// <summary>A bootstrap request: is the receiver empty?</summary>
     FormingAsked = 11,
 
-    /// <summary>The answer to it.</summary>
+    /// <summary>A bootstrap response.</summary>
     FormingAnswered = 12,
 
     /// <summary>A cluster that was formed.</summary>
     ClusterOffered = 13,
 
-    /// <summary>A node tells the controller who it is.</summary>
+    /// <summary>A node registers with the controller.</summary>
     Registration = 14,
 
     /// <summary>The sender belongs to a cluster from now on.</summary>
@@ -56,34 +56,34 @@ public enum PeerFrameKind
     /// <summary>Asks the controller for the topic of consumer groups.</summary>
     OffsetsTopicAsked = 16,
 
-    /// <summary>How far partitions are that a coordinator of groups has asked for.</summary>
+    /// <summary>The partition offsets that a group coordinator requested.</summary>
     EndsTold = 17,
 
-    /// <summary>Asks the controller to note that a feature is in use.</summary>
+    /// <summary>Asks the controller to record that a feature is in use.</summary>
     FeatureAsked = 18,
 
-    /// <summary>What the door of a node answers to that of another.</summary>
+    /// <summary>The response to a forwarded Kafka request.</summary>
     DoorAnswered = 19,
 
-    /// <summary>What a node knows of its cluster, in a handshake.</summary>
+    /// <summary>A node's view of its cluster, sent in the handshake.</summary>
     Card = 20,
 
-    /// <summary>Who belongs to the cluster now.</summary>
+    /// <summary>The current member list.</summary>
     Roster = 21,
 
-    /// <summary>A leader tells the controller outcomes.</summary>
+    /// <summary>A leader reports current assignments to the controller.</summary>
     VotersTold = 22,
 
-    /// <summary>Asks for the sizes and the moves of partitions.</summary>
+    /// <summary>Requests partition sizes and reassignment progress.</summary>
     LoadsAsked = 23,
 
-    /// <summary>The answer to it.</summary>
+    /// <summary>The response to <see cref="LoadsAsked"/>.</summary>
     LoadsTold = 24,
 
-    /// <summary>What a survivor of a lost majority has.</summary>
+    /// <summary>The replicas of a node that survived a lost majority.</summary>
     RecoveryReport = 25,
 
-    /// <summary>How the survivors continue.</summary>
+    /// <summary>The plan with which the survivors continue.</summary>
     RecoveryDecision = 26,
 }
 
@@ -99,7 +99,7 @@ public static class PeerFrameCodec
     /// <summary>Bytes of a frame with any member.</summary>
     public static int SizeOf(PeerFrameKind kind, int bodyBytes) => HeadBytes(kind, bodyBytes) + bodyBytes;
 
-    /// <summary>Bytes in front of such a member: field numbers above 15 have a tag of two bytes.</summary>
+    /// <summary>Bytes before such a member: field numbers above 15 have a tag of two bytes.</summary>
     public static int HeadBytes(PeerFrameKind kind, int bodyBytes) =>
         WireFormat.SizeOf((ulong)kind << 3) + WireFormat.SizeOf((ulong)bodyBytes);
 

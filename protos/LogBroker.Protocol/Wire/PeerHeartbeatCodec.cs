@@ -12,7 +12,7 @@ public readonly record struct PeerHeartbeat(
     /// <summary>Its age.</summary>
     public long DiskAge { get; init; }
 
-    /// <summary>The receiver's disk, as the sender heard of it.</summary>
+    /// <summary>The receiver's data directory id, as known to the sender.</summary>
     public Guid NotedDisk { get; init; }
 
     /// <summary>The age of the receiver's disk that the sender has stored.</summary>
@@ -24,7 +24,7 @@ public readonly record struct PeerHeartbeat(
     /// <summary>A digest over the replicas that are not in sync.</summary>
     public ulong LaggingDigest { get; init; }
 
-    /// <summary>How well the sender can write.</summary>
+    /// <summary>The sender's write health.</summary>
     public int Condition { get; init; }
 }
 

@@ -34,7 +34,7 @@ public enum ProduceRequestKind
 /// <summary>A <c>ProduceRequest</c> parsed in place: texts and records are slices of the request's bytes and die with them.</summary>
 public struct ProduceRequestView
 {
-    /// <summary>What it is; only the fields of that kind are set.</summary>
+    /// <summary>The message kind; only the fields of that kind are set.</summary>
     public ProduceRequestKind Kind { get; internal set; }
 
     /// <summary>Open: UTF-8, not checked.</summary>
@@ -91,11 +91,11 @@ public static class ProduceCodec
     /// <summary>Bytes of the whole message: head and records.</summary>
     public static int SizeOf(in ProduceHead head, int recordsBytes) => WireFormat.MessageSize(BodyBytes(head, recordsBytes));
 
-    /// <summary>Bytes that <see cref="WriteHead"/> writes: those in front of the records.</summary>
+    /// <summary>Bytes that <see cref="WriteHead"/> writes: those before the records.</summary>
     public static int HeadBytes(in ProduceHead head, int recordsBytes) => SizeOf(head, recordsBytes) - recordsBytes;
 
     /// <summary>
-    /// Writes everything in front of the records into exactly <see cref="HeadBytes"/> bytes;
+    /// Writes everything before the records into exactly <see cref="HeadBytes"/> bytes;
     /// <paramref name="recordsBytes"/> bytes must follow.
     /// </summary>
     public static void WriteHead(in ProduceHead head, int recordsBytes, Span<byte> destination)

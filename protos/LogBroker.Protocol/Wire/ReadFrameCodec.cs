@@ -20,11 +20,11 @@ public static class ReadFrameCodec
     /// <summary>Bytes of the whole message: head and batches.</summary>
     public static int SizeOf(in ReadFrameHead head, int batchesBytes) => WireFormat.MessageSize(BodyBytes(head, batchesBytes));
 
-    /// <summary>Bytes that <see cref="WriteHead"/> writes: those in front of the batches.</summary>
+    /// <summary>Bytes that <see cref="WriteHead"/> writes: those before the batches.</summary>
     public static int HeadBytes(in ReadFrameHead head, int batchesBytes) => SizeOf(head, batchesBytes) - batchesBytes;
 
     /// <summary>
-    /// Writes everything in front of the batches into exactly <see cref="HeadBytes"/> bytes;
+    /// Writes everything before the batches into exactly <see cref="HeadBytes"/> bytes;
     /// <paramref name="batchesBytes"/> bytes must follow.
     /// </summary>
     public static void WriteHead(in ReadFrameHead head, int batchesBytes, Span<byte> destination)

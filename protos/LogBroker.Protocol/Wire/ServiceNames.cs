@@ -1,12 +1,9 @@
 namespace LogBroker.Protocol;
 
-/// <summary>
-/// The full names of the gRPC services. Their descriptors say the same, but every program that starts would pay a tenth of its start for
-/// building those.
-/// </summary>
+/// <summary>The full names of the gRPC services, as constants: building the descriptors would cost a tenth of startup time.</summary>
 public static class ServiceNames
 {
-    /// <summary>Users, access rules and quotas.</summary>
+    /// <summary>Users, ACLs and quotas.</summary>
     public const string Access = "logbroker.v1.Access";
 
     /// <summary>The cluster and its nodes.</summary>
@@ -18,7 +15,7 @@ public static class ServiceNames
     /// <summary>Consumer groups.</summary>
     public const string Groups = "logbroker.v1.Groups";
 
-    /// <summary>What nodes say to each other.</summary>
+    /// <summary>The node-to-node protocol.</summary>
     public const string Peer = "logbroker.peer.v1.Peer";
 
     /// <summary>Writing.</summary>

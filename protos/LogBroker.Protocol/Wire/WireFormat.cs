@@ -34,7 +34,7 @@ internal static class WireFormat
     public static int BytesSize(int bytes) => bytes == 0 ? 0 : MessageSize(bytes);
 }
 
-/// <summary>Writes protobuf fields behind each other into a span that was sized before.</summary>
+/// <summary>Writes consecutive protobuf fields into a presized span.</summary>
 internal ref struct WireWriter(Span<byte> destination)
 {
     private readonly Span<byte> _destination = destination;
@@ -78,7 +78,7 @@ internal ref struct WireWriter(Span<byte> destination)
         Varint((ulong)bytes);
     }
 
-    /// <summary>The next so many bytes, to be written by somebody else.</summary>
+    /// <summary>Reserves the next bytes for the caller to fill.</summary>
     public Span<byte> Take(int bytes)
     {
         Span<byte> taken = _destination.Slice(Written, bytes);
@@ -99,8 +99,8 @@ internal ref struct WireWriter(Span<byte> destination)
 }
 
 /// <summary>
-/// Reads protobuf fields in place. After a false answer the message is malformed and must be refused. As in the generated parsers,
-/// numbers are cut to their width, and a field with another wire type than declared is unknown.
+/// Reads protobuf fields in place. After a false result the message is malformed and must be refused. As in the generated parsers,
+/// numbers are truncated to their width, and a field with another wire type than declared is unknown.
 /// </summary>
 internal ref struct WireReader(in ReadOnlySequence<byte> bytes)
 {
