@@ -3,7 +3,7 @@ using Microsoft.AspNetCore.Http.Features;
 
 namespace LogBroker.Rpc.Server;
 
-/// <summary>What a handler can ask of its call besides what gRPC's own context has. Valid until the handler returns.</summary>
+/// <summary>Call details for handlers beyond those of gRPC's own context. Valid until the handler returns.</summary>
 public static class CallContext
 {
     extension(ServerCallContext context)

@@ -9,8 +9,8 @@ using Microsoft.Extensions.Logging;
 namespace LogBroker.Rpc.Server;
 
 /// <summary>
-/// The middleware around the gRPC package: refuses what is unknown or too much, and runs the rest as a <see cref="ServerCall"/>, whose
-/// forced end or failure it turns into a status.
+/// Middleware around the gRPC package. Refuses unknown methods and excess calls, runs the rest as a <see cref="ServerCall"/>, and maps
+/// forced ends and failures to a status.
 /// </summary>
 internal sealed class CallGuard(
     RequestDelegate next,
@@ -144,7 +144,7 @@ internal sealed class CallGuard(
                 return refusal.ForServer().Status;
             default:
                 Log.HandlerFailed(logger, call.Method.FullName, exception);
-                return new(Grpc.Core.StatusCode.Unknown, "The handler failed; the server's log tells why.");
+                return new(Grpc.Core.StatusCode.Unknown, "The handler failed; see the server's log.");
         }
     }
 
@@ -164,7 +164,7 @@ internal sealed class CallGuard(
         options.Observer?.CallRefused(method, status.StatusCode);
     }
 
-    /// <summary>In the place of what the package has said, which was not sent yet.</summary>
+    /// <summary>Replaces the package's status, which has not been sent yet.</summary>
     private static void WriteStatus(HttpContext context, Grpc.Core.Status status)
     {
         var headers = EndOf(context);
@@ -177,7 +177,7 @@ internal sealed class CallGuard(
         ? context.Features.GetRequiredFeature<IHttpResponseTrailersFeature>().Trailers
         : context.Response.Headers;
 
-    /// <summary>What is no gRPC at all gets an HTTP status, as the protocol demands.</summary>
+    /// <summary>Refuses non-gRPC requests with an HTTP status, as the protocol requires.</summary>
     private static bool RefuseHttp(HttpContext context)
     {
         if (!HttpMethods.IsPost(context.Request.Method))

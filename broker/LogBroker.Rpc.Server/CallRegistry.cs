@@ -11,7 +11,7 @@ internal sealed class CallRegistry : IDisposable
     private static readonly TimeSpan SweepMin = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan SweepMax = TimeSpan.FromSeconds(1);
 
-    /// <summary>What a call is told that a stopping server ends or refuses.</summary>
+    /// <summary>The status of calls that a stopping server ends or refuses.</summary>
     public static readonly Grpc.Core.Status Stopping = new(Grpc.Core.StatusCode.Unavailable, "The server is stopping.");
 
     private readonly GrpcServerOptions _options;
@@ -194,7 +194,7 @@ internal sealed class CallRegistry : IDisposable
                     $"No request message for {_options.StreamIdleTimeout.TotalSeconds} s."));
                 break;
             case Overdue.Flush:
-                // A status would wait behind the data that nobody reads.
+                // A status would be queued after data that the client is not reading.
                 string why = $"The client did not read for {_options.MessageWriteTimeout.TotalSeconds} s.";
                 call.Force(new(Grpc.Core.StatusCode.Cancelled, why), resets: true);
                 break;

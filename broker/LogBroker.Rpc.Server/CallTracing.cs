@@ -6,8 +6,8 @@ using Microsoft.AspNetCore.Http;
 namespace LogBroker.Rpc.Server;
 
 /// <summary>
-/// One span per call, by OpenTelemetry's conventions for gRPC, child of the caller's <c>traceparent</c>. Costs nothing while
-/// nobody listens. Thread-safe: no state.
+/// One span per call, by OpenTelemetry's gRPC conventions, as a child of the caller's <c>traceparent</c>. Costs nothing without a listener.
+/// Stateless and thread-safe.
 /// </summary>
 internal static class CallTracing
 {
@@ -22,7 +22,7 @@ internal static class CallTracing
 
         ActivityContext.TryParse(headers.TraceParent, headers.TraceState, isRemote: true, out var parent);
         string name = $"{method.ServiceName}/{method.Name}";
-        // What samplers may ask for is there when the span begins.
+        // Samplers need these tags when the span starts.
         var tags = new TagList { { "rpc.system.name", "grpc" }, { "rpc.method", name } };
         if (TextOf(connection.LocalIpAddress) is { } server)
         {

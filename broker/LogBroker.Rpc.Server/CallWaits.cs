@@ -1,8 +1,8 @@
 namespace LogBroker.Rpc.Server;
 
 /// <summary>
-/// Timestamps since when a call waits for the peer, 0 while it does not. Told by the call's reader and writer when they
-/// really wait, read by the sweep: so that no timer is needed per message.
+/// The timestamps at which a call began waiting for the peer; 0 when it is not waiting. Set by the call's reader and writer when they
+/// block, and read by the sweep, which avoids a timer per message.
 /// </summary>
 internal sealed class CallWaits
 {

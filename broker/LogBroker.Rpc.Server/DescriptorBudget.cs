@@ -5,10 +5,9 @@ using System.Runtime.Versioning;
 namespace LogBroker.Rpc.Server;
 
 /// <summary>
-/// Which of the file descriptors that the process may have (RLIMIT_NOFILE) its connections may take. The last ones are kept for
-/// files, and for .NET itself, which needs some to make a thread and ends the process when there are none. The kernel hands out the
-/// lowest free descriptor, so the number of a new one says how many are in use, by whomever. The limit is asked for each time: it may
-/// be changed from outside. Thread-safe.
+/// Limits the file descriptors (RLIMIT_NOFILE) that connections may use. The last ones are reserved for files and for .NET, which needs
+/// some to create a thread and ends the process without them. The kernel assigns the lowest free descriptor, so the number of a new one
+/// shows how many are in use. The limit is read each time, because it can be changed externally. Thread-safe.
 /// </summary>
 public sealed partial class DescriptorBudget
 {
@@ -31,13 +30,13 @@ public sealed partial class DescriptorBudget
     /// <summary>For the few connections of peers and probes, which clients may not shut out: half of that is kept free.</summary>
     public static DescriptorBudget Preferred { get; } = new(2);
 
-    /// <summary>False keeps the process from asking Linux for its limit: connections then have none, as on other systems.</summary>
+    /// <summary>False skips reading the limit from Linux: connections are then unlimited, as on other systems.</summary>
     public static bool AsksSystem { get; set; } = true;
 
-    /// <summary>How many descriptors the process may have now; <see cref="long.MaxValue"/> when nobody says.</summary>
+    /// <summary>The process's current descriptor limit; <see cref="long.MaxValue"/> when unknown.</summary>
     public long Limit => _limit();
 
-    /// <summary>How many connections must leave free now.</summary>
+    /// <summary>The number of descriptors that connections must leave free.</summary>
     public long Reserve => ReserveOf(Limit);
 
     /// <summary>True when a new connection may keep its descriptor.</summary>

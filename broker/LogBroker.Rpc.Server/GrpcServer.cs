@@ -26,7 +26,7 @@ public sealed class GrpcServer : IAsyncDisposable
     /// <summary>Bytes of a call's responses that may wait for the network before more is written. Less costs CPU time.</summary>
     public const int BufferedBytesMax = 256 * 1024;
 
-    /// <summary>How long calls may take to end after they were cancelled, before their connections are cut.</summary>
+    /// <summary>How long calls may take to end after they were cancelled, before their connections are aborted.</summary>
     private static readonly TimeSpan CancelledCallsEnd = TimeSpan.FromSeconds(1);
 
     private readonly GrpcServerOptions _options;
@@ -75,9 +75,9 @@ public sealed class GrpcServer : IAsyncDisposable
     }
 
     /// <summary>
-    /// Stops: no new connections and calls; <c>Stopping</c> of their contexts fires; calls that have not ended after
-    /// <paramref name="grace"/> are cancelled and end with UNAVAILABLE, and at last their connections are cut. Returns at
-    /// most about two seconds after the grace. Further calls wait for the first.
+    /// Refuses new connections and calls, and signals <c>Stopping</c> to running calls. Those still running after <paramref name="grace"/>
+    /// are cancelled with UNAVAILABLE, and finally their connections are aborted. Returns at most about two seconds after the grace period.
+    /// Further calls wait for the first.
     /// </summary>
     public Task StopAsync(TimeSpan grace)
     {
@@ -130,12 +130,12 @@ public sealed class GrpcServer : IAsyncDisposable
         collection.AddSingleton<IServiceMethodProvider<GrpcServices>>(services);
         collection.AddGrpc(grpc =>
         {
-            // Both are refused here, with more to say.
+            // Both are refused here, with better messages.
             grpc.IgnoreUnknownServices = true;
             grpc.MaxReceiveMessageSize = null;
             grpc.MaxSendMessageSize = _options.SendBytesMax;
         });
-        // The package adds gzip by itself.
+        // The package adds gzip by default.
         collection.PostConfigure<GrpcServiceOptions>(static grpc => grpc.CompressionProviders.Clear());
         if (services.Health is { } health)
         {

@@ -21,19 +21,16 @@ public sealed record GrpcServerOptions
     /// <summary>The largest response message, in bytes; default 64 MiB. A longer one ends the call with RESOURCE_EXHAUSTED.</summary>
     public int SendBytesMax { get; init; } = 64 * 1024 * 1024;
 
-    /// <summary>Calls that run at the same time; default 4096. One more is answered with RESOURCE_EXHAUSTED.</summary>
+    /// <summary>Maximum concurrent calls; default 4096. Further calls fail with RESOURCE_EXHAUSTED.</summary>
     public int CallsMax { get; init; } = 4096;
 
-    /// <summary>Open connections; default 4096. One more is closed at once.</summary>
+    /// <summary>Maximum open connections; default 4096. Further ones are closed immediately.</summary>
     public int ConnectionsMax { get; init; } = 4096;
 
-    /// <summary>
-    /// Which file descriptors connections may take; default <see cref="DescriptorBudget.Ordinary"/>. A connection that gets another one
-    /// is closed at once.
-    /// </summary>
+    /// <summary>The descriptors that connections may use; default <see cref="DescriptorBudget.Ordinary"/>. Others are closed.</summary>
     public DescriptorBudget Descriptors { get; init; } = DescriptorBudget.Ordinary;
 
-    /// <summary>Streams on one connection, told to the client in SETTINGS; default 100.</summary>
+    /// <summary>Streams on one connection, advertised to the client in SETTINGS; default 100.</summary>
     public int StreamsPerConnectionMax { get; init; } = 100;
 
     /// <summary>All headers of a request together, in bytes; default 32 KiB. More ends the connection or the stream.</summary>
@@ -57,7 +54,7 @@ public sealed record GrpcServerOptions
     /// <summary>Response bytes of a connection that wait for the network before writers wait; default 256 KiB.</summary>
     public long ResponseBufferBytesMax { get; init; } = 256 * 1024;
 
-    /// <summary>Time for a new connection to say that it speaks HTTP/2, before it is closed; default 5 s.</summary>
+    /// <summary>Time for a new connection to send the HTTP/2 preface, before it is closed; default 5 s.</summary>
     public TimeSpan HandshakeTimeout { get; init; } = TimeSpan.FromSeconds(5);
 
     /// <summary>Time for all headers of a request, from the first; default 10 s.</summary>
@@ -92,7 +89,7 @@ public sealed record GrpcServerOptions
     /// <summary>Time for a handler to return after its call was cancelled, before its stream is reset; default 1 s.</summary>
     public TimeSpan CancelledCallGrace { get; init; } = TimeSpan.FromSeconds(1);
 
-    /// <summary>Lets duplex calls that ask for it move their messages to a direct connection; default false.</summary>
+    /// <summary>Lets duplex calls that request it move their messages to a direct connection; default false.</summary>
     public bool OffersDirectConnections { get; init; }
 
     /// <summary>Puts connection middleware, such as TLS, in front of each address; null for none.</summary>
@@ -104,7 +101,7 @@ public sealed record GrpcServerOptions
     /// </summary>
     public Func<HttpContext, Grpc.Core.IMethod, ValueTask<Google.Rpc.Status?>>? Admit { get; init; }
 
-    /// <summary>Hears how calls end; null for nobody.</summary>
+    /// <summary>Notified when calls end; may be null.</summary>
     public IServerCallObserver? Observer { get; init; }
 
     /// <summary>The clock of the timeouts of calls; default the system's. Deadlines and connections have their own.</summary>

@@ -16,12 +16,12 @@ public sealed class GrpcServices : IServiceMethodProvider<GrpcServices>
     private readonly HashSet<string> _methods = [];
     private readonly List<Action<ServiceMethodProviderContext<GrpcServices>>> _additions = [];
 
-    /// <summary>What <c>grpc.health.v1.Health</c> says; null offers no such service.</summary>
+    /// <summary>The <c>grpc.health.v1.Health</c> service; null disables it.</summary>
     public HealthServiceImpl? Health { get; init; }
 
     /// <summary>
-    /// What server reflection describes, for <c>grpcurl list</c> and <c>describe</c>; null offers none. Called when the first client asks,
-    /// for descriptors take long to build.
+    /// The services that server reflection describes, for <c>grpcurl list</c> and <c>describe</c>; null disables it. Called on first use,
+    /// because descriptors are slow to build.
     /// </summary>
     public Func<IEnumerable<ServiceDescriptor>>? Described { get; init; }
 

@@ -10,15 +10,15 @@ public interface IServerCallObserver
     /// <summary>A call was taken.</summary>
     void CallStarted(IMethod method);
 
-    /// <summary>A call that was taken has ended.</summary>
+    /// <summary>An accepted call has ended.</summary>
     /// <param name="method">What was called.</param>
-    /// <param name="status">What the client was told.</param>
+    /// <param name="status">The status sent to the client.</param>
     /// <param name="duration">From its arrival.</param>
     void CallEnded(IMethod method, Grpc.Core.StatusCode status, TimeSpan duration);
 
-    /// <summary>A call was refused at once.</summary>
+    /// <summary>A call was refused without running.</summary>
     /// <param name="method">Null when the service or method is unknown.</param>
-    /// <param name="status">What the client was told.</param>
+    /// <param name="status">The status sent to the client.</param>
     void CallRefused(IMethod? method, Grpc.Core.StatusCode status);
 
     /// <summary>A direct connection was attached to its call (1), or was closed (-1).</summary>

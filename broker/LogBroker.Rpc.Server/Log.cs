@@ -33,10 +33,10 @@ internal static partial class Log
     [LoggerMessage(7007, LogLevel.Warning, "This version of ASP.NET takes no memory for its connections, which costs speed: {Reason}")]
     public static partial void TransportMemoryNotSet(ILogger logger, string reason);
 
-    [LoggerMessage(7008, LogLevel.Debug, "An answer would have been lost in ASP.NET (dotnet/aspnetcore#53736); its stream was released")]
+    [LoggerMessage(7008, LogLevel.Debug, "A response would have been lost in ASP.NET (dotnet/aspnetcore#53736); its stream was released")]
     public static partial void StreamReleased(ILogger logger);
 
     [LoggerMessage(7009, LogLevel.Warning,
-        "This version of ASP.NET is not known: if it still has dotnet/aspnetcore#53736, one of many thousand large answers may be lost")]
+        "This version of ASP.NET is not known: if it still has dotnet/aspnetcore#53736, one of many thousand large responses may be lost")]
     public static partial void PooledOutputNotKnown(ILogger logger);
 }

@@ -16,6 +16,6 @@ internal sealed class PackageLoggers(ILoggerFactory loggers) : ILoggerFactory
 
     public void Dispose()
     {
-        // They belong to whoever made the server.
+        // The server's creator owns them.
     }
 }

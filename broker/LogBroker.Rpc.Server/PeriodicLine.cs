@@ -1,6 +1,6 @@
 namespace LogBroker.Rpc.Server;
 
-/// <summary>Lets one line through in a period, so that whoever misbehaves cannot fill the log. Thread-safe.</summary>
+/// <summary>Allows one log line per period, so that a misbehaving client cannot flood the log. Thread-safe.</summary>
 public sealed class PeriodicLine(TimeSpan period, TimeProvider time)
 {
     private readonly Lock _lock = new();

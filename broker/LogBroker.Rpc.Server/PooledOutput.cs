@@ -4,11 +4,10 @@ using Microsoft.AspNetCore.Http.Features;
 namespace LogBroker.Rpc.Server;
 
 /// <summary>
-/// Kestrel loses answers (dotnet/aspnetcore#53736). A window update that comes while the end of a response is being sent may mark the
-/// stream as queued for writing after it has left the queue for good. Streams are pooled, the mark stays, and the next call on the same
-/// stream is never written. It takes a response that has emptied a window, so it cannot be avoided for clients with small ones. At the
-/// start of a call nothing of it is queued: what the mark says then is wrong, and it is taken off. Where Kestrel has no such mark any more
-/// there is nothing to do.
+/// Works around lost responses in Kestrel (dotnet/aspnetcore#53736). A window update during the end of a response may flag the stream as
+/// queued for writing after it has left the queue. Streams are pooled and the flag stays, so the next call on that stream is never written.
+/// Any response that exhausts a window can trigger it. Nothing is queued at the start of a call, so a set flag is stale and is cleared.
+/// Does nothing if Kestrel no longer has the flag.
 /// </summary>
 internal static class PooledOutput
 {

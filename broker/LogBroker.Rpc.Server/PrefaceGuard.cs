@@ -7,9 +7,9 @@ using Microsoft.Extensions.Logging;
 namespace LogBroker.Rpc.Server;
 
 /// <summary>
-/// Looks at the first bytes of each connection before Kestrel does: who does not begin with HTTP/2's preface (RFC 9113 §3.4)
-/// within the handshake timeout is closed. Without it a silent connection would live as long as an idle one. A direct connection goes
-/// to the <see cref="DirectListener"/>. Thread-safe.
+/// Inspects the first bytes of each connection before Kestrel does, and closes it unless the HTTP/2 preface (RFC 9113 §3.4) arrives within
+/// the handshake timeout. Otherwise a silent connection would live as long as an idle one. Direct connections go to the
+/// <see cref="DirectListener"/>. Thread-safe.
 /// </summary>
 internal sealed class PrefaceGuard(GrpcServerOptions options, DirectListener direct, ILogger logger)
 {

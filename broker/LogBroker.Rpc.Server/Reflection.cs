@@ -4,9 +4,7 @@ using ServiceDescriptor = Google.Protobuf.Reflection.ServiceDescriptor;
 
 namespace LogBroker.Rpc.Server;
 
-/// <summary>
-/// What server reflection answers from. The package finds descriptors by itself only for services that derive from generated classes.
-/// </summary>
+/// <summary>Descriptors for server reflection. The package finds them only for services that derive from generated classes.</summary>
 internal static class Reflection
 {
     public static void AddTo(IServiceCollection collection, Func<IEnumerable<ServiceDescriptor>> described, bool hasHealth)

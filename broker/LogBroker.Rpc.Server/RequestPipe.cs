@@ -6,10 +6,9 @@ using Microsoft.AspNetCore.Http.Features;
 namespace LogBroker.Rpc.Server;
 
 /// <summary>
-/// The requests of a call on their way from Kestrel to the gRPC package, which takes one message at a time. Refuses a message by its
-/// prefix, and tells how long the client keeps the call waiting. What arrived together is held until the last message of it was taken,
-/// and given back then: that is what opens the client's window again. It follows the client's switch markers to the call's direct
-/// connection and back. For one reader at a time.
+/// Passes a call's requests from Kestrel to the gRPC package, one message at a time. Refuses a message by its prefix, and reports how long
+/// the client keeps the call waiting. Data that arrived together is released after its last message is consumed, which reopens the client's
+/// window. Follows the client's switch markers to the direct connection and back. One reader at a time.
 /// </summary>
 internal sealed class RequestPipe(PipeReader http2, ServerCall call) : PipeReader, IRequestBodyPipeFeature
 {
@@ -44,7 +43,7 @@ internal sealed class RequestPipe(PipeReader http2, ServerCall call) : PipeReade
         ThrowIfForced();
         if (_hasOnlyMessage)
         {
-            // The package would wait for the client to say that no more follows, which costs a call another turn.
+            // The package would wait for the client's end of stream, which costs the call another wake-up.
             return new(new ReadResult(default, isCanceled: false, isCompleted: true));
         }
 
@@ -79,7 +78,7 @@ internal sealed class RequestPipe(PipeReader http2, ServerCall call) : PipeReade
             return;
         }
 
-        // The package says so behind a whole message.
+        // The package calls this after a whole message.
         _isWithinMessage = false;
         _hasOnlyMessage = !_isStream;
         call.Waits.GotMessage();
@@ -99,7 +98,7 @@ internal sealed class RequestPipe(PipeReader http2, ServerCall call) : PipeReade
         _input.AdvanceTo(consumed, examined);
     }
 
-    /// <summary>What nobody has read goes back to Kestrel.</summary>
+    /// <summary>Returns unread data to Kestrel.</summary>
     public void GiveBack()
     {
         if (_isHolding)
@@ -161,7 +160,7 @@ internal sealed class RequestPipe(PipeReader http2, ServerCall call) : PipeReade
         ThrowIfForced();
         if (_isCompleted && IsDirect)
         {
-            // Requests end on HTTP/2. Otherwise a connection that was cut would pass for their end.
+            // Requests end on HTTP/2. Otherwise a broken connection would look like their end.
             throw Lost();
         }
     }

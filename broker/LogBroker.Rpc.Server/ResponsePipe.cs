@@ -7,10 +7,10 @@ using Microsoft.AspNetCore.Http.Features;
 namespace LogBroker.Rpc.Server;
 
 /// <summary>
-/// The responses of a call on their way from the gRPC package to Kestrel. Waiting for a flush is the back-pressure: it lasts while the
-/// client's window is closed. A large message is written by the flush behind it, a piece at a time, so that of what a client does not
-/// read no more than <see cref="GrpcServer.BufferedBytesMax"/> waits in memory. When the client has switched its requests to a direct
-/// connection, the responses follow after the next flush. For one writer at a time.
+/// Passes a call's responses from the gRPC package to Kestrel. A flush waits while the client's window is closed, which provides
+/// back-pressure. The flush after a large message writes it in pieces, so at most <see cref="GrpcServer.BufferedBytesMax"/> unread bytes
+/// stay in memory. When the client switches its requests to a direct connection, the responses follow after the next flush. One writer at a
+/// time.
 /// </summary>
 internal sealed class ResponsePipe(IHttpResponseBodyFeature body, ServerCall call) : PipeWriter, IHttpResponseBodyFeature, ISocketOutput
 {
@@ -22,7 +22,7 @@ internal sealed class ResponsePipe(IHttpResponseBodyFeature body, ServerCall cal
     private Func<PipeWriter, CancellationToken, ValueTask>? _rest;
     private bool _isWithinMessage;
 
-    /// <summary>A larger message is not written at once; see <see cref="Follow"/>.</summary>
+    /// <summary>A larger message is written in pieces; see <see cref="Follow"/>.</summary>
     public int WholeMessageBytesMax => PlainSocket is null ? GrpcServer.BufferedBytesMax : CopiedBytesMax;
 
     /// <inheritdoc/>

@@ -44,7 +44,7 @@ internal sealed class ServerCall : IHttpRequestLifetimeFeature, IDisposable
 
     public GrpcServerOptions Options { get; }
 
-    /// <summary>What it was admitted with, or null.</summary>
+    /// <summary>The call's authorization, or null.</summary>
     public ICallPass? Pass { get; init; }
 
     /// <summary>Fires when the server begins to stop.</summary>
@@ -53,7 +53,7 @@ internal sealed class ServerCall : IHttpRequestLifetimeFeature, IDisposable
     /// <summary>Timestamp of the call's arrival.</summary>
     public long StartedAt { get; }
 
-    /// <summary>Kestrel's stream, which serves other calls behind this one.</summary>
+    /// <summary>Kestrel's stream, which is reused for other calls after this one.</summary>
     public IFeatureCollection Features => _features;
 
     public RequestPipe Request { get; }
@@ -63,25 +63,25 @@ internal sealed class ServerCall : IHttpRequestLifetimeFeature, IDisposable
     /// <summary>The direct connection that has presented the call's ticket, or null.</summary>
     public DirectConnection? Direct => _direct;
 
-    /// <summary>True when the call does not end for want of requests.</summary>
+    /// <summary>True when the call has no timeout for idle requests.</summary>
     public bool MayIdle { get; set; }
 
-    /// <summary>What the call waits for, and since when: told by its pipes, read by the sweep.</summary>
+    /// <summary>The call's pending waits: set by its pipes, read by the sweep.</summary>
     public CallWaits Waits { get; } = new();
 
-    /// <summary>What is given back when the call has ended.</summary>
+    /// <summary>Disposed when the call ends.</summary>
     public IDisposable? Owned { get; set; }
 
-    /// <summary>The end that was forced on the call, if any; it replaces what the handler says.</summary>
+    /// <summary>The end that was forced on the call, if any; it replaces the handler's status.</summary>
     public ForcedEnd? Forced => Volatile.Read(ref _forced);
 
-    /// <summary>True when nobody waits for the result: the client or the connection is gone, or an end was forced.</summary>
+    /// <summary>True when the result is no longer needed: the client or the connection is gone, or an end was forced.</summary>
     public bool IsOver => RequestAborted.IsCancellationRequested || _lifetime.RequestAborted.IsCancellationRequested;
 
-    /// <summary>Fires when nobody waits for the result any more; the deadline is the package's and comes on top.</summary>
+    /// <summary>Fires when the result is no longer needed. The package handles the deadline separately.</summary>
     public CancellationToken RequestAborted
     {
-        // The package asks for each message.
+        // The package reads this for each message.
         get => (Volatile.Read(ref _cancellation) ?? MakeToken()).Token;
         set => throw new NotSupportedException("The token of a call is its own.");
     }
@@ -90,8 +90,8 @@ internal sealed class ServerCall : IHttpRequestLifetimeFeature, IDisposable
     public void Abort() => _lifetime.Abort();
 
     /// <summary>
-    /// The call's cancellation as an exception, for a pipe that finds the call dead: it may be the first to know, and what else watches
-    /// the token must hear it too.
+    /// Returns the cancellation exception for a pipe that finds the call dead. The pipe may be the first to notice, so this also cancels
+    /// the token for its other observers.
     /// </summary>
     public OperationCanceledException Cancelled()
     {
@@ -105,7 +105,7 @@ internal sealed class ServerCall : IHttpRequestLifetimeFeature, IDisposable
     {
         lock (_lock)
         {
-            // Asking for the token also has a reset by the client close the connection.
+            // Creating the token also makes a client reset close the connection.
             _direct = _isFinished || RequestAborted.IsCancellationRequested ? null : direct;
             return _direct is not null;
         }
@@ -127,7 +127,7 @@ internal sealed class ServerCall : IHttpRequestLifetimeFeature, IDisposable
             return;
         }
 
-        // Behind the mark: a flush that the reset wakes must find the call ended.
+        // After the flag is set: a flush that the reset wakes must find the call ended.
         if (resets)
         {
             Reset(GrpcProtocol.ErrorCancel);
@@ -148,7 +148,7 @@ internal sealed class ServerCall : IHttpRequestLifetimeFeature, IDisposable
             }
             catch (Exception)
             {
-                // The client or a reset was faster: what they left behind in the pipes has woken reader and writer already.
+                // The client or a reset was faster: their errors in the pipes have already woken the reader and writer.
                 // This runs on timers, where an exception would end the process.
             }
         }
@@ -156,7 +156,7 @@ internal sealed class ServerCall : IHttpRequestLifetimeFeature, IDisposable
         CancelToken();
     }
 
-    /// <summary>Cuts the stream off: the client sees a reset instead of a status.</summary>
+    /// <summary>Aborts the stream: the client sees a reset instead of a status.</summary>
     public void Reset(int errorCode)
     {
         lock (_lock)
@@ -191,7 +191,7 @@ internal sealed class ServerCall : IHttpRequestLifetimeFeature, IDisposable
                 return _cancellation;
             }
 
-            // There before the registration, which may call back at once.
+            // Stored before the registration, which may call back immediately.
             var made = new CancellationTokenSource();
             Volatile.Write(ref _cancellation, made);
             if (_forced is not null)
@@ -224,6 +224,6 @@ internal sealed class ServerCall : IHttpRequestLifetimeFeature, IDisposable
 }
 
 /// <summary>An end that did not come from the handler.</summary>
-/// <param name="Status">What the client is told.</param>
+/// <param name="Status">The status sent to the client.</param>
 /// <param name="At">Timestamp.</param>
 internal sealed record ForcedEnd(Grpc.Core.Status Status, long At);

@@ -18,7 +18,7 @@ public static class ServerErrors
         new((Grpc.Core.StatusCode)status.Code, status.Message),
         new Grpc.Core.Metadata { { GrpcProtocol.StatusDetailsHeader, status.ToByteArray() } });
 
-    /// <summary>What a codec throws, whose bytes were refused.</summary>
+    /// <summary>Converts the exception of a codec that refused its input.</summary>
     internal static Grpc.Core.RpcException ForServer(this RpcException refusal) =>
         new(new((Grpc.Core.StatusCode)refusal.StatusCode, refusal.Status.Detail, refusal.InnerException));
 }

@@ -7,14 +7,13 @@ using Microsoft.Extensions.Logging;
 namespace LogBroker.Rpc.Server;
 
 /// <summary>
-/// Accepts the connections of one address. One that takes a descriptor which is kept for files is closed at once; when there is no
-/// descriptor at all, the next try is a moment later, and what waits in the kernel's queue stays there. Life: accepts until
-/// <see cref="UnbindAsync"/>, then yields null. Failure policy: nothing that a connection or a shortage does ends it. Kestrel calls
-/// <see cref="AcceptAsync"/> by one caller at a time.
+/// Accepts the connections of one address. A connection that gets a reserved descriptor is closed immediately. With no descriptor at all,
+/// it retries after a pause and leaves pending connections in the kernel's queue. Returns null after <see cref="UnbindAsync"/>. Failure
+/// policy: no connection error or shortage ends it. Kestrel never calls <see cref="AcceptAsync"/> concurrently.
 /// </summary>
 internal sealed class SocketListener : IConnectionListener
 {
-    /// <summary>How long nothing is accepted after there was no descriptor.</summary>
+    /// <summary>The pause after running out of descriptors.</summary>
     public static readonly TimeSpan ShortageWait = TimeSpan.FromMilliseconds(100);
 
     private static readonly TimeSpan LogPeriod = TimeSpan.FromSeconds(10);
@@ -34,7 +33,7 @@ internal sealed class SocketListener : IConnectionListener
     /// <param name="connections">Makes connections of sockets; owned from now on.</param>
     /// <param name="descriptors">Which descriptors connections may take.</param>
     /// <param name="time">The clock.</param>
-    /// <param name="log">Where refusals are said.</param>
+    /// <param name="log">Where refusals are logged.</param>
     /// <param name="accept">Tests accept something else than the socket does.</param>
     /// <param name="connect">Makes the connections in the place of Kestrel's.</param>
     public SocketListener(

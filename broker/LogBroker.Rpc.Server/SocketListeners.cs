@@ -7,14 +7,11 @@ using Microsoft.Extensions.Logging;
 
 namespace LogBroker.Rpc.Server;
 
-/// <summary>
-/// Kestrel's sockets with a listener of our own: Kestrel's accepts again at once, for ever, when the process has no file descriptor
-/// left. Thread-safe.
-/// </summary>
+/// <summary>Kestrel's sockets with a custom listener, because Kestrel's spins when file descriptors run out. Thread-safe.</summary>
 /// <param name="descriptors">Which descriptors the connections may take.</param>
 /// <param name="memory">The memory of the connections' pipes; null for Kestrel's.</param>
 /// <param name="time">The clock.</param>
-/// <param name="loggers">Where refusals are said.</param>
+/// <param name="loggers">Where refusals are logged.</param>
 public sealed class SocketListeners(
     DescriptorBudget descriptors, IMemoryPoolFactory<byte>? memory, TimeProvider time, ILoggerFactory loggers) : IConnectionListenerFactory
 {
@@ -22,14 +19,14 @@ public sealed class SocketListeners(
 
     private readonly ILogger _log = loggers.CreateLogger<SocketListeners>();
 
-    /// <summary>True makes each connection an <see cref="AcceptedConnection"/>; false starts Kestrel's pipes at once.</summary>
+    /// <summary>True makes each connection an <see cref="AcceptedConnection"/>; false starts Kestrel's pipes immediately.</summary>
     public bool DefersPipes { get; init; }
 
     /// <summary>Memory for connections that carry much: see <see cref="TransportBlocks"/>.</summary>
     public static IMemoryPoolFactory<byte> LargeBlocks() => new TransportBlocks.Factory();
 
     /// <inheritdoc/>
-    /// <exception cref="AddressInUseException">Somebody else listens there.</exception>
+    /// <exception cref="AddressInUseException">The address is in use.</exception>
     public ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken = default)
     {
         Socket socket;
@@ -69,7 +66,7 @@ public sealed class SocketListeners(
         return options;
     }
 
-    /// <summary>Kestrel sets it by itself on its own listener and offers no other way to those who bring theirs.</summary>
+    /// <summary>Kestrel sets this on its own listener, and has no public way to set it on a custom one.</summary>
     [UnsafeAccessor(UnsafeAccessorKind.Method, Name = "set_MemoryPoolFactory")]
     private static extern void SetMemory(SocketConnectionFactoryOptions options, IMemoryPoolFactory<byte> memory);
 }

@@ -6,7 +6,7 @@ namespace LogBroker.Rpc.Server;
 /// <summary>
 /// The memory of Kestrel's pipes: pinned blocks of 64 KiB instead of its own of 4 KiB. One receive then brings up to four HTTP/2
 /// frames, where it would take four receives, each with its own hop between threads, to bring one. An idle connection holds no block:
-/// Kestrel waits for data before it asks for memory. Thread-safe.
+/// Kestrel waits for data before it requests memory. Thread-safe.
 /// </summary>
 internal sealed class TransportBlocks : MemoryPool<byte>
 {

@@ -31,7 +31,7 @@ public static class LogBrokerResources
         builder.Services.TryAddSingleton<ServerPackages>();
         var broker = new LogBrokerResource(name, builder.AppHostDirectory);
 
-        // No proxies: a broker tells its clients the address at which it listens, and they connect there.
+        // No proxies: a broker advertises the address at which it listens, and they connect there.
         return builder.AddResource(broker)
             .WithArgs(context => Array.ForEach(ServerPackages.ArgumentsOf(broker), context.Args.Add))
             .OnBeforeResourceStarted((_, starting, cancellation) => builder.Resources.OfType<LogBrokerResource>().Count() > 1

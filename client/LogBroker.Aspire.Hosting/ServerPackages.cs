@@ -21,8 +21,8 @@ internal sealed class ServerPackages
     }
 
     /// <summary>
-    /// Brings the package into NuGet's cache, for one broker at a time: of two commands that fetch it at once, one fails. When it cannot be
-    /// had, the broker's own start says why.
+    /// Downloads the package into NuGet's cache, for one broker at a time, because one of two concurrent downloads fails. If it is
+    /// unavailable, the broker's own startup reports why.
     /// </summary>
     public async Task FetchAsync(LogBrokerResource broker, CancellationToken cancellation)
     {

@@ -6,7 +6,7 @@ using Microsoft.Extensions.Options;
 
 namespace LogBroker.Client.Extensions;
 
-/// <summary>What an application has registered for one cluster.</summary>
+/// <summary>The services that an application has registered for one cluster.</summary>
 /// <param name="provider">The application's services.</param>
 /// <param name="key">The key of the cluster; null for the one without a key.</param>
 internal sealed class ClusterServices(IServiceProvider provider, string? key)

@@ -14,7 +14,7 @@ internal sealed class HandlerService(HandlerSetup setup, Func<CancellationToken,
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
-        // A host stops its services one after the other. All handlers begin to finish at once, so that their times do not add up.
+        // A host stops its services sequentially. All handlers start stopping together, so that their stop times do not add up.
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(stoppingToken, lifetime?.ApplicationStopping ?? default);
         try
         {

@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging;
 
 namespace LogBroker.Client.Extensions;
 
-/// <summary>What one registered handler runs with.</summary>
+/// <summary>The services and options of one registered handler.</summary>
 internal sealed class HandlerSetup(ClusterServices cluster, Type handler, ConsumerOptions consumer, HandlerOptions options)
 {
     private static readonly TimeSpan ReplayBackoff = TimeSpan.FromSeconds(5);
@@ -23,7 +23,7 @@ internal sealed class HandlerSetup(ClusterServices cluster, Type handler, Consum
             : stop => client.HandleAsync<TKey, TValue>(consumer, HandleAsync, options, keys, values, stop);
     }
 
-    /// <summary>Makes a handler once. Without this, a service that it lacks would turn every record into a dead letter.</summary>
+    /// <summary>Creates a handler once as a check. Otherwise a missing dependency would turn every record into a dead letter.</summary>
     public Task TryOutAsync() => InScopeAsync(static _ => Task.CompletedTask);
 
     /// <summary>Waits while the cluster is unavailable, as a handler does, so that an outage does not stop the host.</summary>

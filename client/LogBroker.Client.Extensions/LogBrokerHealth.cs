@@ -7,7 +7,7 @@ using Microsoft.Extensions.Options;
 
 namespace LogBroker.Client.Extensions;
 
-/// <summary>What a health check looks at, besides the cluster itself.</summary>
+/// <summary>Health checks in addition to that of the cluster itself.</summary>
 public sealed class LogBrokerHealthOptions
 {
     /// <summary>Groups whose lag is checked; none by default.</summary>
@@ -57,8 +57,8 @@ public static class LogBrokerHealth
     /// <summary>
     /// Adds a health check of the application's client. It uses the client's own connections.
     /// <list type="bullet">
-    /// <item>Unhealthy (or <paramref name="failureStatus"/>): no broker can be reached, or a group passes a bound for that.</item>
-    /// <item>Degraded: the cluster says that it is not healthy, or the lag of a group passes a bound or is not known.</item>
+    /// <item>Unhealthy (or <paramref name="failureStatus"/>): no broker can be reached, or a group exceeds its unhealthy threshold.</item>
+    /// <item>Degraded: the cluster reports that it is not healthy, or a group's lag exceeds a threshold or is unknown.</item>
     /// </list>
     /// Where a group has committed nothing, its lag counts from the start of the partition.
     /// </summary>
@@ -119,7 +119,7 @@ internal sealed class HealthValidation : IValidateOptions<LogBrokerHealthOptions
 /// <summary>The check.</summary>
 internal sealed class LogBrokerHealthCheck(LogBrokerClient client, LogBrokerHealthOptions options) : IHealthCheck
 {
-    /// <summary>How many partitions a sentence names.</summary>
+    /// <summary>The maximum number of partitions named in a message.</summary>
     private const int NamedMax = 5;
 
     public async Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default)
@@ -185,7 +185,7 @@ internal sealed class LogBrokerHealthCheck(LogBrokerClient client, LogBrokerHeal
             words.Add(string.Create(CultureInfo.InvariantCulture, $"group {group} is {known} records{time} behind"));
         }
 
-        // What is not known may be anything.
+        // An unknown lag may be arbitrarily large.
         PartitionLag[] unknown =
             [.. lag.Partitions.Where(p => p.Records is null || (options.LagTimeDegraded is not null && p.Time is null))];
         if (unknown.Length > 0)

@@ -18,7 +18,7 @@ public static class LogBrokerHosting
     /// </summary>
     /// <param name="builder">The application.</param>
     /// <param name="connectionName">The name of the connection string; with Aspire that of the resource.</param>
-    /// <param name="configure">Changes what the configuration says; null for nothing.</param>
+    /// <param name="configure">Overrides the configured settings; may be null.</param>
     public static IHostApplicationBuilder AddLogBrokerClient(
         this IHostApplicationBuilder builder, string connectionName, Action<LogBrokerSettings>? configure = null)
     {

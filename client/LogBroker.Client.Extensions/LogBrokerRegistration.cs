@@ -17,7 +17,7 @@ public static class LogBrokerRegistration
     /// </summary>
     /// <param name="services">The collection.</param>
     /// <param name="configuration">The section with the settings; see <see cref="LogBrokerSettings"/>.</param>
-    /// <param name="configure">Changes what the section says; null for nothing.</param>
+    /// <param name="configure">Overrides the section's settings; may be null.</param>
     public static IServiceCollection AddLogBroker(
         this IServiceCollection services, IConfiguration configuration, Action<LogBrokerSettings>? configure = null)
     {
@@ -43,7 +43,7 @@ public static class LogBrokerRegistration
     /// <param name="services">The collection.</param>
     /// <param name="key">The name of the cluster within the application; also the name of its options.</param>
     /// <param name="configuration">The section with the settings; null for none.</param>
-    /// <param name="configure">Changes what the section says; null for nothing.</param>
+    /// <param name="configure">Overrides the section's settings; may be null.</param>
     public static IServiceCollection AddKeyedLogBroker(
         this IServiceCollection services, string key, IConfiguration? configuration, Action<LogBrokerSettings>? configure = null)
     {

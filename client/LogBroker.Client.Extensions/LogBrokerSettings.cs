@@ -55,7 +55,7 @@ public sealed class LogBrokerSettings
 
     /// <summary>
     /// Options of consumers by name, for <see cref="LogBrokerClient.CreateConsumer(ConsumerOptions)"/>; names ignore case. In configuration
-    /// the name is also the group, unless <see cref="ConsumerOptions.GroupId"/> says another.
+    /// the name is also the group, unless <see cref="ConsumerOptions.GroupId"/> is set.
     /// </summary>
     public IDictionary<string, ConsumerOptions> Consumers { get; } =
         new Dictionary<string, ConsumerOptions>(StringComparer.OrdinalIgnoreCase);
@@ -76,7 +76,7 @@ public sealed class LogBrokerSettings
     public IDictionary<string, ProducerOptions> Producers { get; } =
         new Dictionary<string, ProducerOptions>(StringComparer.OrdinalIgnoreCase);
 
-    /// <summary>What the health check of this cluster looks at, unless its registration says otherwise.</summary>
+    /// <summary>The options of this cluster's health check, unless its registration overrides them.</summary>
     public LogBrokerHealthOptions Health { get; } = new();
 
     internal LogBrokerClientOptions ToOptions(ILoggerFactory? logs, TimeProvider? time) => new()

@@ -21,7 +21,7 @@ public static class LogBrokerTopics
     /// <summary>Registers an <see cref="ITable{TKey, TValue}"/> that writes through the application's one <see cref="Producer"/>.</summary>
     /// <param name="services">The collection.</param>
     /// <param name="topic">A compacted topic.</param>
-    /// <param name="options">How it is read unless a call says otherwise.</param>
+    /// <param name="options">The default read options.</param>
     /// <param name="serviceKey">The key of the client; null for the client without a key.</param>
     public static IServiceCollection AddLogBrokerTable<TKey, TValue>(
         this IServiceCollection services, string topic, TableReadOptions? options = null, string? serviceKey = null) =>

@@ -1,6 +1,6 @@
 namespace LogBroker.Rpc;
 
-/// <summary>What all kinds of calls have in common. Thread-safe.</summary>
+/// <summary>The base class of all kinds of calls. Thread-safe.</summary>
 public abstract class AsyncCall : IDisposable
 {
     private readonly ClientCall _call;
@@ -23,7 +23,7 @@ public abstract class AsyncCall : IDisposable
     /// <summary>True while responses arrive on a direct connection; see <see cref="CallOptions.AllowDirectConnection"/>.</summary>
     public bool IsDirect => _call.Direct is { CarriesResponses: true };
 
-    /// <summary>How the call ended.</summary>
+    /// <summary>Returns the final status.</summary>
     /// <exception cref="InvalidOperationException">It has not ended, or its end was not read yet.</exception>
     public Status GetStatus() => _call.Ended().Status;
 

@@ -1,6 +1,6 @@
 namespace LogBroker.Rpc;
 
-/// <summary>What one call is given besides its request. Immutable.</summary>
+/// <summary>The options of one call. Immutable.</summary>
 /// <param name="headers">Sent with the request; not changed after it was given.</param>
 /// <param name="timeout">
 /// The call's deadline, from its start; enforced here and, through <c>grpc-timeout</c>, by the server. Null: none.

@@ -6,7 +6,7 @@ namespace LogBroker.Rpc;
 /// </summary>
 internal abstract class ClientCall : IDisposable
 {
-    /// <summary>What timers can hold; a longer deadline is left to the server.</summary>
+    /// <summary>The longest timer; a longer deadline is left to the server.</summary>
     private static readonly TimeSpan TimerMax = TimeSpan.FromDays(40);
 
     private readonly CancellationTokenSource _cancellation = new();
@@ -227,7 +227,7 @@ internal abstract class ClientCall : IDisposable
 
     /// <summary>Ends like a call that got no connection in time: it was not sent.</summary>
     private void EndWithoutCredentials() => End(
-        new Status(StatusCode.Unavailable, $"Cannot call {Channel.Address.Authority}: the time was over before it had credentials."),
+        new Status(StatusCode.Unavailable, $"Cannot call {Channel.Address.Authority}: timed out waiting for credentials."),
         cause: new TimeoutException());
 
     private bool DeadlinePassed() =>
@@ -279,7 +279,7 @@ internal abstract class ClientCall : IDisposable
     }
 }
 
-/// <summary>How a call ended. Immutable.</summary>
+/// <summary>The final status and trailers of a call. Immutable.</summary>
 internal sealed record CallEnd(Status Status, Metadata Trailers, Exception? Cause)
 {
     public RpcException ToException() => new(Status, Trailers, Cause);

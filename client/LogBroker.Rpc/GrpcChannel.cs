@@ -5,8 +5,8 @@ using System.Net.Security;
 namespace LogBroker.Rpc;
 
 /// <summary>
-/// The client's way to one server: starts calls over a pool of HTTP/2 connections to one address. Connections are made when
-/// a call needs one and made anew after a failure; nothing is retried here. Thread-safe; one per server is enough.
+/// A channel to one server: starts calls over a pool of HTTP/2 connections to one address. Connects on demand and reconnects after a
+/// failure; calls are never retried here. Thread-safe; one per server is enough.
 /// </summary>
 public sealed class GrpcChannel : IAsyncDisposable, IDisposable
 {

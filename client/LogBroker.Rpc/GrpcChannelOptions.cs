@@ -11,7 +11,7 @@ public sealed record GrpcChannelOptions
     /// <summary>The largest message sent, in bytes; default unlimited (2³¹−1).</summary>
     public int SendBytesMax { get; init; } = int.MaxValue;
 
-    /// <summary>How long a TCP connection may take to be made; default 5 s. After it calls end with UNAVAILABLE.</summary>
+    /// <summary>The TCP connect timeout; default 5 s. When it expires, calls end with UNAVAILABLE.</summary>
     public TimeSpan ConnectTimeout { get; init; } = TimeSpan.FromSeconds(5);
 
     /// <summary>After this long without a frame a connection with calls is pinged; default 10 s, infinite turns it off.</summary>
@@ -38,9 +38,9 @@ public sealed record GrpcChannelOptions
     public int StreamWindowBytes { get; init; } = 1024 * 1024;
 
     /// <summary>
-    /// Makes the options of each new connection to an https address, so that a running client takes up renewed certificates. The channel
+    /// Makes the options of each new connection to an https address, so that a running client picks up renewed certificates. The channel
     /// sets their target host and application protocol. The message of an <c>AuthenticationException</c> from here or from the validation
-    /// callback is in the call's status, which is UNAVAILABLE. Default: the system's authorities, and no client certificate.
+    /// callback is in the call's status, which is UNAVAILABLE. Default: the system's CAs, and no client certificate.
     /// </summary>
     public Func<SslClientAuthenticationOptions>? Tls { get; init; }
 

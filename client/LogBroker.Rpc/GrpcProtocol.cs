@@ -17,10 +17,10 @@ internal static class GrpcProtocol
     public const string BinarySuffix = "-bin";
     public const string UserAgent = "logbroker-dotnet/0.1";
 
-    /// <summary>Compressed flag (1 byte) and message length (4 bytes, big-endian) in front of each message.</summary>
+    /// <summary>Compressed flag (1 byte) and message length (4 bytes, big-endian) before each message.</summary>
     public const int PrefixBytes = 5;
 
-    /// <summary>Default limit of one message in either direction where nothing else is said.</summary>
+    /// <summary>The default size limit of one message, in either direction.</summary>
     public const int DefaultMessageBytesMax = 4 * 1024 * 1024;
 
     // HTTP/2 error codes (RFC 9113 §7).

@@ -17,7 +17,7 @@ public interface IAsyncStreamReader<T>
 
     /// <summary>
     /// Takes the next message if it has arrived whole, without waiting and without touching <see cref="Current"/>. False
-    /// says nothing about the end of the stream.
+    /// does not imply the end of the stream.
     /// </summary>
     /// <exception cref="RpcException">The message is refused (too large, malformed).</exception>
     bool TryRead([MaybeNullWhen(false)] out T message);

@@ -6,7 +6,7 @@ public enum WriteHint
     /// <summary>Send now.</summary>
     Flush,
 
-    /// <summary>More will follow at once, or <see cref="IAsyncStreamWriter{T}.FlushAsync"/>: it need not be sent yet.</summary>
+    /// <summary>Another write or <see cref="IAsyncStreamWriter{T}.FlushAsync"/> follows immediately, so sending may wait.</summary>
     Buffer,
 }
 
@@ -31,6 +31,6 @@ public interface IServerStreamWriter<in T> : IAsyncStreamWriter<T>;
 /// <summary>The requests of a client-streaming or duplex call, seen by the client.</summary>
 public interface IClientStreamWriter<in T> : IAsyncStreamWriter<T>
 {
-    /// <summary>Says that no more requests follow. Call it once, after the last write.</summary>
+    /// <summary>Signals that no more requests follow. Call it once, after the last write.</summary>
     ValueTask CompleteAsync();
 }

@@ -11,16 +11,15 @@ namespace LogBroker.Rpc;
 /// <typeparam name="T">The message.</typeparam>
 public abstract class Marshaller<T>
 {
-    /// <summary>The bytes that <see cref="Serialize"/> will write, exactly; asked first, because they precede the message.</summary>
+    /// <summary>The exact size that <see cref="Serialize"/> will write; called first, because the size precedes the message.</summary>
     public abstract int GetSize(T message);
 
     /// <summary>Writes exactly <see cref="GetSize"/> bytes, straight into the transport's buffer.</summary>
     public abstract void Serialize(T message, IBufferWriter<byte> output);
 
     /// <summary>
-    /// Client only: the last bytes of a message, when they stand in memory that stays as it is until the write has completed. A stream
-    /// sends large ones from there; <see cref="Serialize"/> writes what is in front of them, and <see cref="GetSize"/> counts both.
-    /// The default has none.
+    /// Client only: the last bytes of a message, if they are in memory that stays unchanged until the write completes. A stream sends large
+    /// tails from there; <see cref="Serialize"/> writes the preceding bytes, and <see cref="GetSize"/> counts both. Default: none.
     /// </summary>
     public virtual ReadOnlyMemory<byte> TailOf(T message) => default;
 
@@ -36,8 +35,8 @@ public abstract class Marshaller<T>
     public virtual bool TakesBody => false;
 
     /// <summary>
-    /// Client only: as <see cref="Deserialize"/>, for a message that goes on living in the array in which it arrived. The array is
-    /// from the shared pool and belongs to this call, which gives it back exactly once, also when it throws.
+    /// Client only: like <see cref="Deserialize"/>, for a message that keeps referencing the array in which it arrived. This call owns the
+    /// pooled array and must return it exactly once, even when it throws.
     /// </summary>
     public virtual T DeserializeTaken(byte[] pooled, int start, int length)
     {
@@ -53,8 +52,8 @@ public abstract class Marshaller<T>
 
     /// <summary>
     /// Server only: the asynchronous form of <see cref="Serialize"/>, for large messages that should go out piece by piece
-    /// (write some, await <see cref="PipeWriter.FlushAsync"/>, go on), so that the buffered bytes stay few. Bytes already
-    /// given out cannot be taken back: failing midway ends the call. The default calls <see cref="Serialize"/>.
+    /// (write some, await <see cref="PipeWriter.FlushAsync"/>, repeat), so that little is buffered. Written bytes cannot be taken back:
+    /// failing midway ends the call. The default calls <see cref="Serialize"/>.
     /// </summary>
     public virtual ValueTask SerializeAsync(T message, PipeWriter output, CancellationToken cancellationToken)
     {
@@ -64,8 +63,7 @@ public abstract class Marshaller<T>
 
     /// <summary>
     /// Client only: called exactly once for each message that was handed to a stream writer or to a call as its request, after its
-    /// bytes were copied out, or as soon as it is clear that they never will be. For messages that own leased memory. The default does
-    /// nothing.
+    /// bytes were copied, or as soon as it is clear that they never will be. For messages that own pooled memory. Default: no-op.
     /// </summary>
     public virtual void Release(T message)
     {

@@ -4,9 +4,8 @@ using System.Buffers.Binary;
 namespace LogBroker.Rpc;
 
 /// <summary>
-/// The 5 bytes in front of each message: compressed flag, then the length as 32 bits big-endian (source:
-/// grpc/doc/PROTOCOL-HTTP2.md, "Length-Prefixed-Message"). The length is checked against the limit before anything is
-/// allocated for it.
+/// The 5 bytes before each message: compressed flag, then a 32-bit big-endian length (grpc/doc/PROTOCOL-HTTP2.md,
+/// "Length-Prefixed-Message"). The length is checked against the limit before anything is allocated.
 /// </summary>
 internal static class MessagePrefix
 {

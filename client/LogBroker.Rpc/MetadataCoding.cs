@@ -2,7 +2,7 @@ using System.Buffers;
 
 namespace LogBroker.Rpc;
 
-/// <summary>How metadata travels in HTTP/2 headers (source: grpc/doc/PROTOCOL-HTTP2.md, "Custom-Metadata").</summary>
+/// <summary>Encodes metadata as HTTP/2 headers (source: grpc/doc/PROTOCOL-HTTP2.md, "Custom-Metadata").</summary>
 internal static class MetadataCoding
 {
     private static readonly SearchValues<char> KeyCharacters = SearchValues.Create("abcdefghijklmnopqrstuvwxyz0123456789-_.");

@@ -2,10 +2,7 @@ using System.Buffers;
 
 namespace LogBroker.Rpc;
 
-/// <summary>
-/// A growing buffer on pooled arrays. Not thread-safe. After <see cref="Dispose"/> nobody may hold memory of it, because
-/// the array goes to somebody else.
-/// </summary>
+/// <summary>A growable buffer on pooled arrays. Not thread-safe. Its memory must not be used after <see cref="Dispose"/>.</summary>
 internal sealed class PooledBuffer : IBufferWriter<byte>, IDisposable
 {
     private const int BytesMin = 512;
@@ -41,7 +38,6 @@ internal sealed class PooledBuffer : IBufferWriter<byte>, IDisposable
     /// <summary>Forgets what was written after a length.</summary>
     public void Truncate(int length) => Length = length;
 
-    /// <summary>Makes room for more bytes.</summary>
     public void Reserve(int bytes)
     {
         if (_array.Length - Length >= bytes)

@@ -4,9 +4,8 @@ using System.Runtime.CompilerServices;
 namespace LogBroker.Rpc;
 
 /// <summary>
-/// A connection that is read 64 KiB at a time. SocketsHttpHandler asks for little more than one frame of 16 KiB, which costs it two
-/// receives and often a hop between threads for each; what this has already is handed over at once. For one reader and one writer at a
-/// time.
+/// Reads a connection 64 KiB at a time. SocketsHttpHandler requests little more than one 16 KiB frame, which costs two receives and often a
+/// thread hop per frame; buffered data is returned synchronously. One reader and one writer at a time.
 /// </summary>
 internal sealed class ReadAheadStream(Stream inner) : Stream
 {
@@ -69,7 +68,7 @@ internal sealed class ReadAheadStream(Stream inner) : Stream
             return new ValueTask<int>(Take(buffer.Span));
         }
 
-        // Somebody waits for data without lending memory.
+        // A zero-byte read waits for data without a buffer.
         return buffer.IsEmpty ? inner.ReadAsync(buffer, cancellationToken) : FillAsync(buffer, cancellationToken);
     }
 

@@ -3,8 +3,8 @@ using System.Net;
 namespace LogBroker.Rpc;
 
 /// <summary>
-/// The body of a request. For a single request the bytes are there from the start; for a stream the body hands out its
-/// stream and stays open until the writer says that it is complete. SocketsHttpHandler runs it beside the response.
+/// The body of a request. A unary request has its bytes from the start; a streaming one exposes its stream and stays open until the writer
+/// completes it. SocketsHttpHandler runs it concurrently with the response.
 /// </summary>
 internal sealed class RequestContent : HttpContent
 {
@@ -13,7 +13,7 @@ internal sealed class RequestContent : HttpContent
     private readonly TaskCompletionSource? _completed;
     private readonly Lock _lock = new();
 
-    // Guarded by _lock: the pooled bytes go back only when nobody sends them any more.
+    // Guarded by _lock: the pooled bytes are returned only when no send uses them.
     private int _sending;
     private bool _released;
 

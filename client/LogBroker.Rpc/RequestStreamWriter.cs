@@ -10,13 +10,13 @@ namespace LogBroker.Rpc;
 /// </summary>
 internal sealed class RequestStreamWriter<T>(ClientCall call, Marshaller<T> marshaller, int bytesMax) : IClientStreamWriter<T>
 {
-    /// <summary>Buffered messages are sent when they are this many bytes, whatever the hint says.</summary>
+    /// <summary>Buffered messages are sent when they reach this size, regardless of the hint.</summary>
     private const int BufferedBytesMax = 64 * 1024;
 
     /// <summary>A larger array goes back to the pool when it is empty.</summary>
     private const int KeptBytesMax = 256 * 1024;
 
-    /// <summary>A shorter tail is copied behind its message, so that small messages travel together.</summary>
+    /// <summary>A shorter tail is copied after its message, so that small messages travel together.</summary>
     private const int CopiedTailBytesMax = 8 * 1024;
 
     private readonly PooledBuffer _buffer = new();
@@ -144,7 +144,7 @@ internal sealed class RequestStreamWriter<T>(ClientCall call, Marshaller<T> mars
 
     private RpcException Broken(Exception exception)
     {
-        // The server may have ended the call and said why: that status is read with the responses, so it is not replaced here.
+        // The server may have ended the call with a status: that status is read with the responses, so it is not replaced here.
         if (call.CurrentEnd is { } end)
         {
             return AfterEnd(end);
@@ -152,7 +152,7 @@ internal sealed class RequestStreamWriter<T>(ClientCall call, Marshaller<T> mars
 
         var status = HttpErrors.StatusOf(exception, call.Channel.Address);
         return new RpcException(
-            new Status(status.StatusCode, $"The request stream broke; the responses tell the call's status. {status.Detail}"),
+            new Status(status.StatusCode, $"The request stream broke; read the responses for the call's status. {status.Detail}"),
             Metadata.None, exception);
     }
 

@@ -13,7 +13,7 @@ internal sealed class ResponseStreamReader<T>(ClientCall call, Marshaller<T> mar
 {
     private const int FirstBytes = 16 * 1024;
 
-    /// <summary>Up to here the array is made as large as the prefix asks; beyond, it grows to four times what has arrived.</summary>
+    /// <summary>Up to this size the array is allocated as the prefix requests; beyond it, it grows to four times what arrived.</summary>
     private const int TrustedBytesMax = 1024 * 1024;
 
     /// <summary>A larger array goes back to the pool when it is empty.</summary>
@@ -23,7 +23,7 @@ internal sealed class ResponseStreamReader<T>(ClientCall call, Marshaller<T> mar
     private int _start;
     private int _end;
 
-    /// <summary>Prefix and length of the message in front, once its prefix is here; else 0.</summary>
+    /// <summary>Prefix and length of the next message, once its prefix is here; else 0.</summary>
     private int _frameBytes;
 
     /// <summary>The same of the message before.</summary>
@@ -173,8 +173,8 @@ internal sealed class ResponseStreamReader<T>(ClientCall call, Marshaller<T> mar
     }
 
     /// <summary>
-    /// Where the next bytes go. Behind a large message no more is read than belongs to it (or to one as large as the one
-    /// before), so that large messages of equal size are never moved within the array.
+    /// Returns the space for the next read. For a large message it reads no more than that message (or the size of the previous one), so
+    /// that large messages of equal size are never moved within the array.
     /// </summary>
     private Memory<byte> MakeRoom()
     {
@@ -224,7 +224,7 @@ internal sealed class ResponseStreamReader<T>(ClientCall call, Marshaller<T> mar
         return marshaller.DeserializeTaken(copy, 0, bytes);
     }
 
-    /// <summary>Lets the array go, and keeps what has arrived behind the message on another one.</summary>
+    /// <summary>Hands over the array, and copies the bytes after the message to a new one.</summary>
     private byte[] GiveArray()
     {
         var given = _array;

@@ -1,6 +1,6 @@
 namespace LogBroker.Rpc;
 
-/// <summary>How a call ended: a code and a text for people. Immutable.</summary>
+/// <summary>The result of a call: a code and a human-readable message. Immutable.</summary>
 /// <param name="StatusCode">The code that programs act on.</param>
 /// <param name="Detail">The text for people; empty for <see cref="Rpc.StatusCode.OK"/>.</param>
 public readonly record struct Status(StatusCode StatusCode, string Detail)

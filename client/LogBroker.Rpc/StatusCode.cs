@@ -24,7 +24,7 @@ public enum StatusCode
     /// <summary>Something named by the request does not exist.</summary>
     NotFound = 5,
 
-    /// <summary>What the request would create exists.</summary>
+    /// <summary>The entity to be created already exists.</summary>
     AlreadyExists = 6,
 
     /// <summary>The caller is known and may not do this.</summary>

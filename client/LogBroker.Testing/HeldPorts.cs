@@ -4,9 +4,9 @@ using System.Net.Sockets;
 namespace LogBroker.Testing;
 
 /// <summary>
-/// Reserves loopback ports for servers that start later, and while they are stopped. Each port is held by a socket that is bound and does
-/// not listen. The kernel then gives the port to nobody who asks for any free one, but a server that names it can listen there. Until then
-/// connections are refused. Linux treats sockets with SO_REUSEADDR so, and .NET sets that on all TCP sockets.
+/// Reserves loopback ports for servers that are stopped or start later. Each port is held by a bound socket that does not listen, so the
+/// kernel never assigns it as an ephemeral port, but a server can still bind it explicitly. Until then connections are refused. This relies
+/// on Linux's SO_REUSEADDR, which .NET sets on all TCP sockets.
 /// </summary>
 internal sealed class HeldPorts : IDisposable
 {
@@ -32,6 +32,6 @@ internal sealed class HeldPorts : IDisposable
     /// <summary>All different.</summary>
     public IReadOnlyList<int> Numbers { get; }
 
-    /// <summary>Releases the ports; a server that listens on one goes on.</summary>
+    /// <summary>Releases the ports; a server that listens on one is not affected.</summary>
     public void Dispose() => Array.ForEach(_sockets, s => s.Dispose());
 }

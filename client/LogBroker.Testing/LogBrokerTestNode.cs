@@ -55,16 +55,13 @@ public sealed class LogBrokerTestNode
     /// <summary>True from a start to the next stop, kill or failure.</summary>
     public bool IsRunning => _node is not null;
 
-    /// <summary>Why it ended by itself, such as a failed fsync or its removal from the cluster; null when it did not.</summary>
+    /// <summary>Why the node stopped on its own, such as a failed fsync or its removal from the cluster; null when it did not.</summary>
     public string? Failure => _failure;
 
     /// <summary>Completes when the node has ended, for any reason.</summary>
     public Task Ended => _ended.Task;
 
-    /// <summary>
-    /// True: the disk refuses every write for want of room, and producers get <see cref="ErrorCode.DiskFull"/>. It stays so through
-    /// restarts, until it is false again.
-    /// </summary>
+    /// <summary>While true, every write fails and producers get <see cref="ErrorCode.DiskFull"/>. It persists across restarts.</summary>
     public bool IsDiskFull
     {
         get => _isDiskFull;
@@ -80,7 +77,7 @@ public sealed class LogBrokerTestNode
 
     internal string PeerAddress { get; }
 
-    /// <summary>How it finds its cluster from its next start on: the key and its value. Null for a node alone.</summary>
+    /// <summary>The cluster setting (key and value) for its next start. Null for a standalone node.</summary>
     internal (ConfigKey Key, string Value)? Cluster { get; set; }
 
     internal Broker? Broker => _node?.Broker;
@@ -120,7 +117,7 @@ public sealed class LogBrokerTestNode
     /// </summary>
     public Task KillAsync() => EndAsync(static node => node.KillAsync(), isKill: true);
 
-    /// <summary>Breaks the connections of clients and accepts none. Otherwise the node goes on, and keeps its leaderships.</summary>
+    /// <summary>Closes client connections and refuses new ones. The node keeps running, and keeps its leaderships.</summary>
     public async Task RefuseConnectionsAsync()
     {
         if (_node is { } node)
@@ -156,7 +153,7 @@ public sealed class LogBrokerTestNode
         && (Cluster is null || !nodes.Select(n => n.Id)
             .Except(broker.DescribeCluster().Nodes.Where(n => n.Registered is not null).Select(n => n.Node.Value)).Any());
 
-    /// <summary>The broker asks for the end of its process. The rest is done elsewhere, because the caller is one of its threads.</summary>
+    /// <summary>Handles a fatal failure of the broker. The shutdown runs elsewhere, because the caller is a broker thread.</summary>
     internal void Fail(string what, NodeDisk of, NodeState state)
     {
         if (!of.IsCut && _failure is null)

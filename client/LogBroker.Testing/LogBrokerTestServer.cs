@@ -38,7 +38,7 @@ public sealed class LogBrokerTestServer : IAsyncDisposable
     /// <summary>The nodes, in order of id; the first has id 1. Those that were removed from the cluster stay in the list.</summary>
     public IReadOnlyList<LogBrokerTestNode> Nodes => _nodes;
 
-    /// <summary>What clients connect to: HOST:PORT of each node, separated by commas.</summary>
+    /// <summary>The bootstrap servers: HOST:PORT of each node, separated by commas.</summary>
     public string Servers => string.Join(',', Nodes.Select(n => n.Server));
 
     /// <summary>
@@ -56,8 +56,8 @@ public sealed class LogBrokerTestServer : IAsyncDisposable
         StartAsync(new LogBrokerTestServerOptions { TimeProvider = timeProvider ?? TimeProvider.System }, cancellationToken);
 
     /// <summary>Starts the nodes. They serve when this returns, and three have formed a cluster.</summary>
-    /// <exception cref="ArgumentOutOfRangeException">Neither one node nor three were asked for.</exception>
-    /// <exception cref="LogBrokerException">A node cannot start: a bad configuration, say.</exception>
+    /// <exception cref="ArgumentOutOfRangeException">The number of nodes is neither one nor three.</exception>
+    /// <exception cref="LogBrokerException">A node cannot start, for example with a bad configuration.</exception>
     /// <exception cref="TimeoutException">They did not serve within <see cref="LogBrokerTestServerOptions.StartTimeout"/>.</exception>
     public static async Task<LogBrokerTestServer> StartAsync(
         LogBrokerTestServerOptions options, CancellationToken cancellationToken = default)

@@ -5,7 +5,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace LogBroker.Testing;
 
-/// <summary>How a <see cref="LogBrokerTestServer"/> is made. Immutable.</summary>
+/// <summary>The options of a <see cref="LogBrokerTestServer"/>. Immutable.</summary>
 public sealed record LogBrokerTestServerOptions
 {
     /// <summary>Nodes: 1 or 3. Default 1.</summary>
@@ -21,8 +21,8 @@ public sealed record LogBrokerTestServerOptions
     public bool ServesKafka { get; init; }
 
     /// <summary>
-    /// The time of day of records, retention, tombstones and the TTL of tables. Timeouts use the running time of the machine, because
-    /// sockets do. Default: the system clock.
+    /// The wall clock for records, retention, tombstones and table TTLs. Timeouts use the machine's monotonic clock, because sockets do.
+    /// Default: the system clock.
     /// </summary>
     public TimeProvider TimeProvider { get; init; } = TimeProvider.System;
 
@@ -35,10 +35,10 @@ public sealed record LogBrokerTestServerOptions
     /// <summary>Receives the log of the nodes. Default: nothing is logged.</summary>
     public ILoggerFactory LoggerFactory { get; init; } = NullLoggerFactory.Instance;
 
-    /// <summary>How long the start may take. Default 30 seconds.</summary>
+    /// <summary>The startup timeout. Default 30 seconds.</summary>
     public TimeSpan StartTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>True on Windows and macOS, and where the configuration asks for the ways of those.</summary>
+    /// <summary>True on Windows and macOS, and where the configuration selects the portable disk.</summary>
     internal bool IsPortable => !HostSystem.CallsLinux || Configuration.Any(setting =>
         string.Equals(setting.Key, ConfigTable.Disk.Name, StringComparison.OrdinalIgnoreCase)
         && string.Equals(setting.Value, HostSystem.Portable, StringComparison.OrdinalIgnoreCase));

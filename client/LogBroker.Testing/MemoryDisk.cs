@@ -2,10 +2,7 @@ using LogBroker.Storage;
 
 namespace LogBroker.Testing;
 
-/// <summary>
-/// A disk in memory. Files use room only for what was written to them. Syncs do nothing, because the memory outlives every node of the
-/// test. Thread-safe.
-/// </summary>
+/// <summary>An in-memory disk with sparse files. Syncs do nothing, because the memory outlives every node. Thread-safe.</summary>
 internal sealed class MemoryDisk : IDisk
 {
     private const long BytesTotal = 1L << 40;

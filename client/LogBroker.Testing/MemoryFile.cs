@@ -2,7 +2,7 @@ using LogBroker.Storage;
 
 namespace LogBroker.Testing;
 
-/// <summary>A sparse file in memory: pages that were never written are zeros and take no room. Thread-safe.</summary>
+/// <summary>A sparse file in memory: pages that were never written are zeros and take no space. Thread-safe.</summary>
 internal sealed class MemoryFile
 {
     private const int PageBytes = 64 * 1024;

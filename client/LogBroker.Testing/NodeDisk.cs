@@ -3,8 +3,8 @@ using LogBroker.Storage;
 namespace LogBroker.Testing;
 
 /// <summary>
-/// The disk as one life of a node sees it, over a disk that stays. It can be full, stop, fail a sync, and be cut off for good, as it is for
-/// a killed process. Thread-safe.
+/// One node run's view of a persistent disk. It can be full, stall, fail a sync, or be disconnected permanently, as for a killed process.
+/// Thread-safe.
 /// </summary>
 internal sealed class NodeDisk(IDisk disk) : IDisk, IDisposable
 {
@@ -14,7 +14,6 @@ internal sealed class NodeDisk(IDisk disk) : IDisk, IDisposable
     private volatile bool _isCut;
     private int _syncsToFail;
 
-    /// <summary>True for a disk without room.</summary>
     public bool IsFull { get; set; }
 
     /// <summary>True after <see cref="Cut"/>.</summary>
@@ -33,7 +32,7 @@ internal sealed class NodeDisk(IDisk disk) : IDisk, IDisposable
         _runs.Set();
     }
 
-    /// <summary>Closes what the killed process had open. Nobody uses the disk any more.</summary>
+    /// <summary>Closes the files that the killed process had open. Call when the disk is no longer in use.</summary>
     public void Dispose()
     {
         IDisposable[] held;

@@ -2,7 +2,7 @@ using LogBroker.Storage;
 
 namespace LogBroker.Testing;
 
-/// <summary>The state store as one life of a node sees it: after <see cref="Cut"/> it refuses everything. Thread-safe.</summary>
+/// <summary>One node run's view of the state store: after <see cref="Cut"/> it refuses everything. Thread-safe.</summary>
 internal sealed class NodeState(IStateStore store) : IStateStore
 {
     private volatile bool _isCut;

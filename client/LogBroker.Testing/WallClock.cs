@@ -1,6 +1,6 @@
 namespace LogBroker.Testing;
 
-/// <summary>The time of day of another clock, with the running time and the timers of the machine. Thread-safe as that clock is.</summary>
+/// <summary>Combines another clock's wall time with the machine's monotonic time and timers. As thread-safe as that clock.</summary>
 internal sealed class WallClock(TimeProvider timeOfDay) : TimeProvider
 {
     public override DateTimeOffset GetUtcNow() => timeOfDay.GetUtcNow();

@@ -1,13 +1,13 @@
 namespace LogBroker.Kafka;
 
-/// <summary>What stands in front of every request.</summary>
+/// <summary>The header of every request.</summary>
 /// <param name="Key">The key of the API, known or not.</param>
 /// <param name="Version">The version of the message.</param>
-/// <param name="CorrelationId">Comes back in front of the answer.</param>
+/// <param name="CorrelationId">Echoed in the response header.</param>
 /// <param name="ClientId">The client's name for itself, or null.</param>
 public readonly record struct KafkaHeader(short Key, short Version, int CorrelationId, string? ClientId)
 {
-    /// <summary>Reads the header of a frame. For a key or version that is not known here the reader stays behind the client id.</summary>
+    /// <summary>Reads the header of a frame. For an unknown key or version, the reader stops after the client id.</summary>
     /// <exception cref="KafkaFormatException">The bytes are no header.</exception>
     public static KafkaHeader Read(ref KafkaReader reader)
     {
@@ -34,12 +34,12 @@ public readonly record struct KafkaHeader(short Key, short Version, int Correlat
         }
     }
 
-    /// <summary>Writes the header of the answer to this request.</summary>
+    /// <summary>Writes the header of the response to this request.</summary>
     public void WriteAnswer(ref KafkaWriter writer)
     {
         writer.Int32(CorrelationId);
 
-        // ApiVersions answers in the old form always: the client may not know yet what the broker reads.
+        // ApiVersions always uses the old header format, because the client may not know the broker's versions yet.
         if (Key != (short)KafkaApi.ApiVersions && KafkaApis.Find(Key) is { } api && Version >= api.FlexibleFrom)
         {
             writer.Varint(0);

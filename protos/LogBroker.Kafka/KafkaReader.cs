@@ -196,7 +196,7 @@ public ref struct KafkaReader
         return values;
     }
 
-    /// <summary>Passes over a tagged field that nobody knows.</summary>
+    /// <summary>Skips an unknown tagged field.</summary>
     public void Skip(uint size) => Take(size > int.MaxValue ? int.MaxValue : (int)size);
 
     /// <summary>Passes over all tagged fields of a struct that has none of its own.</summary>
@@ -209,7 +209,7 @@ public ref struct KafkaReader
         }
     }
 
-    /// <summary>Makes sure that a tagged field had the size that it said.</summary>
+    /// <summary>Checks that a tagged field had its declared size.</summary>
     public readonly void Expect(long consumed)
     {
         if (_bytes.Consumed != consumed)
@@ -218,7 +218,7 @@ public ref struct KafkaReader
         }
     }
 
-    /// <summary>What is said about a null where none is allowed.</summary>
+    /// <summary>The exception for a null where none is allowed.</summary>
     internal static KafkaFormatException Null(string what) => new($"a {what} is null that must not be");
 
     private static KafkaFormatException Short() => new("the message ends too early");

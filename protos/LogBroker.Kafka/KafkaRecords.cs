@@ -2,9 +2,7 @@ using System.Buffers;
 
 namespace LogBroker.Kafka;
 
-/// <summary>
-/// Record batches inside a message: bytes, or so many bytes of a source that whoever sends the message knows how to write. Immutable.
-/// </summary>
+/// <summary>Record batches in a message: either bytes, or a length and a source that the sender writes from. Immutable.</summary>
 public readonly struct KafkaRecords
 {
     private readonly bool _isThere;
@@ -40,7 +38,7 @@ public readonly struct KafkaRecords
     /// <summary>Where the bytes are, or null.</summary>
     public object? Source { get; }
 
-    /// <summary>How many bytes there are.</summary>
+    /// <summary>The size in bytes.</summary>
     public int Length { get; }
 }
 

@@ -25,7 +25,7 @@ public readonly ref struct KafkaWriter(IBufferWriter<byte> output)
         output.Advance(2);
     }
 
-    /// <summary>Two bytes that say what went wrong, of which the output hears.</summary>
+    /// <summary>Writes an error code and reports it to the output.</summary>
     public void ErrorCode(short value)
     {
         Int16(value);

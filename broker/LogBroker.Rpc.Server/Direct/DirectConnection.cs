@@ -68,7 +68,7 @@ internal sealed class DirectConnection
         }
     }
 
-    /// <summary>Closes the connection at once, which ends a read or a flush that waits.</summary>
+    /// <summary>Closes the connection immediately, ending any pending read or flush.</summary>
     public void Abort() => _connection.Abort();
 
     /// <summary>Ends the call's use of the pipes.</summary>

@@ -6,7 +6,7 @@ namespace LogBroker.Rpc;
 /// </summary>
 internal static class DirectProtocol
 {
-    /// <summary>The request header that asks for a ticket. Its value is <see cref="Version"/>.</summary>
+    /// <summary>The request header that requests a ticket. Its value is <see cref="Version"/>.</summary>
     public const string RequestHeader = "logbroker-direct";
 
     public const string Version = "1";
@@ -20,10 +20,10 @@ internal static class DirectProtocol
     /// <summary>The flag byte of <see cref="SwitchMarker"/>. No message of gRPC has it.</summary>
     public const byte SwitchFlag = 0x40;
 
-    /// <summary>Stands in the place of a message, and says that this direction of the call continues on the other connection.</summary>
+    /// <summary>Sent instead of a message, to signal that this direction of the call continues on the other connection.</summary>
     public static ReadOnlyMemory<byte> SwitchMarker { get; } = new byte[] { SwitchFlag, 0, 0, 0, 0 };
 
-    /// <summary>The client's first bytes, before the ticket. They end a line, so that an HTTP proxy refuses them at once.</summary>
+    /// <summary>The client's first bytes, before the ticket. They end a line, so that an HTTP proxy refuses them immediately.</summary>
     public static ReadOnlySpan<byte> Preface => "LOGBROKER DIRECT/1\r\n\r\n"u8;
 
     /// <summary>The server's response to a valid ticket.</summary>

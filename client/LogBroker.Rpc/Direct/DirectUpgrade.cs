@@ -11,7 +11,7 @@ internal sealed class DirectUpgrade(ClientCall call, Func<Stream, Task> switchRe
     /// <summary>A call with fewer responses is not worth a connection.</summary>
     public const int ResponsesBefore = 4;
 
-    /// <summary>How long the server may take to say on HTTP/2 why it has closed the connection.</summary>
+    /// <summary>How long the server may take to report on HTTP/2 why it has closed the connection.</summary>
     private static readonly TimeSpan StatusWait = TimeSpan.FromSeconds(1);
 
     private Stream? _stream;
