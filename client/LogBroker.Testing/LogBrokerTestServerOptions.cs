@@ -27,7 +27,7 @@ public sealed record LogBrokerTestServerOptions
     public TimeProvider TimeProvider { get; init; } = TimeProvider.System;
 
     /// <summary>
-    /// Configuration by the names of docs/reference/configuration.md, such as <c>TopicDefaults:Partitions</c>. Addresses, node ids and directories
+    /// Settings as named in docs/reference/configuration.md, such as <c>TopicDefaults:Partitions</c>. Addresses, node ids and directories
     /// are the test server's own.
     /// </summary>
     public IReadOnlyDictionary<string, string> Configuration { get; init; } = new Dictionary<string, string>();

@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace LogBroker.Storage;
 
-/// <summary>Moving a directory aside and removing it with all that it holds. No state; any thread.</summary>
+/// <summary>Moves directories aside and deletes them recursively. Stateless; any thread.</summary>
 internal static class DirectoryTree
 {
     /// <summary>The first path of prefix, number and suffix that no directory has.</summary>
@@ -11,8 +11,8 @@ internal static class DirectoryTree
         .First(path => !disk.DirectoryExists(path));
 
     /// <summary>
-    /// Removes a directory. If the volume itself has put something into it (an open file on NFS, the index of a storage box), it stays and
-    /// the next start tries again.
+    /// Removes a directory. If the volume has put its own entries into it (an open file on NFS, a NAS index), it stays and the next start
+    /// tries again.
     /// </summary>
     public static void Delete(IDisk disk, string path)
     {

@@ -22,7 +22,7 @@ public sealed class DiskFullException(string operation, string path, int errno)
 public sealed class DiskBusyException(string operation, string path, int errno, string reason)
     : DiskException(operation, path, errno, reason);
 
-/// <summary>Bytes could not be read. What they were is unknown; other files may be fine.</summary>
+/// <summary>Bytes could not be read. Other files may be fine.</summary>
 public sealed class DiskReadException(string operation, string path, int errno, string reason)
     : DiskException(operation, path, errno, reason);
 

@@ -22,9 +22,8 @@ public readonly record struct DiskEntry(string Name, bool IsDirectory);
 public readonly record struct DiskSpace(long FreeBytes, long TotalBytes);
 
 /// <summary>
-/// Every access of the broker to files. It is implemented for Linux (<see cref="OsDisk"/>), for all systems
-/// (<see cref="PortableDisk"/>), and by a simulation that forgets, tears and fails on demand. One suite of tests holds all of them to this
-/// contract. Thread-safe.
+/// All file access of the broker. Implemented for Linux (<see cref="OsDisk"/>), for all systems (<see cref="PortableDisk"/>), and by a
+/// simulation that loses, tears and fails writes on demand. One test suite checks this contract for all of them. Thread-safe.
 /// </summary>
 /// <remarks>
 /// Nothing is durable until it is synced: bytes and length by <see cref="IDiskFile.SyncData"/> of the file; the name of a file or
@@ -52,10 +51,10 @@ public interface IDisk
     /// <summary>Removes an empty directory.</summary>
     void DeleteDirectory(string path);
 
-    /// <summary>Removes a name; the file itself lives until it is closed and unmapped. Nothing happens when there is none.</summary>
+    /// <summary>Unlinks a file; its data lives until it is closed and unmapped. Nothing happens when there is none.</summary>
     void DeleteFile(string path);
 
-    /// <summary>Gives a file or directory another name in one step, replacing a file of that name.</summary>
+    /// <summary>Renames a file or directory atomically, replacing a file of that name.</summary>
     void Rename(string from, string to);
 
     /// <summary>Makes the names in a directory durable.</summary>
@@ -89,9 +88,7 @@ public interface IDiskFile : IDisposable
     /// <summary>Its length now.</summary>
     long Length { get; }
 
-    /// <summary>
-    /// True when it has one of the last descriptors that the process may have. .NET needs those, so the owner should close other files.
-    /// </summary>
+    /// <summary>True when it uses one of the last descriptors. .NET needs those, so the owner should close other files.</summary>
     bool TookLastDescriptors => false;
 
     /// <summary>Reads until <paramref name="destination"/> is full or the file ends; returns the number of bytes.</summary>
@@ -124,15 +121,13 @@ public interface IDiskFile : IDisposable
     /// <summary>Truncates the file, or extends it sparsely with zeros. The extension may be gone after reopening.</summary>
     void SetLength(long length);
 
-    /// <summary>Makes bytes and length durable (fdatasync). A failure means that they may be lost for good: never retry.</summary>
+    /// <summary>Makes bytes and length durable (fdatasync). A failure means that they may be lost permanently: never retry.</summary>
     void SyncData();
 
     /// <summary>As <see cref="SyncData"/>, and all metadata too (fsync): after a truncation.</summary>
     void Sync();
 
-    /// <summary>
-    /// Start of the first range at or after <paramref name="from"/> that may hold other bytes than zeros; -1 if there is none.
-    /// </summary>
+    /// <summary>Start of the first range at or after <paramref name="from"/> that may hold non-zero bytes; -1 if there is none.</summary>
     long FindData(long from);
 
     /// <summary>Hints that a range will be read soon. Does not wait for it to load.</summary>

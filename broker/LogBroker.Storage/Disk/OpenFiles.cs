@@ -10,10 +10,7 @@ namespace LogBroker.Storage;
 /// </remarks>
 internal sealed class OpenFiles(IDisk disk, IFatalFailure fatal, int filesMax)
 {
-    /// <summary>
-    /// How many descriptors these files leave free. .NET needs some to make a thread or load an assembly, and ends the process without
-    /// them.
-    /// </summary>
+    /// <summary>Descriptors left free for .NET, which exits if it has none to create a thread or load an assembly.</summary>
     public const int KeptForRuntime = 32;
 
     /// <summary>Bounds the search for a file that needs no sync. After a long recovery there is none among thousands.</summary>
@@ -21,7 +18,7 @@ internal sealed class OpenFiles(IDisk disk, IFatalFailure fatal, int filesMax)
 
     private readonly Lock _gate = new();
 
-    // Guarded by _gate. The hand goes round; a file that was used since it last came by is passed over once.
+    // Guarded by _gate. Clock eviction: a file that was used since the last pass is skipped once.
     private readonly List<SegmentFile> _open = [];
     private int _hand;
 

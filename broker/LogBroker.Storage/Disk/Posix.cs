@@ -25,9 +25,7 @@ internal static unsafe partial class Posix
     /// <summary>For <see cref="PWriteV2"/>: writeback starts immediately, and new pages are dropped after it (RWF_DONTCACHE).</summary>
     public const int WriteUncached = 0x80;
 
-    /// <summary>
-    /// For <see cref="FControl"/>: another descriptor for the same file, which child processes do not get (F_DUPFD_CLOEXEC).
-    /// </summary>
+    /// <summary>For <see cref="FControl"/>: duplicates a descriptor, with close-on-exec (F_DUPFD_CLOEXEC).</summary>
     public const int DuplicateClosedOnExec = 1030;
 
     public const int LockExclusiveNonBlocking = 6;

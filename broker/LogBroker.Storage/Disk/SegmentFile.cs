@@ -5,7 +5,7 @@ namespace LogBroker.Storage;
 
 /// <summary>
 /// The file of a segment. It is open while it is used, and afterwards for as long as <see cref="OpenFiles"/> leaves it open. Every call
-/// works at any time; a closed file is opened again. Thread-safe, except that nothing may run beside <see cref="Dispose"/>.
+/// works at any time; a closed file is opened again. Thread-safe, except that nothing may run concurrently with <see cref="Dispose"/>.
 /// </summary>
 internal sealed class SegmentFile : IDiskFile
 {
@@ -14,7 +14,7 @@ internal sealed class SegmentFile : IDiskFile
     private readonly OpenFiles _files;
     private readonly Lock _gate = new(); // held while it is opened or closed
 
-    // Calls under way, or NotOpen. With a call under way, or the gate held, _file stays as it is.
+    // The number of calls in flight, or NotOpen. _file does not change during a call or while the gate is held.
     private int _users;
     private IDiskFile? _file;
 

@@ -3,7 +3,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Storage;
 
-/// <summary>Names of the files of a partition: twenty digits of the base offset and what the file is.</summary>
+/// <summary>The file names of a partition: the base offset in twenty digits, and an extension.</summary>
 internal static class SegmentName
 {
     public const string Log = ".log";

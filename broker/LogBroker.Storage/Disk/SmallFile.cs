@@ -3,7 +3,7 @@ namespace LogBroker.Storage;
 /// <summary>Files that are always written whole. No state; any thread.</summary>
 public static class SmallFile
 {
-    /// <summary>Writes a file aside and renames it: a crash leaves the old one or the new one. Durable when it returns.</summary>
+    /// <summary>Replaces a file atomically through a temporary one. Durable when it returns.</summary>
     /// <exception cref="DiskException">The file system refused.</exception>
     public static void Replace(IDisk disk, string directory, string name, ReadOnlySpan<byte> content)
     {

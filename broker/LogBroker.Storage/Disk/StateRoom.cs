@@ -40,9 +40,7 @@ internal static class StateRoom
             : throw new DiskFullException($"open (with {space.FreeBytes} bytes free, {needed} needed)", directory, LinuxErrno.Enospc);
     }
 
-    /// <summary>
-    /// Frees the blocks after the ends of files that a killed process had reserved. Setting a file to its own length does that.
-    /// </summary>
+    /// <summary>Frees the blocks that a killed process had preallocated, by setting each file to its own length.</summary>
     private static void GiveBackWhatWasTaken(IDisk disk, string[] paths)
     {
         foreach (string path in paths)

@@ -6,7 +6,7 @@ namespace LogBroker.Storage;
 /// </summary>
 internal static class VolumeEntry
 {
-    /// <summary>Of file systems: where a check puts what it found, quotas; and the bins of Windows on a shared volume.</summary>
+    /// <summary>File system entries: fsck's findings, quota files, and Windows recycle bins on a shared volume.</summary>
     private static readonly string[] Names =
         ["lost+found", "aquota.user", "aquota.group", "quota.user", "quota.group", "System Volume Information", "$RECYCLE.BIN"];
 

@@ -221,9 +221,7 @@ public sealed class FlushQueue : IWorker, IDisposable
         }
     }
 
-    /// <summary>
-    /// Syncs one log. When it ran into a limit of the system before it synced anything, it has no mark and is tried again.
-    /// </summary>
+    /// <summary>Syncs one log. If it hits a system limit before syncing anything, it gets no mark and is retried.</summary>
     private void SyncOne(int at)
     {
         try

@@ -139,7 +139,7 @@ internal sealed class LogAppender(PublishedLog log, LogEnd end, SegmentRoller ro
         return new AppendOutcome(done, first, null);
     }
 
-    /// <summary>The segment for a batch: the open one, or a new one after a roll.</summary>
+    /// <summary>The segment for a batch: the active one, or a new one after a roll.</summary>
     private Segment SegmentFor(ReadOnlySpan<byte> batch, long nowMs)
     {
         if (log.Map.Tail is not { } tail)

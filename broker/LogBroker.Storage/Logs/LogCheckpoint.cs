@@ -51,9 +51,7 @@ internal sealed class LogCheckpoint(PublishedLog log, AppendTimes appendTimes)
     public void AddSegments(StateBatch batch, FlushMark mark) =>
         RecoveryCheckpoint.StoreSegments(batch, log.Id, Facts(mark.TailBase));
 
-    /// <summary>
-    /// Adds a whole checkpoint that does not know the lengths of some segments, so that recovery takes their files as they are.
-    /// </summary>
+    /// <summary>Adds a full checkpoint that omits some segments' lengths, so that recovery accepts their files as they are.</summary>
     public void AddWithout(HashSet<Offset> forgotten, StateBatch batch, FlushMark mark)
     {
         AddMark(batch, mark);

@@ -41,7 +41,7 @@ internal sealed class LogEnd(PublishedLog log)
         }
     }
 
-    /// <summary>As the other, with one write for all batches. A backlog is not kept in the page cache.</summary>
+    /// <summary>Like the other overload, with one write for all batches. A backlog is not kept in the page cache.</summary>
     public void Write(Segment tail, ReadOnlySpan<ReadOnlyMemory<byte>> batches, bool isBacklog)
     {
         try

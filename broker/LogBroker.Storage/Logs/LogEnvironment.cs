@@ -60,9 +60,7 @@ public sealed class LogEnvironment
     /// <summary>The progress of recoveries.</summary>
     public ScanProgress Scans { get; } = new();
 
-    /// <summary>
-    /// Called before voter lists are stored: <see cref="DataDirectory.RaiseFormat"/> (R44). Logs outside a data directory need none.
-    /// </summary>
+    /// <summary>Runs <see cref="DataDirectory.RaiseFormat"/> before voter sets are stored (R44). Null outside a data directory.</summary>
     public Action? RaiseFormat { get; init; }
 
     /// <summary>Where recovery and damage are reported.</summary>

@@ -70,9 +70,7 @@ public sealed class LogEpochs
         return at < 0 ? null : at == _rows.Length - 1 ? logEnd : _rows[at + 1].Start;
     }
 
-    /// <summary>
-    /// The greatest epoch of the table below a given one, which need not be in the table; <see cref="Epoch.None"/> if there is none.
-    /// </summary>
+    /// <summary>The greatest known epoch below the given one, which need not be known; else <see cref="Epoch.None"/>.</summary>
     public Epoch GreatestBelow(Epoch epoch)
     {
         for (int i = _rows.Length - 1; i >= 0; i--)

@@ -11,7 +11,7 @@ internal sealed class LogFlush(PublishedLog log)
     private int _isWanted;
     private int _cuts; // of the writer; read by the flush thread under the gate
 
-    /// <summary>Up to where the writer knows the log to be durable, with the place in its file.</summary>
+    /// <summary>The durable position as known to the writer, with its file position.</summary>
     public FlushMark LastMark { get; private set; } =
         new(log.Bounds.Durable, 0, log.Bounds.TailBase, log.Bounds.TailBytes);
 
@@ -34,9 +34,7 @@ internal sealed class LogFlush(PublishedLog log)
 
     public void Exit() => log.FlushGate.Exit();
 
-    /// <summary>
-    /// Syncs everything appended so far: first names, then files in the order of their offsets (R9 e). Under the flush gate.
-    /// </summary>
+    /// <summary>Syncs all appends: first the directory, then the files in offset order (R9 e). Call under the flush gate.</summary>
     public FlushMark SyncFiles()
     {
         LogBounds bounds = log.Bounds;

@@ -1,9 +1,6 @@
 namespace LogBroker.Storage;
 
-/// <summary>
-/// Where in a segment an offset is: the indexes of its files, which are rebuilt when they cannot be used, and the places where reads ended.
-/// Any thread.
-/// </summary>
+/// <summary>Maps offsets to file positions, using segment indexes (rebuilt when unusable) and read cursors. Any thread.</summary>
 internal sealed class LogIndexes(PublishedLog log)
 {
     /// <summary>Where reads ended.</summary>

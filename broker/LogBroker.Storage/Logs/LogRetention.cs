@@ -2,9 +2,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Storage;
 
-/// <summary>
-/// Advances the log start, and deletes the segments before it (R26). The new start is durable before files go. Owner: the writer.
-/// </summary>
+/// <summary>Advances the log start durably, then deletes the segments before it (R26). Owner: the writer.</summary>
 internal sealed class LogRetention(PublishedLog log, SegmentRoller roller, LogFlush flush, LogCheckpoint checkpoint)
 {
     private EpochRow? _startToStoreAgain;

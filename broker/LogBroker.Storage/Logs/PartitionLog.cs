@@ -98,7 +98,7 @@ public sealed class PartitionLog : IDisposable
     public Offset CleanedUpto => _compacted.CleanedUpto;
 
     /// <summary>
-    /// The offset after the last tombstone that a compaction of this replica removed because its time was over. A reader that has not
+    /// The offset after the last tombstone that a compaction of this replica removed because it had expired. A reader that has not
     /// reached it may have missed a deletion. It never goes back, and is published before the segments are replaced. Any thread.
     /// </summary>
     public Offset TombstonesDroppedUpTo => _compacted.TombstonesDroppedUpTo;
@@ -119,9 +119,7 @@ public sealed class PartitionLog : IDisposable
 
     internal LogCheckpoint Checkpoint { get; }
 
-    /// <summary>
-    /// Opens the log in a directory, recovering it first (R20). Call once per directory and process.
-    /// </summary>
+    /// <summary>Recovers and opens the log in a directory (R20). Call once per directory and process.</summary>
     /// <exception cref="DiskException">The directory could not be read or repaired; after <see cref="DiskFailedException"/> the process
     /// must end.</exception>
     public static LogOpening Open(LogEnvironment env, PartitionId id, string directory, TopicConfig config, LogOpenOptions options)

@@ -11,7 +11,7 @@ public readonly record struct ReplicationOutcome(LogPosition Position, BrokerErr
 /// <summary>Implements <see cref="PartitionLog.AppendReplicated"/>. Owner: the writer.</summary>
 internal sealed class ReplicatedAppender(PublishedLog log, LogAppender appender)
 {
-    /// <summary>So many of the newest bytes of a partition stay in the page cache when a replica catches up: readers want those.</summary>
+    /// <summary>The newest bytes of a partition that stay in the page cache while a replica catches up, for consumers.</summary>
     internal const long CachedBytes = 64 * 1024 * 1024;
 
     public ReplicationOutcome Append(Memory<byte> items, Epoch epochMax, long nowMs, long? sinceMs, Offset committed)

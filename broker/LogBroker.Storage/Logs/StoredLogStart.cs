@@ -22,7 +22,7 @@ internal static class StoredLogStart
     public static void Put(StateBatch batch, PartitionId partition, EpochRow start) =>
         batch.Put(StateKey.Of(partition, StateKind.LogStart), Encode(start));
 
-    /// <summary>Adds the new log start of a reset, and the note that the present files are void.</summary>
+    /// <summary>Adds the new log start of a reset, and a flag that voids the current files.</summary>
     public static void BeginReset(StateBatch batch, PartitionId partition, EpochRow start)
     {
         Put(batch, partition, start);

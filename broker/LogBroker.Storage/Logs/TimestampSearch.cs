@@ -45,7 +45,7 @@ internal sealed class TimestampSearch(PublishedLog log, LogIndexes indexes)
             return found;
         }
 
-        // The newest one was deleted, or is not committed yet. Halving finds the largest of the others.
+        // The newest one was deleted, or is not committed yet. A binary search finds the largest of the others.
         found = Find(0, limit);
         Result<TimestampHit?> largest = found;
         while (found.IsOk && largest.Value is { } hit && hit.TimestampMs + 1 < aboveAll)

@@ -40,15 +40,13 @@ public enum TopicCleanup
     CompactAndDelete = Delete | Compact,
 }
 
-/// <summary>
-/// The effective configuration of one topic, all defaults filled in. Immutable; keys and units as in docs/reference/configuration.md.
-/// </summary>
+/// <summary>A topic's effective configuration, with defaults. Immutable; keys as in docs/reference/configuration.md.</summary>
 public sealed record TopicConfig
 {
-    /// <summary>retention.ms: records appended longer ago may be deleted; -1 keeps them for ever. Default 7 days.</summary>
+    /// <summary>retention.ms: records appended longer ago may be deleted; -1 keeps them forever. Default 7 days.</summary>
     public long RetentionMs { get; init; } = 7L * 24 * 3600 * 1000;
 
-    /// <summary>retention.bytes: oldest segments beyond this size of a partition may be deleted; -1 is no bound.</summary>
+    /// <summary>retention.bytes: oldest segments beyond this size of a partition may be deleted; -1 is no limit.</summary>
     public long RetentionBytes { get; init; } = -1;
 
     /// <summary>segment.bytes: a segment is rolled before it grows beyond this.</summary>
@@ -72,7 +70,7 @@ public sealed record TopicConfig
     /// <summary>durability.</summary>
     public TopicDurability Durability { get; init; }
 
-    /// <summary>table.ttl.ms: older records are not found by key; -1 is no bound.</summary>
+    /// <summary>table.ttl.ms: older records are not found by key; -1 is no limit.</summary>
     public long TableTtlMs { get; init; } = -1;
 
     /// <summary>cleanup.policy.</summary>

@@ -2,7 +2,7 @@ namespace LogBroker.Storage;
 
 /// <summary>
 /// The mapped segments of all logs of a data directory. A segment is mapped when it is read. At the limit, the oldest mapping that is not
-/// in use makes way; if all are in use, the read is copied. No read waits or fails for lack of a mapping. Thread-safe: a hit takes no
+/// in use is evicted; if all are in use, the read is copied. No read waits or fails for lack of a mapping. Thread-safe: a hit takes no
 /// lock, and no system call is made under the lock.
 /// </summary>
 public sealed class MappingCache
@@ -124,7 +124,7 @@ public sealed class MappingCache
 
     private bool IsExpired(SegmentMapping mapping) => _env.Time.GetElapsedTime(mapping.CreatedAt) >= AgeMax;
 
-    /// <summary>Takes a free place within the limit, or the place of a mapping that it evicts.</summary>
+    /// <summary>Reserves a slot within the limit, evicting a mapping if needed.</summary>
     private bool TryReserve()
     {
         SegmentMapping? evicted;

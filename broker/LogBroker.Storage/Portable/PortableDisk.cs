@@ -25,7 +25,7 @@ public sealed class PortableDisk : IDisk
     {
     }
 
-    /// <summary>With the ways of Windows to rename and delete, on whatever system.</summary>
+    /// <summary>Uses Windows rename and delete semantics on any system.</summary>
     internal PortableDisk(WindowsNames? windows) => _windows = windows;
 
     /// <inheritdoc/>

@@ -34,7 +34,7 @@ internal static class PortableErrors
     /// <summary>The number that Linux has for an errno of this system.</summary>
     public static int OfUnix(int errno) => OperatingSystem.IsLinux() ? errno : OfMacOS(errno);
 
-    /// <summary>The numbers up to 34 are the same everywhere, but for that of EAGAIN.</summary>
+    /// <summary>The numbers up to 34 are the same everywhere, except for EAGAIN.</summary>
     internal static int OfMacOS(int errno) => errno switch
     {
         35 => LinuxErrno.Eagain,

@@ -46,7 +46,7 @@ internal sealed class PortableFile(string path, SafeFileHandle handle) : IDiskFi
         RandomAccess.FlushToDisk(file);
 #pragma warning restore RS0030
 
-        // On Unix .NET 10 takes a failed sync for a good one, but leaves its errno. Other numbers may come from a call that succeeded.
+        // On Unix .NET 10 reports a failed sync as successful, but leaves its errno. Other numbers may come from a call that succeeded.
         int errno = Marshal.GetLastPInvokeError();
         if (!OperatingSystem.IsWindows()
             && PortableErrors.OfUnix(errno) is LinuxErrno.Eio or LinuxErrno.Enospc or LinuxErrno.Edquot or LinuxErrno.Erofs)

@@ -1,9 +1,9 @@
 namespace LogBroker.Storage;
 
 /// <summary>
-/// Renames and deletes as <see cref="IDisk"/> promises, by the rules of Windows. There a file that is open may be renamed, but not be
-/// replaced, and may keep its name after its deletion. A directory with an open file in it cannot be renamed. And virus scanners and
-/// indexers hold files for moments. Throws what .NET throws. Thread-safe.
+/// Implements the renames and deletes of <see cref="IDisk"/> on Windows. There an open file can be renamed but not replaced, and may keep
+/// its name after deletion; a directory with an open file cannot be renamed; and virus scanners and indexers hold files briefly. Throws
+/// .NET's exceptions. Thread-safe.
 /// </summary>
 /// <param name="move">One rename of the system, which replaces a file where it can.</param>
 internal sealed class WindowsNames(Action<string, string> move)
@@ -59,7 +59,7 @@ internal sealed class WindowsNames(Action<string, string> move)
     /// <summary>Frees the name immediately, even while the file is open.</summary>
     public void Delete(string path) => Discard(MoveAside(path, DeletedSuffix));
 
-    /// <summary>Finishes or takes back what the end of a process left aside, in a directory and all below it.</summary>
+    /// <summary>Completes or rolls back the renames that a crash interrupted, recursively.</summary>
     public void Mend(string directory)
     {
         var everywhere = new EnumerationOptions { RecurseSubdirectories = true, AttributesToSkip = FileAttributes.ReparsePoint };
@@ -128,7 +128,7 @@ internal sealed class WindowsNames(Action<string, string> move)
         Discard(deleted);
     }
 
-    /// <summary>Not in one step. Only a deleted topic has open files when it is renamed, and a start removes both halves of it.</summary>
+    /// <summary>Not atomic. Only a deleted topic has open files when it is renamed, and a start removes both halves of it.</summary>
     private void MoveEntries(string from, string to)
     {
         Directory.CreateDirectory(to);

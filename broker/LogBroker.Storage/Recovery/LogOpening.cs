@@ -28,7 +28,7 @@ public sealed record RecoveryReport
     /// <summary>Files that keep truncated bytes. Valid batches followed the corrupt one, so it may not have been a torn tail.</summary>
     public IReadOnlyList<string> CutFiles { get; init; } = [];
 
-    /// <summary>True when the state store knew nothing of the log though it has segments.</summary>
+    /// <summary>True when the log has segments but no entry in the state store.</summary>
     public bool StateWasLost { get; init; }
 }
 

@@ -146,9 +146,7 @@ internal sealed class LogRecovery
         return bases.Count > 0 && bases[0] > start.Start ? _log.RestatedRowOf(bases[0]) : start;
     }
 
-    /// <summary>
-    /// Raises the offset up to which older records may have been replaced: without the state store it is unknown, and perhaps the end.
-    /// </summary>
+    /// <summary>Raises the offset up to which older records may have been replaced. Without the state store it may be the end.</summary>
     private void RaiseSupersededUpto()
     {
         if (_stateWasLost && _log.Config.IsCompacted)
@@ -159,9 +157,7 @@ internal sealed class LogRecovery
         }
     }
 
-    /// <summary>
-    /// Lowers the offset up to which the log is compacted, when the end was lost: what comes there next is not compacted.
-    /// </summary>
+    /// <summary>Lowers the compacted offset when the end of the log was lost, because later appends are not compacted.</summary>
     private void LowerCleanedUpto()
     {
         if (RecoveryCheckpoint.LoadCleanedUpto(_log.Env.State, _log.Id) > _log.End)

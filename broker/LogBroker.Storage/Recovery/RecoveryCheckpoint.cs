@@ -87,7 +87,7 @@ internal sealed record RecoveryCheckpoint(LogPosition Position, Offset FileBase,
     public static void StoreCleanedUpto(StateBatch batch, PartitionId partition, Offset offset) =>
         StoreOffset(batch, partition, StateKind.CleanedUpto, offset);
 
-    /// <summary>After the last tombstone that compaction took out; offset 0 when none is known.</summary>
+    /// <summary>The offset after the last tombstone that compaction removed; 0 when none is known.</summary>
     public static Offset LoadTombstonesDropped(IStateStore state, PartitionId partition) =>
         LoadOffset(state, partition, StateKind.TombstonesDropped);
 
@@ -112,7 +112,7 @@ internal sealed record RecoveryCheckpoint(LogPosition Position, Offset FileBase,
         batch.Put(StateKey.Of(partition, StateKind.TombstonesEnd), value);
     }
 
-    /// <summary>After the newest record for whose sake compaction took out others; offset 0 when it took out none.</summary>
+    /// <summary>The offset after the newest record that superseded others in a compaction; 0 when none did.</summary>
     public static Offset LoadSupersededUpto(IStateStore state, PartitionId partition) =>
         LoadOffset(state, partition, StateKind.SupersededUpto);
 

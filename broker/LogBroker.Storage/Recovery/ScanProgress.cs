@@ -3,9 +3,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Storage;
 
-/// <summary>
-/// The progress of the recoveries that read logs now. One large log may take longer than all others together. Thread-safe.
-/// </summary>
+/// <summary>The progress of running recovery scans. One large log may take longer than all others together. Thread-safe.</summary>
 public sealed class ScanProgress
 {
     private readonly ConcurrentDictionary<PartitionId, double> _parts = [];

@@ -2,9 +2,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Storage;
 
-/// <summary>
-/// Takes segments as the checkpoint describes them, without reading them: the closed ones below it, and a tail that was closed in order.
-/// </summary>
+/// <summary>Accepts segments as the checkpoint describes them, unread: the closed ones below it, and a cleanly closed tail.</summary>
 internal sealed class SegmentTrust(RecoveringLog log)
 {
     /// <summary>True when the whole log was taken, with its tail.</summary>
@@ -12,7 +10,7 @@ internal sealed class SegmentTrust(RecoveringLog log)
 
     /// <summary>
     /// Accepts closed segments below the checkpoint as the state store describes them, if their lengths agree, and returns the number of
-    /// files that need no scan. A tail that was closed in order needs none either.
+    /// files that need no scan. A tail that was closed cleanly needs none either.
     /// </summary>
     public int Take(List<Offset> bases)
     {

@@ -106,7 +106,7 @@ internal sealed class RocksDatabase : SafeHandleZeroOrMinusOneIsInvalid
         return _database.GetInto(_read, key, buffer: []) >= 0;
     }
 
-    /// <summary>Carries out a batch, whole or not at all.</summary>
+    /// <summary>Applies a batch atomically.</summary>
     /// <param name="batch">The changes.</param>
     /// <param name="isLogged">Whether they go to the write-ahead log: without it they are lost with the process unless flushed.</param>
     /// <exception cref="RocksDbException">The write failed.</exception>
@@ -124,7 +124,7 @@ internal sealed class RocksDatabase : SafeHandleZeroOrMinusOneIsInvalid
         _database.SyncWal();
     }
 
-    /// <summary>A walk over the keys as they are now.</summary>
+    /// <summary>An iterator over a snapshot of the keys.</summary>
     /// <param name="fillsCache">Whether the blocks that are read stay in memory; false suits a scan over everything.</param>
     public RocksIterator NewIterator(bool fillsCache = true) =>
         new(new Reference(this), _database.NewIterator(readOptions: fillsCache ? _read : _readUncached));

@@ -3,8 +3,8 @@ using RocksDbSharp;
 namespace LogBroker.Storage;
 
 /// <summary>
-/// Walks the keys in byte order, over the state of the moment it was made. It starts nowhere: seek first. A move that meets damage throws,
-/// so the end of a loop over <see cref="Valid"/> is the end of the keys. Keeps its database open until it is disposed. Not thread-safe.
+/// Iterates over a snapshot of the keys in byte order. Seek first. A move that hits damage throws, so a loop over <see cref="Valid"/> ends
+/// only at the end of the keys. Keeps its database open until it is disposed. Not thread-safe.
 /// </summary>
 internal sealed class RocksIterator(RocksDatabase.Reference database, Iterator iterator) : IDisposable
 {

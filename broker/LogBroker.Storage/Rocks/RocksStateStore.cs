@@ -219,6 +219,6 @@ public sealed class RocksStateStore : IStateStore
     }
 }
 
-/// <summary>The state store does not hold together; topic data is not touched by that.</summary>
+/// <summary>The state store is corrupt; topic data is not affected.</summary>
 public sealed class StateStoreDamagedException(string directory, string reason)
     : IOException($"the state store {directory} is damaged: {reason}");

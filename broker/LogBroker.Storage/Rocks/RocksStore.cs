@@ -2,10 +2,7 @@ using RocksDbSharp;
 
 namespace LogBroker.Storage;
 
-/// <summary>
-/// A RocksDB and its failures in the words of this project: what <see cref="RocksStateStore"/> and <see cref="RocksTableStore"/> stand on.
-/// Thread-safe.
-/// </summary>
+/// <summary>RocksDB with disk exceptions, for <see cref="RocksStateStore"/> and <see cref="RocksTableStore"/>. Thread-safe.</summary>
 internal sealed class RocksStore : IDisposable
 {
     /// <summary>A marker file that records detected damage, which would otherwise be hit again.</summary>
@@ -62,7 +59,7 @@ internal sealed class RocksStore : IDisposable
         }
     }
 
-    /// <summary>Carries out a batch, whole or not at all.</summary>
+    /// <summary>Applies a batch atomically.</summary>
     /// <param name="batch">The changes.</param>
     /// <param name="isLogged">Whether they go to the write-ahead log.</param>
     /// <param name="more">A value that is set with them.</param>
@@ -109,7 +106,7 @@ internal sealed class RocksStore : IDisposable
         }
     }
 
-    /// <summary>Reads every block: RocksDB finds damage in a file only where it looks.</summary>
+    /// <summary>Reads every block: RocksDB finds damage in a file only in blocks that it reads.</summary>
     /// <exception cref="StateStoreDamagedException">One is damaged.</exception>
     public void RequireWhole()
     {

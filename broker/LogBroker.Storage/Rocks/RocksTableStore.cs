@@ -3,8 +3,8 @@ using RocksDbSharp;
 namespace LogBroker.Storage;
 
 /// <summary>
-/// Views of tables in a RocksDB of their own. Written without a write-ahead log: what a killed process had not flushed is read from the
-/// partition's log again.
+/// Materialized tables in their own RocksDB. There is no write-ahead log: after a crash, unflushed changes are replayed from the
+/// partition's log.
 /// </summary>
 public sealed class RocksTableStore : ITableStore
 {

@@ -10,9 +10,7 @@ namespace LogBroker.Storage;
 /// </summary>
 internal sealed class AppendTimes
 {
-    /// <summary>
-    /// The most marks. With so many, a time within a week is known to a quarter of its age, and one within the last minute to a second.
-    /// </summary>
+    /// <summary>Enough marks to know a time in the last week to a quarter of its age, and in the last minute to a second.</summary>
     public const int MarksMax = 64;
 
     private const int StepMs = 1_000;
@@ -163,7 +161,7 @@ internal sealed class AppendTimes
     {
         lock (_lock)
         {
-            // A clock that was ahead and was set back: what is before this was not appended later.
+            // The clock was set back: earlier records cannot have been appended later than this mark.
             for (int i = _marks.Count - 1; i >= 0 && _marks[i].Ms > mark.Ms; i--)
             {
                 _marks[i] = _marks[i] with { Ms = mark.Ms };

@@ -2,7 +2,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Storage;
 
-/// <summary>Where a batch stands: its last offset, relative to the base of the segment, and the byte it begins at.</summary>
+/// <summary>A batch's last offset, relative to the segment's base, and its byte position.</summary>
 internal readonly record struct OffsetEntry(int RelativeOffset, int Position);
 
 /// <summary>Largest timestamp up to and including the batch whose last offset is given.</summary>

@@ -25,9 +25,7 @@ public abstract class LogSlice : IDisposable
     /// <summary>A slice without bytes, at an offset.</summary>
     public static LogSlice Empty(Offset at) => new EmptyLogSlice(at);
 
-    /// <summary>
-    /// Reads <c>destination.Length</c> bytes from <paramref name="start"/> on into the place where they are needed.
-    /// </summary>
+    /// <summary>Copies <c>destination.Length</c> bytes, beginning at <paramref name="start"/>.</summary>
     /// <exception cref="IOException">The disk could not be read.</exception>
     public abstract void CopyTo(int start, Span<byte> destination);
 

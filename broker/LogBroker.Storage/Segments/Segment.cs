@@ -390,7 +390,7 @@ internal sealed class Segment
         }
     }
 
-    /// <summary>Removes the names of all its files, lowest value last: an index without a log is nothing.</summary>
+    /// <summary>Deletes all its files, the least valuable last: an index without its log is useless.</summary>
     public void DeleteFiles()
     {
         Index.DeleteFiles(Env.Disk);

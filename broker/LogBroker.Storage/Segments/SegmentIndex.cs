@@ -16,9 +16,7 @@ namespace LogBroker.Storage;
 /// </summary>
 internal sealed class SegmentIndex(string directory, Offset baseOffset)
 {
-    /// <summary>
-    /// Entries of a 10 MiB time index, the smaller of the two, as in Kafka: the segment is rolled before more are needed.
-    /// </summary>
+    /// <summary>The capacity of a 10 MiB time index, as in Kafka. The segment is rolled before more entries are needed.</summary>
     public const int EntriesMax = 873_813;
 
     public const int OffsetEntryBytes = 8;

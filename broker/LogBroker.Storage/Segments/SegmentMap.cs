@@ -55,7 +55,7 @@ internal sealed class SegmentMap(ImmutableArray<Segment> segments)
         return new SegmentMap(Segments.Add(segment));
     }
 
-    /// <summary>True when these very segments stand in it, one after the other.</summary>
+    /// <summary>True when it contains exactly these segment instances, consecutively.</summary>
     public bool Holds(ImmutableArray<Segment> neighbours)
     {
         int at = Segments.IndexOf(neighbours[0]);

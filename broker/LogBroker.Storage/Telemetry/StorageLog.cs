@@ -9,7 +9,7 @@ internal static partial class StorageLog
     [LoggerMessage(2000, LogLevel.Error, "Partition {Partition} is quarantined: {File} at byte {Position}: {Reason}")]
     public static partial void Quarantined(ILogger logger, PartitionId partition, string file, long position, string reason);
 
-    [LoggerMessage(2001, LogLevel.Warning, "Partition {Partition}: truncated torn tail of {File} at byte {Position}, {Bytes} B: {Reason}")]
+    [LoggerMessage(2001, LogLevel.Warning, "Partition {Partition}: torn tail removed: {File} at byte {Position}, {Bytes} bytes: {Reason}")]
     public static partial void TailCut(ILogger logger, PartitionId partition, string file, long position, long bytes, string reason);
 
     [LoggerMessage(

@@ -63,7 +63,7 @@ public static class PemFiles
         key.Contains("ENCRYPTED", StringComparison.Ordinal) ? "has a passphrase; `openssl pkey` writes it without one"
         : key.Contains("OPENSSH PRIVATE", StringComparison.Ordinal) ? "is in OpenSSH's format; `ssh-keygen -p -m PKCS8` converts it"
         : !key.Contains("PRIVATE KEY-----", StringComparison.Ordinal) ? "has no private key in PEM format"
-        : !HasWholeKey(key) ? "has a private key that is truncated or damaged; copy it again, from its BEGIN line to its END line"
+        : !HasWholeKey(key) ? "has a private key that is cut off or damaged; copy it again, from its BEGIN line to its END line"
         : chain.Skip(1).Any(other => IsKeyOf(other, key))
             ? $"is the key of a later certificate in {certificateFile}; put that certificate first, and its CAs after it"
         : $"is not the RSA or ECDSA key of the first certificate in {certificateFile}";
