@@ -23,7 +23,7 @@ internal static class PooledOutput
     /// <summary>True when this version of Kestrel is built as expected.</summary>
     public static bool IsKnown => !_isUnknown;
 
-    /// <summary>Makes the stream of a call that begins ready to be written. True when it would have been lost.</summary>
+    /// <summary>Clears the stale flag at the start of a call. True when the response would have been lost.</summary>
     public static bool Release(IFeatureCollection stream)
     {
         if (_isUnknown || !ProtocolType!.IsInstanceOfType(stream))

@@ -1,6 +1,6 @@
 namespace LogBroker.Protocol;
 
-/// <summary>Takes records over from another builder: a refused batch is sent again without the records that it was refused for.</summary>
+/// <summary>Copies records from another builder, so that a refused batch can be resent without the offending records.</summary>
 public sealed partial class BatchBuilder
 {
     /// <summary>A cursor before the first record; valid until <see cref="Reset"/>, also when the batch is finished.</summary>

@@ -36,7 +36,7 @@ public sealed partial class BatchBuilder : IDisposable
     {
     }
 
-    /// <summary>As the other, with a level of the codec (<see cref="CompressionLevels"/>), or null for the usual one.</summary>
+    /// <summary>An empty batch with a codec level (<see cref="CompressionLevels"/>), or null for the default.</summary>
     public BatchBuilder(int batchBytesMax, CompressionCodec codec, int? level)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(batchBytesMax, BatchHeader.Bytes + RecordLayout.BytesMin);
@@ -69,9 +69,7 @@ public sealed partial class BatchBuilder : IDisposable
     /// <summary>True once <see cref="Finish()"/> was called: no record may be appended until <see cref="Reset"/>.</summary>
     public bool IsFinished => _finishedBytes != 0;
 
-    /// <summary>
-    /// Bytes that a batch of this one record has, header included: what to compare with max.message.bytes before queueing it.
-    /// </summary>
+    /// <summary>Size of a batch with only this record, including the header; compare it with max.message.bytes before queueing.</summary>
     public static long BytesOfSingle(OptionalBytes key, OptionalBytes value, ReadOnlySpan<RecordHeader> headers)
     {
         long body = BodyBytes(timestampDeltaMs: 0, offsetDelta: 0, key, value, headers);

@@ -3,8 +3,8 @@ using System.Buffers.Binary;
 namespace LogBroker.Protocol;
 
 /// <summary>
-/// Accepts batches of Kafka's clients as Kafka does: fields that have no meaning from a client are cleared, and those that a broker can
-/// work out are corrected. The same batch becomes the same each time, so a producer may send it again. Pure and thread-safe.
+/// Normalizes batches from Kafka clients as Kafka does: clears fields that clients should not set, and corrects those that the broker can
+/// compute. Deterministic, so a producer may resend the batch. Pure and thread-safe.
 /// </summary>
 public static class BatchMender
 {

@@ -10,8 +10,8 @@ public readonly record struct BatchRules(
     int BatchBytesMax, TimestampType TimestampType, long TimestampMsMin, long TimestampMsMax, bool RequiresKeys = false)
 {
     /// <summary>
-    /// True for a client of Kafka, whose records may have any number of headers, and -1 for no timestamp. <see cref="BatchMender"/> does
-    /// what else Kafka does.
+    /// True for a Kafka client, whose records may have any number of headers, and -1 for no timestamp. <see cref="BatchMender"/> does the
+    /// rest of Kafka's normalization.
     /// </summary>
     public bool IsFromKafka { get; init; }
 

@@ -2,9 +2,7 @@ using System.Runtime.CompilerServices;
 
 namespace LogBroker.Protocol;
 
-/// <summary>
-/// One record of a batch: positions in the batch's bytes, nothing copied. Lives as long as those bytes; thread-safe.
-/// </summary>
+/// <summary>One record of a batch: a view of the batch's bytes, valid as long as they are. Thread-safe.</summary>
 public readonly struct LogRecord
 {
     private readonly ReadOnlyMemory<byte> _records;

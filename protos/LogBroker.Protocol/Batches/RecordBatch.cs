@@ -59,9 +59,7 @@ public readonly ref struct RecordBatch
     public bool IsCompacted =>
         !IsControl && (RecordsCount != LastOffsetDelta + 1 || (Attributes & BatchHeader.DeleteHorizonBit) != 0);
 
-    /// <summary>
-    /// When the tombstones of a compacted batch may go, in milliseconds since 1970-01-01; null while no compaction has seen them.
-    /// </summary>
+    /// <summary>When a compacted batch's tombstones expire, in milliseconds since 1970-01-01; null before compaction sees them.</summary>
     public long? DeleteHorizonMs => (Attributes & BatchHeader.DeleteHorizonBit) != 0 ? BaseTimestampMs : null;
 
     /// <summary>Last offset minus base offset.</summary>

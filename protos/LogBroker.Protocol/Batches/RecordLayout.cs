@@ -49,7 +49,7 @@ internal readonly struct RecordLayout
     /// <summary>Position after the record.</summary>
     public int End { get; }
 
-    /// <summary>0, or bits that nothing has a use for: Kafka's clients could send them.</summary>
+    /// <summary>Unused attribute bits: normally 0, but Kafka clients may set them.</summary>
     public byte Attributes { get; }
 
     public long TimestampDeltaMs { get; }

@@ -20,7 +20,7 @@ public static class RefusedRecords
     /// <summary>True when the error names records.</summary>
     public static bool AreNamedBy(BrokerError error) => error.Metadata.ContainsKey(MetadataKey);
 
-    /// <summary>Reads the names; false when there are none, or they do not fit a batch of so many records.</summary>
+    /// <summary>Reads the record indexes; false when there are none, or they do not fit a batch of that size.</summary>
     public static bool TryRead(
         IReadOnlyDictionary<string, string> metadata,
         int recordsCount,
@@ -55,7 +55,7 @@ public static class RefusedRecords
         return true;
     }
 
-    /// <summary>The error with the records that have its fault, if it is one that a record can have and they can be read.</summary>
+    /// <summary>Adds the offending records to the error, if the fault is per record and the records can be read.</summary>
     internal static BrokerError Name(BrokerError error, RecordBatch batch, in BatchRules rules)
     {
         using var memory = new RecordMemory();

@@ -19,7 +19,7 @@ public enum CompressionCodec
     Zstd = 4,
 }
 
-/// <summary>Whose clock the timestamps of a batch are; numbers as in attribute bit 3.</summary>
+/// <summary>The source of a batch's timestamps; numbers as in attribute bit 3.</summary>
 public enum TimestampType
 {
     /// <summary>The producer's, one per record.</summary>

@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 
 namespace LogBroker.Protocol;
 
-/// <summary>Keeps what a codec needs for each run and what is costly to make, as many as there are cores. Thread-safe.</summary>
+/// <summary>Pools codec contexts, which are costly to create; at most one per core. Thread-safe.</summary>
 internal sealed class ContextPool<T>(Func<T> make)
     where T : class, IDisposable
 {

@@ -11,7 +11,7 @@ internal sealed class GzipCodec : IRecordCodec
     private const int FlagsAt = 3;
     private const byte CommentFlag = 0x10;
 
-    /// <summary>Memory for the first read, for each compressed byte: the length that the trailer states may lie.</summary>
+    /// <summary>Initial buffer size per compressed byte, because the length in the trailer is untrusted.</summary>
     private const int FirstRatio = 32;
 
     public unsafe BrokerError? Inflate(ReadOnlySpan<byte> compressed, int bytesMax, RecordMemory output)

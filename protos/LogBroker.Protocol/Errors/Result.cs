@@ -7,7 +7,7 @@ namespace LogBroker.Protocol;
 /// <param name="Message">One sentence that names the field, the value (truncated to 64 escaped characters) and the limit.</param>
 public sealed record BrokerError(ErrorCode Code, string Message)
 {
-    /// <summary>Every dynamic part of the message once more, for programs; keys in lower camel case.</summary>
+    /// <summary>The variable parts of the message, for programs; keys in lower camel case.</summary>
     public IReadOnlyDictionary<string, string> Metadata { get; init; } = EmptyMetadata;
 
     private static readonly IReadOnlyDictionary<string, string> EmptyMetadata = new Dictionary<string, string>();

@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace LogBroker.Protocol;
 
-/// <summary>The number of a leadership of one partition, rising by elections from 1. <see cref="None"/> (0) is before the first.</summary>
+/// <summary>A partition's leader epoch (Raft's term), raised by elections from 1. <see cref="None"/> (0) precedes the first.</summary>
 public readonly record struct Epoch(int Value) : IComparable<Epoch>
 {
     /// <summary>Before the first leader; also "not known" in requests.</summary>

@@ -10,9 +10,7 @@ public readonly record struct NodeId(int Value)
     public override string ToString() => Value.ToString(System.Globalization.CultureInfo.InvariantCulture);
 }
 
-/// <summary>
-/// Identifies one data directory, so one disk: a wiped node comes back with another one. Written once, in <c>meta.json</c>.
-/// </summary>
+/// <summary>Identifies a data directory; a wiped node gets a new id. Written once, in <c>meta.json</c>.</summary>
 public readonly record struct DirectoryId(Guid Value)
 {
     /// <inheritdoc/>
@@ -26,7 +24,7 @@ public readonly record struct ClusterId(Guid Value)
     public override string ToString() => Value.ToString("N");
 }
 
-/// <summary>Identifies a topic for ever: a topic deleted and created again under the same name has another one.</summary>
+/// <summary>Identifies a topic permanently: a topic deleted and created again under the same name has another one.</summary>
 public readonly record struct TopicId(Guid Value)
 {
     /// <summary>32 lower-case hex digits.</summary>

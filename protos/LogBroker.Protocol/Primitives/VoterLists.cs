@@ -29,7 +29,7 @@ public sealed record VoterLists(IReadOnlyList<NodeId> Voters, IReadOnlyList<Node
     /// <summary>Size on disk in bytes.</summary>
     public int Length => FixedBytes + ((Voters.Count + Next.Count) * NodeBytes);
 
-    /// <summary>True during a change: whatever needs a majority needs one of each list (R32).</summary>
+    /// <summary>True in a joint configuration: every quorum needs a majority of each set (R32).</summary>
     public bool IsJoint => Next.Count > 0;
 
     /// <summary>Everybody in either list, each once, the old list first.</summary>

@@ -1,6 +1,6 @@
 namespace LogBroker.Protocol;
 
-/// <summary>Whom a quota is for: a user, a client id, both, or an address. A part that is null does not matter.</summary>
+/// <summary>The entity of a quota: a user, a client id, both, or an IP address. Null parts are ignored.</summary>
 /// <param name="User">A user's name, <see cref="Default"/> or null.</param>
 /// <param name="ClientId">A client id, <see cref="Default"/> or null.</param>
 /// <param name="Ip">An IP address, <see cref="Default"/> or null.</param>

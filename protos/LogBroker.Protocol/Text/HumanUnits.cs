@@ -37,9 +37,7 @@ public static class HumanUnits
     public static bool TryParseBytes(ReadOnlySpan<char> text, out long bytes) =>
         TryTakePart(text.Trim(), SizeUnits, 1, out bytes, out ReadOnlySpan<char> rest, out _) && rest.IsEmpty;
 
-    /// <summary>
-    /// Milliseconds, which is also what a bare number is; false when it is no length of time or does not fit into 63 bits.
-    /// </summary>
+    /// <summary>Parses a duration; a bare number is milliseconds. False when it is invalid or does not fit into 63 bits.</summary>
     public static bool TryParseMilliseconds(ReadOnlySpan<char> text, out long milliseconds) =>
         TryParseMilliseconds(text, 1, out milliseconds);
 
