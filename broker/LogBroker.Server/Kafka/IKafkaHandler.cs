@@ -3,31 +3,29 @@ using LogBroker.Kafka;
 
 namespace LogBroker.Server;
 
-/// <summary>Answers the requests of one of Kafka's APIs. Thread-safe: connections share it.</summary>
+/// <summary>Handles the requests of one Kafka API. Thread-safe: connections share it.</summary>
 internal interface IKafkaHandler
 {
     /// <summary>The API.</summary>
     KafkaApi Api { get; }
 
-    /// <summary>The lowest version that clients are told.</summary>
+    /// <summary>The lowest version that is advertised to clients.</summary>
     short VersionMin { get; }
 
-    /// <summary>The highest version that clients are told.</summary>
+    /// <summary>The highest version that is advertised to clients.</summary>
     short VersionMax { get; }
 
     /// <summary>
-    /// Answers a request; null for none. Expected failures are codes in the answer. Until it completes, or calls
-    /// <see cref="KafkaCall.AllowNext"/>, the connection does not begin the next request.
+    /// Returns the response, or null to send none. Expected failures are error codes in the response. The connection does not start the
+    /// next request until this completes or calls <see cref="KafkaCall.AllowNext"/>.
     /// </summary>
     /// <param name="body">The message without its header; valid until the returned task completes.</param>
-    /// <param name="call">Where the request came from.</param>
-    /// <exception cref="KafkaFormatException">The message cannot be read, or must not be answered: the connection is closed.</exception>
+    /// <param name="call">The request's context.</param>
+    /// <exception cref="KafkaFormatException">The message is malformed, or must get no response: the connection is closed.</exception>
     ValueTask<IKafkaMessage?> HandleAsync(in ReadOnlySequence<byte> body, KafkaCall call);
 }
 
-/// <summary>Reads the request, and leaves the rest to the API.</summary>
-/// <typeparam name="TRequest">The request.</typeparam>
-/// <typeparam name="TResponse">The answer.</typeparam>
+/// <summary>Base class that parses the request and passes it to the API's handler.</summary>
 internal abstract class KafkaHandler<TRequest, TResponse>(KafkaApi api, short versionMin, short versionMax) : IKafkaHandler
     where TRequest : IKafkaMessage<TRequest>
     where TResponse : class, IKafkaMessage
@@ -49,7 +47,7 @@ internal abstract class KafkaHandler<TRequest, TResponse>(KafkaApi api, short ve
         return answer.IsCompletedSuccessfully ? new ValueTask<IKafkaMessage?>(answer.Result) : Wait(answer);
     }
 
-    /// <summary>The answer, or null for none.</summary>
+    /// <summary>Returns the response, or null to send none.</summary>
     protected abstract ValueTask<TResponse?> AnswerAsync(TRequest request, KafkaCall call);
 
     private static async ValueTask<IKafkaMessage?> Wait(ValueTask<TResponse?> answer) => await answer;

@@ -4,10 +4,10 @@ using LogBroker.Kafka;
 
 namespace LogBroker.Server;
 
-/// <summary>One request of a Kafka client, and what its handler may ask of the connection. Belongs to one handler at a time.</summary>
+/// <summary>The context of one Kafka request: its header, client and connection controls. Used by one handler at a time.</summary>
 /// <param name="header">The request's header.</param>
-/// <param name="client">Who asks.</param>
-/// <param name="ends">Fires when the client has gone or the node's time to stop is over.</param>
+/// <param name="client">The client that sent it.</param>
+/// <param name="ends">Fires when the client disconnects or the shutdown grace period ends.</param>
 internal sealed class KafkaCall(KafkaHeader header, KafkaClient client, CancellationToken ends) : IValueTaskSource
 {
     private ManualResetValueTaskSourceCore<bool> _next;
@@ -17,42 +17,42 @@ internal sealed class KafkaCall(KafkaHeader header, KafkaClient client, Cancella
     /// <summary>The request's header.</summary>
     public KafkaHeader Header => header;
 
-    /// <summary>The version of the request, and of its answer.</summary>
+    /// <summary>The version of the request, and of its response.</summary>
     public short Version => header.Version;
 
-    /// <summary>Who asks.</summary>
+    /// <summary>The client that sent the request.</summary>
     public KafkaClient Client => client;
 
-    /// <summary>Their identity and rights. Only ApiVersions and SASL are served without.</summary>
+    /// <summary>The authenticated caller and its permissions. Only ApiVersions and SASL are served without one.</summary>
     public Caller Caller => client.SignIn.Caller ?? throw new InvalidOperationException("the request was not admitted");
 
-    /// <summary>Their quotas.</summary>
+    /// <summary>The caller's quotas.</summary>
     public Throttle Throttle => Caller.ThrottleOf(header.ClientId ?? "");
 
-    /// <summary>Fires when the client has gone or the node's time to stop is over: nobody reads the answer any more.</summary>
+    /// <summary>Fires when the client disconnects or the shutdown grace period ends: the response will not be read.</summary>
     public CancellationToken Ends => ends;
 
-    /// <summary>Fires when the node begins to stop: a handler that waits for something to happen answers now.</summary>
+    /// <summary>Fires when shutdown begins: a handler that is waiting must respond immediately.</summary>
     public CancellationToken Stopping { get; init; }
 
-    /// <summary>Completes when the connection may begin the next request. For one who waits.</summary>
+    /// <summary>Completes when the connection may start the next request. Supports a single awaiter.</summary>
     public ValueTask NextAllowed => new(this, _next.Version);
 
-    /// <summary>Lets the connection begin the next request. Answers keep their order all the same.</summary>
+    /// <summary>Lets the connection start the next request. Responses are still sent in request order.</summary>
     public void AllowNext() => Allow(isLast: false);
 
-    /// <summary>Disposes of something when the answer was sent, or will not be.</summary>
+    /// <summary>Disposes of an object once the response has been sent or abandoned.</summary>
     public void DisposeAtEnd(IDisposable thing) => (_atEnd ??= []).Add(thing);
 
-    /// <summary>The bytes that the request is in, or null.</summary>
+    /// <summary>The buffer that holds the request, or null.</summary>
     public SharedBuffer? Frame { get; init; }
 
     /// <summary>
-    /// The bytes of a request's records for the broker, which gives them back. They are not copied. Only until the handler has its answer.
+    /// Lends a request's records to the broker without copying; the broker releases them. Only until the handler returns.
     /// </summary>
     public BatchBuffer BatchOf(in KafkaRecords records) => Frame?.BatchOf(records.Bytes) ?? BatchBuffer.CopyOf(records.Bytes);
 
-    /// <summary>The answer was sent, or will not be.</summary>
+    /// <summary>Called once the response has been sent or abandoned.</summary>
     public void End()
     {
         foreach (IDisposable thing in _atEnd ?? [])
@@ -72,7 +72,7 @@ internal sealed class KafkaCall(KafkaHeader header, KafkaClient client, Cancella
         Action<object?> continuation, object? state, short token, ValueTaskSourceOnCompletedFlags flags) =>
         _next.OnCompleted(continuation, state, token, flags);
 
-    /// <summary>The next request begins on the thread that ends this one, but not inside of its handler.</summary>
+    /// <summary>The next request starts on the thread that ends this one, but never inside its handler.</summary>
     private void Allow(bool isLast)
     {
         if (Interlocked.Exchange(ref _isNextAllowed, 1) == 0)

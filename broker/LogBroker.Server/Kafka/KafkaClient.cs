@@ -2,22 +2,22 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Server;
 
-/// <summary>A client behind a connection, as far as it is known.</summary>
+/// <summary>The state of the client of one connection.</summary>
 /// <param name="visit">The connection.</param>
-/// <param name="tls">What TLS knows of it, or null.</param>
-/// <param name="names">Strings that come again and again in requests.</param>
+/// <param name="tls">The TLS peer, or null.</param>
+/// <param name="names">Cache of strings that recur in requests.</param>
 internal sealed class KafkaClient(Visit visit, TlsPeer? tls, NameCache names)
 {
-    /// <summary>Its address as Kafka shows it, with a slash in front.</summary>
+    /// <summary>The client's address in Kafka's format, with a leading slash.</summary>
     public string Host { get; } = "/" + visit.Host;
 
-    /// <summary>Who it has proven to be.</summary>
+    /// <summary>The authentication state.</summary>
     public KafkaSignIn SignIn { get; } = new(visit, tls);
 
-    /// <summary>Strings that come again and again in requests.</summary>
+    /// <summary>Cache of strings that recur in requests.</summary>
     public NameCache Names => names;
 
-    /// <summary>Its batches that are on their way into the log.</summary>
+    /// <summary>The Produce requests in flight.</summary>
     public ProduceRequests Produces { get; } = new();
 
     /// <summary>True from its first Produce request on.</summary>
@@ -29,9 +29,9 @@ internal sealed class KafkaClient(Visit visit, TlsPeer? tls, NameCache names)
     /// <summary>The group for which it last committed without being a member, or null.</summary>
     public string? LastGroupSet { get; set; }
 
-    /// <summary>The name of the program as it said it with ApiVersions, or "".</summary>
+    /// <summary>The client software name from ApiVersions, or "".</summary>
     public string Software { get; set; } = "";
 
-    /// <summary>The version of the program, or "".</summary>
+    /// <summary>The client software version, or "".</summary>
     public string SoftwareVersion { get; set; } = "";
 }

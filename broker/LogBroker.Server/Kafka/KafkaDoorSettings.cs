@@ -2,16 +2,16 @@ using LogBroker.Cluster;
 
 namespace LogBroker.Server;
 
-/// <summary>What the handlers of Kafka's requests work with. Immutable.</summary>
+/// <summary>The dependencies of the Kafka request handlers. Immutable.</summary>
 internal sealed record KafkaDoorSettings
 {
-    /// <summary>The broker behind the door.</summary>
+    /// <summary>The broker that serves the requests.</summary>
     public required IBroker Broker { get; init; }
 
     /// <summary>The configuration of the node.</summary>
     public required EffectiveConfig Config { get; init; }
 
-    /// <summary>Knows the callers.</summary>
+    /// <summary>Authenticates callers.</summary>
     public required Gatekeeper Gate { get; init; }
 
     /// <summary>The name of the listener whose clients the handlers serve.</summary>
@@ -20,6 +20,6 @@ internal sealed record KafkaDoorSettings
     /// <summary>The clock.</summary>
     public TimeProvider Time { get; init; } = TimeProvider.System;
 
-    /// <summary>A topic that a client asks for is created when it does not exist.</summary>
+    /// <summary>True when a requested topic that does not exist is created automatically.</summary>
     public bool CreatesTopics => Config.Number(ConfigTable.KafkaAutoCreateTopics) != 0;
 }

@@ -4,13 +4,13 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Server;
 
-/// <summary>What Kafka's clients are told for each error of the broker.</summary>
+/// <summary>Maps broker errors to Kafka error codes.</summary>
 internal static class KafkaErrors
 {
-    /// <summary>The code for an error, or for none.</summary>
+    /// <summary>The Kafka error code for a broker error; 0 for null.</summary>
     public static short CodeOf(BrokerError? error) => (short)Of(error);
 
-    /// <summary>The error for an error, or for none.</summary>
+    /// <summary>The Kafka error for a broker error; None for null.</summary>
     public static KafkaError Of(BrokerError? error) => error switch
     {
         null => KafkaError.None,
@@ -24,8 +24,8 @@ internal static class KafkaErrors
     };
 
     /// <summary>
-    /// The error for a code; those of groups have a table of their own, <see cref="CoordinatorErrors"/>. Clients take some of Kafka's
-    /// errors for fatal that sound harmless, and send others again for ever: docs/guides/kafka.md says why each was chosen.
+    /// Maps an error code; group errors use <see cref="CoordinatorErrors"/>. Clients treat some harmless-sounding Kafka errors as fatal,
+    /// and retry others forever: docs/guides/kafka.md explains each choice.
     /// </summary>
     public static KafkaError Of(ErrorCode code) => code switch
     {
@@ -58,8 +58,8 @@ internal static class KafkaErrors
     };
 
     /// <summary>
-    /// A batch with a wrong checksum was damaged on its way, and clients send it again. One that was made wrong must not be called the
-    /// same: three of the clients would send it for ever.
+    /// A batch with a wrong checksum was damaged in transit, and clients resend it. A malformed batch must get a different error, or three
+    /// of the clients would resend it forever.
     /// </summary>
     private static KafkaError OfBatch(BrokerError error) => error.Code switch
     {

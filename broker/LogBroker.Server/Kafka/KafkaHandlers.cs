@@ -1,6 +1,6 @@
 namespace LogBroker.Server;
 
-/// <summary>All handlers of Kafka's requests. What has none here is not shown to clients.</summary>
+/// <summary>All Kafka request handlers. An API without one is not advertised to clients.</summary>
 internal static class KafkaHandlers
 {
     /// <summary>One handler for each API.</summary>

@@ -4,7 +4,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Server;
 
-/// <summary>AlterClientQuotas: sets and deletes quotas, those of one entity all or none.</summary>
+/// <summary>AlterClientQuotas: sets and deletes quotas, atomically per entity.</summary>
 internal sealed class AlterClientQuotasHandler(IBroker broker)
     : ControllerHandler<AlterClientQuotasRequest, AlterClientQuotasResponse>(KafkaApi.AlterClientQuotas, 0, 1, broker)
 {

@@ -4,7 +4,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Server;
 
-/// <summary>AlterUserScramCredentials: sets and deletes credentials, those of one user all or none.</summary>
+/// <summary>AlterUserScramCredentials: sets and deletes credentials, atomically per user.</summary>
 internal sealed class AlterUserScramCredentialsHandler(IBroker broker)
     : ControllerHandler<AlterUserScramCredentialsRequest, AlterUserScramCredentialsResponse>(
         KafkaApi.AlterUserScramCredentials, 0, 0, broker)
@@ -35,7 +35,7 @@ internal sealed class AlterUserScramCredentialsHandler(IBroker broker)
         return new AlterUserScramCredentialsResponse { Results = [.. results] };
     }
 
-    /// <summary>Adds the change that a wish stands for, or says why not.</summary>
+    /// <summary>Validates one deletion or upsertion and adds its change.</summary>
     private AdminError Plan(Wish wish, List<AccessChange.OfUser> changes)
     {
         if (ScramMechanism.Find(wish.Mechanism) is not { } scram)
@@ -58,7 +58,7 @@ internal sealed class AlterUserScramCredentialsHandler(IBroker broker)
 
         changes.Add(new(wish.User, scram, scram.CredentialOf(set.SaltedPassword, set.Salt, set.Iterations)));
         string? problem = set.SaltedPassword.Length != scram.KeyBytes
-            ? $"the salted password has {set.SaltedPassword.Length} bytes, and {scram.Name} makes {scram.KeyBytes}"
+            ? $"the salted password has {set.SaltedPassword.Length} bytes, but {scram.Name} requires {scram.KeyBytes}"
             : AccessChecks.Check(changes[^1])?.Message;
         return problem is null ? AdminError.None : AdminErrors.Because(KafkaError.UnacceptableCredential, problem);
     }

@@ -4,7 +4,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Server;
 
-/// <summary>CreateAcls: adds the access rules that are valid, in one change.</summary>
+/// <summary>CreateAcls: adds the valid ACLs, in one change.</summary>
 internal sealed class CreateAclsHandler(IBroker broker)
     : ControllerHandler<CreateAclsRequest, CreateAclsResponse>(KafkaApi.CreateAcls, 1, 3, broker)
 {

@@ -4,7 +4,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Server;
 
-/// <summary>DeleteAcls: deletes the access rules that match filters, in one change.</summary>
+/// <summary>DeleteAcls: deletes the ACLs that match filters, in one change.</summary>
 internal sealed class DeleteAclsHandler(IBroker broker)
     : ControllerHandler<DeleteAclsRequest, DeleteAclsResponse>(KafkaApi.DeleteAcls, 1, 3, broker)
 {

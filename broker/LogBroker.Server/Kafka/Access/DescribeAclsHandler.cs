@@ -4,7 +4,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Server;
 
-/// <summary>DescribeAcls: the access rules that match a filter, by resource.</summary>
+/// <summary>DescribeAcls: the ACLs that match a filter, by resource.</summary>
 internal sealed class DescribeAclsHandler(IBroker broker)
     : KafkaHandler<DescribeAclsRequest, DescribeAclsResponse>(KafkaApi.DescribeAcls, 1, 3)
 {

@@ -3,27 +3,27 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Server;
 
-/// <summary>What the handlers of access rules have in common, and rights as Kafka's clients are told them.</summary>
+/// <summary>Shared code of the ACL handlers, and the authorized operations that responses report.</summary>
 internal static class KafkaAcls
 {
     private const sbyte Any = 1;
     private const int NotAsked = int.MinValue;
 
-    // All that can be done to each kind of resource.
+    // Bit masks of the operations that apply to each resource type.
     private const int TopicOperations = 3_576;
     private const int GroupOperations = 3_400;
     private const int ClusterOperations = 8_096;
 
     /// <summary>
-    /// Why the caller cannot work on rules. Without authentication they are switched off: consoles take this very error for that, and any
-    /// other for a failure.
+    /// The error that rejects an ACL request, if any. Without authentication it is SECURITY_DISABLED: admin consoles take exactly this
+    /// error to mean that ACLs are off, and any other as a failure.
     /// </summary>
     public static AdminError Refusal(Caller caller, AccessOperation operation, BrokerError? other) =>
         caller.Visit.Gate.Options.Authenticates
             ? AdminErrors.Of(caller.CheckCluster(operation) ?? other)
-            : AdminErrors.Because(KafkaError.SecurityDisabled, "there are no access rules: whoever can connect may do everything");
+            : AdminErrors.Because(KafkaError.SecurityDisabled, "ACLs are disabled: without authentication, every client has full access");
 
-    /// <summary>A filter of a request.</summary>
+    /// <summary>Converts a request's ACL filter.</summary>
     public static AccessRuleFilter FilterOf(
         sbyte resource, string? name, sbyte pattern, string? principal, string? host, sbyte operation, sbyte permission) => new()
         {
@@ -36,7 +36,7 @@ internal static class KafkaAcls
             Permission = permission == Any ? null : (AccessPermission)permission,
         };
 
-    /// <summary>The field "authorized operations" of an answer.</summary>
+    /// <summary>The "authorized operations" field of a response.</summary>
     public static int Operations(this KafkaCall call, bool isAsked, AccessResource resource, string name = AccessRule.ClusterName) =>
         !isAsked ? NotAsked : call.Caller.OperationsOn(resource, name) & resource switch
         {

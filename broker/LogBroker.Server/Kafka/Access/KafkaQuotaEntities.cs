@@ -3,7 +3,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Server;
 
-/// <summary>Whom a quota is for, as Kafka's messages say it: parts with a type and a name, which is null for the default. Pure.</summary>
+/// <summary>Converts quota entities to and from Kafka's form: parts with a type and a name (null for the default). Pure.</summary>
 internal static class KafkaQuotaEntities
 {
     private const string User = "user";
@@ -21,7 +21,7 @@ internal static class KafkaQuotaEntities
     public static string? Normalize(string type, string? name) =>
         type == Ip && name is not null && AccessChecks.AddressOf(name) is { } address ? address.ToString() : name;
 
-    /// <summary>The entity of parts.</summary>
+    /// <summary>Builds an entity from its parts.</summary>
     public static Result<QuotaEntity> EntityOf(IEnumerable<(string Type, string? Name)> parts)
     {
         var names = new Dictionary<string, string>();

@@ -3,12 +3,10 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Server;
 
-/// <summary>What administrative clients are told for each error of the broker.</summary>
+/// <summary>Maps broker errors to the errors that admin clients receive.</summary>
 internal static class AdminErrors
 {
-    /// <summary>
-    /// The code for an error, or for none. Of the errors that pass by themselves, clients repeat a change only after "not the controller".
-    /// </summary>
+    /// <summary>The Kafka error code. Transient errors become NOT_CONTROLLER, the only one after which clients retry a change.</summary>
     public static short CodeOf(BrokerError? error) => error?.Code is ErrorCode.NotLeader or ErrorCode.ShuttingDown or ErrorCode.Busy
         ? (short)KafkaError.NotController
         : KafkaErrors.CodeOf(error);
@@ -20,14 +18,14 @@ internal static class AdminErrors
     public static AdminError Of(BrokerError? error) => new(CodeOf(error), error?.Message);
 }
 
-/// <summary>How one thing of a request went.</summary>
+/// <summary>The result for one item of a request.</summary>
 /// <param name="Code">Kafka's code, 0 for success.</param>
-/// <param name="Message">What is wrong, or null.</param>
+/// <param name="Message">The error message, or null.</param>
 internal readonly record struct AdminError(short Code, string? Message)
 {
-    /// <summary>Nothing is wrong.</summary>
+    /// <summary>Success.</summary>
     public static AdminError None => default;
 
-    /// <summary>True when it did not go well.</summary>
+    /// <summary>True for a failure.</summary>
     public bool IsError => Code != 0;
 }

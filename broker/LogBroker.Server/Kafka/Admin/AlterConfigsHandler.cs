@@ -4,10 +4,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Server;
 
-/// <summary>
-/// Replaces the whole configuration of topics: what a request does not name is taken back. The older of the two APIs, and the only one that
-/// some clients know.
-/// </summary>
+/// <summary>Replaces a topic's whole configuration: omitted keys are reset. Some clients support only this older API.</summary>
 internal sealed class AlterConfigsHandler(IBroker broker)
     : ControllerHandler<AlterConfigsRequest, AlterConfigsResponse>(KafkaApi.AlterConfigs, 0, 2, broker)
 {
@@ -43,7 +40,7 @@ internal sealed class AlterConfigsHandler(IBroker broker)
         return new AlterConfigsResponse { Responses = [.. responses] };
     }
 
-    /// <summary>The throttle is taken back unless it is named.</summary>
+    /// <summary>A throttle key that the request omits is reset.</summary>
     private static IEnumerable<(string Key, string? Value)> OfNode(AlterConfigsRequest.AlterableConfig[] configs) =>
         ThrottleKeys.All.Select(key => (key, (string?)null)).Concat(configs.Select(c => (c.Name, (string?)(c.Value ?? ""))));
 
@@ -55,7 +52,7 @@ internal sealed class AlterConfigsHandler(IBroker broker)
             if (config.Value is not { } value)
             {
                 return new BrokerError(
-                    ErrorCode.InvalidArgument, $"{ShownValue.Of(config.Name)} has no value; to take one back, leave it out");
+                    ErrorCode.InvalidArgument, $"{ShownValue.Of(config.Name)} has no value; to reset a key, leave it out");
             }
 
             if (!set.TryAdd(config.Name, value))

@@ -6,8 +6,8 @@ using static LogBroker.Kafka.AlterPartitionReassignmentsResponse;
 namespace LogBroker.Server;
 
 /// <summary>
-/// Begins and cancels moves. Kafka's clients expect an answer for each partition, and the controller takes all or none. So what is wrong
-/// with one partition is found here, and only the others go to the controller.
+/// Starts and cancels reassignments. Kafka clients expect a result per partition, but the controller accepts all or none. So each partition
+/// is validated here, and only the valid ones go to the controller.
 /// </summary>
 internal sealed class AlterPartitionReassignmentsHandler(KafkaCluster cluster)
     : ControllerHandler<AlterPartitionReassignmentsRequest, AlterPartitionReassignmentsResponse>(
@@ -17,7 +17,7 @@ internal sealed class AlterPartitionReassignmentsHandler(KafkaCluster cluster)
     protected override async ValueTask<AlterPartitionReassignmentsResponse> CarryOutAsync(
         AlterPartitionReassignmentsRequest request, Caller caller, BrokerError? refusal, short version, CancellationToken cancellation)
     {
-        // Of a partition that is named twice the last word counts.
+        // If a partition is listed twice, the last entry wins.
         var asked = new Dictionary<TopicPartition, int[]?>();
         foreach (AlterPartitionReassignmentsRequest.ReassignableTopic topic in request.Topics)
         {
@@ -44,7 +44,7 @@ internal sealed class AlterPartitionReassignmentsHandler(KafkaCluster cluster)
     private static AlterPartitionReassignmentsResponse Answer(
         AlterPartitionReassignmentsRequest request, Dictionary<TopicPartition, AdminError> errors)
     {
-        // Clients look for another controller only when the whole answer says so.
+        // Clients look for another controller only after a top-level error.
         AdminError whole = errors.Values.FirstOrDefault(error => error.Code == (short)KafkaError.NotController);
         return new AlterPartitionReassignmentsResponse
         {
@@ -63,7 +63,7 @@ internal sealed class AlterPartitionReassignmentsHandler(KafkaCluster cluster)
         };
     }
 
-    /// <summary>What one request asks of the controller, and how each partition went.</summary>
+    /// <summary>The changes that one request submits to the controller, and the result for each partition.</summary>
     private sealed class Work(HashSet<int> members, bool allowsOtherCount)
     {
         private readonly List<WantedNodes> _wanted = [];
@@ -71,7 +71,7 @@ internal sealed class AlterPartitionReassignmentsHandler(KafkaCluster cluster)
 
         public Dictionary<TopicPartition, AdminError> Errors { get; } = [];
 
-        /// <summary>Notes what is asked for one partition, or says why it cannot be.</summary>
+        /// <summary>Validates and records the change for one partition.</summary>
         public AdminError Take(TopicPlaces? places, TopicPartition partition, int[]? replicas)
         {
             if (places is null || (uint)partition.Partition >= (uint)places.Partitions.Count)
@@ -82,7 +82,7 @@ internal sealed class AlterPartitionReassignmentsHandler(KafkaCluster cluster)
             KafkaMove? move = KafkaMove.Of(places, partition.Partition);
             if (replicas is null && move is null)
             {
-                return AdminErrors.Because(KafkaError.NoReassignmentInProgress, "no replica is being moved");
+                return AdminErrors.Because(KafkaError.NoReassignmentInProgress, "no reassignment is in progress");
             }
 
             if (replicas is null)

@@ -4,17 +4,17 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Server;
 
-/// <summary>Changes configuration for the two APIs that do it. That of topics can change, and the throttle of moves.</summary>
+/// <summary>Implements AlterConfigs and IncrementalAlterConfigs. Only topic configs and the reassignment throttle can change.</summary>
 internal sealed class ConfigChanges(IBroker broker)
 {
     /// <summary>Changes one resource.</summary>
-    /// <param name="caller">Who asks.</param>
-    /// <param name="resource">What it is.</param>
+    /// <param name="caller">The caller.</param>
+    /// <param name="resource">The resource type.</param>
     /// <param name="name">Its name.</param>
-    /// <param name="ofNode">For anything but a topic: its keys, each with its new value or with null when it is taken back.</param>
+    /// <param name="ofNode">For any resource but a topic: its keys, each with its new value, or null to reset it.</param>
     /// <param name="validateOnly">True when nothing is to change.</param>
-    /// <param name="plan">What is to be changed of the topic as it is now.</param>
-    /// <param name="cancellation">Nobody waits any more.</param>
+    /// <param name="plan">Computes the change from the topic's current state.</param>
+    /// <param name="cancellation">Cancels the wait.</param>
     public async ValueTask<AdminError> ApplyAsync(
         Caller caller,
         sbyte resource,

@@ -5,9 +5,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Server;
 
-/// <summary>An API that only the controller can answer. Clients may ask any node: what is asked of another one is passed on.</summary>
-/// <typeparam name="TRequest">The request.</typeparam>
-/// <typeparam name="TResponse">The answer.</typeparam>
+/// <summary>Base class for APIs that only the controller serves. Clients may use any node: the others forward the request.</summary>
 internal abstract class ControllerHandler<TRequest, TResponse>(KafkaApi api, short versionMin, short versionMax, IBroker broker)
     : KafkaHandler<TRequest, TResponse>(api, versionMin, versionMax), IPassedRequestHandler
     where TRequest : IKafkaMessage<TRequest>
@@ -21,12 +19,12 @@ internal abstract class ControllerHandler<TRequest, TResponse>(KafkaApi api, sho
     /// <summary>The broker.</summary>
     protected IBroker Broker => broker;
 
-    /// <summary>For handlers that answer from what this node knows: why it must not, or null when it is the controller.</summary>
+    /// <summary>For handlers that respond from local metadata: the error to return, or null if this node is the ready controller.</summary>
     protected BrokerError? NoController => broker.Controller == broker.NodeId
         ? broker.NotReady
         : new BrokerError(ErrorCode.NotLeader, $"node {broker.NodeId} is not the controller; try again");
 
-    /// <summary>Has the controller carry a request out, wherever it is.</summary>
+    /// <summary>Executes a request on the controller, forwarding it if necessary.</summary>
     public async ValueTask<TResponse> RunAsync(TRequest request, Caller caller, short version, CancellationToken cancellation)
     {
         for (int looks = 0; looks < ElectionLooks && broker.Controller == NodeId.None; looks++)
@@ -56,12 +54,12 @@ internal abstract class ControllerHandler<TRequest, TResponse>(KafkaApi api, sho
     protected sealed override async ValueTask<TResponse?> AnswerAsync(TRequest request, KafkaCall call) =>
         await RunAsync(request, call.Caller, call.Version, call.Ends);
 
-    /// <summary>Carries a request out on this node.</summary>
+    /// <summary>Executes a request on this node.</summary>
     /// <param name="request">The request.</param>
-    /// <param name="caller">Who asks, at this node or another.</param>
-    /// <param name="refusal">Why nothing of it can be carried out, or null: then everything that it asks for is answered with this.</param>
+    /// <param name="caller">The caller, connected to this node or to the one that forwarded the request.</param>
+    /// <param name="refusal">If not null, nothing is executed and every item of the request gets this error.</param>
     /// <param name="version">The version of both messages.</param>
-    /// <param name="cancellation">Nobody waits any more.</param>
+    /// <param name="cancellation">Cancels the wait.</param>
     protected abstract ValueTask<TResponse> CarryOutAsync(
         TRequest request, Caller caller, BrokerError? refusal, short version, CancellationToken cancellation);
 

@@ -4,7 +4,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Server;
 
-/// <summary>Adds partitions to topics, to each for itself.</summary>
+/// <summary>Adds partitions to topics. Each topic succeeds or fails independently.</summary>
 internal sealed class CreatePartitionsHandler(IBroker broker)
     : ControllerHandler<CreatePartitionsRequest, CreatePartitionsResponse>(KafkaApi.CreatePartitions, 0, 3, broker)
 {
@@ -39,12 +39,12 @@ internal sealed class CreatePartitionsHandler(IBroker broker)
             return AdminErrors.Of(denied);
         }
 
-        // The broker takes the number that a topic has for a repeated request; Kafka's clients expect an error.
+        // The broker treats the current partition count as a retry; Kafka clients expect an error.
         if (Broker.Topics.Find(topic.Name) is { IsInternal: false } now && topic.Count <= now.PartitionCount)
         {
             return AdminErrors.Because(
                 KafkaError.InvalidPartitions,
-                $"topic {ShownValue.Of(topic.Name)} has {now.PartitionCount} partitions already: {topic.Count} are not more");
+                $"topic {ShownValue.Of(topic.Name)} has {now.PartitionCount} partitions already: {topic.Count} is not an increase");
         }
 
         var command = new AddPartitionsCommand(topic.Name, topic.Count, validateOnly)

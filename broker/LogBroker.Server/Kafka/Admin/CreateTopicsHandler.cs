@@ -4,7 +4,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Server;
 
-/// <summary>Creates topics, each for itself.</summary>
+/// <summary>Creates topics. Each succeeds or fails independently.</summary>
 internal sealed class CreateTopicsHandler(IBroker broker, KafkaTopicConfigs configs)
     : ControllerHandler<CreateTopicsRequest, CreateTopicsResponse>(KafkaApi.CreateTopics, 2, 7, broker)
 {
@@ -38,7 +38,7 @@ internal sealed class CreateTopicsHandler(IBroker broker, KafkaTopicConfigs conf
             isAssigned ? topic.Assignments.Length : Math.Max(0, topic.NumPartitions),
             isAssigned ? topic.Assignments[0].BrokerIds.Length : Math.Max(0, (int)topic.ReplicationFactor),
             ConfigOf(topic),
-            Guid.NewGuid().ToString("N"), // a repeated request is another one, and finds that the topic exists
+            Guid.NewGuid().ToString("N"), // a retry counts as a new request, and finds that the topic exists
             validateOnly)
         {
             Replicas = isAssigned
@@ -51,7 +51,7 @@ internal sealed class CreateTopicsHandler(IBroker broker, KafkaTopicConfigs conf
             : new() { Name = topic.Name, TopicConfigErrorCode = (short)KafkaError.TopicAuthorizationFailed, Configs = [] };
     }
 
-    /// <summary>What the broker cannot see any more once the request is a command.</summary>
+    /// <summary>Validates the fields that are lost when the request becomes a command.</summary>
     private AdminError Check(CreateTopicsRequest.CreatableTopic topic)
     {
         string name = ShownValue.Of(topic.Name);

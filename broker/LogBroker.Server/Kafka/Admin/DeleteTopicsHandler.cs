@@ -4,7 +4,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Server;
 
-/// <summary>Deletes topics, each for itself. A topic is gone when this answers.</summary>
+/// <summary>Deletes topics, each independently. A topic is gone by the time of the response.</summary>
 internal sealed class DeleteTopicsHandler(IBroker broker)
     : ControllerHandler<DeleteTopicsRequest, DeleteTopicsResponse>(KafkaApi.DeleteTopics, 1, 6, broker)
 {
@@ -32,20 +32,20 @@ internal sealed class DeleteTopicsHandler(IBroker broker)
         TopicInfo? byId = name is null ? Broker.Topics.Find(new TopicId(id)) : null;
         if ((name ?? byId?.Name) is { } known && caller.CheckTopic(AccessOperation.Delete, known) is { } denied)
         {
-            // Who names a topic by its id is not told its name.
+            // Do not reveal the name of a topic that was requested by id.
             string? message = name is null ? null : denied.Message;
             return new() { Name = name, TopicId = id, ErrorCode = AdminErrors.CodeOf(denied), ErrorMessage = message };
         }
 
         AdminError error = refusal is not null ? AdminErrors.Of(refusal)
             : name is null && id == Guid.Empty
-                ? AdminErrors.Because(KafkaError.InvalidRequest, "a topic is named by its name or by its id, and here is neither")
+                ? AdminErrors.Because(KafkaError.InvalidRequest, "specify a topic name or a topic id")
             : name == TopicName.ClusterMetadata
                 ? AdminErrors.Because(KafkaError.UnknownTopicOrPartition, $"topic {ShownValue.Of(name)} does not exist for clients")
             : isTwice ? AdminErrors.Because(
                 KafkaError.InvalidRequest, $"topic {ShownValue.Of(name ?? id.ToString())} is in the request twice")
             : name is not null && id != Guid.Empty
-                ? AdminErrors.Because(KafkaError.InvalidRequest, "a topic is named by its name or by its id, not by both")
+                ? AdminErrors.Because(KafkaError.InvalidRequest, "specify a topic name or a topic id, not both")
             : name is null && byId is null ? AdminErrors.Because(KafkaError.UnknownTopicId, $"no topic has the id {id}")
             : AdminError.None;
         if (!error.IsError)

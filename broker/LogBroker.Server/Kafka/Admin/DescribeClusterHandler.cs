@@ -3,7 +3,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Server;
 
-/// <summary>Tells tools which nodes there are.</summary>
+/// <summary>Lists the cluster's nodes.</summary>
 internal sealed class DescribeClusterHandler(KafkaCluster cluster)
     : KafkaHandler<DescribeClusterRequest, DescribeClusterResponse>(KafkaApi.DescribeCluster, 0, 2)
 {
@@ -18,7 +18,7 @@ internal sealed class DescribeClusterHandler(KafkaCluster cluster)
             {
                 ErrorCode = (short)(request.EndpointType == ControllerEndpoint
                     ? KafkaError.MismatchedEndpointType : KafkaError.UnsupportedEndpointType),
-                ErrorMessage = "this node serves clients: ask for brokers, endpoint type 1",
+                ErrorMessage = "this is a broker endpoint: use endpoint type 1",
                 EndpointType = BrokerEndpoint,
                 ClusterId = "",
                 Brokers = [],

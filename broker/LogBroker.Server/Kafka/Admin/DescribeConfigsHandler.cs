@@ -4,7 +4,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Server;
 
-/// <summary>Describes the configuration of topics and of this node, each value with where it comes from.</summary>
+/// <summary>Describes the configuration of topics and of this node, each value with its source.</summary>
 internal sealed class DescribeConfigsHandler(KafkaCluster cluster, KafkaTopicConfigs topics, KafkaNodeConfigs node)
     : KafkaHandler<DescribeConfigsRequest, DescribeConfigsResponse>(KafkaApi.DescribeConfigs, 1, 4)
 {
@@ -49,7 +49,7 @@ internal sealed class DescribeConfigsHandler(KafkaCluster cluster, KafkaTopicCon
                 return TopicName.Check(name) is { } bad ? AdminErrors.Of(bad)
                     : AdminErrors.Because(KafkaError.UnknownTopicOrPartition, $"topic {ShownValue.Of(name)} does not exist");
             case KafkaResource.Broker when name.Length == 0:
-                return AdminError.None; // what was set for all nodes: nothing can be
+                return AdminError.None; // cluster-wide defaults: none can be set
             case KafkaResource.Broker:
                 if (int.TryParse(name, CultureInfo.InvariantCulture, out int id) && id == cluster.Broker.NodeId.Value)
                 {

@@ -4,9 +4,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Server;
 
-/// <summary>Tells how large the partitions on this node are. Each node speaks for itself.</summary>
-/// <param name="cluster">The cluster.</param>
-/// <param name="directory">The data directory.</param>
+/// <summary>Reports the sizes of the partitions in this node's data directory.</summary>
 internal sealed class DescribeLogDirsHandler(KafkaCluster cluster, string directory)
     : KafkaHandler<DescribeLogDirsRequest, DescribeLogDirsResponse>(KafkaApi.DescribeLogDirs, 1, 5)
 {

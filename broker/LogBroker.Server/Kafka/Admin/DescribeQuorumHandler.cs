@@ -4,7 +4,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Server;
 
-/// <summary>Describes the replicas of the cluster's metadata. Only their leader, the controller, knows how far they are.</summary>
+/// <summary>Describes the metadata quorum. Only its leader, the controller, knows the replicas' progress.</summary>
 internal sealed class DescribeQuorumHandler(KafkaCluster cluster, TimeProvider time)
     : ControllerHandler<DescribeQuorumRequest, DescribeQuorumResponse>(KafkaApi.DescribeQuorum, 0, 2, cluster.Broker)
 {
@@ -68,7 +68,7 @@ internal sealed class DescribeQuorumHandler(KafkaCluster cluster, TimeProvider t
         };
     }
 
-    /// <summary>A replica; the times of one that has not reported in this epoch are not known, and that of the leader is now.</summary>
+    /// <summary>A replica's state. Its timestamps are unknown until it reports in this epoch; the leader's are the current time.</summary>
     private static DescribeQuorumResponse.ReplicaState Describe(
         ClusterDescription cluster, ClusterPartition metadata, NodeId node, long end, long nowMs)
     {

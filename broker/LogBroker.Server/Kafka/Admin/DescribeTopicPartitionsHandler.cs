@@ -4,7 +4,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Server;
 
-/// <summary>Describes partitions in pages, in order of topic and number, for tools that look at many.</summary>
+/// <summary>Describes partitions in pages, ordered by topic and partition number.</summary>
 internal sealed class DescribeTopicPartitionsHandler(KafkaCluster cluster)
     : KafkaHandler<DescribeTopicPartitionsRequest, DescribeTopicPartitionsResponse>(KafkaApi.DescribeTopicPartitions, 0, 0)
 {
@@ -56,11 +56,7 @@ internal sealed class DescribeTopicPartitionsHandler(KafkaCluster cluster)
         return request.Cursor is { } cursor ? names.SkipWhile(n => string.CompareOrdinal(n, cursor.TopicName) < 0) : names;
     }
 
-    /// <param name="name">The topic.</param>
-    /// <param name="first">The first partition.</param>
-    /// <param name="room">The most partitions.</param>
-    /// <param name="nodes">Who can be reached.</param>
-    /// <param name="end">The partition to go on with, or -1 when these are the last.</param>
+    /// <summary>Describes up to <c>room</c> partitions from <c>first</c>. <c>end</c> is the partition to continue with, or -1.</summary>
     private DescribeTopicPartitionsResponse.DescribeTopicPartitionsResponseTopic Describe(
         string name, int first, int room, KafkaNode[] nodes, out int end)
     {

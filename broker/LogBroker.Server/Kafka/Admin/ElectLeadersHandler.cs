@@ -5,9 +5,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Server;
 
-/// <summary>
-/// Hands partitions back to their preferred leaders. Only who leads a partition can do that, so each node is asked for its own.
-/// </summary>
+/// <summary>Moves leadership to the preferred leaders. Only the current leader can do that, so each gets its own partitions.</summary>
 internal sealed class ElectLeadersHandler(KafkaCluster cluster)
     : KafkaHandler<ElectLeadersRequest, ElectLeadersResponse>(KafkaApi.ElectLeaders, 0, 2), IPassedRequestHandler
 {
@@ -65,11 +63,11 @@ internal sealed class ElectLeadersHandler(KafkaCluster cluster)
                 : await PassAsync(leader, ofLeader, call));
         }
 
-        // Who asks for all wants to hear what was done.
+        // A request for all partitions omits those that needed no election.
         return Tell(isAll ? results.Where(r => r.Error.Code != (short)KafkaError.ElectionNotNeeded) : results);
     }
 
-    /// <summary>What is known without its leader, or null when that has to hand the partition over.</summary>
+    /// <summary>The result if it can be decided locally, or null if the leader has to transfer leadership.</summary>
     private AdminError? Judge(TopicPartition partition, sbyte type, out NodeId leader)
     {
         leader = NodeId.None;
@@ -90,14 +88,14 @@ internal sealed class ElectLeadersHandler(KafkaCluster cluster)
         {
             return leader == NodeId.None
                 ? AdminErrors.Because(
-                    KafkaError.EligibleLeadersNotAvailable, "a leader is elected when a majority of the replicas is there")
+                    KafkaError.EligibleLeadersNotAvailable, "a leader is elected when a majority of the replicas is available")
                 : AdminErrors.Because(KafkaError.ElectionNotNeeded, $"node {leader} leads it");
         }
 
         return leader == preferred ? AdminErrors.Because(KafkaError.ElectionNotNeeded, $"node {preferred}, the preferred leader, leads it")
             : leader == NodeId.None || !cluster.Broker.Nodes.Any(n => n.Node == preferred)
                 ? AdminErrors.Because(
-                    KafkaError.PreferredLeaderNotAvailable, $"node {preferred}, the preferred leader, cannot take it over now")
+                    KafkaError.PreferredLeaderNotAvailable, $"node {preferred}, the preferred leader, is not available")
             : null;
     }
 

@@ -4,13 +4,13 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Server;
 
-/// <summary>Changes single keys of the configuration of topics, and the throttle of moves.</summary>
+/// <summary>Changes individual topic config keys, and the reassignment throttle.</summary>
 internal sealed class IncrementalAlterConfigsHandler(IBroker broker)
     : ControllerHandler<IncrementalAlterConfigsRequest, IncrementalAlterConfigsResponse>(KafkaApi.IncrementalAlterConfigs, 0, 1, broker)
 {
     private readonly ConfigChanges _changes = new(broker);
 
-    /// <summary>What is done to a key; numbers as in Kafka's protocol.</summary>
+    /// <summary>The operation on a key; numbers as in Kafka's protocol.</summary>
     private enum Operation : sbyte
     {
         Set = 0,
@@ -74,14 +74,14 @@ internal sealed class IncrementalAlterConfigsHandler(IBroker broker)
             var operation = (Operation)config.ConfigOperation;
             if (operation == Operation.Delete)
             {
-                // What nobody has set is gone already, also when there is no such key.
+                // Deleting a key that is not set succeeds, even if the key is unknown.
                 _ = topic.Overrides.ContainsKey(key) && unset.Add(key);
                 continue;
             }
 
             if (config.Value is not { } value)
             {
-                return new BrokerError(ErrorCode.InvalidArgument, $"{ShownValue.Of(key)} has no value; to take one back, delete it");
+                return new BrokerError(ErrorCode.InvalidArgument, $"{ShownValue.Of(key)} has no value; to reset a key, delete it");
             }
 
             Result<string> planned = operation switch
@@ -101,7 +101,7 @@ internal sealed class IncrementalAlterConfigsHandler(IBroker broker)
         return new AlterTopicCommand(topic.Name, set, unset, validateOnly);
     }
 
-    /// <summary>The list in force with words more or fewer.</summary>
+    /// <summary>The effective list with the given items appended or subtracted.</summary>
     private static Result<string> Edit(TopicInfo topic, string key, string words, bool isMore)
     {
         if (TopicConfigKeys.Find(key) is not { } known)
@@ -111,7 +111,7 @@ internal sealed class IncrementalAlterConfigsHandler(IBroker broker)
 
         if (known.Type != TopicConfigType.List)
         {
-            return new BrokerError(ErrorCode.InvalidConfig, $"{key} is no list: it can be set, and not added to or taken from");
+            return new BrokerError(ErrorCode.InvalidConfig, $"{key} is not a list: it supports set, but not append or subtract");
         }
 
         string[] now = known.Show(topic.Config).Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);

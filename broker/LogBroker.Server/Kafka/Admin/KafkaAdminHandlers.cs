@@ -3,7 +3,7 @@ namespace LogBroker.Server;
 /// <summary>The handlers for metadata and administration.</summary>
 internal static class KafkaAdminHandlers
 {
-    /// <summary>One handler for each API. They answer from here on what other nodes pass on, too.</summary>
+    /// <summary>One handler for each API. Also registers them for requests that other nodes forward.</summary>
     public static IReadOnlyList<IKafkaHandler> Of(KafkaDoorSettings settings)
     {
         var cluster = new KafkaCluster(settings.Broker, settings.ListenerName);

@@ -12,8 +12,8 @@ namespace LogBroker.Server;
 internal sealed record KafkaNode(int Id, string Host, int Port, string? Rack);
 
 /// <summary>
-/// The cluster in the terms of Kafka's clients. They know a node by the address that they are told here, so one without such an address
-/// does not exist for them, and what it leads has no leader. The addresses are those of one listener. Thread-safe.
+/// The cluster as the Kafka clients of one listener see it. A node that advertises no address on that listener is hidden from them, and the
+/// partitions that it leads appear leaderless. Thread-safe.
 /// </summary>
 internal sealed class KafkaCluster(IBroker broker, string listener = Listener.DefaultName)
 {
@@ -22,7 +22,7 @@ internal sealed class KafkaCluster(IBroker broker, string listener = Listener.De
     /// <summary>The broker.</summary>
     public IBroker Broker => broker;
 
-    /// <summary>The topics that a caller can see; never that of the cluster's metadata.</summary>
+    /// <summary>The topics that a caller can see; never the cluster metadata topic.</summary>
     public IEnumerable<TopicInfo> TopicsOf(Caller caller) =>
         broker.Topics.Topics.Where(t => t.Name != TopicName.ClusterMetadata && caller.SeesTopic(t.Name));
 
@@ -43,20 +43,20 @@ internal sealed class KafkaCluster(IBroker broker, string listener = Listener.De
         }
     }
 
-    /// <summary>The same, with those that this node cannot reach.</summary>
+    /// <summary>Like <see cref="Nodes"/>, but including nodes that are unreachable from this one.</summary>
     public KafkaNode[] AllNodes => [.. broker.AllNodes.Select(Read).OfType<KafkaNode>()];
 
     /// <summary>A topic that clients can see, or null.</summary>
     public TopicInfo? Find(string name) => name == TopicName.ClusterMetadata ? null : broker.Topics.Find(name);
 
-    /// <summary>Where the partitions of such a topic are, or null.</summary>
+    /// <summary>The replica placement of a topic that clients can see, or null.</summary>
     public TopicPlaces? Locate(string name) => name == TopicName.ClusterMetadata ? null : broker.Locate(name);
 
-    /// <summary>Where clients best send changes of topics: the controller, else this node; -1 when they can reach neither.</summary>
+    /// <summary>The controller id to advertise: the controller, else this node; -1 if clients can reach neither.</summary>
     public int ControllerOf(KafkaNode[] nodes) => IsIn(nodes, broker.Controller.Value) ? broker.Controller.Value
         : IsIn(nodes, broker.NodeId.Value) ? broker.NodeId.Value : -1;
 
-    /// <summary>A partition as clients are told of it.</summary>
+    /// <summary>A partition as reported to clients.</summary>
     public static KafkaPlace PlaceOf(TopicPlaces places, int partition, KafkaNode[] nodes)
     {
         PartitionPlace place = places.Partitions[partition];
@@ -138,12 +138,12 @@ internal sealed class KafkaCluster(IBroker broker, string listener = Listener.De
     private sealed record Reachable(IReadOnlyList<BrokerNode> Heard, KafkaNode[] Nodes);
 }
 
-/// <summary>A partition as clients are told of it.</summary>
+/// <summary>A partition as reported to clients.</summary>
 /// <param name="Error">Why it cannot be used, or none.</param>
 /// <param name="Leader">Its leader, or -1.</param>
 /// <param name="LeaderEpoch">The epoch, or -1 when none is known.</param>
-/// <param name="Replicas">Who has it, the preferred leader first.</param>
-/// <param name="InSync">Who of them has what the leader has.</param>
-/// <param name="Offline">Who of them cannot be reached.</param>
+/// <param name="Replicas">The replicas, the preferred leader first.</param>
+/// <param name="InSync">The in-sync replicas.</param>
+/// <param name="Offline">The unreachable replicas.</param>
 internal readonly record struct KafkaPlace(
     KafkaError Error, int Leader, int LeaderEpoch, int[] Replicas, int[] InSync, int[] Offline);

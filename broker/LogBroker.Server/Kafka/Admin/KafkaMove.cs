@@ -3,12 +3,12 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Server;
 
-/// <summary>A partition that moves, in the terms of Kafka's clients.</summary>
-/// <param name="From">The nodes that have it.</param>
-/// <param name="To">The wanted nodes.</param>
+/// <summary>A reassignment in progress, in Kafka's terms.</summary>
+/// <param name="From">The current assignment.</param>
+/// <param name="To">The target assignment.</param>
 internal sealed record KafkaMove(IReadOnlyList<NodeId> From, IReadOnlyList<NodeId> To)
 {
-    /// <summary>Its replicas meanwhile: the wanted ones, and behind them those that leave.</summary>
+    /// <summary>The replicas during the reassignment: the target ones, then those being removed.</summary>
     public int[] Replicas => Ids(To.Union(From));
 
     /// <summary>The nodes that get a replica.</summary>
@@ -17,7 +17,7 @@ internal sealed record KafkaMove(IReadOnlyList<NodeId> From, IReadOnlyList<NodeI
     /// <summary>The nodes that lose theirs.</summary>
     public int[] Removing => Ids(From.Except(To));
 
-    /// <summary>The move of a partition, or null. One that is cancelled is over at once, as in Kafka.</summary>
+    /// <summary>A partition's reassignment, or null. A cancelled one counts as finished immediately, as in Kafka.</summary>
     public static KafkaMove? Of(TopicPlaces places, int partition)
     {
         if (places.Topic.WishOf(partition) is not { } wish)

@@ -4,10 +4,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Server;
 
-/// <summary>
-/// The configuration of this node as Kafka's clients are told of it: first by the names that they look for, then by its own. They can
-/// change only the throttle of moves.
-/// </summary>
+/// <summary>This node's configuration under Kafka's key names, then its own. Clients can change only the reassignment throttle.</summary>
 internal sealed class KafkaNodeConfigs(IBroker broker, EffectiveConfig config, KafkaTopicConfigs topics, SecurityOptions security)
 {
     /// <summary>The release of Kafka whose protocol is spoken here; consoles show it as the version of the cluster.</summary>
@@ -41,7 +38,7 @@ internal sealed class KafkaNodeConfigs(IBroker broker, EffectiveConfig config, K
         KafkaConfigEntry List(string name, string documentation, IEnumerable<string> entries) =>
             Entry(name, TopicConfigType.List, documentation, string.Join(',', entries));
         yield return List("advertised.listeners", "Where clients connect.", all.Select(l => $"{l.Name}://{l.Advertised}"));
-        yield return List("listeners", "Where it listens.", all.Select(l => $"{l.Name}://{l.Listens}"));
+        yield return List("listeners", "Where the node listens.", all.Select(l => $"{l.Name}://{l.Listens}"));
         yield return List("listener.security.protocol.map", "The security of each listener.", all.Select(l => $"{l.Name}:{l.Protocol}"));
     }
 
@@ -65,7 +62,7 @@ internal sealed class KafkaNodeConfigs(IBroker broker, EffectiveConfig config, K
         TopicInfo? offsets = broker.Topics.Find(OffsetsTopic);
         int replicas = broker.ReplicationFactorDefault;
         long retentionMs = topics.Defaults.RetentionMs;
-        yield return Number("default.replication.factor", "Replicas of a topic that asks for no number.", replicas);
+        yield return Number("default.replication.factor", "Replicas of a topic that specifies no number.", replicas);
         yield return Entry("log.cleaner.enable", TopicConfigType.Flag, "Compaction is always on.", "true");
         yield return Entry("log.retention.check.interval.ms", TopicConfigType.Int64, ConfigTable.RetentionCheckInterval);
         yield return Number("log.retention.hours", "log.retention.ms in whole hours.", retentionMs < 0 ? -1 : retentionMs / HourMs);

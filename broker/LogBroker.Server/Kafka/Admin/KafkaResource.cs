@@ -2,7 +2,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Server;
 
-/// <summary>What configuration belongs to; numbers as in Kafka's protocol.</summary>
+/// <summary>The type of a config resource; numbers as in Kafka's protocol.</summary>
 internal enum KafkaResource : sbyte
 {
     /// <summary>A topic.</summary>
@@ -14,17 +14,17 @@ internal enum KafkaResource : sbyte
     /// <summary>The loggers of a node.</summary>
     BrokerLogger = 8,
 
-    /// <summary>What clients report of themselves.</summary>
+    /// <summary>Client metrics subscriptions.</summary>
     ClientMetrics = 16,
 
     /// <summary>A consumer group.</summary>
     Group = 32,
 }
 
-/// <summary>The rights on configuration.</summary>
+/// <summary>Permission checks for configuration.</summary>
 internal static class KafkaResourceRights
 {
-    /// <summary>Null when the caller may do this to the configuration of a resource. That of nodes counts as the cluster's.</summary>
+    /// <summary>Null if the caller may perform the operation on a resource's config. Node configs count as the cluster's.</summary>
     public static BrokerError? CheckConfig(this Caller caller, AccessOperation operation, sbyte resource, string name) =>
         (KafkaResource)resource switch
         {

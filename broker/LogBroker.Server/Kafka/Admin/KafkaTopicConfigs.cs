@@ -3,12 +3,12 @@ using LogBroker.Storage;
 
 namespace LogBroker.Server;
 
-/// <summary>The configuration of topics as Kafka's clients are told of it. Immutable.</summary>
+/// <summary>The configuration of topics as reported to Kafka clients. Immutable.</summary>
 internal sealed class KafkaTopicConfigs(EffectiveConfig config)
 {
     private static readonly TopicConfig BuiltIn = new();
 
-    /// <summary>Names of nodes' keys that are not those of topics behind "log.".</summary>
+    /// <summary>Broker key names that are not simply "log." plus the topic key.</summary>
     private static readonly Dictionary<string, string> NodeKeys = new(StringComparer.Ordinal)
     {
         ["compression.gzip.level"] = "compression.gzip.level",
@@ -47,7 +47,7 @@ internal sealed class KafkaTopicConfigs(EffectiveConfig config)
                 ? [new KafkaConfigSynonym(key.Key, key.Show(effective), KafkaConfigSource.Topic), .. SaidByNode(key)]
                 : SaidByNode(key)));
 
-    /// <summary>What topics of this node have where they do not say otherwise, by the names that nodes' keys have.</summary>
+    /// <summary>This node's topic defaults, under their broker key names.</summary>
     public IEnumerable<KafkaConfigEntry> OfNode() => TopicConfigKeys.All.Select(key =>
         new KafkaConfigEntry(NodeKeyOf(key), key.Type, key.Documentation, IsReadOnly: true, SaidByNode(key)));
 

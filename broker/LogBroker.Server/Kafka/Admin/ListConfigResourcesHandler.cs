@@ -4,7 +4,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Server;
 
-/// <summary>Names what has a configuration: topics and nodes. Version 0 asks for what clients report, of which there is nothing.</summary>
+/// <summary>Lists config resources: topics and nodes. Version 0 lists client metrics subscriptions, of which there are none.</summary>
 internal sealed class ListConfigResourcesHandler(KafkaCluster cluster)
     : KafkaHandler<ListConfigResourcesRequest, ListConfigResourcesResponse>(KafkaApi.ListConfigResources, 0, 1)
 {

@@ -5,7 +5,7 @@ using static LogBroker.Kafka.ListPartitionReassignmentsResponse;
 
 namespace LogBroker.Server;
 
-/// <summary>Lists the partitions that move. The controller answers: another node may not have heard of a move yet.</summary>
+/// <summary>Lists reassignments in progress. Served by the controller, because other nodes may have stale metadata.</summary>
 internal sealed class ListPartitionReassignmentsHandler(KafkaCluster cluster)
     : ControllerHandler<ListPartitionReassignmentsRequest, ListPartitionReassignmentsResponse>(
         KafkaApi.ListPartitionReassignments, 0, 0, cluster.Broker)

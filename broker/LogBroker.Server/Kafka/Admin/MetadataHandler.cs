@@ -4,7 +4,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Server;
 
-/// <summary>Tells clients where the nodes and the partitions are. They ask this before anything else, and again after each error.</summary>
+/// <summary>Returns the nodes and partition leaders. Clients request this first, and again after each error.</summary>
 internal sealed class MetadataHandler(KafkaCluster cluster, TopicAutoCreation? creation)
     : KafkaHandler<MetadataRequest, MetadataResponse>(KafkaApi.Metadata, 0, 13)
 {
@@ -17,8 +17,8 @@ internal sealed class MetadataHandler(KafkaCluster cluster, TopicAutoCreation? c
         KafkaNode[] nodes = cluster.Nodes;
         MetadataResponse.MetadataResponseTopic[] topics = TopicsOf(request, call, nodes, isReady);
 
-        // A node that is cut off names all nodes, and sends away the clients that it cannot help. The others may stay: perhaps the rest
-        // of the cluster is down.
+        // An isolated node lists all nodes, and disconnects the clients that it cannot serve. The others may stay, because the rest of the
+        // cluster may be down.
         call.Client.ShouldTryAnotherNode |= !isReady
             && topics.Any(t => t.ErrorCode == (short)KafkaError.LeaderNotAvailable || t.Partitions.Any(p => p.LeaderId < 0));
         return ValueTask.FromResult<MetadataResponse?>(new MetadataResponse
@@ -46,7 +46,7 @@ internal sealed class MetadataHandler(KafkaCluster cluster, TopicAutoCreation? c
             return AllTopics(nodes, call, withOperations);
         }
 
-        // A name that comes twice is answered once: the answer would grow faster than the request.
+        // Deduplicate topics, or the response could grow much faster than the request.
         HashSet<(string?, Guid)>? seen = request.Topics.Length > 1 ? [] : null;
         var topics = new List<MetadataResponse.MetadataResponseTopic>(request.Topics.Length);
         foreach (MetadataRequest.MetadataRequestTopic asked in request.Topics)
@@ -105,7 +105,7 @@ internal sealed class MetadataHandler(KafkaCluster cluster, TopicAutoCreation? c
                 return Denied(name, Guid.Empty);
             }
 
-            // Every client asks again after this error. At Kafka 4's "unknown topic" kafkajs gives up.
+            // Every client retries after this error. kafkajs gives up on Kafka 4's "unknown topic".
             creation.Begin(name, caller);
             error = KafkaError.LeaderNotAvailable;
         }

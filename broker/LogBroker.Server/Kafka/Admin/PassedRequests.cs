@@ -6,22 +6,21 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Server;
 
-/// <summary>A handler that carries out what other nodes have been asked and cannot do themselves.</summary>
+/// <summary>A handler that executes requests forwarded by other nodes.</summary>
 internal interface IPassedRequestHandler : IKafkaHandler
 {
-    /// <summary>Carries a request out on this node, and passes it on to nobody.</summary>
+    /// <summary>Executes a request on this node, without forwarding it again.</summary>
     /// <exception cref="KafkaFormatException">The message cannot be read.</exception>
     Task<IKafkaMessage> CarryOutAsync(in ReadOnlySequence<byte> body, Caller caller, short version, CancellationToken cancellation);
 }
 
 /// <summary>
-/// Requests on their way from the node that a client asked to the one that can carry them out: int16 key, int16 version, the
-/// caller as three strings (user, method, address), and the message.
-/// The answer is the message alone; an empty one says that the other node does not know the request.
+/// Forwards requests to the node that can execute them. Format: int16 key, int16 version, the caller as three strings (user, method,
+/// address), and the message. The response is the bare message, or empty if that node does not support the request.
 /// </summary>
 internal static class PassedRequests
 {
-    /// <summary>Has another node carry a request out.</summary>
+    /// <summary>Executes a request on another node.</summary>
     public static async ValueTask<Result<TResponse>> PassAsync<TRequest, TResponse>(
         IBroker broker, NodeId to, KafkaApi api, short version, TRequest request, Caller caller, CancellationToken cancellation)
         where TRequest : IKafkaMessage<TRequest>
@@ -35,14 +34,14 @@ internal static class PassedRequests
 
         if (answer.Value.IsEmpty)
         {
-            return new BrokerError(ErrorCode.NotLeader, $"node {to} has to carry this out, and does not serve such Kafka clients");
+            return new BrokerError(ErrorCode.NotLeader, $"node {to} must execute this request, but does not serve such Kafka clients");
         }
 
         var reader = new KafkaReader(new ReadOnlySequence<byte>(answer.Value));
         return TResponse.Read(ref reader, version);
     }
 
-    /// <summary>Carries out what other nodes pass on, from here on.</summary>
+    /// <summary>Starts serving the requests that other nodes forward.</summary>
     public static void Serve(IBroker broker, Gatekeeper gate, IEnumerable<IKafkaHandler> handlers)
     {
         var byApi = handlers.OfType<IPassedRequestHandler>().ToDictionary(h => (short)h.Api);
@@ -73,7 +72,7 @@ internal static class PassedRequests
         version = reader.Int16();
         var identity = new Identity(reader.String(isFlexible: false), reader.String(isFlexible: false));
 
-        // A node without authentication vouches for nobody, and checks no rights.
+        // A node without authentication neither verifies identities nor checks permissions, so both nodes must be in the same mode.
         if (!IPAddress.TryParse(reader.String(isFlexible: false), out IPAddress? host)
             || gate.Options.Authenticates == (identity.Method == Identity.ByNothing))
         {

@@ -5,8 +5,8 @@ using LogBroker.Protocol;
 namespace LogBroker.Server;
 
 /// <summary>
-/// The keys of a node by which Kafka's tools throttle moves. Here they are one value, the throttle of the cluster: whichever is set or
-/// deleted, for whichever node, changes it. Pure.
+/// The broker keys with which Kafka's tools throttle reassignments. All map to one cluster-wide throttle: setting or deleting any of them,
+/// on any node, changes it. Pure.
 /// </summary>
 internal static class ThrottleKeys
 {
@@ -16,7 +16,7 @@ internal static class ThrottleKeys
     /// <summary>In order of name.</summary>
     public static IReadOnlyList<string> All { get; } = ["follower.replication.throttled.rate", "leader.replication.throttled.rate"];
 
-    /// <summary>The throttle that changes of a node's keys ask for: the lower rate, 0 for none, null when they leave it alone.</summary>
+    /// <summary>The throttle that the changes request: the lower rate, 0 for no limit, null if they do not affect it.</summary>
     /// <param name="changes">The keys, each with its new value or with null when it is deleted.</param>
     public static Result<long?> Read(IEnumerable<(string Key, string? Value)> changes)
     {
@@ -26,7 +26,7 @@ internal static class ThrottleKeys
             long bytes = long.MaxValue;
             if (!All.Contains(key))
             {
-                // What nobody can set is gone already.
+                // Deleting a key that cannot be set is a no-op.
                 if (value is null || key == BetweenDirectories)
                 {
                     continue;
@@ -39,7 +39,7 @@ internal static class ThrottleKeys
             if (value is not null && !(long.TryParse(value, NumberStyles.Integer, CultureInfo.InvariantCulture, out bytes) && bytes > 0))
             {
                 return new BrokerError(
-                    ErrorCode.InvalidConfig, $"{key}: {ShownValue.Of(value)} is no number of bytes above 0; delete the key for no limit");
+                    ErrorCode.InvalidConfig, $"{key}: {ShownValue.Of(value)} is not a positive byte count; delete the key for no limit");
             }
 
             rate = Math.Min(rate ?? bytes, bytes);
@@ -48,7 +48,7 @@ internal static class ThrottleKeys
         return rate == long.MaxValue ? (long?)0 : rate;
     }
 
-    /// <summary>What clients are told of a throttle; nothing when there is none.</summary>
+    /// <summary>The config entries that report a throttle; empty if there is none.</summary>
     public static IEnumerable<KafkaConfigEntry> EntriesOf(long bytesPerSecond) => bytesPerSecond == 0 ? [] : All.Select(key =>
         new KafkaConfigEntry(
             key,

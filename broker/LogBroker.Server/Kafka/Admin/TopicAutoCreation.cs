@@ -3,17 +3,15 @@ using LogBroker.Kafka;
 
 namespace LogBroker.Server;
 
-/// <summary>
-/// Creates topics that clients ask for and that do not exist. Nobody waits for it: clients ask again until the topic is there. Thread-safe.
-/// </summary>
+/// <summary>Auto-creates requested topics in the background; clients retry until the topic exists. Thread-safe.</summary>
 internal sealed class TopicAutoCreation(CreateTopicsHandler creation)
 {
-    /// <summary>Creations at the same time; a client that asks for more names gets the others at its next request.</summary>
+    /// <summary>The limit on concurrent creations. Further topics are created on the client's next request.</summary>
     private const int UnderWayMax = 100;
 
     private readonly ConcurrentDictionary<string, bool> _underWay = new(StringComparer.Ordinal);
 
-    /// <summary>Begins to create a topic, unless that is under way.</summary>
+    /// <summary>Starts creating a topic, unless that is already in progress.</summary>
     public void Begin(string topic, Caller caller)
     {
         if (_underWay.Count < UnderWayMax && _underWay.TryAdd(topic, true))

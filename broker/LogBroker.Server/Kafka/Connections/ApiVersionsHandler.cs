@@ -4,8 +4,8 @@ using LogBroker.Kafka;
 namespace LogBroker.Server;
 
 /// <summary>
-/// ApiVersions: tells clients what they may send, and hears what they are. The one API that is also asked in versions which nobody here
-/// knows: a client opens with the newest that it has.
+/// ApiVersions: advertises the supported APIs and records the client's software. The only API that also accepts unknown versions, because a
+/// client starts with its newest one.
 /// </summary>
 /// <param name="others">All other handlers.</param>
 internal sealed class ApiVersionsHandler(IReadOnlyList<IKafkaHandler> others) : IKafkaHandler
@@ -81,7 +81,7 @@ internal sealed class ApiVersionsHandler(IReadOnlyList<IKafkaHandler> others) : 
         && char.IsAsciiLetterOrDigit(text[^1])
         && text.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '-');
 
-    /// <summary>Whatever was asked, the client reads this in version 0, and then asks again in a version that it finds in it.</summary>
+    /// <summary>Always written as version 0, which every client can read; the client then retries with a version listed in it.</summary>
     private sealed class InVersion0(ApiVersionsResponse answer) : IKafkaMessage
     {
         public void Write(ref KafkaWriter writer, short version) => answer.Write(ref writer, 0);

@@ -5,7 +5,7 @@ using LogBroker.Kafka;
 namespace LogBroker.Server;
 
 /// <summary>
-/// Guards an API that responds from this node's metadata. Until the node has caught up, the response would deny topics or be an empty
+/// Guards an API that responds from this node's metadata. Until the node has caught up, the response would omit topics or be an empty
 /// list. So the request waits a moment, and then its connection is closed, after which every client tries again.
 /// </summary>
 internal sealed class CaughtUpHandler(IKafkaHandler inner, IBroker broker) : IKafkaHandler

@@ -1,20 +1,20 @@
 namespace LogBroker.Server;
 
 /// <summary>
-/// How many bytes of requests may be in memory at the same time, over all connections. Who gets no room waits, and does not read its
-/// client meanwhile. First come, first served. Thread-safe.
+/// Limits the request bytes in memory across all connections. A connection over the limit waits in FIFO order, and does not read from its
+/// client meanwhile. Thread-safe.
 /// </summary>
-/// <param name="bytesMax">The bytes. A single request may have more when no other is there.</param>
+/// <param name="bytesMax">The limit. A single request may exceed it if no other is in memory.</param>
 internal sealed class FrameBudget(long bytesMax)
 {
-    /// <summary>Smaller requests are never held up: a heartbeat must not wait behind records.</summary>
+    /// <summary>Smaller requests are exempt: a heartbeat must not wait behind records.</summary>
     public const int FreeBytes = 16 * 1024;
 
     private readonly Lock _lock = new();
     private readonly Queue<(int Bytes, TaskCompletionSource Turn)> _waiting = [];
     private long _taken;
 
-    /// <summary>Takes room; it is given back by <see cref="Return"/>.</summary>
+    /// <summary>Reserves bytes until <see cref="Return"/> is called.</summary>
     public ValueTask TakeAsync(int bytes)
     {
         if (bytes <= FreeBytes)
@@ -35,7 +35,7 @@ internal sealed class FrameBudget(long bytesMax)
         }
     }
 
-    /// <summary>Gives room back.</summary>
+    /// <summary>Releases reserved bytes.</summary>
     public void Return(int bytes)
     {
         if (bytes <= FreeBytes)

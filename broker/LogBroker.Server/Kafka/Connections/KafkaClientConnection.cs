@@ -8,10 +8,9 @@ using Microsoft.Extensions.Logging;
 namespace LogBroker.Server;
 
 /// <summary>
-/// Serves one client: its requests one by one, each by the handler of its API. A handler may let the next begin before it has an answer;
-/// answers leave in the order of the requests all the same. While one is served, the next is read, which also shows that the client
-/// has gone. Ends when the client does, when it sends what is no request, when it does nothing for too long, and when the node stops.
-/// Failure policy: what a handler throws closes the connection.
+/// Serves one client, dispatching its requests in order. A handler may let the next request start early; responses are still sent in
+/// request order. The next request is read while one is served, which also detects a disconnect. Ends on disconnect, malformed input, idle
+/// timeout or shutdown. Failure policy: an exception from a handler closes the connection.
 /// </summary>
 internal sealed class KafkaClientConnection : IDisposable
 {
@@ -32,8 +31,8 @@ internal sealed class KafkaClientConnection : IDisposable
     private volatile bool _isBroken;
 
     /// <param name="transport">Connected.</param>
-    /// <param name="client">Who is behind it.</param>
-    /// <param name="server">What all connections share.</param>
+    /// <param name="client">The client's state.</param>
+    /// <param name="server">State shared by all connections.</param>
     /// <param name="stopping">Fires when no further request is to be served.</param>
     public KafkaClientConnection(KafkaTransport transport, KafkaClient client, KafkaServerParts server, CancellationToken stopping)
     {
@@ -48,7 +47,7 @@ internal sealed class KafkaClientConnection : IDisposable
         _activeAt = _connectedAt = _options.Time.GetTimestamp();
     }
 
-    /// <summary>Serves until the end.</summary>
+    /// <summary>Serves requests until the connection ends.</summary>
     public async Task RunAsync()
     {
         _metrics.Connected(_software);
@@ -69,25 +68,25 @@ internal sealed class KafkaClientConnection : IDisposable
         _metrics.Disconnected(_software);
     }
 
-    /// <summary>Nobody waits for an answer any more.</summary>
+    /// <summary>Cancels the requests in flight.</summary>
     public void Abort() => _ = _ends.CancelAsync();
 
-    /// <summary>Ends the connection if the client was idle or slow for too long. Called again and again.</summary>
+    /// <summary>Ends the connection if the client was idle or slow for too long. Called periodically.</summary>
     public void Check()
     {
         if (_frames.IsReadingTooLong)
         {
-            _refused($"it began a request and sent nothing more of it for {_options.ReadTimeout.TotalSeconds} s");
+            _refused($"the client stalled in the middle of a request for {_options.ReadTimeout.TotalSeconds} s");
             _frames.Abort();
         }
         else if (_frames.IsWritingTooLong)
         {
-            _refused($"it read nothing of its answer for {_options.WriteTimeout.TotalSeconds} s");
+            _refused($"the client read nothing of its response for {_options.WriteTimeout.TotalSeconds} s");
             _frames.Abort();
         }
         else if (_client.SignIn.IsStranger && _options.Time.GetElapsedTime(_connectedAt) > _options.ReadTimeout)
         {
-            _refused($"it has not signed in within {_options.ReadTimeout.TotalSeconds} s");
+            _refused($"the client did not authenticate within {_options.ReadTimeout.TotalSeconds} s");
             _frames.Abort();
         }
         else if (_client.SignIn.Review() is not null)
@@ -121,7 +120,9 @@ internal sealed class KafkaClientConnection : IDisposable
         }
     }
 
-    /// <summary>A client that is over a quota gets its answer at once, and is not read until it is within again (KIP-219).</summary>
+    /// <summary>
+    /// A client over its quota gets its response immediately, but is not read until the throttle time has passed (KIP-219).
+    /// </summary>
     private async ValueTask PauseAsync(KafkaCall call)
     {
         string bytes = call.Header.Key == (short)KafkaApi.Fetch ? QuotaKeys.ConsumerByteRate : QuotaKeys.ProducerByteRate;
@@ -202,7 +203,7 @@ internal sealed class KafkaClientConnection : IDisposable
         }
         catch (Exception e)
         {
-            // Answers in front of this one still go out.
+            // Earlier responses are still sent.
             await before;
             Break(call, e);
         }

@@ -5,8 +5,7 @@ using Microsoft.Extensions.Logging;
 namespace LogBroker.Server;
 
 /// <summary>
-/// The port of Kafka's clients as part of a node: where it is, and what happens when it is taken. Opened again, it has the same address.
-/// Members are called one at a time.
+/// A node's Kafka listeners: binds their ports, handles port conflicts, and keeps the addresses on reopening. Not thread-safe.
 /// </summary>
 internal sealed class KafkaDoor(BrokerOptions options, Gatekeeper gate, ServerMetrics metrics, ILoggerFactory loggers) : IAsyncDisposable
 {
@@ -25,11 +24,11 @@ internal sealed class KafkaDoor(BrokerOptions options, Gatekeeper gate, ServerMe
     /// <summary>Where the default listener listens; empty while it does not.</summary>
     public IReadOnlyList<IPEndPoint> BoundEndPoints => _server?.BoundEndPoints ?? [];
 
-    /// <summary>HOST:PORT that clients are told; "" before it was opened, and without one. Any thread.</summary>
+    /// <summary>The advertised HOST:PORT; "" before the listener is opened, or if there is none. Any thread.</summary>
     public string Advertised => _advertised;
 
-    /// <summary>Opens it, unless it is switched off or open.</summary>
-    /// <returns>Null, or why the address that somebody chose cannot be had.</returns>
+    /// <summary>Opens the listeners that are enabled and not yet open.</summary>
+    /// <returns>Null, or why an explicitly configured address cannot be bound.</returns>
     public async Task<string?> OpenAsync(IBroker broker)
     {
         var settings = new KafkaDoorSettings { Broker = broker, Config = options.Config, Gate = gate };
@@ -85,7 +84,7 @@ internal sealed class KafkaDoor(BrokerOptions options, Gatekeeper gate, ServerMe
         return null;
     }
 
-    /// <summary>Accepts nobody any more; what is in flight may take so long.</summary>
+    /// <summary>Stops accepting connections, and gives requests in flight the grace period to finish.</summary>
     public async Task CloseAsync(TimeSpan grace)
     {
         KafkaServer[] servers = [.. _namedServers.Append(_server).OfType<KafkaServer>()];

@@ -7,20 +7,20 @@ using LogBroker.Kafka;
 namespace LogBroker.Server;
 
 /// <summary>
-/// The frames of a connection, straight from and to its socket: a request is received where the log can take its records from. One reads
-/// and one writes at a time; the rest is thread-safe.
+/// Reads and writes a connection's frames directly on its socket. A request is received into a buffer from which the log can append its
+/// records. One reader and one writer at a time; the other members are thread-safe.
 /// </summary>
 internal sealed class KafkaFrames : IDisposable
 {
     private const int HeadBytes = 4096;
 
     /// <summary>
-    /// Bytes per read and send of what is copied; longer pieces of the log go from the page cache to the socket. With fewer, clients are
-    /// woken more often: 64 KiB took half as much CPU time again.
+    /// The chunk size for copied data; longer log slices go from the page cache to the socket. Smaller chunks wake clients more often: 64
+    /// KiB cost 50% more CPU time.
     /// </summary>
     private const int PieceBytes = 1024 * 1024;
 
-    /// <summary>With TLS fewer, so that the client decrypts one piece while the next is encrypted.</summary>
+    /// <summary>Smaller with TLS, so that the client decrypts one chunk while the next is encrypted.</summary>
     private const int TlsPieceBytes = 128 * 1024;
 
     private readonly KafkaTransport _transport;
@@ -36,13 +36,13 @@ internal sealed class KafkaFrames : IDisposable
     private int _headEnd;
     private volatile bool _isEnding;
 
-    // Since when the next bytes of a request are waited for, and bytes of an answer to be taken; or 0.
+    // When the current wait to receive request bytes, or to send response bytes, began; or 0.
     private long _readingSince;
     private long _writingSince;
 
     /// <param name="transport">Connected.</param>
-    /// <param name="signIn">Says whether the client is trusted with large requests.</param>
-    /// <param name="server">What all connections share.</param>
+    /// <param name="signIn">Determines whether the client may send large requests.</param>
+    /// <param name="server">State shared by all connections.</param>
     /// <param name="gone">Called when the client has closed the connection or cannot be reached.</param>
     public KafkaFrames(KafkaTransport transport, KafkaSignIn signIn, KafkaServerParts server, Action gone)
     {
@@ -55,13 +55,13 @@ internal sealed class KafkaFrames : IDisposable
         _gone = gone;
     }
 
-    /// <summary>True when the client has begun a request and does not go on with it.</summary>
+    /// <summary>True when the client has stalled in the middle of a request.</summary>
     public bool IsReadingTooLong => IsOver(ref _readingSince, _options.ReadTimeout);
 
-    /// <summary>True when the client does not read its answer.</summary>
+    /// <summary>True when the client does not read its response.</summary>
     public bool IsWritingTooLong => IsOver(ref _writingSince, _options.WriteTimeout);
 
-    /// <summary>The next request, or null when there is none any more.</summary>
+    /// <summary>The next request, or null at the end of the stream.</summary>
     /// <exception cref="KafkaFormatException">The client does not speak Kafka's protocol.</exception>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public async ValueTask<SharedBuffer?> ReadAsync()
@@ -86,8 +86,8 @@ internal sealed class KafkaFrames : IDisposable
         return await ReadAsync(SharedBuffer.Rent(size, _returned));
     }
 
-    /// <summary>Sends an answer.</summary>
-    /// <exception cref="SocketException">The client has gone.</exception>
+    /// <summary>Sends a response.</summary>
+    /// <exception cref="SocketException">The client has disconnected.</exception>
     /// <exception cref="IOException">The log cannot be read.</exception>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
     public async ValueTask SendAsync(KafkaHeader header, IKafkaMessage answer)
@@ -104,7 +104,7 @@ internal sealed class KafkaFrames : IDisposable
         }
     }
 
-    /// <summary>Reads no further request. What is read already, and answers, are not touched.</summary>
+    /// <summary>Stops reading requests. Those already read, and responses, are unaffected.</summary>
     public void EndReading()
     {
         _isEnding = true;
@@ -154,7 +154,7 @@ internal sealed class KafkaFrames : IDisposable
         }
     }
 
-    /// <summary>How many bytes came; 0 when none will.</summary>
+    /// <summary>Returns the number of bytes received; 0 at the end of the stream.</summary>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     private async ValueTask<int> ReceiveAsync(Memory<byte> destination)
     {
@@ -165,7 +165,7 @@ internal sealed class KafkaFrames : IDisposable
         }
         catch (Exception e) when (e is SocketException or ObjectDisposedException or IOException or OperationCanceledException)
         {
-            // It has gone without a goodbye.
+            // The connection was closed abruptly.
         }
 
         if (received == 0 && !_isEnding)

@@ -23,12 +23,12 @@ internal sealed class KafkaHandlerTable
         IKafkaHandler? handler = (ushort)header.Key < _byKey.Length ? _byKey[header.Key] : null;
         if (handler is null)
         {
-            throw new KafkaFormatException($"it asks for API {header.Key}, which is not served here");
+            throw new KafkaFormatException($"the client requested API {header.Key}, which is not supported");
         }
 
         bool isAnswered = (header.Version >= handler.VersionMin && header.Version <= handler.VersionMax)
             || handler.Api == KafkaApi.ApiVersions;
         return isAnswered ? handler : throw new KafkaFormatException(
-            $"it asks for {handler.Api} in version {header.Version}, and {handler.VersionMin} to {handler.VersionMax} are served here");
+            $"the client sent {handler.Api} version {header.Version}; supported are {handler.VersionMin} to {handler.VersionMax}");
     }
 }

@@ -2,7 +2,7 @@ using Microsoft.Extensions.Logging;
 
 namespace LogBroker.Server;
 
-/// <summary>The log lines of the Kafka door; event ids 1040 to 1059 are its own and never change their meaning.</summary>
+/// <summary>The log lines of the Kafka listener; event ids 1040 to 1059 are its own and never change their meaning.</summary>
 internal static partial class KafkaLog
 {
     [LoggerMessage(1040, LogLevel.Warning,
@@ -12,7 +12,7 @@ internal static partial class KafkaLog
     [LoggerMessage(1041, LogLevel.Error, "Closed a Kafka connection from {Client}: {Api} version {Version} failed")]
     public static partial void HandlerFailed(ILogger logger, string client, string api, short version, Exception exception);
 
-    [LoggerMessage(1042, LogLevel.Information, "Serving Kafka clients on {Kafka} (they are told {Advertised})")]
+    [LoggerMessage(1042, LogLevel.Information, "Serving Kafka clients on {Kafka} (advertised as {Advertised})")]
     public static partial void Serving(ILogger logger, string kafka, string advertised);
 
     [LoggerMessage(1043, LogLevel.Warning,

@@ -6,12 +6,12 @@ using LogBroker.Storage;
 namespace LogBroker.Server;
 
 /// <summary>
-/// An answer on its way out: its own bytes, and the places between them where bytes of the log belong, which stay where they are until
-/// they are sent. Used for one answer after the other, by one at a time.
+/// A response being sent: its serialized bytes, and the positions at which log slices are inserted. The slices stay in the log until they
+/// are sent. Reused for successive responses. Not thread-safe.
 /// </summary>
 internal sealed class KafkaOutput : IKafkaRecordsOutput
 {
-    /// <summary>A piece of the log that is as long as this is not copied, but for its beginning.</summary>
+    /// <summary>Of a log slice at least this long, only the beginning is copied.</summary>
     private const int UncopiedBytesMin = 256 * 1024;
 
     private const int CopiedBytes = 64 * 1024;
@@ -22,15 +22,15 @@ internal sealed class KafkaOutput : IKafkaRecordsOutput
     private byte[]? _bytes;
     private int _length;
 
-    // What was read: own bytes, whole inserts, and bytes of the insert behind them.
+    // The read position: serialized bytes, complete inserts, and bytes of the next insert.
     private int _readBytes;
     private int _readInserts;
     private int _readSlice;
 
-    /// <summary>Its own bytes.</summary>
+    /// <summary>The serialized bytes, without log slices.</summary>
     public Memory<byte> Bytes => _bytes.AsMemory(0, _length);
 
-    /// <summary>True when its own bytes are not all: the whole is had by <see cref="Read"/>.</summary>
+    /// <summary>True when there are log slices, so the response must be consumed with <see cref="Read"/>.</summary>
     public bool HasInserts => _inserts.Count > 0;
 
     /// <summary>The error codes in it.</summary>
@@ -39,7 +39,7 @@ internal sealed class KafkaOutput : IKafkaRecordsOutput
     /// <summary>All bytes, those of the log included.</summary>
     public long Length => _length + _inserted;
 
-    // Bytes of the log that come next; 0 when it is the answer's own that do.
+    // The number of log bytes that come next; 0 when serialized bytes come next.
     private int NextInsertBytes => _readInserts < _inserts.Count && _inserts[_readInserts].At == _readBytes
         ? _inserts[_readInserts].Length - _readSlice
         : 0;
@@ -75,8 +75,8 @@ internal sealed class KafkaOutput : IKafkaRecordsOutput
     public void NoteError(short code) => _errors.Add(code);
 
     /// <summary>
-    /// Copies the next bytes to where they are sent from. Returns how many; 0 at the end. Of a long piece of the log only the beginning is
-    /// copied: <see cref="SendLog"/> has the rest, unless TLS needs all of it copied.
+    /// Copies the next bytes into the send buffer and returns their count; 0 at the end. Of a long log slice only the beginning is copied
+    /// and <see cref="SendLog"/> sends the rest, unless TLS needs all of it copied.
     /// </summary>
     /// <exception cref="IOException">The log cannot be read.</exception>
     public int Read(Span<byte> destination, bool copiesAll = false)
@@ -97,9 +97,7 @@ internal sealed class KafkaOutput : IKafkaRecordsOutput
         return filled;
     }
 
-    /// <summary>
-    /// Sends what comes next without copying it, if that is a long piece of the log, for as long as the socket takes it.
-    /// </summary>
+    /// <summary>If a long log slice comes next, sends as much of it as the socket accepts, without copying.</summary>
     /// <exception cref="IOException">The log cannot be read.</exception>
     public void SendLog(SafeHandle socket)
     {
@@ -110,7 +108,7 @@ internal sealed class KafkaOutput : IKafkaRecordsOutput
         }
     }
 
-    /// <summary>Forgets the answer. An idle connection holds no buffer.</summary>
+    /// <summary>Discards the response. An idle connection holds no buffer.</summary>
     public void Clear()
     {
         _inserts.Clear();

@@ -3,7 +3,7 @@ using LogBroker.Kafka;
 
 namespace LogBroker.Server;
 
-/// <summary>The four bytes in front of a request, which also show who speaks another protocol.</summary>
+/// <summary>The four-byte size prefix of a request, which also reveals clients that use another protocol.</summary>
 internal static class KafkaPreface
 {
     /// <summary>The size of the request.</summary>
@@ -18,10 +18,10 @@ internal static class KafkaPreface
 
         string hint = bytes switch
         {
-            [0x16, 0x03, ..] => "it speaks TLS, and this port does not: set security.protocol=PLAINTEXT or SASL_PLAINTEXT",
-            [(byte)'G', (byte)'E', (byte)'T', ..] or [(byte)'P', (byte)'O', (byte)'S', (byte)'T'] => "it speaks HTTP",
-            [(byte)'P', (byte)'R', (byte)'I', ..] => "it speaks gRPC, which has a port of its own",
-            _ => $"it announces a request of {size} bytes, and 1 to {bytesMax} are allowed",
+            [0x16, 0x03, ..] => "the client speaks TLS, but this port does not: set security.protocol=PLAINTEXT or SASL_PLAINTEXT",
+            [(byte)'G', (byte)'E', (byte)'T', ..] or [(byte)'P', (byte)'O', (byte)'S', (byte)'T'] => "the client speaks HTTP",
+            [(byte)'P', (byte)'R', (byte)'I', ..] => "the client speaks gRPC, which has a port of its own",
+            _ => $"the client announced a request of {size} bytes, but 1 to {bytesMax} are allowed",
         };
         throw new KafkaFormatException(hint);
     }

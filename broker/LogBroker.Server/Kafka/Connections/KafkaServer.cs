@@ -11,10 +11,7 @@ using Microsoft.Extensions.Options;
 
 namespace LogBroker.Server;
 
-/// <summary>
-/// Serves Kafka's clients. Kestrel accepts, watches and ends the connections; <see cref="KafkaClientConnection"/> has the
-/// rest. Started once and stopped once.
-/// </summary>
+/// <summary>Serves Kafka clients. Kestrel manages the connections; <see cref="KafkaClientConnection"/> does the rest. Single use.</summary>
 internal sealed class KafkaServer : IAsyncDisposable
 {
     private const int NamesMax = 10_000;
@@ -60,7 +57,7 @@ internal sealed class KafkaServer : IAsyncDisposable
         BoundEndPoints = [.. _listens.Select(listen => listen.IPEndPoint!)];
     }
 
-    /// <summary>Accepts nobody and reads no request any more; those in flight may take this long to be answered.</summary>
+    /// <summary>Stops accepting connections and reading requests. Requests in flight get the grace period to finish.</summary>
     public async Task StopAsync(TimeSpan grace)
     {
         using var cut = new CancellationTokenSource(grace);
@@ -100,7 +97,7 @@ internal sealed class KafkaServer : IAsyncDisposable
         }
     }
 
-    /// <summary>Kestrel wants an application, which no connection ever reaches.</summary>
+    /// <summary>Kestrel requires an application, which no connection ever reaches.</summary>
     private sealed class NoHttp : IHttpApplication<IFeatureCollection>
     {
         public IFeatureCollection CreateContext(IFeatureCollection contextFeatures) => contextFeatures;

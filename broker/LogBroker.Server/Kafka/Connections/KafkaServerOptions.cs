@@ -2,13 +2,13 @@ using System.Net;
 
 namespace LogBroker.Server;
 
-/// <summary>Where a <see cref="KafkaServer"/> listens, and every limit of it. Immutable.</summary>
+/// <summary>The endpoints and limits of a <see cref="KafkaServer"/>. Immutable.</summary>
 internal sealed record KafkaServerOptions
 {
     /// <summary>Where to listen; port 0 takes a free one.</summary>
     public required IReadOnlyList<IPEndPoint> EndPoints { get; init; }
 
-    /// <summary>Knows the callers.</summary>
+    /// <summary>Authenticates callers.</summary>
     public required Gatekeeper Gate { get; init; }
 
     /// <summary>The listener that it serves.</summary>
@@ -17,7 +17,7 @@ internal sealed record KafkaServerOptions
     /// <summary>The counters that it shares with other servers; null for its own, with <see cref="RequestsBytesMax"/>.</summary>
     public KafkaCapacity? Capacity { get; init; }
 
-    /// <summary>Open connections. One more is closed at once.</summary>
+    /// <summary>The limit on open connections. Further ones are closed immediately.</summary>
     public int ConnectionsMax { get; init; } = 4096;
 
     /// <summary>The largest request. A longer one closes its connection.</summary>
@@ -29,10 +29,10 @@ internal sealed record KafkaServerOptions
     /// <summary>A connection without requests is closed after this time.</summary>
     public TimeSpan IdleTimeout { get; init; } = TimeSpan.FromMinutes(10);
 
-    /// <summary>So long may the next bytes of a request take that has begun.</summary>
+    /// <summary>The longest wait for the next bytes of a partly received request.</summary>
     public TimeSpan ReadTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>So long may a client read nothing of its answer.</summary>
+    /// <summary>The longest time that a client may read nothing of its response.</summary>
     public TimeSpan WriteTimeout { get; init; } = TimeSpan.FromMinutes(5);
 
     /// <summary>The clock.</summary>

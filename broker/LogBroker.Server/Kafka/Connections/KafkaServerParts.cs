@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging;
 
 namespace LogBroker.Server;
 
-/// <summary>What the connections of a <see cref="KafkaServer"/> share. Thread-safe.</summary>
+/// <summary>State shared by the connections of a <see cref="KafkaServer"/>. Thread-safe.</summary>
 internal sealed class KafkaServerParts(
     KafkaServerOptions options, IReadOnlyList<IKafkaHandler> handlers, KafkaMetrics metrics, ILogger log)
 {
@@ -12,22 +12,22 @@ internal sealed class KafkaServerParts(
     /// <summary>The limits.</summary>
     public KafkaServerOptions Options => options;
 
-    /// <summary>Who answers what.</summary>
+    /// <summary>The handler of each API.</summary>
     public KafkaHandlerTable Handlers { get; } = new(handlers);
 
     /// <summary>The connections and the memory that are in use.</summary>
     public KafkaCapacity Capacity { get; } = options.Capacity ?? new(options.RequestsBytesMax);
 
-    /// <summary>The room for requests.</summary>
+    /// <summary>The memory budget for requests.</summary>
     public FrameBudget Budget => Capacity.Budget;
 
-    /// <summary>What is counted.</summary>
+    /// <summary>The metrics.</summary>
     public KafkaMetrics Metrics => metrics;
 
-    /// <summary>Where faults are said.</summary>
+    /// <summary>The logger.</summary>
     public ILogger Log => log;
 
-    /// <summary>Says why a client was turned away.</summary>
+    /// <summary>Logs why a connection was closed, with rate limiting.</summary>
     public void SayRefused(string client, string reason)
     {
         if (_refusals.TryTake(out long suppressed))

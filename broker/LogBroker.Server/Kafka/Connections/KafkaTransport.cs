@@ -8,10 +8,10 @@ using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 
 namespace LogBroker.Server;
 
-/// <summary>The bytes of a connection: those of its socket, or those inside TLS. One reads and one writes at a time.</summary>
+/// <summary>A connection's byte stream, plaintext or TLS. One reader and one writer at a time.</summary>
 internal abstract class KafkaTransport
 {
-    /// <summary>The socket, where pages of the log may be sent to it as they are; else null.</summary>
+    /// <summary>The socket, if log pages can be sent to it without copying; else null.</summary>
     public abstract SafeHandle? PlainSocket { get; }
 
     /// <summary>The transport of a connection that Kestrel has accepted.</summary>
@@ -19,11 +19,11 @@ internal abstract class KafkaTransport
         ? new Plain(plain.Socket)
         : new Encrypted(connection, connection.Features.GetRequiredFeature<ISslStreamFeature>().SslStream);
 
-    /// <summary>How many bytes came; 0 or an exception when none will.</summary>
+    /// <summary>Returns the number of bytes received. At the end of the stream, returns 0 or throws.</summary>
     public abstract ValueTask<int> ReceiveAsync(Memory<byte> destination);
 
-    /// <summary>How many of the bytes were sent.</summary>
-    /// <exception cref="SocketException">The client has gone.</exception>
+    /// <summary>Returns the number of bytes sent.</summary>
+    /// <exception cref="SocketException">The client has disconnected.</exception>
     public abstract ValueTask<int> SendAsync(ReadOnlyMemory<byte> bytes);
 
     /// <summary>Ends receiving, or both directions. Any thread.</summary>
@@ -45,7 +45,7 @@ internal abstract class KafkaTransport
             }
             catch (Exception e) when (e is SocketException or ObjectDisposedException)
             {
-                // There is nothing left to end.
+                // Already closed.
             }
         }
     }

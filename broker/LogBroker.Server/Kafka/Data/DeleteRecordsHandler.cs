@@ -4,7 +4,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Server;
 
-/// <summary>DeleteRecords: deletes what stands in front of an offset. Kafka Streams cleans its own topics so.</summary>
+/// <summary>DeleteRecords: deletes the records before an offset. Kafka Streams uses it to purge its internal topics.</summary>
 internal sealed class DeleteRecordsHandler(IBroker broker)
     : KafkaHandler<DeleteRecordsRequest, DeleteRecordsResponse>(KafkaApi.DeleteRecords, 0, DeleteRecordsRequest.VersionMax)
 {
@@ -15,7 +15,7 @@ internal sealed class DeleteRecordsHandler(IBroker broker)
         timeout.CancelAfter(
             request.TimeoutMs > 0 ? Math.Min(request.TimeoutMs, Limits.ProduceTimeoutMsMax) : Limits.ProduceTimeoutMsDefault);
 
-        // All at once: each waits for a sync of its log.
+        // Run in parallel, because each waits for an fsync of its log.
         Task<DeleteRecordsResponse.DeleteRecordsPartitionResult[]>[] topics = Array.ConvertAll(request.Topics, t => Task.WhenAll(
             Array.ConvertAll(t.Partitions, p => DeleteAsync(new TopicPartition(t.Name, p.PartitionIndex), p.Offset, call, timeout.Token))));
         var results = new DeleteRecordsResponse.DeleteRecordsTopicResult[topics.Length];
@@ -45,7 +45,7 @@ internal sealed class DeleteRecordsHandler(IBroker broker)
                 };
             }
 
-            // The one argument that can be wrong is the topic: a compacted one is not deleted from the front.
+            // Only the topic can be an invalid argument: records of a compacted topic cannot be deleted this way.
             error = start.Error.Code == ErrorCode.InvalidArgument ? KafkaError.PolicyViolation : KafkaErrors.Of(start.Error);
         }
         catch (OperationCanceledException)

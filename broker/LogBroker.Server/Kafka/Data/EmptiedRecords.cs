@@ -6,9 +6,9 @@ using LogBroker.Storage;
 namespace LogBroker.Server;
 
 /// <summary>
-/// Stands for batches of which compaction has left no record. Clients that look for records ask for the same offset for ever when there is
-/// none in an answer, and nobody may be left short of the end of a log: programs read until they have reached it. A control batch is a
-/// record to all of them, and none shows it to the application.
+/// Replaces batches that compaction has emptied. Some clients refetch the same offset forever if a response has no records, and
+/// applications that read to the log end must be able to reach it. Every client counts a control batch as a record, and none passes it to
+/// the application.
 /// </summary>
 internal static class EmptiedRecords
 {

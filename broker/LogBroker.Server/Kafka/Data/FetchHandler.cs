@@ -45,14 +45,14 @@ internal sealed class FetchHandler(KafkaCluster cluster, FetchSessions sessions)
             Result<FetchAnswer> found = await FetchAsync(command, call);
             if (found.Error is { Code: ErrorCode.Busy })
             {
-                // Too many wait already: the client waits on its side.
+                // Too many fetches are waiting already: throttle the client instead.
                 throttleMs = command.WaitMsMax;
                 found = await FetchAsync(command with { WaitMsMax = 0 }, call);
             }
 
             if (!found.IsOk)
             {
-                throw new KafkaFormatException($"its fetch cannot be answered: {found.Error.Message}");
+                throw new KafkaFormatException($"the client's fetch failed: {found.Error.Message}");
             }
 
             call.DisposeAtEnd(found.Value);
@@ -68,7 +68,7 @@ internal sealed class FetchHandler(KafkaCluster cluster, FetchSessions sessions)
         }
     }
 
-    /// <summary>What the caller may not read is asked for without its name: nothing is read, and the answer comes at once.</summary>
+    /// <summary>Blanks the names of topics that the caller may not read, so nothing is read and the fetch returns immediately.</summary>
     private static IReadOnlyList<FetchItem> Readable(IReadOnlyList<FetchItem> items, Caller caller)
     {
         FetchItem[]? readable = null;
@@ -94,7 +94,7 @@ internal sealed class FetchHandler(KafkaCluster cluster, FetchSessions sessions)
         FirstItem = session.FirstItem,
     };
 
-    /// <summary>Asks the broker. When the node begins to stop, the wait is over and the client hears what is there.</summary>
+    /// <summary>Fetches from the broker. When shutdown begins, stops waiting and returns what is available.</summary>
     private async ValueTask<Result<FetchAnswer>> FetchAsync(FetchCommand command, KafkaCall call)
     {
         if (command.WaitMsMax == 0)

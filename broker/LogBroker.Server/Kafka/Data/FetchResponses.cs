@@ -4,7 +4,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Server;
 
-/// <summary>Says in Kafka's words what the broker found for a fetch. For one answer.</summary>
+/// <summary>Builds one Fetch response from the broker's result.</summary>
 internal sealed class FetchResponses(KafkaCluster cluster, FetchSession session, FetchRequest request, short version, Caller caller)
 {
     private const short FirstVersionWithOffsetNotAvailable = 11;
@@ -13,12 +13,10 @@ internal sealed class FetchResponses(KafkaCluster cluster, FetchSession session,
 
     private readonly LeaderHints _leaders = new(cluster);
 
-    /// <summary>For each partition the node that the client had better read it from, or -1; null for none.</summary>
+    /// <summary>The preferred read replica of each partition, or -1; null if no partition has one.</summary>
     public int[]? NearReplicas { get; init; }
 
-    /// <summary>
-    /// The response. A client that goes on with a session hears only of partitions of which there is something new, all others of each.
-    /// </summary>
+    /// <summary>Builds the response. An incremental fetch gets only the partitions that changed; a full fetch gets all.</summary>
     public FetchResponse Of(FetchAnswer answer)
     {
         bool hearsAll = request.SessionEpoch <= 0;
@@ -95,7 +93,7 @@ internal sealed class FetchResponses(KafkaCluster cluster, FetchSession session,
 
     private KafkaError ErrorOf(in FetchItem asked, in FetchedItem found)
     {
-        // Asked after the wait as well: the right may have been withdrawn meanwhile.
+        // Checked again after the wait, because the permission may have been revoked meanwhile.
         if (asked.Partition.Topic is { Length: > 0 } topic && !caller.May(AccessOperation.Read, AccessResource.Topic, topic))
         {
             return KafkaError.TopicAuthorizationFailed;
@@ -110,7 +108,7 @@ internal sealed class FetchResponses(KafkaCluster cluster, FetchSession session,
 
         if (found.Error is null)
         {
-            // A replica that is behind, or has just begun to lead, does not know the end yet. The client asks again, or asks another.
+            // A lagging replica or a new leader does not know the log end yet. The client retries, here or on another replica.
             bool isBehind = asked.Offset > found.HighWatermark && version >= FirstVersionWithOffsetNotAvailable;
             return isBehind ? KafkaError.OffsetNotAvailable : KafkaError.None;
         }
@@ -137,7 +135,7 @@ internal sealed class FetchResponses(KafkaCluster cluster, FetchSession session,
         return data;
     }
 
-    /// <summary>Where a replica's log parts from this one, or null. Consumers do not ask.</summary>
+    /// <summary>Where a replica's log diverges from this one, or null. Consumers do not request this.</summary>
     private FetchResponse.EpochEndOffset? DivergenceOf(in FetchItem asked, int lastEpoch)
     {
         Result<EpochEnd> end = cluster.Broker.FindEpochEnd(asked.Partition, new Epoch(lastEpoch), asked.LeaderEpoch);

@@ -6,9 +6,8 @@ using LogBroker.Protocol;
 namespace LogBroker.Server;
 
 /// <summary>
-/// The partitions that a client reads, and what it was told of them. A client that keeps a session says only what has changed, and is told
-/// only that; for one that does not, this lasts for one request. Not thread-safe: <see cref="FetchSessions"/> lets one request have it
-/// at a time.
+/// The partitions that a client fetches, and the state last sent for each. With a session, requests and responses carry only changes;
+/// without one, this lasts for one request. Not thread-safe: <see cref="FetchSessions"/> gives it to one request at a time.
 /// </summary>
 internal sealed class FetchSession
 {
@@ -16,7 +15,7 @@ internal sealed class FetchSession
 
     private readonly bool _hasTopicIds;
 
-    // Side by side: what the broker is asked for, and the rest.
+    // Parallel lists: the items to fetch from the broker, and the remaining state of each partition.
     private readonly List<FetchItem> _items;
     private readonly List<Told> _told;
     private Dictionary<Key, int>? _places;
@@ -46,16 +45,16 @@ internal sealed class FetchSession
     /// <summary>The user whose session it is.</summary>
     public string Owner { get; init; } = "";
 
-    /// <summary>What the broker is asked for. Valid until the next change.</summary>
+    /// <summary>The items to fetch from the broker. Valid until the next change.</summary>
     public IReadOnlyList<FetchItem> Items => _items;
 
-    /// <summary>The partition that is read first: each gets its turn when an answer is full.</summary>
+    /// <summary>The partition that is read first: it rotates, so that full responses starve no partition.</summary>
     public int FirstItem => _firstItem < _items.Count ? _firstItem : 0;
 
     /// <summary>True when a request of this version names topics as the session does.</summary>
     public bool Fits(short version) => _hasTopicIds == version >= FirstVersionWithTopicId;
 
-    /// <summary>Takes the changes that a request brings.</summary>
+    /// <summary>Applies the changes of an incremental request.</summary>
     public void Change(FetchRequest request)
     {
         if (request.Topics.Length == 0 && request.ForgottenTopicsData.Length == 0)
@@ -90,7 +89,7 @@ internal sealed class FetchSession
         }
     }
 
-    /// <summary>Gives topics that the client knows by id the names that they have now; an unknown one gets "".</summary>
+    /// <summary>Resolves topic ids to their current names; an unknown id gets "".</summary>
     public void Resolve(TopicCatalog topics)
     {
         if (!_hasTopicIds || ReferenceEquals(topics, _namesFrom))
@@ -116,13 +115,7 @@ internal sealed class FetchSession
     public bool IsSameTopic(int a, int b) =>
         _hasTopicIds ? _told[a].TopicId == _told[b].TopicId : _items[a].Partition.Topic == _items[b].Partition.Topic;
 
-    /// <summary>
-    /// True when the client does not know yet what is found of a partition, and it counts as told from now on. Records and errors are
-    /// always news.
-    /// </summary>
-    /// <param name="at">The place of the partition.</param>
-    /// <param name="found">What the broker found.</param>
-    /// <param name="isRefused">True when the client gets an error instead.</param>
+    /// <summary>Records a partition's state as sent, and returns true if it is new to the client. Records and errors always are.</summary>
     public bool Tell(int at, in FetchedItem found, bool isRefused)
     {
         bool hasRecords = found.Slice.Length > 0;
@@ -131,7 +124,7 @@ internal sealed class FetchSession
             _firstItem = at + 1;
         }
 
-        // After an error the client is told again where the partition stands.
+        // After an error, the partition's offsets are sent again.
         Offset highWatermark = isRefused ? Offset.None : found.HighWatermark;
         ref Told told = ref CollectionsMarshal.AsSpan(_told)[at];
         bool isNews = hasRecords || isRefused || told.HighWatermark != highWatermark || told.LogStart != found.LogStart;
@@ -159,7 +152,7 @@ internal sealed class FetchSession
         });
     }
 
-    /// <summary>The last partition takes the place of the one that goes.</summary>
+    /// <summary>Moves the last partition into the removed one's slot.</summary>
     private void Remove(Dictionary<Key, int> places, Key key)
     {
         if (!places.Remove(key, out int at))
@@ -179,7 +172,7 @@ internal sealed class FetchSession
         _told.RemoveAt(last);
     }
 
-    /// <summary>Where each partition stands; a partition that was named twice has one place from now on.</summary>
+    /// <summary>The index of each partition. The first call removes duplicates.</summary>
     private Dictionary<Key, int> Places()
     {
         if (_places is not null)

@@ -3,13 +3,13 @@ using LogBroker.Kafka;
 namespace LogBroker.Server;
 
 /// <summary>
-/// The fetch sessions of all clients. A full list of partitions begins one, changes go on with it, and whoever gets none sends the full
-/// list each time. Bounded as in Kafka: when there are too many, the longest unused one makes room after two minutes, and a smaller one
-/// for a larger one. Thread-safe.
+/// The fetch session cache. A full fetch creates a session and incremental fetches continue it; a client without one sends the full list
+/// each time. Bounded as in Kafka: when it is full, a session idle for two minutes is evicted, or a smaller one for a larger one.
+/// Thread-safe.
 /// </summary>
 /// <param name="time">The clock.</param>
-/// <param name="sessionsMax">Most sessions.</param>
-/// <param name="partitionsMax">Most partitions in all of them.</param>
+/// <param name="sessionsMax">The maximum number of sessions.</param>
+/// <param name="partitionsMax">The maximum number of partitions in all sessions.</param>
 internal sealed class FetchSessions(TimeProvider time, int sessionsMax = 1_000, int partitionsMax = 1_000_000)
 {
     private const int FirstEpoch = 0;
@@ -33,16 +33,14 @@ internal sealed class FetchSessions(TimeProvider time, int sessionsMax = 1_000, 
         }
     }
 
-    /// <summary>
-    /// The partitions that a request is for. One request at a time has them, until <see cref="End"/>.
-    /// </summary>
-    /// <returns>Null with the error when the client must begin anew.</returns>
+    /// <summary>Returns the request's session, which it holds exclusively until <see cref="End"/>.</summary>
+    /// <returns>Null with the error when the client must start a new session.</returns>
     public FetchSession? Begin(FetchRequest request, short version, out KafkaError error, string owner = "")
     {
         error = KafkaError.None;
         lock (_lock)
         {
-            // The session of another user does not exist for this one: it would tell which topics that one reads.
+            // Treat another user's session as nonexistent: it would reveal which topics that user reads.
             if (_kept.TryGetValue(request.SessionId, out Kept? named) && named.Session.Owner != owner)
             {
                 request.SessionId = 0;
@@ -81,7 +79,7 @@ internal sealed class FetchSessions(TimeProvider time, int sessionsMax = 1_000, 
         }
     }
 
-    /// <summary>A request is answered; the id of the session for the answer, 0 for none.</summary>
+    /// <summary>Releases the session, and returns the session id for the response; 0 for none.</summary>
     public int End(FetchRequest request, FetchSession session)
     {
         lock (_lock)
@@ -128,7 +126,7 @@ internal sealed class FetchSessions(TimeProvider time, int sessionsMax = 1_000, 
         return id;
     }
 
-    /// <summary>Drops the session that was not used for longest, if that is long ago, or the smallest one that is no longer new.</summary>
+    /// <summary>Evicts the least recently used session if it is idle, or else the smallest one that is no longer new.</summary>
     private bool TryMakeRoom(int partitions)
     {
         int oldest = 0;
@@ -175,7 +173,7 @@ internal sealed class FetchSessions(TimeProvider time, int sessionsMax = 1_000, 
 
         public long UsedAt { get; set; }
 
-        /// <summary>The one that the next request must have.</summary>
+        /// <summary>The epoch that the next request must have.</summary>
         public int Epoch { get; set; } = 1;
 
         public int Partitions { get; set; }

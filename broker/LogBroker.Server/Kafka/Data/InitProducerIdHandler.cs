@@ -5,13 +5,13 @@ using LogBroker.Kafka;
 namespace LogBroker.Server;
 
 /// <summary>
-/// InitProducerId for idempotent producers. The id is random: 62 bits are enough that no two producers of a cluster ever meet, and any
-/// node can hand one out without asking another, also while there is no controller. Ids that the controller counts are smaller.
+/// InitProducerId for idempotent producers. The id has 62 random bits, enough to avoid collisions, so any node can issue one without
+/// coordination, even when there is no controller. The controller's sequential ids are smaller.
 /// </summary>
 internal sealed class InitProducerIdHandler()
     : KafkaHandler<InitProducerIdRequest, InitProducerIdResponse>(KafkaApi.InitProducerId, 0, VersionShown)
 {
-    /// <summary>Version 6 is for transactions in two phases, which Kafka 4.3 does not offer either.</summary>
+    /// <summary>Version 6 is for two-phase commit, which Kafka 4.3 does not offer either.</summary>
     private const short VersionShown = 5;
 
     private const long RandomIdMin = 1L << 62;
@@ -33,7 +33,7 @@ internal sealed class InitProducerIdHandler()
             "" => KafkaError.InvalidRequest,
             null => hasHalfAnIdentity ? KafkaError.InvalidRequest : KafkaError.None,
 
-            // Clients try others again for ever, or say only that something was unexpected.
+            // Clients retry other errors forever, or report them only as unexpected.
             _ => KafkaError.TransactionalIdAuthorizationFailed,
         };
     }

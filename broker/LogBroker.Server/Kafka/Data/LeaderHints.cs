@@ -4,8 +4,8 @@ using LogBroker.Protocol;
 namespace LogBroker.Server;
 
 /// <summary>
-/// Tells who asked the wrong node where to go, so that it need not ask for metadata first. Id, epoch and address belong together: a client
-/// that gets those of different leaders asks the wrong node until its next look at the metadata. For one answer.
+/// The leader hints of one response, which save a client that used the wrong node a Metadata request. Id, epoch and address must be of the
+/// same leader, or the client uses the wrong node until its next metadata refresh.
 /// </summary>
 internal sealed class LeaderHints(KafkaCluster cluster)
 {

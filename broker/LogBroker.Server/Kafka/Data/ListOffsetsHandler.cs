@@ -4,9 +4,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Server;
 
-/// <summary>
-/// ListOffsets: the ends of partitions, and where a time begins. There are no transactions, so all that is committed is stable.
-/// </summary>
+/// <summary>ListOffsets: earliest, latest and by-timestamp offsets. Without transactions, every committed offset is stable.</summary>
 internal sealed class ListOffsetsHandler(IBroker broker)
     : KafkaHandler<ListOffsetsRequest, ListOffsetsResponse>(
         KafkaApi.ListOffsets, ListOffsetsRequest.VersionMin, ListOffsetsRequest.VersionMax)
@@ -77,7 +75,7 @@ internal sealed class ListOffsetsHandler(IBroker broker)
         return answer;
     }
 
-    /// <summary>What a timestamp asks for; null for one that this version does not have.</summary>
+    /// <summary>The query for a timestamp; null for a special value that this version does not support.</summary>
     private static LogQuery? QueryOf(long timestamp, short version) => timestamp switch
     {
         >= 0 => new LogQuery(LogQueryKind.Timestamp, timestamp),
@@ -90,7 +88,7 @@ internal sealed class ListOffsetsHandler(IBroker broker)
         _ => null,
     };
 
-    /// <summary>A leader that cannot say yet where its log ends is asked again; others send their clients elsewhere.</summary>
+    /// <summary>A new leader that does not know its log end yet makes the client retry; other nodes redirect the client.</summary>
     private KafkaError CodeOf(BrokerError error, TopicPartition partition, short version)
     {
         KafkaError code = KafkaErrors.Of(error);

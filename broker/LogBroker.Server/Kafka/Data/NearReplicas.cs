@@ -4,15 +4,12 @@ using LogBroker.Protocol;
 namespace LogBroker.Server;
 
 /// <summary>
-/// Sends consumers that say where they are to a replica in their own rack: records then do not travel between racks. They come back to the
-/// leader by themselves when that replica fails or falls behind. Owns nothing. Thread-safe.
+/// Redirects consumers that send a rack id to a replica in that rack, to avoid cross-rack traffic. They return to the leader automatically
+/// when that replica fails or falls behind. Stateless and thread-safe.
 /// </summary>
 internal sealed class NearReplicas(KafkaCluster cluster)
 {
-    /// <summary>
-    /// For each partition the node that the client had better read it from, or -1; null when there is none for any. Only leaders send
-    /// clients elsewhere.
-    /// </summary>
+    /// <summary>The preferred read replica of each partition, or -1; null if no partition has one. Only leaders redirect clients.</summary>
     public int[]? Find(IReadOnlyList<FetchItem> partitions, string rack)
     {
         if (rack.Length == 0)

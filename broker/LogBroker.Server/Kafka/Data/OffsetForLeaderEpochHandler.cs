@@ -4,7 +4,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Server;
 
-/// <summary>OffsetForLeaderEpoch: consumers ask after each change of a leader whether what they have read is still there.</summary>
+/// <summary>OffsetForLeaderEpoch: consumers send it after each leader change to detect log truncation.</summary>
 internal sealed class OffsetForLeaderEpochHandler(IBroker broker)
     : KafkaHandler<OffsetForLeaderEpochRequest, OffsetForLeaderEpochResponse>(
         KafkaApi.OffsetForLeaderEpoch, OffsetForLeaderEpochRequest.VersionMin, OffsetForLeaderEpochRequest.VersionMax)

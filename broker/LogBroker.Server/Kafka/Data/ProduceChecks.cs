@@ -4,14 +4,12 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Server;
 
-/// <summary>
-/// What a Produce request is refused for before the broker sees its batches, and the records at fault when the broker refuses one.
-/// </summary>
+/// <summary>Validates a Produce request before the broker sees its batches, and lists the invalid records of a rejected batch.</summary>
 internal static class ProduceChecks
 {
     private const short FirstVersionWithZstd = 7;
 
-    /// <summary>Why no batch of the request is taken, or null.</summary>
+    /// <summary>The error that rejects the whole request, or null.</summary>
     public static BrokerError? Refusal(ProduceRequest request)
     {
         if (request.Acks is not (-1 or 0 or 1))
@@ -24,13 +22,13 @@ internal static class ProduceChecks
             : null;
     }
 
-    /// <summary>Why a batch is not handed to the broker, or null.</summary>
+    /// <summary>The error that rejects one batch, or null.</summary>
     public static BrokerError? Refusal(in KafkaRecords records, short version)
     {
         if (records.Length > Limits.BatchBytesMax)
         {
             return new BrokerError(
-                ErrorCode.RecordTooLarge, $"a batch of {records.Length} bytes is larger than any topic takes, {Limits.BatchBytesMax}");
+                ErrorCode.RecordTooLarge, $"a batch of {records.Length} bytes exceeds the limit for all topics, {Limits.BatchBytesMax}");
         }
 
         bool isZstd = (AttributesOf(records) & BatchHeader.CodecMask) == (int)CompressionCodec.Zstd;
@@ -41,13 +39,13 @@ internal static class ProduceChecks
     }
 
     /// <summary>
-    /// Kafka's code for an error of a whole request: a transactional id counts as forbidden, for that is what every client tells its user
-    /// at once instead of trying again.
+    /// The Kafka error for a rejected request. A transactional id is reported as unauthorized, because every client shows that error to its
+    /// user immediately instead of retrying.
     /// </summary>
     public static KafkaError CodeOfRequest(BrokerError error) =>
         error.Code == ErrorCode.UnsupportedVersion ? KafkaError.TransactionalIdAuthorizationFailed : KafkaErrors.Of(error);
 
-    /// <summary>The records that are at fault, as far as the broker names them: clients send the others again.</summary>
+    /// <summary>The invalid records, if the broker identified them. Clients resend the others.</summary>
     public static ProduceResponse.BatchIndexAndErrorMessage[] RecordErrorsOf(BrokerError error) =>
         RefusedRecords.TryRead(error.Metadata, int.MaxValue, out IReadOnlyList<(int First, int Last)>? ranges)
             ? [.. ranges.SelectMany(r => Enumerable.Range(r.First, r.Last - r.First + 1)).Select(

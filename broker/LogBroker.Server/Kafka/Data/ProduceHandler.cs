@@ -5,20 +5,17 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Server;
 
-/// <summary>
-/// Produce: hands the batches to the broker in the order of the requests, and answers when what the client asked for has been reached. The
-/// next request is read meanwhile.
-/// </summary>
+/// <summary>Produce: submits batches in request order and responds once acks are satisfied. The next request is read meanwhile.</summary>
 internal sealed class ProduceHandler(KafkaCluster cluster)
     : KafkaHandler<ProduceRequest, ProduceResponse>(KafkaApi.Produce, VersionShown, ProduceRequest.VersionMax)
 {
-    /// <summary>Older versions of librdkafka compress only for brokers that name version 0, though no client uses it.</summary>
+    /// <summary>Older versions of librdkafka compress only for brokers that advertise version 0, though no client uses it.</summary>
     private const short VersionShown = 0;
 
     private const short FirstVersionWithLeader = 10;
     private const short FirstVersionWithTopicId = 13;
 
-    /// <summary>Some clients try three times within 300 ms: a batch that comes during an election is better held up.</summary>
+    /// <summary>Some clients try three times within 300 ms: it is better to delay a batch during an election.</summary>
     private const int ElectionWaitMs = 1_000;
 
     private readonly IBroker _broker = cluster.Broker;
@@ -30,10 +27,10 @@ internal sealed class ProduceHandler(KafkaCluster cluster)
         if (call.Version < ProduceRequest.VersionMin)
         {
             throw new KafkaFormatException(
-                $"it produces in version {call.Version}, whose record format is not supported; {ProduceRequest.VersionMin} is the lowest");
+                $"Produce version {call.Version} has an unsupported record format; {ProduceRequest.VersionMin} is the lowest version");
         }
 
-        // Later requests wait before they are read. Without this a new connection would escape what the last one owes.
+        // Later requests are throttled before they are read. Without this wait, a client could evade its quota by reconnecting.
         if (!call.Client.HasProduced)
         {
             call.Client.HasProduced = true;
@@ -102,7 +99,7 @@ internal sealed class ProduceHandler(KafkaCluster cluster)
     private static int TimeoutMsOf(ProduceRequest request) => Math.Clamp(
         request.TimeoutMs, request is { Acks: -1, TimeoutMs: > 0 } ? 1 : Limits.ProduceTimeoutMsDefault, Limits.ProduceTimeoutMsMax);
 
-    /// <summary>Waits for an election once: a partition that stays without a leader must not hold up the others again and again.</summary>
+    /// <summary>Waits for an election once: a partition that stays without a leader must not hold up the others repeatedly.</summary>
     private async ValueTask UntilLedAsync(TopicPartition partition, KafkaCall call)
     {
         HashSet<TopicPartition> leaderless = call.Client.Produces.Leaderless;
@@ -121,7 +118,7 @@ internal sealed class ProduceHandler(KafkaCluster cluster)
     private string? NameOf(string name, Guid id, short version) =>
         version < FirstVersionWithTopicId ? name : _broker.Topics.Find(new TopicId(id))?.Name;
 
-    /// <summary>Acks 0: there is no answer that could tell of an error, so the connection does.</summary>
+    /// <summary>With acks 0 there is no response, so an error is signalled by closing the connection.</summary>
     private static ProduceResponse? Nothing(ProduceOutcomes outcomes, BrokerError? refusal)
     {
         for (int i = 0; i < outcomes.Count && refusal is null; i++)
@@ -130,7 +127,7 @@ internal sealed class ProduceHandler(KafkaCluster cluster)
         }
 
         return refusal is null ? null : throw new KafkaFormatException(
-            $"it produces with acks 0, and a batch was refused: {refusal.Message}");
+            $"the client produces with acks 0, and a batch was refused: {refusal.Message}");
     }
 
     private ProduceResponse Answer(ProduceRequest request, ProduceOutcomes outcomes, BrokerError? refusal, KafkaCall call, TimeSpan owed)

@@ -3,7 +3,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Server;
 
-/// <summary>What becomes of the batches of one request. Each is set once, from any thread.</summary>
+/// <summary>The results of the batches of one request. Each is set once, from any thread.</summary>
 internal sealed class ProduceOutcomes
 {
     private readonly ProduceOutcome[] _outcomes;
@@ -39,7 +39,7 @@ internal sealed class ProduceOutcomes
         }
     }
 
-    /// <summary>Refuses a batch that the broker does not get to see.</summary>
+    /// <summary>Rejects a batch without submitting it to the broker.</summary>
     public void Refuse(int batch, BrokerError error) =>
         Set(batch, new ProduceOutcome(error, Offset.None, Epoch.None, ReachedDurability.None, IsDuplicate: false, AppendTimeMs: -1));
 }

@@ -4,8 +4,8 @@ using LogBroker.Protocol;
 namespace LogBroker.Server;
 
 /// <summary>
-/// The Produce requests of one connection that wait for the broker. It hears of each batch here, so that the broker sees the batches of a
-/// connection as one stream: a batch behind a refused one is then out of order, and not one of an unknown producer. Thread-safe.
+/// The pending Produce requests of one connection. All batches share this callback, so the broker sees them as one stream: a batch after a
+/// rejected one is then out of order, rather than from an unknown producer. Thread-safe.
 /// </summary>
 internal sealed class ProduceRequests : IProduceSink
 {
@@ -16,7 +16,7 @@ internal sealed class ProduceRequests : IProduceSink
     /// <summary>Partitions that had no leader after the wait for one. For the handler, which takes one request at a time.</summary>
     public HashSet<TopicPartition> Leaderless { get; } = [];
 
-    /// <summary>Keeps a request until it is done; its number.</summary>
+    /// <summary>Registers a pending request and returns its number.</summary>
     public int Add(ProduceOutcomes outcomes)
     {
         lock (_lock)
@@ -32,7 +32,7 @@ internal sealed class ProduceRequests : IProduceSink
         }
     }
 
-    /// <summary>Forgets a request of which every batch was answered.</summary>
+    /// <summary>Removes a request whose batches have all completed.</summary>
     public void Remove(int number)
     {
         lock (_lock)
@@ -42,7 +42,7 @@ internal sealed class ProduceRequests : IProduceSink
         }
     }
 
-    /// <summary>What the broker is to hand back with the outcome of a batch.</summary>
+    /// <summary>The correlation id that the broker returns with a batch's result.</summary>
     public static ulong CorrelationIdOf(int request, int batch) => ((ulong)request << 32) | (uint)batch;
 
     /// <inheritdoc/>

@@ -4,7 +4,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Server;
 
-/// <summary>ConsumerGroupDescribe: groups whose partitions the coordinator shares out, with members of every protocol.</summary>
+/// <summary>ConsumerGroupDescribe: groups with server-side assignment, with members of every protocol.</summary>
 internal sealed class ConsumerGroupDescribeHandler(IBroker broker)
     : KafkaHandler<ConsumerGroupDescribeRequest, ConsumerGroupDescribeResponse>(
         KafkaApi.ConsumerGroupDescribe, ConsumerGroupDescribeRequest.VersionMin, ConsumerGroupDescribeRequest.VersionMax)

@@ -4,7 +4,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Server;
 
-/// <summary>ConsumerGroupHeartbeat: by it members of Kafka's new protocol (KIP-848) join, hear of their partitions and leave.</summary>
+/// <summary>ConsumerGroupHeartbeat: members of the consumer protocol (KIP-848) use it to join, receive assignments and leave.</summary>
 internal sealed class ConsumerGroupHeartbeatHandler(IBroker broker)
     : KafkaHandler<ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse>(
         KafkaApi.ConsumerGroupHeartbeat, ConsumerGroupHeartbeatRequest.VersionMin, ConsumerGroupHeartbeatRequest.VersionMax)
@@ -94,14 +94,14 @@ internal sealed class ConsumerGroupHeartbeatHandler(IBroker broker)
         };
     }
 
-    /// <summary>What a request lacks, or has too much; null for a good one.</summary>
+    /// <summary>Validates a request; returns the error message, or null.</summary>
     private static string? Problem(ConsumerGroupHeartbeatRequest request, short version)
     {
         bool isJoin = request.MemberEpoch == 0;
         return request.GroupId.Length == 0 ? "GroupId is empty"
             : request.MemberId.Length == 0 && (version >= VersionWithOwnIds || !isJoin) ? "MemberId is empty"
-            : request.InstanceId is { Length: 0 } ? "InstanceId is empty; a member without one says null"
-            : request.RackId is { Length: 0 } ? "RackId is empty; a member without one says null"
+            : request.InstanceId is { Length: 0 } ? "InstanceId is empty; a member without one sends null"
+            : request.RackId is { Length: 0 } ? "RackId is empty; a member without one sends null"
             : request.MemberEpoch < LeaveForAWhileEpoch ? $"MemberEpoch {request.MemberEpoch} is below {LeaveForAWhileEpoch}"
             : request.MemberEpoch == LeaveForAWhileEpoch && request.InstanceId is null
                 ? $"MemberEpoch {LeaveForAWhileEpoch} is for members with an InstanceId; others leave with {LeaveEpoch}"

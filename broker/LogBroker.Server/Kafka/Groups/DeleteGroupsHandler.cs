@@ -4,7 +4,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Server;
 
-/// <summary>DeleteGroups: forgets groups without members, each for itself.</summary>
+/// <summary>DeleteGroups: deletes empty groups, each independently.</summary>
 internal sealed class DeleteGroupsHandler(IBroker broker) : KafkaHandler<DeleteGroupsRequest, DeleteGroupsResponse>(
     KafkaApi.DeleteGroups, DeleteGroupsRequest.VersionMin, DeleteGroupsRequest.VersionMax)
 {

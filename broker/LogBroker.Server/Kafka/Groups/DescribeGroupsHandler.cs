@@ -4,7 +4,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Server;
 
-/// <summary>DescribeGroups: classic groups. Tools ask <see cref="ConsumerGroupDescribeHandler"/> for the others first.</summary>
+/// <summary>DescribeGroups: classic groups. Tools try <see cref="ConsumerGroupDescribeHandler"/> for the others first.</summary>
 internal sealed class DescribeGroupsHandler(IBroker broker) : KafkaHandler<DescribeGroupsRequest, DescribeGroupsResponse>(
     KafkaApi.DescribeGroups, DescribeGroupsRequest.VersionMin, DescribeGroupsRequest.VersionMax)
 {

@@ -4,7 +4,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Server;
 
-/// <summary>FindCoordinator: which node has the groups of these names.</summary>
+/// <summary>FindCoordinator: returns the coordinator of each group.</summary>
 internal sealed class FindCoordinatorHandler(KafkaCluster cluster) : KafkaHandler<FindCoordinatorRequest, FindCoordinatorResponse>(
     KafkaApi.FindCoordinator, FindCoordinatorRequest.VersionMin, FindCoordinatorRequest.VersionMax)
 {
@@ -44,7 +44,7 @@ internal sealed class FindCoordinatorHandler(KafkaCluster cluster) : KafkaHandle
             case Group:
                 break;
             case Transaction:
-                // The one code after which every client gives up and says why, instead of asking until its time is over.
+                // The only code on which every client fails with the reason, instead of retrying until it times out.
                 return Refused(
                     key,
                     KafkaError.TransactionalIdAuthorizationFailed,

@@ -3,7 +3,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Server;
 
-/// <summary>What handlers of groups have in common.</summary>
+/// <summary>Error codes and names shared by the group handlers.</summary>
 internal static class GroupCodes
 {
     /// <summary>The code for an error, or for none.</summary>

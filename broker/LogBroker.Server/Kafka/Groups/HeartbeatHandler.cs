@@ -4,7 +4,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Server;
 
-/// <summary>Heartbeat: a member of the classic protocol is alive, and hears whether it has to join again.</summary>
+/// <summary>Heartbeat: a member of the classic protocol is alive, and learns whether it must rejoin.</summary>
 internal sealed class HeartbeatHandler(IBroker broker) : KafkaHandler<HeartbeatRequest, HeartbeatResponse>(
     KafkaApi.Heartbeat, HeartbeatRequest.VersionMin, HeartbeatRequest.VersionMax)
 {

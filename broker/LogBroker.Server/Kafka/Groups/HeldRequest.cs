@@ -1,10 +1,10 @@
 namespace LogBroker.Server;
 
-/// <summary>Requests that a coordinator holds back until other members are heard.</summary>
+/// <summary>Requests that the coordinator delays until other members have sent theirs.</summary>
 internal static class HeldRequest
 {
-    /// <summary>Waits for the answer; null when the node begins to stop, so that the member looks for the next coordinator.</summary>
-    /// <exception cref="OperationCanceledException">The client has gone.</exception>
+    /// <summary>Waits for the response; null when the node begins to stop, so that the member looks for the next coordinator.</summary>
+    /// <exception cref="OperationCanceledException">The client has disconnected.</exception>
     public static async ValueTask<T?> WaitAsync<T>(KafkaCall call, Func<CancellationToken, ValueTask<T>> ask)
         where T : class
     {

@@ -4,7 +4,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Server;
 
-/// <summary>LeaveGroup: a member goes, or an administrator takes out several.</summary>
+/// <summary>LeaveGroup: a member leaves, or an administrator removes several.</summary>
 internal sealed class LeaveGroupHandler(IBroker broker) : KafkaHandler<LeaveGroupRequest, LeaveGroupResponse>(
     KafkaApi.LeaveGroup, LeaveGroupRequest.VersionMin, LeaveGroupRequest.VersionMax)
 {

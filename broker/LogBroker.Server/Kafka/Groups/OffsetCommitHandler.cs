@@ -4,7 +4,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Server;
 
-/// <summary>OffsetCommit: stores how far a group has read, for members of every protocol and for those without membership.</summary>
+/// <summary>OffsetCommit: stores a group's offsets, for members of every protocol and for non-members.</summary>
 internal sealed class OffsetCommitHandler(IBroker broker) : KafkaHandler<OffsetCommitRequest, OffsetCommitResponse>(
     KafkaApi.OffsetCommit, OffsetCommitRequest.VersionMin, OffsetCommitRequest.VersionMax)
 {
@@ -44,7 +44,7 @@ internal sealed class OffsetCommitHandler(IBroker broker) : KafkaHandler<OffsetC
             error = KafkaError.IllegalGeneration;
         }
 
-        // So tools reset a group. Consumers that assign partitions themselves commit the same way, again and again: the first is audited.
+        // This is how tools reset offsets. Consumers with manual assignment commit the same way repeatedly, so only the first is audited.
         bool isSet = request.MemberId.Length == 0 && error == KafkaError.None && codes.Contains(KafkaError.None);
         if (isSet && call.Client.LastGroupSet != request.GroupId)
         {

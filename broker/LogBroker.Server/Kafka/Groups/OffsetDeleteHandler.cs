@@ -4,7 +4,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Server;
 
-/// <summary>OffsetDelete: forgets committed offsets of topics that no member reads.</summary>
+/// <summary>OffsetDelete: deletes committed offsets of topics that no member reads.</summary>
 internal sealed class OffsetDeleteHandler(IBroker broker) : KafkaHandler<OffsetDeleteRequest, OffsetDeleteResponse>(
     KafkaApi.OffsetDelete, OffsetDeleteRequest.VersionMin, OffsetDeleteRequest.VersionMax)
 {

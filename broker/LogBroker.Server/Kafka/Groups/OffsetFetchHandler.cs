@@ -4,9 +4,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Server;
 
-/// <summary>
-/// OffsetFetch: how far groups have read. Nothing is ever pending in a transaction here, so that every answer is stable.
-/// </summary>
+/// <summary>OffsetFetch: returns committed offsets. There are no transactions, so every offset is stable.</summary>
 internal sealed class OffsetFetchHandler(IBroker broker) : KafkaHandler<OffsetFetchRequest, OffsetFetchResponse>(
     KafkaApi.OffsetFetch, OffsetFetchRequest.VersionMin, OffsetFetchRequest.VersionMax)
 {
@@ -14,7 +12,7 @@ internal sealed class OffsetFetchHandler(IBroker broker) : KafkaHandler<OffsetFe
     private const short VersionWithGroups = 8;
     private const short VersionWithIds = 10;
 
-    /// <summary>Partitions of one topic that were asked for; the name is null for an id that no topic has.</summary>
+    /// <summary>The requested partitions of one topic; the name is null for an id that no topic has.</summary>
     private readonly record struct Asked(string? Name, Guid Id, int[] Partitions, KafkaError Error = KafkaError.None)
     {
         public static Asked By(Caller caller, string? name, Guid id, int[] partitions) => new(
@@ -87,7 +85,7 @@ internal sealed class OffsetFetchHandler(IBroker broker) : KafkaHandler<OffsetFe
             return new OffsetFetchResponse { ErrorCode = error };
         }
 
-        // The oldest version has room for an error only at each partition.
+        // The oldest version has only per-partition error codes.
         StoredOffset[] offsets = stored.IsOk ? stored.Value : [.. Named(partitions ?? []).Select(StoredOffset.None)];
         return new OffsetFetchResponse
         {
@@ -118,7 +116,7 @@ internal sealed class OffsetFetchHandler(IBroker broker) : KafkaHandler<OffsetFe
     private static IEnumerable<TopicPartition> Named(Asked[] topics) =>
         topics.Where(t => t.Error == KafkaError.None).SelectMany(t => t.Partitions.Select(p => new TopicPartition(t.Name!, p)));
 
-    /// <summary>What was stored, in the order in which it was asked for; with nothing asked for, by topic.</summary>
+    /// <summary>Groups the stored offsets in request order, or by topic when all were requested.</summary>
     private static IEnumerable<(Asked Topic, IEnumerable<StoredOffset> Offsets)> ByTopic(
         Asked[]? asked, StoredOffset[] stored, TopicCatalog topics)
     {

@@ -5,8 +5,8 @@ using System.Text.RegularExpressions;
 namespace LogBroker.Server;
 
 /// <summary>
-/// Regular expressions of Kafka's clients are in the syntax of RE2; ours are in that of .NET. What the two write differently is translated,
-/// and what RE2 does not have is refused. The rest, such as a missing parenthesis, is found when .NET reads the result. Pure.
+/// Translates the RE2 regular expressions of Kafka clients to .NET syntax, and rejects constructs that RE2 lacks. Other errors, such as a
+/// missing parenthesis, are found when .NET parses the result. Pure.
 /// </summary>
 internal static class Re2Pattern
 {
@@ -31,10 +31,7 @@ internal static class Re2Pattern
         ["xdigit"] = "0-9A-Fa-f",
     };
 
-    /// <summary>Writes an expression in the syntax of .NET.</summary>
-    /// <param name="re2">The expression.</param>
-    /// <param name="dotNet">The same for .NET.</param>
-    /// <param name="problem">What RE2 does not have, or "".</param>
+    /// <summary>Translates an expression. <c>problem</c> describes an unsupported construct, or is "".</summary>
     public static bool TryTranslate(string re2, out string dotNet, out string problem)
     {
         var to = new StringBuilder(re2.Length);
@@ -91,7 +88,7 @@ internal static class Re2Pattern
         }
 
         isInClass = re2[at] != ']';
-        to.Append(re2[at] == '[' ? @"\[" : re2[at].ToString()); // .NET takes classes away from others by a bracket
+        to.Append(re2[at] == '[' ? @"\[" : re2[at].ToString()); // in .NET, a bracket starts a class subtraction
         return at + 1;
     }
 
@@ -157,7 +154,7 @@ internal static class Re2Pattern
             return re2.Length;
         }
 
-        // Whole names match, so that it does not matter who is greedy.
+        // Patterns match whole names, so greediness does not matter.
         string known = rest[..flags].ToString().Replace("U", "", StringComparison.Ordinal).TrimEnd('-');
         bool isNothing = known.Length == 0 && rest[flags] == ')';
         to.Append(isNothing ? "" : $"(?{known}{rest[flags]}");

@@ -4,7 +4,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Server;
 
-/// <summary>SyncGroup: the leader brings the assignments, the others wait for theirs at the coordinator.</summary>
+/// <summary>SyncGroup: the leader sends the assignments, the others wait for theirs at the coordinator.</summary>
 internal sealed class SyncGroupHandler(IBroker broker) : KafkaHandler<SyncGroupRequest, SyncGroupResponse>(
     KafkaApi.SyncGroup, SyncGroupRequest.VersionMin, SyncGroupRequest.VersionMax)
 {

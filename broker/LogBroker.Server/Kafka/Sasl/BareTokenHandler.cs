@@ -10,7 +10,7 @@ internal sealed class BareToken(byte[] bytes) : IKafkaMessage
     public void Write(ref KafkaWriter writer, short version) => writer.Bytes(bytes, isFlexible: false);
 }
 
-/// <summary>Takes the tokens behind version 0 of SaslHandshake. They have no room for an error, which closes the connection.</summary>
+/// <summary>Handles the raw tokens after SaslHandshake version 0. They have no error field, so an error closes the connection.</summary>
 internal sealed class BareTokenHandler : IKafkaHandler
 {
     /// <inheritdoc/>

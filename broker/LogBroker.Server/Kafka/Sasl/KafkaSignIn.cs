@@ -5,8 +5,8 @@ using LogBroker.Protocol;
 namespace LogBroker.Server;
 
 /// <summary>
-/// Who is behind a Kafka connection: whom SASL has proven, or, for a client that does not begin with SASL, its certificate. With a token
-/// the client proves it again before that expires (KIP-368). Requests use it one at a time; the properties are for any thread.
+/// Authenticates a Kafka connection: by SASL, or by its certificate if the client does not start with SASL. A client with a token
+/// re-authenticates before it expires (KIP-368). Used by one request at a time; the properties are thread-safe.
 /// </summary>
 internal sealed class KafkaSignIn(Visit visit, TlsPeer? peer)
 {
@@ -14,29 +14,29 @@ internal sealed class KafkaSignIn(Visit visit, TlsPeer? peer)
     private volatile SaslExchange? _exchange;
     private bool _isBare;
 
-    /// <summary>The largest request of somebody who has proven nothing yet.</summary>
+    /// <summary>The maximum request size before authentication.</summary>
     public int StrangerBytesMax => (32 * 1024) + visit.Gate.Options.TokenBytesMax;
 
-    /// <summary>Null until somebody was let in.</summary>
+    /// <summary>Null until the client is authenticated.</summary>
     public Caller? Caller => _caller;
 
-    /// <summary>True while the client has yet to prove who it is.</summary>
+    /// <summary>True while the client has yet to authenticate.</summary>
     public bool IsStranger => _caller is null && !visit.Listener.Security.AllowsAnonymous && peer?.Certificate is null;
 
     /// <summary>True when the next frame is a SASL token without a header, as after version 0 of the handshake.</summary>
     public bool ExpectsBareToken => _isBare && _exchange is not null;
 
-    /// <summary>True when the connection ends behind the answer that is due.</summary>
+    /// <summary>True when the connection must close after the pending response.</summary>
     public bool HasFailed { get; private set; }
 
-    /// <summary>Lets a request pass.</summary>
-    /// <exception cref="KafkaFormatException">It may not; the connection is closed.</exception>
+    /// <summary>Checks that the authentication state allows a request.</summary>
+    /// <exception cref="KafkaFormatException">It does not; the connection is closed.</exception>
     public async ValueTask AdmitAsync(KafkaHeader header)
     {
         var api = (KafkaApi)header.Key;
         if (HasFailed || (_exchange is not null && api != KafkaApi.SaslAuthenticate))
         {
-            throw new KafkaFormatException($"it asks for {api} without having completed SASL");
+            throw new KafkaFormatException($"the client sent {api} before completing SASL");
         }
 
         if (api is KafkaApi.ApiVersions or KafkaApi.SaslHandshake or KafkaApi.SaslAuthenticate)
@@ -57,7 +57,7 @@ internal sealed class KafkaSignIn(Visit visit, TlsPeer? peer)
         }
     }
 
-    /// <summary>Why the caller no longer counts, or null. Any thread.</summary>
+    /// <summary>Why the caller's identity is no longer valid, or null. Any thread.</summary>
     public string? Review() => _caller?.Review();
 
     /// <summary>Begins an exchange.</summary>
@@ -68,7 +68,7 @@ internal sealed class KafkaSignIn(Visit visit, TlsPeer? peer)
             return new SaslHandshakeResponse { ErrorCode = (short)KafkaError.IllegalSaslState };
         }
 
-        // Clients give up for good when SASL fails, and come again when the connection is closed.
+        // Clients treat a SASL failure as fatal, but reconnect when the connection is closed.
         if (!visit.Gate.IsStateKnown)
         {
             throw new KafkaFormatException(Visit.TooEarly.Problem);
@@ -86,7 +86,7 @@ internal sealed class KafkaSignIn(Visit visit, TlsPeer? peer)
         return new SaslHandshakeResponse { ErrorCode = (short)(HasFailed ? KafkaError.UnsupportedSaslMechanism : 0), Mechanisms = names };
     }
 
-    /// <summary>Answers a token of the exchange.</summary>
+    /// <summary>Processes one token of the exchange.</summary>
     public async Task<SaslAuthenticateResponse> StepAsync(byte[] token, CancellationToken cancellation)
     {
         if (_exchange is not { } exchange)

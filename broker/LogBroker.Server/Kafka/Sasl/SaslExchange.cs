@@ -8,7 +8,7 @@ internal abstract class SaslExchange(string mechanism)
     /// <summary>Its name.</summary>
     public string Mechanism => mechanism;
 
-    /// <summary>One exchange for each mechanism that the node takes.</summary>
+    /// <summary>One exchange for each mechanism that the node supports.</summary>
     public static IEnumerable<SaslExchange> OfferedTo(Visit visit)
     {
         if (visit.Gate.Passwords is { } passwords)
@@ -27,16 +27,16 @@ internal abstract class SaslExchange(string mechanism)
         }
     }
 
-    /// <summary>The answer to a message of the client, and the outcome when it was the last.</summary>
+    /// <summary>Returns the response to a client message, and the authentication result after the last one.</summary>
     public abstract Task<(string Answer, Proof? Proof)> StepAsync(string message, CancellationToken cancellation);
 
-    /// <summary>The end of an exchange whose message cannot be read. The message may hold a secret, so it is not shown.</summary>
+    /// <summary>Fails the exchange on a malformed message. The message may hold a secret, so it is not shown.</summary>
     protected (string, Proof?) Malformed(string expected) => ("", Proof.Failed($"the {mechanism} message must be {expected}"));
 
-    /// <summary>True unless the client asks to act as somebody else (<c>a=</c> of RFC 5801).</summary>
+    /// <summary>True unless the client asks to act as another user (<c>a=</c> of RFC 5801).</summary>
     protected static bool ActsAs(string authorization, string user) => authorization.Length == 0 || Unescape(authorization) == "a=" + user;
 
-    /// <summary>A name as RFC 5801 escapes it.</summary>
+    /// <summary>Reverses the name escaping of RFC 5801.</summary>
     protected static string Unescape(string name) =>
         name.Replace("=2C", ",", StringComparison.Ordinal).Replace("=3D", "=", StringComparison.Ordinal);
 

@@ -52,6 +52,6 @@ internal sealed class ScramExchange(ScramMechanism scram, Passwords passwords, I
         return (proof.Identity?.Password is var (_, known) ? "v=" + Convert.ToBase64String(scram.Hmac(known.ServerKey, said)) : "", proof);
     }
 
-    /// <summary>What the first two messages have settled.</summary>
+    /// <summary>The state after the first two messages.</summary>
     private sealed record Begun(string User, string Binding, string ClientNonce, string Said);
 }
