@@ -31,13 +31,16 @@ internal abstract class KafkaHandler<TRequest, TResponse>(KafkaApi api, short ve
     where TResponse : class, IKafkaMessage
 {
     /// <inheritdoc/>
-    public KafkaApi Api => api;
+    public KafkaApi Api { get; } = api;
 
     /// <inheritdoc/>
     public short VersionMin => versionMin;
 
     /// <inheritdoc/>
     public short VersionMax => versionMax;
+
+    /// <summary>The API's row of the permission table.</summary>
+    protected KafkaPermissions Permissions { get; } = KafkaPermissions.Of(api);
 
     /// <inheritdoc/>
     public ValueTask<IKafkaMessage?> HandleAsync(in ReadOnlySequence<byte> body, KafkaCall call)

@@ -12,7 +12,7 @@ internal sealed class AlterClientQuotasHandler(IBroker broker)
     protected override async ValueTask<AlterClientQuotasResponse> CarryOutAsync(
         AlterClientQuotasRequest request, Caller caller, BrokerError? refusal, short version, CancellationToken cancellation)
     {
-        refusal = caller.CheckCluster(AccessOperation.AlterConfigs) ?? refusal;
+        refusal = Permissions.CheckCluster(caller) ?? refusal;
         var entries = new List<AlterClientQuotasResponse.EntryData>();
         foreach (AlterClientQuotasRequest.EntryData entry in request.Entries)
         {

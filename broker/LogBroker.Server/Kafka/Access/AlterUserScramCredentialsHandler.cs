@@ -13,7 +13,7 @@ internal sealed class AlterUserScramCredentialsHandler(IBroker broker)
     protected override async ValueTask<AlterUserScramCredentialsResponse> CarryOutAsync(
         AlterUserScramCredentialsRequest request, Caller caller, BrokerError? refusal, short version, CancellationToken cancellation)
     {
-        refusal = caller.CheckCluster(AccessOperation.Alter) ?? refusal;
+        refusal = Permissions.CheckCluster(caller) ?? refusal;
         IEnumerable<Wish> wishes = request.Deletions.Select(d => new Wish(d.Name, d.Mechanism, null))
             .Concat(request.Upsertions.Select(u => new Wish(u.Name, u.Mechanism, u)));
         var results = new List<AlterUserScramCredentialsResponse.AlterUserScramCredentialsResult>();

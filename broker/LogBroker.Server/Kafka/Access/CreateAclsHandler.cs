@@ -12,7 +12,7 @@ internal sealed class CreateAclsHandler(IBroker broker)
     protected override async ValueTask<CreateAclsResponse> CarryOutAsync(
         CreateAclsRequest request, Caller caller, BrokerError? refusal, short version, CancellationToken cancellation)
     {
-        AdminError denied = KafkaAcls.Refusal(caller, AccessOperation.Alter, refusal);
+        AdminError denied = KafkaAcls.Refusal(caller, Permissions, refusal);
         AccessChange[] changes = [.. request.Creations.Select(acl => new AccessChange.OfRule(RuleOf(acl), true) { IsFromKafka = true })];
         BrokerError? failure = denied.IsError ? null : (await new AuditedChanges(Broker, caller, cancellation).ChangeAccess(
             _ => changes.Where(change => caller.Visit.Gate.Principals.Check(change) is null))).Error;

@@ -11,7 +11,7 @@ internal sealed class DescribeAclsHandler(IBroker broker)
     /// <inheritdoc/>
     protected override ValueTask<DescribeAclsResponse?> AnswerAsync(DescribeAclsRequest asked, KafkaCall call)
     {
-        AdminError error = KafkaAcls.Refusal(call.Caller, AccessOperation.Describe, null);
+        AdminError error = KafkaAcls.Refusal(call.Caller, Permissions, null);
         IEnumerable<AccessRule> rules = error.IsError ? [] : broker.Access.State.Rules.Find(KafkaAcls.FilterOf(
             asked.ResourceTypeFilter, asked.ResourceNameFilter, asked.PatternTypeFilter,
             asked.PrincipalFilter, asked.HostFilter, asked.Operation, asked.PermissionType));

@@ -1,6 +1,5 @@
 using LogBroker.Cluster;
 using LogBroker.Kafka;
-using LogBroker.Protocol;
 
 namespace LogBroker.Server;
 
@@ -14,7 +13,7 @@ internal sealed class DescribeClientQuotasHandler(IBroker broker)
     /// <inheritdoc/>
     protected override ValueTask<DescribeClientQuotasResponse?> AnswerAsync(DescribeClientQuotasRequest request, KafkaCall call)
     {
-        AdminError error = AdminErrors.Of(call.Caller.CheckCluster(AccessOperation.DescribeConfigs)
+        AdminError error = AdminErrors.Of(Permissions.CheckCluster(call.Caller)
             ?? KafkaQuotaEntities.EntityOf(request.Components.Select(c => (c.EntityType, (string?)null))).Error);
         return new(new DescribeClientQuotasResponse
         {

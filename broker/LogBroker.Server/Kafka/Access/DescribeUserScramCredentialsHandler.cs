@@ -1,6 +1,5 @@
 using LogBroker.Cluster;
 using LogBroker.Kafka;
-using LogBroker.Protocol;
 
 namespace LogBroker.Server;
 
@@ -12,7 +11,7 @@ internal sealed class DescribeUserScramCredentialsHandler(IBroker broker)
     protected override ValueTask<DescribeUserScramCredentialsResponse?> AnswerAsync(
         DescribeUserScramCredentialsRequest request, KafkaCall call)
     {
-        AdminError error = AdminErrors.Of(call.Caller.CheckCluster(AccessOperation.Describe));
+        AdminError error = AdminErrors.Of(Permissions.CheckCluster(call.Caller));
         AccessState state = broker.Access.State;
         IEnumerable<string> users = error.IsError ? [] : request.Users is { Length: > 0 } asked ? asked.Select(u => u.Name) : state.Users();
         return new(new DescribeUserScramCredentialsResponse

@@ -8,7 +8,7 @@ namespace LogBroker.Server;
 internal sealed class AlterConfigsHandler(IBroker broker)
     : ControllerHandler<AlterConfigsRequest, AlterConfigsResponse>(KafkaApi.AlterConfigs, 0, 2, broker)
 {
-    private readonly ConfigChanges _changes = new(broker);
+    private readonly ConfigChanges _changes = new(broker, KafkaApi.AlterConfigs);
 
     /// <inheritdoc/>
     protected override async ValueTask<AlterConfigsResponse> CarryOutAsync(

@@ -25,11 +25,11 @@ internal sealed class AlterPartitionReassignmentsHandler(KafkaCluster cluster)
         }
 
         var work = new Work([.. Broker.DescribeCluster().Nodes.Select(node => node.Node.Value)], request.AllowReplicationFactorChange);
-        BrokerError? denied = caller.CheckCluster(AccessOperation.Alter);
+        BrokerError? denied = Permissions.CheckCluster(caller);
         refusal ??= NoController;
         foreach (IGrouping<string, KeyValuePair<TopicPartition, int[]?>> topic in asked.GroupBy(p => p.Key.Topic, StringComparer.Ordinal))
         {
-            BrokerError? error = denied ?? caller.CheckTopic(AccessOperation.Describe, topic.Key) ?? refusal;
+            BrokerError? error = denied ?? Permissions.CheckTopic(caller, topic.Key) ?? refusal;
             TopicPlaces? places = error is null ? cluster.Locate(topic.Key) : null;
             foreach ((TopicPartition partition, int[]? replicas) in topic)
             {

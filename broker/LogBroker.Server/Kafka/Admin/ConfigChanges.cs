@@ -5,7 +5,7 @@ using LogBroker.Protocol;
 namespace LogBroker.Server;
 
 /// <summary>Implements AlterConfigs and IncrementalAlterConfigs. Only topic configs and the reassignment throttle can change.</summary>
-internal sealed class ConfigChanges(IBroker broker)
+internal sealed class ConfigChanges(IBroker broker, KafkaApi api)
 {
     /// <summary>Changes one resource.</summary>
     /// <param name="caller">The caller.</param>
@@ -24,7 +24,7 @@ internal sealed class ConfigChanges(IBroker broker)
         Func<TopicInfo, Result<AlterTopicCommand>> plan,
         CancellationToken cancellation)
     {
-        if (caller.CheckConfig(AccessOperation.AlterConfigs, resource, name) is { } denied)
+        if (KafkaPermissions.Of(api).CheckConfig(caller, resource, name) is { } denied)
         {
             return AdminErrors.Of(denied);
         }

@@ -34,7 +34,7 @@ internal sealed class CreatePartitionsHandler(IBroker broker)
     private async ValueTask<AdminError> GrowAsync(
         CreatePartitionsRequest.CreatePartitionsTopic topic, Caller caller, bool validateOnly, CancellationToken cancellation)
     {
-        if (caller.CheckTopic(AccessOperation.Alter, topic.Name) is { } denied)
+        if (Permissions.CheckTopic(caller, topic.Name) is { } denied)
         {
             return AdminErrors.Of(denied);
         }

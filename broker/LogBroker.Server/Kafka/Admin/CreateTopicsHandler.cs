@@ -23,7 +23,7 @@ internal sealed class CreateTopicsHandler(IBroker broker, KafkaTopicConfigs conf
         CreateTopicsRequest.CreatableTopic[] same, Caller caller, BrokerError? refusal, bool validateOnly, CancellationToken cancellation)
     {
         CreateTopicsRequest.CreatableTopic topic = same[0];
-        refusal = caller.CheckCreation(topic.Name) ?? refusal;
+        refusal = Permissions.CheckTopic(caller, topic.Name) ?? refusal;
         AdminError error = refusal is not null ? AdminErrors.Of(refusal)
             : same.Length > 1 ? AdminErrors.Because(KafkaError.InvalidRequest, $"topic {ShownValue.Of(topic.Name)} is in the request twice")
             : Check(topic);
@@ -47,7 +47,7 @@ internal sealed class CreateTopicsHandler(IBroker broker, KafkaTopicConfigs conf
         };
         Result<TopicDescription> created = await new AuditedChanges(Broker, caller, cancellation).CreateTopic(command);
         return !created.IsOk ? Refused(topic.Name, ReplicaLists.ErrorOf(created.Error, isAssigned))
-            : caller.May(AccessOperation.DescribeConfigs, AccessResource.Topic, topic.Name) ? Created(created.Value, validateOnly)
+            : KafkaPermissions.Of(KafkaApi.DescribeConfigs).AllowsTopic(caller, topic.Name) ? Created(created.Value, validateOnly)
             : new() { Name = topic.Name, TopicConfigErrorCode = (short)KafkaError.TopicAuthorizationFailed, Configs = [] };
     }
 

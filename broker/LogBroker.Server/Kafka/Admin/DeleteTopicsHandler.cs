@@ -30,7 +30,7 @@ internal sealed class DeleteTopicsHandler(IBroker broker)
         string? name, Guid id, bool isTwice, Caller caller, BrokerError? refusal, CancellationToken cancellation)
     {
         TopicInfo? byId = name is null ? Broker.Topics.Find(new TopicId(id)) : null;
-        if ((name ?? byId?.Name) is { } known && caller.CheckTopic(AccessOperation.Delete, known) is { } denied)
+        if ((name ?? byId?.Name) is { } known && Permissions.CheckTopic(caller, known) is { } denied)
         {
             // Do not reveal the name of a topic that was requested by id.
             string? message = name is null ? null : denied.Message;

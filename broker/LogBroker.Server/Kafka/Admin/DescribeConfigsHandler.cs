@@ -19,7 +19,7 @@ internal sealed class DescribeConfigsHandler(KafkaCluster cluster, KafkaTopicCon
         DescribeConfigsRequest.DescribeConfigsResource resource, DescribeConfigsRequest request, Caller caller)
     {
         IEnumerable<KafkaConfigEntry> entries = [];
-        AdminError error = caller.CheckConfig(AccessOperation.DescribeConfigs, resource.ResourceType, resource.ResourceName) is { } denied
+        AdminError error = Permissions.CheckConfig(caller, resource.ResourceType, resource.ResourceName) is { } denied
             ? AdminErrors.Of(denied)
             : Find(resource, out entries);
         HashSet<string>? keys = resource.ConfigurationKeys is { Length: > 0 } asked ? [.. asked] : null;

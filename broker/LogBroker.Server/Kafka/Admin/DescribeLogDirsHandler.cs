@@ -11,7 +11,7 @@ internal sealed class DescribeLogDirsHandler(KafkaCluster cluster, string direct
     /// <inheritdoc/>
     protected override ValueTask<DescribeLogDirsResponse?> AnswerAsync(DescribeLogDirsRequest request, KafkaCall call)
     {
-        if (call.Caller.CheckCluster(AccessOperation.Describe) is not null)
+        if (Permissions.CheckCluster(call.Caller) is not null)
         {
             return new(new DescribeLogDirsResponse { ErrorCode = (short)KafkaError.ClusterAuthorizationFailed });
         }

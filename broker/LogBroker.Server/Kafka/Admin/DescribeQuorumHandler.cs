@@ -13,7 +13,7 @@ internal sealed class DescribeQuorumHandler(KafkaCluster cluster, TimeProvider t
     /// <inheritdoc/>
     protected override ValueTask<DescribeQuorumResponse> CarryOutAsync(
         DescribeQuorumRequest request, Caller caller, BrokerError? refusal, short version, CancellationToken cancellation) =>
-        ValueTask.FromResult((caller.CheckCluster(AccessOperation.Describe) ?? refusal) is not { } error
+        ValueTask.FromResult((Permissions.CheckCluster(caller) ?? refusal) is not { } error
             ? new DescribeQuorumResponse
             {
                 Topics = Array.ConvertAll(request.Topics, t => new DescribeQuorumResponse.TopicData

@@ -25,7 +25,7 @@ internal sealed class DescribeTopicPartitionsHandler(KafkaCluster cluster)
                 break;
             }
 
-            if (call.Caller.CheckTopic(AccessOperation.Describe, name) is not null)
+            if (Permissions.CheckTopic(call.Caller, name) is not null)
             {
                 topics.Add(new() { Name = name, ErrorCode = (short)KafkaError.TopicAuthorizationFailed });
                 continue;

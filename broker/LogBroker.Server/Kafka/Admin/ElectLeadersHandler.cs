@@ -22,7 +22,7 @@ internal sealed class ElectLeadersHandler(KafkaCluster cluster)
     /// <inheritdoc/>
     protected override async ValueTask<ElectLeadersResponse?> AnswerAsync(ElectLeadersRequest request, KafkaCall call)
     {
-        if (call.Caller.CheckCluster(AccessOperation.Alter) is { } denied)
+        if (Permissions.CheckCluster(call.Caller) is { } denied)
         {
             ElectLeadersResponse refused = Tell(NamedIn(request).Select(partition => (partition, AdminErrors.Of(denied))));
             refused.ErrorCode = AdminErrors.CodeOf(denied);
@@ -38,7 +38,7 @@ internal sealed class ElectLeadersHandler(KafkaCluster cluster)
         var elsewhere = new Dictionary<NodeId, List<TopicPartition>>();
         foreach (TopicPartition partition in partitions)
         {
-            if (call.Caller.CheckTopic(AccessOperation.Describe, partition.Topic) is { } hidden)
+            if (Permissions.CheckTopic(call.Caller, partition.Topic) is { } hidden)
             {
                 results.Add((partition, AdminErrors.Of(hidden)));
             }

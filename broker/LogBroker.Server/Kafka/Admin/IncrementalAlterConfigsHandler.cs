@@ -8,7 +8,7 @@ namespace LogBroker.Server;
 internal sealed class IncrementalAlterConfigsHandler(IBroker broker)
     : ControllerHandler<IncrementalAlterConfigsRequest, IncrementalAlterConfigsResponse>(KafkaApi.IncrementalAlterConfigs, 0, 1, broker)
 {
-    private readonly ConfigChanges _changes = new(broker);
+    private readonly ConfigChanges _changes = new(broker, KafkaApi.IncrementalAlterConfigs);
 
     /// <summary>The operation on a key; numbers as in Kafka's protocol.</summary>
     private enum Operation : sbyte

@@ -1,5 +1,3 @@
-using LogBroker.Protocol;
-
 namespace LogBroker.Server;
 
 /// <summary>The type of a config resource; numbers as in Kafka's protocol.</summary>
@@ -19,17 +17,4 @@ internal enum KafkaResource : sbyte
 
     /// <summary>A consumer group.</summary>
     Group = 32,
-}
-
-/// <summary>Permission checks for configuration.</summary>
-internal static class KafkaResourceRights
-{
-    /// <summary>Null if the caller may perform the operation on a resource's config. Node configs count as the cluster's.</summary>
-    public static BrokerError? CheckConfig(this Caller caller, AccessOperation operation, sbyte resource, string name) =>
-        (KafkaResource)resource switch
-        {
-            KafkaResource.Topic => caller.CheckTopic(operation, name),
-            KafkaResource.Group => caller.CheckGroup(operation, name),
-            _ => caller.CheckCluster(operation),
-        };
 }

@@ -1,6 +1,5 @@
 using System.Globalization;
 using LogBroker.Kafka;
-using LogBroker.Protocol;
 
 namespace LogBroker.Server;
 
@@ -13,7 +12,7 @@ internal sealed class ListConfigResourcesHandler(KafkaCluster cluster)
     /// <inheritdoc/>
     protected override ValueTask<ListConfigResourcesResponse?> AnswerAsync(ListConfigResourcesRequest request, KafkaCall call)
     {
-        if (call.Caller.CheckCluster(AccessOperation.DescribeConfigs) is not null)
+        if (Permissions.CheckCluster(call.Caller) is not null)
         {
             return new(new ListConfigResourcesResponse { ErrorCode = (short)KafkaError.ClusterAuthorizationFailed });
         }

@@ -14,7 +14,7 @@ internal sealed class ListPartitionReassignmentsHandler(KafkaCluster cluster)
     protected override ValueTask<ListPartitionReassignmentsResponse> CarryOutAsync(
         ListPartitionReassignmentsRequest request, Caller caller, BrokerError? refusal, short version, CancellationToken cancellation)
     {
-        if ((caller.CheckCluster(AccessOperation.Describe) ?? refusal ?? NoController) is { } error)
+        if ((Permissions.CheckCluster(caller) ?? refusal ?? NoController) is { } error)
         {
             return new(new ListPartitionReassignmentsResponse { ErrorCode = AdminErrors.CodeOf(error), ErrorMessage = error.Message });
         }

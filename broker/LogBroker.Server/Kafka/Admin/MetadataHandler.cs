@@ -86,7 +86,7 @@ internal sealed class MetadataHandler(KafkaCluster cluster, TopicAutoCreation? c
 
     private MetadataResponse.MetadataResponseTopic ByName(string name, Caller caller, KafkaNode[] nodes, bool isReady, bool mayCreate)
     {
-        if (caller.CheckTopic(AccessOperation.Describe, name) is not null)
+        if (Permissions.CheckTopic(caller, name) is not null)
         {
             return Denied(name, Guid.Empty);
         }
@@ -100,7 +100,7 @@ internal sealed class MetadataHandler(KafkaCluster cluster, TopicAutoCreation? c
             : isReady ? KafkaError.UnknownTopicOrPartition : KafkaError.LeaderNotAvailable;
         if (error == KafkaError.UnknownTopicOrPartition && mayCreate && creation is not null)
         {
-            if (caller.CheckCreation(name) is not null)
+            if (KafkaPermissions.Of(KafkaApi.CreateTopics).CheckTopic(caller, name) is not null)
             {
                 return Denied(name, Guid.Empty);
             }
@@ -121,7 +121,7 @@ internal sealed class MetadataHandler(KafkaCluster cluster, TopicAutoCreation? c
 
     private MetadataResponse.MetadataResponseTopic ById(Guid id, Caller caller, KafkaNode[] nodes, bool isReady) =>
         cluster.Broker.Topics.Find(new TopicId(id)) is { } topic && cluster.Locate(topic.Name) is { } places
-            ? caller.CheckTopic(AccessOperation.Describe, topic.Name) is null ? Tell(places, nodes) : Denied(null, id)
+            ? Permissions.CheckTopic(caller, topic.Name) is null ? Tell(places, nodes) : Denied(null, id)
             : new MetadataResponse.MetadataResponseTopic
             {
                 ErrorCode = (short)(isReady ? KafkaError.UnknownTopicId : KafkaError.LeaderNotAvailable),

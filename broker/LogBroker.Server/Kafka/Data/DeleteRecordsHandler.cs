@@ -33,7 +33,7 @@ internal sealed class DeleteRecordsHandler(IBroker broker)
         KafkaError error;
         try
         {
-            Result<Offset> start = call.Caller.CheckTopic(AccessOperation.Delete, partition.Topic) is { } denied
+            Result<Offset> start = Permissions.CheckTopic(call.Caller, partition.Topic) is { } denied
                 ? denied
                 : await new AuditedChanges(broker, call.Caller, cancellation).DeleteRecords(partition, new(before), validateOnly: false);
             if (start.IsOk)

@@ -69,12 +69,12 @@ internal sealed class FetchHandler(KafkaCluster cluster, FetchSessions sessions)
     }
 
     /// <summary>Blanks the names of topics that the caller may not read, so nothing is read and the fetch returns immediately.</summary>
-    private static IReadOnlyList<FetchItem> Readable(IReadOnlyList<FetchItem> items, Caller caller)
+    private IReadOnlyList<FetchItem> Readable(IReadOnlyList<FetchItem> items, Caller caller)
     {
         FetchItem[]? readable = null;
         for (int i = 0; i < items.Count; i++)
         {
-            if (items[i].Partition.Topic is { Length: > 0 } topic && caller.CheckTopic(AccessOperation.Read, topic) is not null)
+            if (items[i].Partition.Topic is { Length: > 0 } topic && Permissions.CheckTopic(caller, topic) is not null)
             {
                 (readable ??= [.. items])[i] = items[i] with { Partition = new TopicPartition("", 0) };
             }
@@ -83,7 +83,7 @@ internal sealed class FetchHandler(KafkaCluster cluster, FetchSessions sessions)
         return readable ?? items;
     }
 
-    private static FetchCommand CommandOf(FetchRequest request, FetchSession session, KafkaCall call) => new(
+    private FetchCommand CommandOf(FetchRequest request, FetchSession session, KafkaCall call) => new(
         Readable(session.Items, call.Caller),
         Math.Clamp(request.MinBytes, 1, Limits.FetchBytesMax),
         call.Throttle.FetchBytesOf(Math.Clamp(request.MaxBytes, 1, Limits.FetchBytesMax)),

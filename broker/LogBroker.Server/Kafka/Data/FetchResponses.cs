@@ -94,7 +94,7 @@ internal sealed class FetchResponses(KafkaCluster cluster, FetchSession session,
     private KafkaError ErrorOf(in FetchItem asked, in FetchedItem found)
     {
         // Checked again after the wait, because the permission may have been revoked meanwhile.
-        if (asked.Partition.Topic is { Length: > 0 } topic && !caller.May(AccessOperation.Read, AccessResource.Topic, topic))
+        if (asked.Partition.Topic is { Length: > 0 } topic && !KafkaPermissions.Of(KafkaApi.Fetch).AllowsTopic(caller, topic))
         {
             return KafkaError.TopicAuthorizationFailed;
         }

@@ -19,7 +19,7 @@ internal sealed class InitProducerIdHandler()
     /// <inheritdoc/>
     protected override ValueTask<InitProducerIdResponse?> AnswerAsync(InitProducerIdRequest request, KafkaCall call)
     {
-        KafkaError error = call.Caller.CheckProducerId() is null ? Check(request) : KafkaError.ClusterAuthorizationFailed;
+        KafkaError error = Permissions.CheckCluster(call.Caller) is null ? Check(request) : KafkaError.ClusterAuthorizationFailed;
         return ValueTask.FromResult<InitProducerIdResponse?>(error == KafkaError.None
             ? new InitProducerIdResponse { ProducerId = NewId(), ProducerEpoch = 0 }
             : new InitProducerIdResponse { ErrorCode = (short)error, ProducerEpoch = -1 });

@@ -41,7 +41,7 @@ internal sealed class ListOffsetsHandler(IBroker broker)
         string topic, ListOffsetsRequest.ListOffsetsPartition asked, KafkaCall call)
     {
         var answer = new ListOffsetsResponse.ListOffsetsPartitionResponse { PartitionIndex = asked.PartitionIndex };
-        if (call.Caller.CheckTopic(AccessOperation.Describe, topic) is not null)
+        if (Permissions.CheckTopic(call.Caller, topic) is not null)
         {
             answer.ErrorCode = (short)KafkaError.TopicAuthorizationFailed;
             return answer;

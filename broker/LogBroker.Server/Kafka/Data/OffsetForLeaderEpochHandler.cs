@@ -24,7 +24,7 @@ internal sealed class OffsetForLeaderEpochHandler(IBroker broker)
         TopicPartition partition, OffsetForLeaderEpochRequest.OffsetForLeaderPartition asked, Caller caller)
     {
         var answer = new OffsetForLeaderEpochResponse.EpochEndOffset { Partition = partition.Partition };
-        if (caller.CheckTopic(AccessOperation.Describe, partition.Topic) is not null)
+        if (Permissions.CheckTopic(caller, partition.Topic) is not null)
         {
             answer.ErrorCode = (short)KafkaError.TopicAuthorizationFailed;
             return answer;

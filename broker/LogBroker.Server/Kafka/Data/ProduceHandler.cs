@@ -74,7 +74,7 @@ internal sealed class ProduceHandler(KafkaCluster cluster)
                 int batch = at++;
                 BrokerError? error = name is null
                     ? new BrokerError(ErrorCode.UnknownTopicOrPartition, $"there is no topic with id {topic.TopicId}")
-                    : call.Caller.CheckTopic(AccessOperation.Write, name) ?? ProduceChecks.Refusal(partition.Records, call.Version);
+                    : Permissions.CheckTopic(call.Caller, name) ?? ProduceChecks.Refusal(partition.Records, call.Version);
                 if (error is not null)
                 {
                     outcomes.Refuse(batch, error);

@@ -17,8 +17,8 @@ internal sealed class ConsumerGroupHeartbeatHandler(IBroker broker)
     protected override async ValueTask<ConsumerGroupHeartbeatResponse?> AnswerAsync(
         ConsumerGroupHeartbeatRequest request, KafkaCall call)
     {
-        if ((call.Caller.CheckGroup(AccessOperation.Read, request.GroupId)
-            ?? call.Caller.CheckTopics(AccessOperation.Describe, request.SubscribedTopicNames ?? [])) is { } denied)
+        if ((Permissions.CheckGroup(call.Caller, request.GroupId)
+            ?? Permissions.CheckTopics(call.Caller, request.SubscribedTopicNames ?? [])) is { } denied)
         {
             return Refused(KafkaErrors.Of(denied), denied.Message);
         }

@@ -1,6 +1,5 @@
 using LogBroker.Cluster;
 using LogBroker.Kafka;
-using LogBroker.Protocol;
 
 namespace LogBroker.Server;
 
@@ -18,7 +17,7 @@ internal sealed class DeleteGroupsHandler(IBroker broker) : KafkaHandler<DeleteG
             results[i] = new DeleteGroupsResponse.DeletableGroupResult
             {
                 GroupId = group,
-                ErrorCode = GroupCodes.CodeOf(call.Caller.CheckGroup(AccessOperation.Delete, group)
+                ErrorCode = GroupCodes.CodeOf(Permissions.CheckGroup(call.Caller, group)
                     ?? await new AuditedChanges(broker, call.Caller, call.Ends).DeleteGroup(group, validateOnly: false)),
             };
         }

@@ -53,7 +53,7 @@ internal sealed class FindCoordinatorHandler(KafkaCluster cluster) : KafkaHandle
                 return Refused(key, KafkaError.InvalidRequest, $"key type {keyType} is not known; 0 is a group");
         }
 
-        if (call.Caller.CheckGroup(AccessOperation.Describe, key) is { } denied)
+        if (Permissions.CheckGroup(call.Caller, key) is { } denied)
         {
             return Refused(key, KafkaError.GroupAuthorizationFailed, denied.Message);
         }

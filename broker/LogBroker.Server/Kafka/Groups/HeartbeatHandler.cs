@@ -1,6 +1,5 @@
 using LogBroker.Cluster;
 using LogBroker.Kafka;
-using LogBroker.Protocol;
 
 namespace LogBroker.Server;
 
@@ -11,7 +10,7 @@ internal sealed class HeartbeatHandler(IBroker broker) : KafkaHandler<HeartbeatR
     /// <inheritdoc/>
     protected override async ValueTask<HeartbeatResponse?> AnswerAsync(HeartbeatRequest request, KafkaCall call)
     {
-        if (call.Caller.CheckGroup(AccessOperation.Read, request.GroupId) is not null)
+        if (Permissions.CheckGroup(call.Caller, request.GroupId) is not null)
         {
             return new() { ErrorCode = (short)KafkaError.GroupAuthorizationFailed };
         }

@@ -1,6 +1,5 @@
 using LogBroker.Cluster;
 using LogBroker.Kafka;
-using LogBroker.Protocol;
 
 namespace LogBroker.Server;
 
@@ -15,7 +14,7 @@ internal sealed class JoinGroupHandler(IBroker broker) : KafkaHandler<JoinGroupR
     /// <inheritdoc/>
     protected override async ValueTask<JoinGroupResponse?> AnswerAsync(JoinGroupRequest request, KafkaCall call)
     {
-        if (call.Caller.CheckGroup(AccessOperation.Read, request.GroupId) is not null)
+        if (Permissions.CheckGroup(call.Caller, request.GroupId) is not null)
         {
             return new() { ErrorCode = (short)KafkaError.GroupAuthorizationFailed, MemberId = request.MemberId };
         }

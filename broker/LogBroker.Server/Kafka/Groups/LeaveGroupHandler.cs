@@ -1,6 +1,5 @@
 using LogBroker.Cluster;
 using LogBroker.Kafka;
-using LogBroker.Protocol;
 
 namespace LogBroker.Server;
 
@@ -13,7 +12,7 @@ internal sealed class LeaveGroupHandler(IBroker broker) : KafkaHandler<LeaveGrou
     /// <inheritdoc/>
     protected override async ValueTask<LeaveGroupResponse?> AnswerAsync(LeaveGroupRequest request, KafkaCall call)
     {
-        if (call.Caller.CheckGroup(AccessOperation.Read, request.GroupId) is not null)
+        if (Permissions.CheckGroup(call.Caller, request.GroupId) is not null)
         {
             return new() { ErrorCode = (short)KafkaError.GroupAuthorizationFailed };
         }

@@ -16,7 +16,7 @@ internal sealed class OffsetCommitHandler(IBroker broker) : KafkaHandler<OffsetC
     {
         string?[] names = NamesOf(request, call.Version);
         var refusals = new KafkaError[names.Length];
-        if (call.Caller.CheckGroup(AccessOperation.Read, request.GroupId) is not null)
+        if (Permissions.CheckGroup(call.Caller, request.GroupId) is not null)
         {
             return Answer(request, refusals, KafkaError.GroupAuthorizationFailed, []);
         }
@@ -25,7 +25,7 @@ internal sealed class OffsetCommitHandler(IBroker broker) : KafkaHandler<OffsetC
         for (int i = 0; i < names.Length; i++)
         {
             string? name = names[i];
-            refusals[i] = name is null ? KafkaError.UnknownTopicId : KafkaErrors.Of(call.Caller.CheckTopic(AccessOperation.Read, name));
+            refusals[i] = name is null ? KafkaError.UnknownTopicId : KafkaErrors.Of(Permissions.CheckTopic(call.Caller, name));
             if (name is not null && refusals[i] == KafkaError.None)
             {
                 offsets.AddRange(request.Topics[i].Partitions.Select(p => new OffsetToStore(

@@ -11,14 +11,14 @@ internal sealed class OffsetDeleteHandler(IBroker broker) : KafkaHandler<OffsetD
     /// <inheritdoc/>
     protected override async ValueTask<OffsetDeleteResponse?> AnswerAsync(OffsetDeleteRequest request, KafkaCall call)
     {
-        if (call.Caller.CheckGroup(AccessOperation.Delete, request.GroupId) is not null)
+        if (Permissions.CheckGroup(call.Caller, request.GroupId) is not null)
         {
             return new() { ErrorCode = (short)KafkaError.GroupAuthorizationFailed };
         }
 
         TopicCatalog topics = broker.Topics;
         HashSet<string> denied =
-            [.. request.Topics.Select(t => t.Name).Where(topic => call.Caller.CheckTopic(AccessOperation.Read, topic) is not null)];
+            [.. request.Topics.Select(t => t.Name).Where(topic => Permissions.CheckTopic(call.Caller, topic) is not null)];
         KafkaError? RefusalOf(string topic, int partition) => denied.Contains(topic) ? KafkaError.TopicAuthorizationFailed
             : topics.Find(topic) is { } found && (uint)partition < (uint)found.PartitionCount ? null
             : KafkaError.UnknownTopicOrPartition;

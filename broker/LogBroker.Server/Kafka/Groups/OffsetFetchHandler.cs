@@ -13,14 +13,7 @@ internal sealed class OffsetFetchHandler(IBroker broker) : KafkaHandler<OffsetFe
     private const short VersionWithIds = 10;
 
     /// <summary>The requested partitions of one topic; the name is null for an id that no topic has.</summary>
-    private readonly record struct Asked(string? Name, Guid Id, int[] Partitions, KafkaError Error = KafkaError.None)
-    {
-        public static Asked By(Caller caller, string? name, Guid id, int[] partitions) => new(
-            name,
-            id,
-            partitions,
-            name is null ? KafkaError.UnknownTopicId : KafkaErrors.Of(caller.CheckTopic(AccessOperation.Describe, name)));
-    }
+    private readonly record struct Asked(string? Name, Guid Id, int[] Partitions, KafkaError Error = KafkaError.None);
 
     /// <inheritdoc/>
     protected override async ValueTask<OffsetFetchResponse?> AnswerAsync(OffsetFetchRequest request, KafkaCall call)
@@ -46,7 +39,7 @@ internal sealed class OffsetFetchHandler(IBroker broker) : KafkaHandler<OffsetFe
         bool hasIds = call.Version >= VersionWithIds;
         Asked[]? partitions = asked.Topics is null ? null :
         [
-            .. asked.Topics.Select(t => Asked.By(
+            .. asked.Topics.Select(t => Authorize(
                     call.Caller, hasIds ? topics.Find(new TopicId(t.TopicId))?.Name : t.Name, t.TopicId, t.PartitionIndexes)),
         ];
         Result<StoredOffset[]> stored = await FetchAsync(asked.GroupId, asked.MemberId ?? "", asked.MemberEpoch, partitions, call);
@@ -77,7 +70,7 @@ internal sealed class OffsetFetchHandler(IBroker broker) : KafkaHandler<OffsetFe
     private async ValueTask<OffsetFetchResponse> OfOneGroupAsync(OffsetFetchRequest request, KafkaCall call)
     {
         Asked[]? partitions =
-            request.Topics is null ? null : [.. request.Topics.Select(t => Asked.By(call.Caller, t.Name, default, t.PartitionIndexes))];
+            request.Topics is null ? null : [.. request.Topics.Select(t => Authorize(call.Caller, t.Name, default, t.PartitionIndexes))];
         Result<StoredOffset[]> stored = await FetchAsync(request.GroupId, "", -1, partitions, call);
         short error = GroupCodes.CodeOf(stored.Error);
         if (error != 0 && call.Version >= VersionWithError)
@@ -107,11 +100,14 @@ internal sealed class OffsetFetchHandler(IBroker broker) : KafkaHandler<OffsetFe
     private async ValueTask<Result<StoredOffset[]>> FetchAsync(
         string group, string member, int memberEpoch, Asked[]? partitions, KafkaCall call)
     {
-        Result<StoredOffset[]> stored = call.Caller.CheckGroup(AccessOperation.Describe, group) is { } denied
+        Result<StoredOffset[]> stored = Permissions.CheckGroup(call.Caller, group) is { } denied
             ? denied
             : await broker.Groups.FetchCommitted(group, member, memberEpoch, partitions is null ? null : [.. Named(partitions)], call.Ends);
         return stored.IsOk && partitions is null ? Array.FindAll(stored.Value, o => call.Caller.SeesTopic(o.Partition.Topic)) : stored;
     }
+
+    private Asked Authorize(Caller caller, string? name, Guid id, int[] partitions) =>
+        new(name, id, partitions, name is null ? KafkaError.UnknownTopicId : KafkaErrors.Of(Permissions.CheckTopic(caller, name)));
 
     private static IEnumerable<TopicPartition> Named(Asked[] topics) =>
         topics.Where(t => t.Error == KafkaError.None).SelectMany(t => t.Partitions.Select(p => new TopicPartition(t.Name!, p)));

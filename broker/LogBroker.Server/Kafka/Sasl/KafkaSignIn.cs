@@ -39,7 +39,7 @@ internal sealed class KafkaSignIn(Visit visit, TlsPeer? peer)
             throw new KafkaFormatException($"the client sent {api} before completing SASL");
         }
 
-        if (api is KafkaApi.ApiVersions or KafkaApi.SaslHandshake or KafkaApi.SaslAuthenticate)
+        if (KafkaPermissions.Of(api).AllowsAnonymous)
         {
             return;
         }

@@ -1,0 +1,65 @@
+using LogBroker.Kafka;
+using LogBroker.Protocol;
+using static LogBroker.Protocol.AccessOperation;
+
+namespace LogBroker.Server;
+
+/// <summary>
+/// The ACL operation that a Kafka API requires on each resource type. A check returns null or the denial, which is audited; it throws for a
+/// resource type that the row lacks. In addition, responses omit the topics and groups that the caller may not describe.
+/// </summary>
+internal readonly record struct KafkaPermissions(
+    AccessOperation? Cluster = null, AccessOperation? Group = null, AccessOperation? Topic = null, bool AllowsAnonymous = false)
+{
+    /// <summary>The row of an API, as docs/reference/permissions.md lists it. An API without a row is never served.</summary>
+    public static KafkaPermissions Of(KafkaApi api) => api switch
+    {
+        KafkaApi.Produce => new(Topic: Write),
+        KafkaApi.InitProducerId => new(Cluster: IdempotentWrite),
+        KafkaApi.Fetch => new(Topic: Read),
+        KafkaApi.Metadata or KafkaApi.DescribeTopicPartitions => new(Topic: Describe),
+        KafkaApi.ListOffsets or KafkaApi.OffsetForLeaderEpoch => new(Topic: Describe),
+        KafkaApi.CreateTopics => new(Topic: Create),
+        KafkaApi.CreatePartitions => new(Topic: Alter),
+        KafkaApi.DeleteTopics or KafkaApi.DeleteRecords => new(Topic: Delete),
+        KafkaApi.DescribeConfigs => new(Cluster: DescribeConfigs, Group: DescribeConfigs, Topic: DescribeConfigs),
+        KafkaApi.AlterConfigs or KafkaApi.IncrementalAlterConfigs => new(Cluster: AlterConfigs, Group: AlterConfigs, Topic: AlterConfigs),
+        KafkaApi.FindCoordinator or KafkaApi.DescribeGroups or KafkaApi.ConsumerGroupDescribe => new(Group: Describe),
+        KafkaApi.JoinGroup or KafkaApi.SyncGroup or KafkaApi.Heartbeat or KafkaApi.LeaveGroup => new(Group: Read),
+        KafkaApi.ConsumerGroupHeartbeat => new(Group: Read, Topic: Describe),
+        KafkaApi.OffsetCommit => new(Group: Read, Topic: Read),
+        KafkaApi.OffsetFetch => new(Group: Describe, Topic: Describe),
+        KafkaApi.OffsetDelete => new(Group: Delete, Topic: Read),
+        KafkaApi.DeleteGroups => new(Group: Delete),
+        KafkaApi.DescribeQuorum or KafkaApi.DescribeLogDirs or KafkaApi.ListPartitionReassignments => new(Cluster: Describe),
+        KafkaApi.DescribeAcls or KafkaApi.DescribeUserScramCredentials => new(Cluster: Describe),
+        KafkaApi.ListConfigResources or KafkaApi.DescribeClientQuotas => new(Cluster: DescribeConfigs),
+        KafkaApi.ElectLeaders or KafkaApi.AlterPartitionReassignments => new(Cluster: Alter, Topic: Describe),
+        KafkaApi.CreateAcls or KafkaApi.DeleteAcls or KafkaApi.AlterUserScramCredentials => new(Cluster: Alter),
+        KafkaApi.AlterClientQuotas => new(Cluster: AlterConfigs),
+        KafkaApi.ListGroups or KafkaApi.DescribeCluster => new(), // none: the groups are filtered, and every client needs the nodes
+        KafkaApi.ApiVersions or KafkaApi.SaslHandshake or KafkaApi.SaslAuthenticate => new(AllowsAnonymous: true), // precede authentication
+        _ => throw new InvalidOperationException($"{api} has no row in {nameof(KafkaPermissions)}"),
+    };
+
+    /// <summary>Write on some topic also satisfies IdempotentWrite.</summary>
+    public BrokerError? CheckCluster(Caller caller) =>
+        Cluster == IdempotentWrite ? caller.CheckProducerId() : caller.CheckCluster(Cluster!.Value);
+
+    public BrokerError? CheckGroup(Caller caller, string group) => caller.CheckGroup(Group!.Value, group);
+
+    /// <summary>Create on the cluster also satisfies Create on a topic.</summary>
+    public BrokerError? CheckTopic(Caller caller, string topic) =>
+        Topic == Create ? caller.CheckCreation(topic) : caller.CheckTopic(Topic!.Value, topic);
+
+    public BrokerError? CheckTopics(Caller caller, string[] topics) => caller.CheckTopics(Topic!.Value, topics);
+
+    /// <summary>Tests the operation on the topic itself, without auditing a denial.</summary>
+    public bool AllowsTopic(Caller caller, string topic) => caller.May(Topic!.Value, AccessResource.Topic, topic);
+
+    /// <summary>Checks only the type of the given config resource. Node configs count as the cluster's.</summary>
+    public BrokerError? CheckConfig(Caller caller, sbyte resource, string name) =>
+        resource == (sbyte)KafkaResource.Topic ? CheckTopic(caller, name)
+        : resource == (sbyte)KafkaResource.Group ? CheckGroup(caller, name)
+        : CheckCluster(caller);
+}
