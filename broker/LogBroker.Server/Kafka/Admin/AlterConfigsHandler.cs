@@ -28,13 +28,8 @@ internal sealed class AlterConfigsHandler(IBroker broker)
                     request.ValidateOnly,
                     topic => Plan(topic, same.First().Configs, request.ValidateOnly),
                     cancellation);
-            responses.Add(new AlterConfigsResponse.AlterConfigsResourceResponse
-            {
-                ErrorCode = error.Code,
-                ErrorMessage = error.Message,
-                ResourceType = same.Key.Type,
-                ResourceName = same.Key.Name,
-            });
+            responses.Add(
+                new() { ErrorCode = error.Code, ErrorMessage = error.Message, ResourceType = same.Key.Type, ResourceName = same.Key.Name });
         }
 
         return new AlterConfigsResponse { Responses = [.. responses] };

@@ -20,12 +20,7 @@ internal sealed class CreatePartitionsHandler(IBroker broker)
                 : same.Skip(1).Any()
                     ? AdminErrors.Because(KafkaError.InvalidRequest, $"topic {ShownValue.Of(same.Key)} is in the request twice")
                 : await GrowAsync(same.First(), caller, request.ValidateOnly, cancellation);
-            results.Add(new CreatePartitionsResponse.CreatePartitionsTopicResult
-            {
-                Name = same.Key,
-                ErrorCode = error.Code,
-                ErrorMessage = error.Message,
-            });
+            results.Add(new() { Name = same.Key, ErrorCode = error.Code, ErrorMessage = error.Message });
         }
 
         return new CreatePartitionsResponse { Results = [.. results] };

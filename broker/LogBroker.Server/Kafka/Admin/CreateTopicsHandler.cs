@@ -123,11 +123,6 @@ internal sealed class CreateTopicsHandler(IBroker broker, KafkaTopicConfigs conf
         ],
     };
 
-    private static CreateTopicsResponse.CreatableTopicResult Refused(string name, AdminError error) => new()
-    {
-        Name = name,
-        ErrorCode = error.Code,
-        ErrorMessage = error.Message,
-        Configs = [],
-    };
+    private static CreateTopicsResponse.CreatableTopicResult Refused(string name, AdminError error) =>
+        new() { Name = name, ErrorCode = error.Code, ErrorMessage = error.Message, Configs = [] };
 }

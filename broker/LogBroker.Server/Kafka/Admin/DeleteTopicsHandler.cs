@@ -56,12 +56,6 @@ internal sealed class DeleteTopicsHandler(IBroker broker)
             id = deleted.IsOk ? deleted.Value.Value : id;
         }
 
-        return new DeleteTopicsResponse.DeletableTopicResult
-        {
-            Name = name ?? byId?.Name,
-            TopicId = id,
-            ErrorCode = error.Code,
-            ErrorMessage = error.Message,
-        };
+        return new() { Name = name ?? byId?.Name, TopicId = id, ErrorCode = error.Code, ErrorMessage = error.Message };
     }
 }

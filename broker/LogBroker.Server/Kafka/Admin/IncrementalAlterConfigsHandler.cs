@@ -30,13 +30,8 @@ internal sealed class IncrementalAlterConfigsHandler(IBroker broker)
             AdminError error = refusal is not null ? AdminErrors.Of(refusal)
                 : same.Skip(1).Any() ? AdminErrors.Because(KafkaError.InvalidRequest, "a resource is in the request twice")
                 : await AlterAsync(same.First(), caller, request.ValidateOnly, cancellation);
-            responses.Add(new IncrementalAlterConfigsResponse.AlterConfigsResourceResponse
-            {
-                ErrorCode = error.Code,
-                ErrorMessage = error.Message,
-                ResourceType = same.Key.Type,
-                ResourceName = same.Key.Name,
-            });
+            responses.Add(
+                new() { ErrorCode = error.Code, ErrorMessage = error.Message, ResourceType = same.Key.Type, ResourceName = same.Key.Name });
         }
 
         return new IncrementalAlterConfigsResponse { Responses = [.. responses] };

@@ -38,11 +38,7 @@ internal sealed class DeleteRecordsHandler(IBroker broker)
                 : await new AuditedChanges(broker, call.Caller, cancellation).DeleteRecords(partition, new(before), validateOnly: false);
             if (start.IsOk)
             {
-                return new DeleteRecordsResponse.DeleteRecordsPartitionResult
-                {
-                    PartitionIndex = partition.Partition,
-                    LowWatermark = start.Value.Value,
-                };
+                return new() { PartitionIndex = partition.Partition, LowWatermark = start.Value.Value };
             }
 
             // Only the topic can be an invalid argument: records of a compacted topic cannot be deleted this way.
@@ -53,11 +49,6 @@ internal sealed class DeleteRecordsHandler(IBroker broker)
             error = KafkaError.RequestTimedOut;
         }
 
-        return new DeleteRecordsResponse.DeleteRecordsPartitionResult
-        {
-            PartitionIndex = partition.Partition,
-            LowWatermark = -1,
-            ErrorCode = (short)error,
-        };
+        return new() { PartitionIndex = partition.Partition, LowWatermark = -1, ErrorCode = (short)error };
     }
 }

@@ -147,13 +147,5 @@ internal sealed class FetchResponses(KafkaCluster cluster, FetchSession session,
     }
 
     private FetchResponse.NodeEndpoint[] EndPoints() => _leaders.Nodes.Count == 0 ? [] :
-    [
-        .. _leaders.Nodes.Select(n => new FetchResponse.NodeEndpoint
-        {
-            NodeId = n.Id,
-            Host = n.Host,
-            Port = n.Port,
-            Rack = n.Rack,
-        }),
-    ];
+        [.. _leaders.Nodes.Select(n => new FetchResponse.NodeEndpoint { NodeId = n.Id, Host = n.Host, Port = n.Port, Rack = n.Rack })];
 }

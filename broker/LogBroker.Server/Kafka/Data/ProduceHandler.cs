@@ -160,15 +160,7 @@ internal sealed class ProduceHandler(KafkaCluster cluster)
     }
 
     private static ProduceResponse.NodeEndpoint[] EndPointsOf(LeaderHints leaders) =>
-    [
-        .. leaders.Nodes.Select(n => new ProduceResponse.NodeEndpoint
-        {
-            NodeId = n.Id,
-            Host = n.Host,
-            Port = n.Port,
-            Rack = n.Rack,
-        }),
-    ];
+        [.. leaders.Nodes.Select(n => new ProduceResponse.NodeEndpoint { NodeId = n.Id, Host = n.Host, Port = n.Port, Rack = n.Rack })];
 
     private ProduceResponse.PartitionProduceResponse AnswerOf(
         TopicPartition partition, in ProduceOutcome outcome, short version, LeaderHints leaders)
