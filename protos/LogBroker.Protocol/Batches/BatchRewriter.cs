@@ -15,7 +15,7 @@ public enum RewriteOutcome
     /// <summary>All records stay, and nothing is to be noted in it.</summary>
     Unchanged = 0,
 
-    /// <summary>Its records do not parse or inflate, or have wrong offset deltas: it is to stay as it is.</summary>
+    /// <summary>Its records do not parse or inflate: it is to stay as it is.</summary>
     Unreadable,
 
     /// <summary>No record stays.</summary>
@@ -36,7 +36,7 @@ public sealed class BatchRewriter
     private RecordMemory _result = new();
     private RecordMemory _compressed = new();
 
-    private readonly record struct KeptRecord(int Start, int DeltaAt, int BodyAt, int End, long TimestampMs);
+    private readonly record struct KeptRecord(int Start, int BodyAt, int End, long TimestampMs, int OffsetDelta, bool IsRenumbered);
 
     /// <summary>The new batch after <see cref="RewriteOutcome.Changed"/>; good until the next call.</summary>
     public ReadOnlySpan<byte> Result => _result.Written.Span;
@@ -87,17 +87,18 @@ public sealed class BatchRewriter
     {
         _kept.Clear();
         hasTombstone = false;
+        bool isNumberedByPosition = RecordRenumbering.AppliesTo(batch);
         int at = 0;
         for (int i = 0; i < batch.RecordsCount; i++)
         {
-            if (RecordLayout.TryRead(records, at, int.MaxValue, out RecordLayout record, out _) != RecordFault.None
-                || (record.OffsetDelta != i && RecordRenumbering.AppliesTo(batch)))
+            if (RecordLayout.TryRead(records, at, int.MaxValue, out RecordLayout record, out _) != RecordFault.None)
             {
                 return false;
             }
 
             bool isTombstone = record.Value.IsNull;
-            Offset offset = batch.BaseOffset + record.OffsetDelta;
+            int offsetDelta = isNumberedByPosition ? i : record.OffsetDelta;
+            Offset offset = batch.BaseOffset + offsetDelta;
             if (record.Key.IsNull || filter.Keeps(offset, records.Slice(record.Key.Start, record.Key.Length), isTombstone))
             {
                 int deltaAt = at;
@@ -105,7 +106,9 @@ public sealed class BatchRewriter
                 deltaAt++; // attributes
                 int bodyAt = deltaAt;
                 _ = Varint.TryRead(records, ref bodyAt, out long deltaMs);
-                _kept.Add(new KeptRecord(at, deltaAt, bodyAt, record.End, unchecked(batch.BaseTimestampMs + deltaMs)));
+                _ = Varint.TryRead(records, ref bodyAt, out int _); // offset delta
+                long timestampMs = unchecked(batch.BaseTimestampMs + deltaMs);
+                _kept.Add(new KeptRecord(at, bodyAt, record.End, timestampMs, offsetDelta, offsetDelta != record.OffsetDelta));
                 hasTombstone |= isTombstone;
             }
 
@@ -121,7 +124,7 @@ public sealed class BatchRewriter
         int bytesMax = BatchHeader.Bytes;
         foreach (KeptRecord record in _kept)
         {
-            bytesMax += record.End - record.Start + Varint.Int32BytesMax + Varint.Int64BytesMax;
+            bytesMax += record.End - record.Start + (2 * Varint.Int32BytesMax) + Varint.Int64BytesMax;
         }
 
         _result.Dispose();
@@ -131,7 +134,7 @@ public sealed class BatchRewriter
         foreach (KeptRecord record in _kept)
         {
             maxTimestampMs = Math.Max(maxTimestampMs, record.TimestampMs);
-            at += newHorizonMs is null
+            at += newHorizonMs is null && !record.IsRenumbered
                 ? CopyOf(records[record.Start..record.End], room[at..])
                 : WriteShifted(records, record, baseMs, room[at..]);
         }
@@ -161,14 +164,15 @@ public sealed class BatchRewriter
         return record.Length;
     }
 
-    /// <summary>The same record with its timestamp told from another base.</summary>
+    /// <summary>Writes the record with its timestamp relative to this base, and with the offset delta that readers gave it.</summary>
     private static int WriteShifted(ReadOnlySpan<byte> records, KeptRecord record, long baseMs, Span<byte> destination)
     {
         long deltaMs = unchecked(record.TimestampMs - baseMs);
         ReadOnlySpan<byte> body = records[record.BodyAt..record.End];
-        int at = Varint.Write(destination, 1 + Varint.SizeOf(deltaMs) + body.Length);
+        int at = Varint.Write(destination, 1 + Varint.SizeOf(deltaMs) + Varint.SizeOf(record.OffsetDelta) + body.Length);
         destination[at++] = 0;
         at += Varint.Write(destination[at..], deltaMs);
+        at += Varint.Write(destination[at..], record.OffsetDelta);
         body.CopyTo(destination[at..]);
         return at + body.Length;
     }

@@ -71,7 +71,7 @@ public sealed class CompressedRecordsTests
 
     [Theory]
     [MemberData(nameof(Codecs))]
-    public void A_stored_batch_with_wrong_offset_deltas_is_read_and_searched_whole_and_never_compacted(CompressionCodec codec)
+    public void A_stored_batch_with_wrong_offset_deltas_is_read_and_searched_whole(CompressionCodec codec)
     {
         byte[] stored = Of(codec, Unnumbered, Count);
         AssertNumbered(stored);
@@ -80,7 +80,7 @@ public sealed class CompressedRecordsTests
         Assert.Null(filter.Look(stored));
         AssertNumbered(filter.Kept);
 
-        Assert.Equal(RewriteOutcome.Unreadable, new BatchRewriter().Rewrite(stored, new AnyRecord(), 0));
+        Assert.Equal(RewriteOutcome.Unchanged, new BatchRewriter().Rewrite(stored, new AnyRecord(), 0));
     }
 
     private static void AssertNumbered(ReadOnlyMemory<byte> batch)
