@@ -135,6 +135,7 @@ internal sealed record SecurityOptions
         {
             Node = NodeOf(config, cluster),
             IsAuthorityImplicit = config.Text(SecurityKeys.TlsAuthority).Length == 0,
+            IsForClientsOnly = config.Text(SecurityKeys.TlsPeerDirectory).Length > 0,
             ClientHosts = encryptsClients ? [.. hosts.Where(host => Uri.CheckHostName(host) != UriHostNameType.Unknown)] : [],
         };
     }

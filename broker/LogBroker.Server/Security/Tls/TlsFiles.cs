@@ -19,6 +19,12 @@ internal sealed record TlsFiles(string Certificate, string Key, string Authority
     /// <summary>True when the CA file was not named, but came with the certificate that clients see. It may hold a public CA.</summary>
     public bool IsAuthorityImplicit { get; init; }
 
+    /// <summary>
+    /// True when peers have their own files. Only then is a root that the system trusts ignored in an implicit CA file: without them, 0.1.0
+    /// trusted it, and it may be a company's root that all peers and clients depend on.
+    /// </summary>
+    public bool IsForClientsOnly { get; init; }
+
     /// <summary>What the files hold, to see whether it has changed.</summary>
     /// <exception cref="InvalidDataException">One cannot be read.</exception>
     public string ReadText() => string.Concat(((string[])[Certificate, Key, Authority]).Where(f => f.Length > 0).Select(PemFiles.ReadText));
@@ -30,7 +36,7 @@ internal sealed record TlsFiles(string Certificate, string Key, string Authority
         SslStreamCertificateContext identity = PemFiles.ReadIdentity(Certificate, Key);
         X509Certificate2Collection listed = Authority.Length > 0 ? PemFiles.ReadCertificates(Authority) : [];
         X509Certificate2[] ofSystem = IsAuthorityImplicit ? [.. listed.Where(IsTrustedBySystem)] : [];
-        X509Certificate2[] ignored = [.. ofSystem.Where(authority => !ReachesRoot(authority, CertificateChecks.PolicyOf(listed)))];
+        X509Certificate2[] ignored = [.. ofSystem.Where(ca => IsForClientsOnly || !ReachesRoot(ca, CertificateChecks.PolicyOf(listed)))];
         var material = new TlsMaterial(identity, [.. listed.Except(ignored)])
         {
             Warning = ofSystem.Length == 0 ? null
