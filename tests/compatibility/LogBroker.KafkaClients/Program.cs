@@ -4,7 +4,7 @@ using LogBroker.KafkaClients;
 const string Usage = """
     Confluent.Kafka and Streamiz as programs. Records are lines: KEY<tab>VALUE.
     The producer takes further settings from the lines KEY=VALUE of the variable CLIENT_PROPERTIES.
-    The word "defaults", after TOPIC of produce or as PROTOCOL, leaves the client its default settings.
+    The word "defaults", after TOPIC of produce, after TO or as PROTOCOL, leaves the client its default settings.
 
       produce SERVERS TOPIC                  writes what comes on standard input, idempotently; ends with 0 when all of it is acknowledged
       consume SERVERS TOPIC GROUP PROTOCOL   prints PARTITION<tab>OFFSET<tab>KEY<tab>VALUE until SIGTERM; PROTOCOL is classic or consumer
@@ -30,7 +30,10 @@ switch (args)
         LineConsumer.Run(LineConsumer.Quick(servers, group, isClassic: args[4] == "classic"), topic, Console.Out, stop.Token);
         return 0;
     case ["count-words", var servers, var from, var to]:
-        await WordCount.RunAsync(servers, from, to, stop.Token);
+        await WordCount.RunAsync(servers, from, to, usesDefaults: false, stop.Token);
+        return 0;
+    case ["count-words", var servers, var from, var to, "defaults"]:
+        await WordCount.RunAsync(servers, from, to, usesDefaults: true, stop.Token);
         return 0;
     default:
         Console.Error.WriteLine(Usage);

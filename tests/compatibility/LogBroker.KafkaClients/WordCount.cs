@@ -12,16 +12,21 @@ internal static class WordCount
 {
     private const int CommitIntervalMs = 200;
 
-    public static async Task RunAsync(string servers, string from, string to, CancellationToken stop)
+    public static async Task RunAsync(string servers, string from, string to, bool usesDefaults, CancellationToken stop)
     {
         var config = new StreamConfig<StringSerDes, StringSerDes>
         {
             ApplicationId = $"{from}-counter",
             BootstrapServers = servers,
             AutoOffsetReset = AutoOffsetReset.Earliest,
-            CommitIntervalMs = CommitIntervalMs,
-            ReplicationFactor = -1,
         };
+        if (!usesDefaults)
+        {
+            config.CommitIntervalMs = CommitIntervalMs;
+            config.ReplicationFactor = -1;
+            config.EnableIdempotence = true;
+        }
+
         var builder = new StreamBuilder();
         builder.Stream<string, string>(from)
             .FlatMapValues((_, line, _) => line.Split(' ', StringSplitOptions.RemoveEmptyEntries))

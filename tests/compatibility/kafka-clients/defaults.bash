@@ -35,6 +35,38 @@ write_and_read_with_defaults() {
   done
 }
 
+# kgo-bench has defaults of its own, so these flags restore franz-go's. It is idempotent by default, and is not with -acks 1.
+run_franz_go_with_defaults() {
+  local acks
+  [ -n "${KGO_BENCH:-}" ] || return 0
+  for acks in all 1; do
+    "$KGO_BENCH" -brokers "$kafka" -rf 3 -prefix "default-$acks" bench -partitions 3 -size 200 -count "$count" -acks "$acks" \
+      -codec snappy -linger 10ms -batch-bytes 1000012 -buffered 10000 > franz-go.out 2>&1 ||
+      fail "franz-go failed with its defaults and acks=$acks: $(tail -n 5 franz-go.out)"
+  done
+  pass "franz-go wrote and read $count records with its default settings, and again without idempotence"
+}
+
+count_words_with_defaults() {
+  local members=()
+  "$logbroker" topic create default_lines --partitions 2 > /dev/null
+  "$logbroker" topic create default_counts --partitions 2 > /dev/null
+  seq 700 | awk '{ printf "%d\tword%d\n", $1, $1 % 7 }' | produce_default_confluent default_lines > default_lines.err 2>&1 ||
+    fail "the lines were not written: $(tail -n 5 default_lines.err)"
+  start_member count_default_words default_lines default_counts default_words
+  members+=("$!")
+  wait_for "Streamiz has counted the words with its defaults" has_counted_by_default
+  stop_members
+  pass "Streamiz has counted 700 words with its default settings"
+}
+
+count_default_words() { "$net_clients" count-words "$kafka" "$1" "$2" defaults; }
+
+has_counted_by_default() {
+  "$logbroker" consume default_counts -K '\t' 2> counts.err | awk -F '\t' '{ last[$1] = $2 }
+    END { for (i = 0; i < 7; i++) if (last["word" i] != 100) exit 1 }'
+}
+
 # Each client has chosen the partitions with its own partitioner.
 check_table() {
   local keys

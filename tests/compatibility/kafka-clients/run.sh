@@ -28,6 +28,8 @@ kafka=$(sed -n 's/.*bootstrap.servers=//p' dev.err)
 [ -n "$kafka" ] || fail "the cluster does not serve Kafka's clients: $(cat dev.err)"
 
 write_and_read_with_defaults
+run_franz_go_with_defaults
+count_words_with_defaults
 compare_partitioners
 write_and_read_through_kills
 count_words_through_a_kill
