@@ -93,7 +93,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has {{ $value }} damaged partitions that serve nothing."
           description: >-
-            Events 2000 and 3004 in its log name file and byte. Check the disk, then follow "Damaged data" in docs/operations/operations.md.
+            Events 2000 and 3004 in its log name file and byte. Check the disk, then follow docs/operations/damaged-data.md.
 
       - alert: LogBrokerDamageFound
         expr: increase(logbroker_corrupt_batches_total[1h]) > 0

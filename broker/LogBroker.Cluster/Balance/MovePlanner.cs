@@ -3,7 +3,7 @@ using LogBroker.Protocol;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// Plans reassignments (docs/balance.md), balancing racks first, then bytes, then leaders. Pure and deterministic; planning again on
+/// Plans reassignments (docs/operations/balance.md), balancing racks first, then bytes, then leaders. Pure and deterministic; planning again on
 /// the resulting layout yields no moves.
 /// </summary>
 internal static class MovePlanner

@@ -100,7 +100,7 @@ internal sealed class SurvivingLogs
     private static string RefusalOf(LogDamage damage, string path) => damage.IsForRoom
         ? damage.ToString()
         : $"{damage}. This may be the last copy, so it was not changed. Stop the node, repair {path} or move it out of the data "
-            + "directory (docs/recovery.md), and start the node again";
+            + "directory (docs/operations/recovery.md), and start the node again";
 
     private IReadOnlyList<FormedVoter> FormingOf(PartitionId id) => Metadata.Topic(id.Topic)?.VotersOf(id.Index) ?? [];
 

@@ -9,6 +9,6 @@ public sealed class TopicSpec
     /// <summary>Replicas of each partition; 0 is the broker's default.</summary>
     public int ReplicationFactor { get; set; }
 
-    /// <summary>Configuration by key, such as <c>retention.ms</c>; see docs/configuration.md.</summary>
+    /// <summary>Configuration by key, such as <c>retention.ms</c>; see docs/reference/configuration.md.</summary>
     public IDictionary<string, string> Config { get; } = new Dictionary<string, string>(StringComparer.Ordinal);
 }

@@ -152,7 +152,7 @@ public static class ErrorCatalogue
             "Restart from the start or end offset in the metadata of the error."),
         new(ErrorCode.PartitionQuarantined, "PARTITION_QUARANTINED", CanonicalStatus.DataLoss, false, ExitCode.Corruption,
             "Damage was found in the partition; it serves nothing until an operator decides.",
-            "Run `logbroker storage verify` on the data directory and follow docs/operations/operations.md."),
+            "Run `logbroker storage verify` on the data directory and follow docs/operations/damaged-data.md."),
         new(ErrorCode.NotLeader, "NOT_LEADER", CanonicalStatus.FailedPrecondition, true, ExitCode.Unavailable,
             "This node does not lead the partition; nothing was written.",
             "Refresh the metadata and send to the leader named in the error."),

@@ -146,7 +146,7 @@ tests:
             exp_annotations:
               summary: "host1:7080 has 2 damaged partitions that serve nothing."
               description: >-
-                Events 2000 and 3004 in its log name file and byte. Check the disk, then follow "Damaged data" in docs/operations/operations.md.
+                Events 2000 and 3004 in its log name file and byte. Check the disk, then follow docs/operations/damaged-data.md.
 
   - name: DamageFound
     interval: 1m

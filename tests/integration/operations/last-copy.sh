@@ -19,7 +19,7 @@ type_page() {
       *storage*) (cd host1 && eval "$command") ;;
       *) eval "timeout 120 $command" ;;
     esac
-  done 3< <(awk '$0 == "```bash" { on = 1; next } /^```/ { on = 0 } on' "$root/docs/$1")
+  done 3< <(awk '$0 == "```bash" { on = 1; next } /^```/ { on = 0 } on' "$root/docs/operations/$1")
 }
 
 as_shop() { LOGBROKER_PROFILES=/dev/null LOGBROKER_PASSWORD=$password logbroker "$@" -s "$server" --tls-ca certs/ca.crt --user shop; }

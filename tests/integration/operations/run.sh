@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Types the commands of docs/operations/operations.md as printed, section by section, on hosts in network namespaces, and shows what they answer.
+# Types the commands of docs/operations/running.md and changing-nodes.md as printed, section by section, on hosts in network namespaces, and shows what they answer.
 # `run.sh dead` replaces a dead machine; `run.sh others` does the other changes of nodes. Without a word it does both.
 set -euo pipefail
 hosts_count=5
@@ -14,7 +14,7 @@ printed() {
   awk -v heading="$1" '
     /^```/ { fence = $0 == "```bash" ? "bash" : fence ? "" : "other"; next }
     !fence && /^#+ / { title = $0; sub(/^#+ /, "", title); on = title == heading }
-    on && fence == "bash"' "$root/docs/operations/operations.md"
+    on && fence == "bash"' "$root"/docs/operations/{running,changing-nodes}.md
 }
 
 # A broker is started on the host that it names, in place of the one that runs there.

@@ -33,7 +33,7 @@ public sealed class BadInputTests
         Expect(ErrorCode.CorruptBatch, [.. Valid, .. Valid], "batchLength says", at: BatchHeader.BatchLengthAt);
         byte[] negative = WithInt32(Valid, BatchHeader.BatchLengthAt, -5);
         Expect(ErrorCode.CorruptBatch, negative, "batchLength says 7", at: BatchHeader.BatchLengthAt);
-        Expect(ErrorCode.CorruptBatch, WithCount(Valid, 2), "bytes behind the last of 2 records");
+        Expect(ErrorCode.CorruptBatch, WithCount(Valid, 2), "bytes after the last of 2 records");
         Expect(ErrorCode.CorruptBatch, WithCount(Valid, 4), "record 3: length", at: Valid.Length);
         Expect(ErrorCode.CorruptBatch, WithCount(Valid, -1), "recordsCount is -1", at: BatchHeader.RecordsCountAt);
         Expect(ErrorCode.CorruptBatch, WithInt32(Valid, BatchHeader.RecordsCountAt, 2), "lastOffsetDelta 2");

@@ -50,7 +50,7 @@ public sealed class ReplicationTests
     {
         var world = new LogWorld();
         world.Row(3, TestLists.Of(3));
-        Assert.Contains("without voter lists", Take(world, Row(4, 0)).Error!.Message, StringComparison.Ordinal);
+        Assert.Contains("without voter sets", Take(world, Row(4, 0)).Error!.Message, StringComparison.Ordinal);
         Assert.Throws<InvariantViolationException>(() => world.Row(4));
         world.Restart(LossMode.KeepAll);
         Assert.Equal(new Epoch(3), world.Log.Epochs.Last);

@@ -187,9 +187,9 @@ public sealed class VoterListsTests
         string last = world.Disk.AllFiles.Last(f => f.EndsWith(".log", StringComparison.Ordinal));
         EpochRow row = EpochRow.Of(new RecordBatch(world.Disk.ReadAll(last)));
         world.Disk.Corrupt(last, b => (row with { Lists = row.Lists! with { Change = 999 } }).WriteTo(b));
-        Assert.Contains(Findings(world), f => f.Severity == VerifySeverity.Damage && f.Reason.Contains("other voter lists"));
+        Assert.Contains(Findings(world), f => f.Severity == VerifySeverity.Damage && f.Reason.Contains("other voter sets"));
         world.Restart(LossMode.KeepAll);
-        Assert.Contains("other voter lists", world.Opening.Damage?.Reason, StringComparison.Ordinal);
+        Assert.Contains("other voter sets", world.Opening.Damage?.Reason, StringComparison.Ordinal);
     }
 
     [Fact]

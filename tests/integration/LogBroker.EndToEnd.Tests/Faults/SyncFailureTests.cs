@@ -36,7 +36,7 @@ public sealed class SyncFailureTests
             Assert.Contains("sync", line, StringComparison.Ordinal);
             Assert.Contains(PartOfPath, line, StringComparison.Ordinal);
             Assert.Contains("Nothing was acknowledged after this.", line, StringComparison.Ordinal);
-            Assert.Contains("Restarting at once will not help", line, StringComparison.Ordinal);
+            Assert.Contains("An immediate restart will not help", line, StringComparison.Ordinal);
         }
 
         shim.Clear();

@@ -73,7 +73,7 @@ public sealed class TlsTests(SecuredServer secured)
         await using ServerProcess plain = await ServerProcess.StartAsync();
         await Assert.AllAsync(
             Doors, door => Assert.ThrowsAsync<IOException>(() => SecuredServer.ConnectAsync(plain.Ready.Fields[door], secured.Tls())));
-        await Wait.UntilAsync(() => plain.ErrorLines.Count(line => line.Contains("it speaks TLS", StringComparison.Ordinal)) == 3);
+        await Wait.UntilAsync(() => plain.ErrorLines.Count(line => line.Contains("speaks TLS", StringComparison.Ordinal)) == 3);
     }
 
     [Fact]

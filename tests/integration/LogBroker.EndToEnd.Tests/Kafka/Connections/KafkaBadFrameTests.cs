@@ -16,13 +16,13 @@ public sealed class KafkaBadFrameTests
         { "a negative size", Sized(-5, []), "a request of -5 bytes" },
         { "a size above the limit", Sized(RequestBytesMax + 1, new byte[100]), "1 to 1048576 are allowed" },
         { "TLS", [0x16, 0x03, 0x01, 0x02, 0x00, 0x01, 0x00, 0x01], "security.protocol=PLAINTEXT" },
-        { "HTTP", Encoding.ASCII.GetBytes("GET / HTTP/1.1\r\n\r\n"), "it speaks HTTP" },
-        { "gRPC", Encoding.ASCII.GetBytes("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"), "it speaks gRPC" },
+        { "HTTP", Encoding.ASCII.GetBytes("GET / HTTP/1.1\r\n\r\n"), "speaks HTTP" },
+        { "gRPC", Encoding.ASCII.GetBytes("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"), "speaks gRPC" },
         { "a header that ends too early", Sized(3, [0, 18, 0]), "ends too early" },
         { "a client id longer than the frame", Sized(10, [0, 18, 0, 0, 0, 0, 0, 1, 0x7F, 0xFF]), "ends too early" },
         { "an unknown key", Sized(10, [3, 0xE7, 0, 0, 0, 0, 0, 1, 0xFF, 0xFF]), "API 999" },
         { "a key of other listeners: Vote", Sized(10, [0, 52, 0, 0, 0, 0, 0, 1, 0xFF, 0xFF]), "API 52" },
-        { "a version outside the range", Sized(11, [0, 12, 0, 99, 0, 0, 0, 1, 0xFF, 0xFF, 0]), "Heartbeat in version 99, and 0 to 4" },
+        { "a version outside the range", Sized(11, [0, 12, 0, 99, 0, 0, 0, 1, 0xFF, 0xFF, 0]), "Heartbeat version 99; supported are 0 to 4" },
         { "a body that does not parse", Sized(12, [0, 12, 0, 0, 0, 0, 0, 1, 0xFF, 0xFF, 0, 9]), "ends too early" },
     };
 

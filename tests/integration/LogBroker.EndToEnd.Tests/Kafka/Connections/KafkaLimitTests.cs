@@ -70,7 +70,7 @@ public sealed class KafkaLimitTests
         await using KafkaConnection client = await server.ConnectAsync();
         await client.SendBytesAsync(new byte[] { 0, 0, 0, 100, 0, 18 });
         Assert.Null(await client.ReceiveFrameAsync());
-        Assert.Contains("sent nothing more of it", Assert.Single(server.Lines));
+        Assert.Contains("stalled in the middle of a request", Assert.Single(server.Lines));
     }
 
     [Fact]
@@ -98,7 +98,7 @@ public sealed class KafkaLimitTests
         await using KafkaConnection client = await server.ConnectAsync();
         await client.SendAsync(new FetchRequest(), version: 4);
         await server.AssertAnswersAsync();
-        await Wait.UntilAsync(() => server.Lines.Any(line => line.Contains("read nothing of its answer", StringComparison.Ordinal)));
+        await Wait.UntilAsync(() => server.Lines.Any(line => line.Contains("read nothing of its response", StringComparison.Ordinal)));
     }
 
     [Fact]
