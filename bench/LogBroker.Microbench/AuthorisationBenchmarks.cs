@@ -28,9 +28,10 @@ public class AuthorisationBenchmarks : IAccess
         var rule = new AccessRule("User:shop", AccessOperation.Write, AccessResource.Topic, "") { Pattern = AccessPattern.Prefixed };
         State = State.With(Enumerable.Range(0, Rules).Select(i => new AccessChange.OfRule(rule with { Name = $"orders-{i}." }, true)));
         var options = new SecurityOptions { Methods = [Identity.ByCertificate], DataDirectory = "none" };
-        var gate = new Gatekeeper(options, TimeProvider.System, NullLoggerFactory.Instance);
+        var gate = new Authenticator(options, TimeProvider.System, NullLoggerFactory.Instance);
         gate.Open(this);
-        _caller = new Caller(new Visit(gate, Door.Kafka, IPAddress.Loopback), new Identity("shop", Identity.ByCertificate));
+        _caller = new Caller(
+            new ClientConnection(gate, ListenerKind.Kafka, IPAddress.Loopback), new Identity("shop", Identity.ByCertificate));
     }
 
     [Benchmark]

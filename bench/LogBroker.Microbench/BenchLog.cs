@@ -31,7 +31,7 @@ internal sealed class BenchLog : IDisposable, IFlushListener
         Log = PartitionLog.Open(environment, Id, _directory, config, new LogOpenOptions(0)).Log!;
         Log.FlushListener = this;
         _flushes = new FlushQueue(environment, withThread: false);
-        _ = Log.AppendRow(Epoch, nowMs: 0);
+        _ = Log.AppendMarker(Epoch, nowMs: 0);
     }
 
     public PartitionLog Log { get; }
@@ -61,7 +61,7 @@ internal sealed class BenchLog : IDisposable, IFlushListener
     public void Commit()
     {
         _flushes.Request(Log);
-        _ = _flushes.RunTurn();
+        _ = _flushes.RunFlush();
         Log.RaiseHighWatermark(Log.Bounds.Flushed);
     }
 
@@ -69,7 +69,7 @@ internal sealed class BenchLog : IDisposable, IFlushListener
     public long Compact()
     {
         CompactionPlan plan = Log.PlanCompaction(nowMs: 0, KeptBatches.None)!;
-        CompactionResult result = new LogCleaner(_environment, mapBytes: 16 * 1024 * 1024).Run(plan, CleanerPace.Unbounded)!;
+        CompactionResult result = new LogCleaner(_environment, mapBytes: 16 * 1024 * 1024).Run(plan, CleanerThrottle.Unbounded)!;
         _ = Log.FinishCompaction(result);
         return Log.SizeBytes;
     }

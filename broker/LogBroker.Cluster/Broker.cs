@@ -61,7 +61,7 @@ public sealed class Broker : IBroker, IAsyncDisposable
         Access = new AccessCommands(_cluster, controller, _features);
         _leaderships = new Leaderships(env, _cluster, controller, watches);
         var loads = new LeaderLoads(env, _cluster, watches);
-        var endings = new MoveEndings(env, threads, _cluster, controller);
+        var endings = new MoveCompletions(env, threads, _cluster, controller);
         Moves = new BrokerMoves(env, _cluster, controller, _features, loads, new MoveReports(env, _cluster, loads, watches));
 
         // Client requests.
@@ -97,7 +97,7 @@ public sealed class Broker : IBroker, IAsyncDisposable
     internal HostedTopics Hosted => _cluster.Hosted;
 
     /// <summary>True when the node may take part in partitions: its peers have not reported its data directory as stale.</summary>
-    internal bool MaySpeak => _env.Peers.MaySpeak;
+    internal bool MayParticipate => _env.Peers.MayParticipate;
 
     /// <summary>The coordinators of this node, including unloaded ones.</summary>
     internal IEnumerable<GroupCoordinator> Coordinators => NodeCoordinators.In(_cluster.Hosted);
@@ -154,7 +154,7 @@ public sealed class Broker : IBroker, IAsyncDisposable
         IProgress<RecoveryProgress>? progress = null,
         CancellationToken cancellation = default) =>
         await BrokerStart.Open(
-            new BrokerSurroundings(settings, HostSystem.Disk, null, time, loggers, fatal, peers), isPumped: false, progress, cancellation);
+            new BrokerDependencies(settings, HostSystem.Disk, null, time, loggers, fatal, peers), isPumped: false, progress, cancellation);
 
     /// <summary>Opens a broker on the given disk and state store. The caller keeps ownership of the store.</summary>
     public static async Task<Result<Broker>> OpenAsync(
@@ -168,7 +168,7 @@ public sealed class Broker : IBroker, IAsyncDisposable
         IProgress<RecoveryProgress>? progress = null,
         CancellationToken cancellation = default) =>
         await BrokerStart.Open(
-            new BrokerSurroundings(settings, disk, state, time, loggers, fatal, peers), isPumped: false, progress, cancellation);
+            new BrokerDependencies(settings, disk, state, time, loggers, fatal, peers), isPumped: false, progress, cancellation);
 
     /// <summary>Starts all components. Returns null when the broker is serving or taking part in its cluster, else the error.</summary>
     internal async Task<BrokerError?> Start(IProgress<RecoveryProgress>? progress, CancellationToken cancellation)
@@ -196,7 +196,7 @@ public sealed class Broker : IBroker, IAsyncDisposable
     }
 
     /// <inheritdoc/>
-    public ValueTask Produce(in ProduceCommand command, BatchBuffer batch, IProduceSink sink) => _writer.Produce(command, batch, sink);
+    public ValueTask Produce(in ProduceCommand command, BatchBuffer batch, IProduceCallback sink) => _writer.Produce(command, batch, sink);
 
     /// <inheritdoc/>
     public ValueTask<Result<ProducerIdentity>> InitProducer(ProducerIdentity? current, CancellationToken cancellation) =>
@@ -222,10 +222,11 @@ public sealed class Broker : IBroker, IAsyncDisposable
         _lookup.UntilLed(partition, waitMs, cancellation);
 
     /// <inheritdoc/>
-    public ValueTask<Result<TableAnswer>> GetTable(TableGet ask, CancellationToken cancellation) => _tables.Get(ask, cancellation);
+    public ValueTask<Result<TableGetResult>> GetTable(TableGet request, CancellationToken cancellation) =>
+        _tables.Get(request, cancellation);
 
     /// <inheritdoc/>
-    public ValueTask<Result<TablePage>> ScanTable(TableScan ask, CancellationToken cancellation) => _tables.Scan(ask, cancellation);
+    public ValueTask<Result<TablePage>> ScanTable(TableScan request, CancellationToken cancellation) => _tables.Scan(request, cancellation);
 
     /// <inheritdoc/>
     public ValueTask<Result<TopicDescription>> CreateTopic(CreateTopicCommand command, CancellationToken cancellation) =>
@@ -258,7 +259,7 @@ public sealed class Broker : IBroker, IAsyncDisposable
     public ClusterDescription DescribeCluster() => _describer.Describe();
 
     /// <inheritdoc/>
-    public IReadOnlyList<BrokerNode> Nodes => _describer.HeardNodes;
+    public IReadOnlyList<BrokerNode> Nodes => _describer.ReachableNodes;
 
     /// <inheritdoc/>
     public int ReplicationFactorDefault => ReplicationFactors.Default(_cluster.NodeCount);
@@ -267,7 +268,7 @@ public sealed class Broker : IBroker, IAsyncDisposable
     public NodeId Controller => _cluster.MetadataIfFormed?.Replica.AdvertisedView.Leader ?? NodeId.None;
 
     /// <inheritdoc/>
-    public bool Reads(ClusterFeature feature) => _features.Reads(feature);
+    public bool Supports(ClusterFeature feature) => _features.Supports(feature);
 
     /// <inheritdoc/>
     public ValueTask<Result<NodeId>> TransferLeader(TopicPartition partition, NodeId to, CancellationToken cancellation) =>
@@ -278,7 +279,7 @@ public sealed class Broker : IBroker, IAsyncDisposable
         _leaderships.SetDraining(node, isDraining, cancellation);
 
     /// <summary>Transfers all leaderships before the node stops. Does nothing in a single-node cluster.</summary>
-    public Task LeaveOfficeAsync(CancellationToken cancellation) => _leaderships.LeaveOffice(cancellation);
+    public Task TransferLeadershipsAsync(CancellationToken cancellation) => _leaderships.ResignAll(cancellation);
 
     /// <inheritdoc/>
     public async ValueTask DisposeAsync() => await StopAsync(CancellationToken.None);
@@ -312,7 +313,7 @@ public sealed class Broker : IBroker, IAsyncDisposable
         }
         finally
         {
-            LetGo();
+            Release();
         }
 
         BrokerLog.Stopped(_env.Log);
@@ -338,7 +339,7 @@ public sealed class Broker : IBroker, IAsyncDisposable
             _threads.Flushes.Dispose();
         }
 
-        if (_threads.OpensAtOnce == 1)
+        if (_threads.ParallelOpens == 1)
         {
             Array.ForEach(replicas, r => r.Close());
         }
@@ -356,7 +357,7 @@ public sealed class Broker : IBroker, IAsyncDisposable
     }
 
     /// <summary>Safe even if the disk is gone. Meters go first: an undisposed one keeps the broker alive through its gauges.</summary>
-    private void LetGo()
+    private void Release()
     {
         _env.Metrics.Dispose();
         _env.Logs.Metrics.Dispose();

@@ -13,7 +13,8 @@ internal static partial class BrokerLog
     public static partial void UncleanStop(ILogger log);
 
     [LoggerMessage(3001, LogLevel.Warning,
-        "The state store was lost: votes, log starts and producer snapshots are rebuilt from the segments; this single node continues in higher epochs")]
+        "The state store was lost: votes, log starts and producer snapshots are rebuilt from the segments; "
+        + "this single node continues in higher epochs")]
     public static partial void StateLost(ILogger log);
 
     [LoggerMessage(3002, LogLevel.Information, "{Partitions} partitions recovered, {Bytes} bytes checked, {Quarantined} quarantined")]
@@ -21,7 +22,7 @@ internal static partial class BrokerLog
 
     [LoggerMessage(3003, LogLevel.Warning,
         "Partition {Partition} was truncated at {File} byte {Position}: {Reason}; the removed bytes are saved in {CutFiles} files")]
-    public static partial void Cut(ILogger log, string partition, string file, long position, string reason, int cutFiles);
+    public static partial void TailTruncated(ILogger log, string partition, string file, long position, string reason, int cutFiles);
 
     [LoggerMessage(3004, LogLevel.Error, "Partition {Partition} is quarantined: {Damage}")]
     public static partial void Quarantined(ILogger log, string partition, string damage);
@@ -66,8 +67,9 @@ internal static partial class BrokerLog
     public static partial void Reset(ILogger log, string partition, string before, string start);
 
     [LoggerMessage(3017, LogLevel.Warning,
-        "Partition {Partition} could not append all log entries from node {Leader}: {Reason} ({Suppressed} more times since this was last logged)")]
-    public static partial void ItemsRefused(ILogger log, string partition, int leader, string reason, long suppressed);
+        "Partition {Partition} could not append all log entries from node {Leader}: {Reason} "
+        + "({Suppressed} more times since this was last logged)")]
+    public static partial void EntriesRefused(ILogger log, string partition, int leader, string reason, long suppressed);
 
     [LoggerMessage(3030, LogLevel.Warning,
         "Partition {Partition} could not be read at {Position} for node {Node}, which is far behind; will retry on its next fetch")]
@@ -96,7 +98,7 @@ internal static partial class BrokerLog
     [LoggerMessage(3033, LogLevel.Error,
         "The data directory is a stale copy: node {Node} has seen a later state of it. It is treated as a new directory: it keeps its "
         + "records, fetches the missing ones, and cannot vote until every other node has responded")]
-    public static partial void OldCopy(ILogger log, int node);
+    public static partial void StaleDirectory(ILogger log, int node);
 
     [LoggerMessage(3035, LogLevel.Warning,
         "The data directory was copied here since its last start: this node rejoins once all other nodes have responded, because an "
@@ -124,7 +126,7 @@ internal static partial class BrokerLog
 
     [LoggerMessage(3026, LogLevel.Information,
         "{Partitions} leaderships handed over in {Milliseconds} ms, {Left} without a caught-up successor")]
-    public static partial void HandedOver(ILogger log, int partitions, long milliseconds, int left);
+    public static partial void LeadershipsTransferred(ILogger log, int partitions, long milliseconds, int left);
 
     [LoggerMessage(3027, LogLevel.Error,
         "Cluster {Cluster} was formed of the nodes {Formed}, this node was started with the nodes {Configured}: it does not join")]
@@ -136,11 +138,11 @@ internal static partial class BrokerLog
 
     [LoggerMessage(3063, LogLevel.Warning,
         "Compaction of partition {Partition} was aborted with nothing changed; retrying in {Seconds} s")]
-    public static partial void CompactionGivenUp(ILogger log, string partition, int seconds);
+    public static partial void CompactionAborted(ILogger log, string partition, int seconds);
 
     [LoggerMessage(3028, LogLevel.Error,
         "Node {Node} sent a message for partition {Partition} that contradicts this replica's state ({Count} so far): ignored")]
-    public static partial void Breach(ILogger log, int node, string partition, long count);
+    public static partial void ProtocolViolation(ILogger log, int node, string partition, long count);
 
     [LoggerMessage(3031, LogLevel.Warning,
         "The clock jumped forward by {Seconds} s: time-based deletion ignores the jump until it has lasted {HeldSeconds} s")]
@@ -177,7 +179,7 @@ internal static partial class BrokerLog
     public static partial void CompressionTypeIgnored(ILogger log, string topic, string reason);
 
     [LoggerMessage(3070, LogLevel.Error, "Startup is waiting for free disk space and will resume automatically: {Reason}")]
-    public static partial void NoRoomToStart(ILogger log, string reason);
+    public static partial void StartupDiskFull(ILogger log, string reason);
 
     [LoggerMessage(3110, LogLevel.Warning,
         "This node cannot write: {Reason}. It gives up each leadership that a healthy majority of other nodes can take")]

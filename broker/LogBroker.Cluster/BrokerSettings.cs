@@ -28,7 +28,7 @@ public sealed record BrokerSettings
     public int MappingsMax { get; init; } = int.MaxValue;
 
     /// <summary>The time for which a stalled reader may hold a deleted segment, counted from its read.</summary>
-    public int StalledReadMsMax { get; init; } = DeletedSegments.LeaseAgeMsMax;
+    public int StalledReadMsMax { get; init; } = DeletedSegments.SliceAgeMsDefault;
 
     /// <summary>Threads that run partitions; 0 means one per core.</summary>
     public int PartitionLoops { get; init; }

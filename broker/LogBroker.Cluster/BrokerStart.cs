@@ -5,7 +5,7 @@ using Microsoft.Extensions.Logging;
 namespace LogBroker.Cluster;
 
 /// <summary>A broker's dependencies. Without a state store, the broker opens and owns the one in its data directory.</summary>
-internal sealed record BrokerSurroundings(
+internal sealed record BrokerDependencies(
     BrokerSettings Settings,
     IDisk Disk,
     IStateStore? State,
@@ -18,60 +18,60 @@ internal sealed record BrokerSurroundings(
     public ITableStore? Tables { get; init; }
 
     /// <summary>Receives the broker before it starts, because a caller that pumps its threads must also pump during startup.</summary>
-    public Action<Broker>? Made { get; init; }
+    public Action<Broker>? OnCreated { get; init; }
 }
 
 /// <summary>Opens the directory, state store, metadata log and partitions. A failure releases them, the directory lock last.</summary>
 internal sealed class BrokerStart
 {
-    private static readonly TimeSpan RoomPause = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan DiskFullPause = TimeSpan.FromSeconds(1);
 
-    private readonly Stack<IDisposable> _taken = new();
+    private readonly Stack<IDisposable> _owned = new();
 
     /// <summary>Opens a broker. If the disk is full, a broker with its own threads waits for free space.</summary>
     public static async Task<Result<Broker>> Open(
-        BrokerSurroundings around, bool isPumped, IProgress<RecoveryProgress>? progress, CancellationToken cancellation)
+        BrokerDependencies deps, bool isPumped, IProgress<RecoveryProgress>? progress, CancellationToken cancellation)
     {
-        for (bool isTold = false; ; isTold = true)
+        for (bool isLogged = false; ; isLogged = true)
         {
-            Result<Broker> opened = await TryOpen(around, isPumped, progress, cancellation);
+            Result<Broker> opened = await TryOpen(deps, isPumped, progress, cancellation);
             if (isPumped || opened.Error is not { Code: ErrorCode.DiskFull } full)
             {
                 return opened;
             }
 
-            if (!isTold)
+            if (!isLogged)
             {
-                BrokerLog.NoRoomToStart(around.Loggers.CreateLogger("LogBroker.Cluster"), full.Message);
+                BrokerLog.StartupDiskFull(deps.Loggers.CreateLogger("LogBroker.Cluster"), full.Message);
             }
 
-            await Task.Delay(RoomPause, around.Time, cancellation);
+            await Task.Delay(DiskFullPause, deps.Time, cancellation);
         }
     }
 
     private static async Task<Result<Broker>> TryOpen(
-        BrokerSurroundings around, bool isPumped, IProgress<RecoveryProgress>? progress, CancellationToken cancellation)
+        BrokerDependencies deps, bool isPumped, IProgress<RecoveryProgress>? progress, CancellationToken cancellation)
     {
-        BrokerSettings settings = around.Settings;
+        BrokerSettings settings = deps.Settings;
         if (settings.Check() is { } error)
         {
             return error;
         }
 
-        Result<DataDirectory> directory = DataDirectory.Open(around.Disk, settings.DataDirectory, settings.DirectoryOptions);
+        Result<DataDirectory> directory = DataDirectory.Open(deps.Disk, settings.DataDirectory, settings.DirectoryOptions);
         if (!directory.IsOk)
         {
             return directory.Error;
         }
 
         var start = new BrokerStart();
-        start._taken.Push(directory.Value);
+        start._owned.Push(directory.Value);
         try
         {
-            Result<Broker> broker = await start.Run(around, directory.Value, isPumped, progress, cancellation);
+            Result<Broker> broker = await start.Run(deps, directory.Value, isPumped, progress, cancellation);
             if (broker.IsOk)
             {
-                start._taken.Clear();
+                start._owned.Clear();
             }
 
             return broker;
@@ -82,70 +82,70 @@ internal sealed class BrokerStart
         }
         finally
         {
-            while (start._taken.TryPop(out IDisposable? taken))
+            while (start._owned.TryPop(out IDisposable? owned))
             {
-                taken.Dispose();
+                owned.Dispose();
             }
         }
     }
 
     private async Task<Result<Broker>> Run(
-        BrokerSurroundings around,
+        BrokerDependencies deps,
         DataDirectory directory,
         bool isPumped,
         IProgress<RecoveryProgress>? progress,
         CancellationToken cancellation)
     {
-        BrokerSettings settings = around.Settings;
-        ILogger log = around.Loggers.CreateLogger("LogBroker.Cluster");
-        SayOpened(directory, log);
+        BrokerSettings settings = deps.Settings;
+        ILogger log = deps.Loggers.CreateLogger("LogBroker.Cluster");
+        LogOpened(directory, log);
         IStateStore? ownedState = null;
-        if (around.State is null)
+        if (deps.State is null)
         {
             ownedState = directory.OpenStateStore(out MovedStateStore? damaged);
-            _taken.Push(ownedState);
+            _owned.Push(ownedState);
             if (damaged is not null)
             {
                 BrokerLog.StateMovedAside(log, damaged.Path, damaged.Reason);
             }
         }
 
-        IStateStore state = around.State ?? ownedState!;
-        if (Attach(around, directory, state, log, out bool isNewDisk, out KnownNodes? nodes) is { } refusal)
+        IStateStore state = deps.State ?? ownedState!;
+        if (Attach(deps, directory, state, log, out bool isNewDisk, out KnownNodes? nodes) is { } refusal)
         {
             return refusal;
         }
 
-        StorageMetrics storageMetrics = Taken(new StorageMetrics());
-        ClusterMetrics metrics = Taken(new ClusterMetrics());
+        StorageMetrics storageMetrics = Own(new StorageMetrics());
+        ClusterMetrics metrics = Own(new ClusterMetrics());
         var logs = new LogEnvironment(
-            around.Disk,
+            deps.Disk,
             state,
-            around.Fatal,
-            new DiskSpaceGuard(around.Disk, directory.Path, settings.DiskHeadroomBytes),
+            deps.Fatal,
+            new DiskSpaceGuard(deps.Disk, directory.Path, settings.DiskHeadroomBytes),
             storageMetrics,
-            around.Time,
+            deps.Time,
             settings.OpenFilesMax)
         {
-            Log = around.Loggers.CreateLogger("LogBroker.Storage"),
+            Log = deps.Loggers.CreateLogger("LogBroker.Storage"),
             RaiseFormat = directory.RaiseFormat,
             DeletedSegments = { SliceAgeMsMax = settings.StalledReadMsMax },
         };
-        logs.Mappings.SetLimit(around.Disk.MappingLimitOf(directory.Path).AtMost(settings.MappingsMax));
+        logs.Mappings.SetLimit(deps.Disk.MappingLimitOf(directory.Path).AtMost(settings.MappingsMax));
         IBrokerThreads threads = isPumped
             ? new PumpedThreads(logs, isOneOfSeveral: settings.Cluster is not null)
             : new BrokerThreads(logs, settings.PartitionLoops);
-        _taken.Push(new EndOfThreads(threads));
-        bool isOnDisk = around.State is null;
-        var tables = Taken(new TableHome(() => around.Tables ?? (isOnDisk ? directory.OpenTableStore() : new MemoryTableStore()), threads));
-        var env = new ReplicaEnvironment(around.Time)
+        _owned.Push(new EndOfThreads(threads));
+        bool isOnDisk = deps.State is null;
+        var tables = Own(new TableHost(() => deps.Tables ?? (isOnDisk ? directory.OpenTableStore() : new MemoryTableStore()), threads));
+        var env = new ReplicaEnvironment(deps.Time)
         {
             Settings = settings,
             Logs = logs,
             Flushes = threads.Flushes,
             HardStates = threads.HardStates,
             Cold = threads.Cold,
-            Peers = PeersOf(around, directory, state, threads.HardStates, isNewDisk, nodes),
+            Peers = PeersOf(deps, directory, state, threads.HardStates, isNewDisk, nodes),
             Tables = tables,
             Budget = new ProduceBudget(settings.ProduceBytesMax),
             Metrics = metrics,
@@ -155,12 +155,12 @@ internal sealed class BrokerStart
             Log = log,
         };
         var broker = new Broker(env, threads, directory, ownedState);
-        around.Made?.Invoke(broker);
+        deps.OnCreated?.Invoke(broker);
         BrokerError? error = await broker.Start(progress, cancellation);
         return error is null ? broker : error;
     }
 
-    private static void SayOpened(DataDirectory directory, ILogger log)
+    private static void LogOpened(DataDirectory directory, ILogger log)
     {
         MetaFile meta = directory.Meta;
         string cluster = meta.IsFormed || meta.IsLoneVoter ? meta.ClusterId.ToString() : "not formed yet";
@@ -173,7 +173,7 @@ internal sealed class BrokerStart
 
     /// <summary>Binds the state store to the directory, and loads the known nodes. Fails if this node was removed or fenced.</summary>
     private static BrokerError? Attach(
-        BrokerSurroundings around, DataDirectory directory, IStateStore state, ILogger log, out bool isNewDisk, out KnownNodes? nodes)
+        BrokerDependencies deps, DataDirectory directory, IStateStore state, ILogger log, out bool isNewDisk, out KnownNodes? nodes)
     {
         StateCondition condition = directory.Attach(state);
         isNewDisk = condition != StateCondition.Intact;
@@ -183,46 +183,46 @@ internal sealed class BrokerStart
             BrokerLog.StateLost(log);
         }
 
-        if (around.Settings.Cluster is null)
+        if (deps.Settings.Cluster is null)
         {
             return null;
         }
 
-        if (RosterKeeper.Load(around.Disk, directory, log, out Roster? roster) is { } refusal)
+        if (RosterKeeper.Load(deps.Disk, directory, log, out Roster? roster) is { } refusal)
         {
             return refusal;
         }
 
-        if (RestoredCluster.TakeSignal(around.Disk, directory, state, ref roster))
+        if (RestoredCluster.TakeSignal(deps.Disk, directory, state, ref roster))
         {
             BrokerLog.Restored(log);
         }
 
         Result<RecoveryState> recovery =
-            roster is null ? RecoveryState.None : RecoveryState.Load(around.Disk, directory, state, ref roster);
+            roster is null ? RecoveryState.None : RecoveryState.Load(deps.Disk, directory, state, ref roster);
         if (recovery.IsOk)
         {
             MetaFile meta = directory.Meta;
-            nodes = new KnownNodes(around.Settings.Cluster, meta.NodeId, meta.DirectoryId, roster) { Recovery = recovery.Value };
+            nodes = new KnownNodes(deps.Settings.Cluster, meta.NodeId, meta.DirectoryId, roster) { Recovery = recovery.Value };
         }
 
         return recovery.Error;
     }
 
     private static PeerRouter PeersOf(
-        BrokerSurroundings around, DataDirectory directory, IStateStore state, HardStateQueue store, bool isNewDisk, KnownNodes? nodes)
+        BrokerDependencies deps, DataDirectory directory, IStateStore state, HardStateQueue store, bool isNewDisk, KnownNodes? nodes)
     {
-        var boot = new BootId(around.Settings.NewId());
+        var boot = new BootId(deps.Settings.NewId());
         MetaFile meta = directory.Meta;
         NodeDisks? disks = nodes is null ? null : NodeDisks.Begin(state, store, boot, nodes.Peers, directory, isNewDisk);
-        return new PeerRouter(around.Settings.Cluster, meta.NodeId, boot, around.Peers ?? new NoPeers(), nodes, disks);
+        return new PeerRouter(deps.Settings.Cluster, meta.NodeId, boot, deps.Peers ?? new NoPeers(), nodes, disks);
     }
 
-    private T Taken<T>(T taken)
+    private T Own<T>(T owned)
         where T : IDisposable
     {
-        _taken.Push(taken);
-        return taken;
+        _owned.Push(owned);
+        return owned;
     }
 
     private sealed class EndOfThreads(IBrokerThreads threads) : IDisposable

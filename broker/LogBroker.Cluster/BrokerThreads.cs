@@ -7,7 +7,7 @@ namespace LogBroker.Cluster;
 internal interface IBrokerThreads
 {
     /// <summary>Number of logs opened in parallel at startup.</summary>
-    int OpensAtOnce { get; }
+    int ParallelOpens { get; }
 
     FlushQueue Flushes { get; }
 
@@ -48,14 +48,14 @@ internal interface IBrokerThreads
 internal sealed class BrokerThreads : IBrokerThreads
 {
     private readonly PartitionLoop[] _loops;
-    private readonly GuestPolls _guests;
+    private readonly InlinePolls _guests;
     private readonly CleanerThread _cleaner;
     private readonly IFatalFailure _fatal;
 
     public BrokerThreads(LogEnvironment env, int loops)
     {
         int count = loops > 0 ? loops : Environment.ProcessorCount;
-        _guests = new GuestPolls(env.Fatal);
+        _guests = new InlinePolls(env.Fatal);
         _loops = [.. Enumerable.Range(0, count).Select(i => new PartitionLoop(i, env.Fatal, _guests))];
         Flushes = new FlushQueue(env, withThread: true);
         HardStates = new HardStateQueue(env, withThread: true);
@@ -63,7 +63,7 @@ internal sealed class BrokerThreads : IBrokerThreads
         _fatal = env.Fatal;
     }
 
-    public int OpensAtOnce => _loops.Length;
+    public int ParallelOpens => _loops.Length;
 
     public FlushQueue Flushes { get; }
 
@@ -117,10 +117,10 @@ internal sealed class PumpedThreads(LogEnvironment env, bool isOneOfSeveral) : I
 {
     private const int JoinMsMax = 30_000;
 
-    private readonly Queue<ReplicaTurns> _scheduled = new();
+    private readonly Queue<ReplicaScheduler> _scheduled = new();
     private readonly Queue<Func<Task>> _work = new();
 
-    public int OpensAtOnce => 1;
+    public int ParallelOpens => 1;
 
     /// <summary>True when an external driver takes the steps, in any order. Waits are then asynchronous, as with real threads.</summary>
     public bool IsDriven { get; set; } = isOneOfSeveral;
@@ -139,7 +139,7 @@ internal sealed class PumpedThreads(LogEnvironment env, bool isOneOfSeveral) : I
 
     public IPartitionScheduler SchedulerOf(int number) => this;
 
-    public void Schedule(ReplicaTurns replica)
+    public void Schedule(ReplicaScheduler replica)
     {
         if (replica.TryMarkScheduled())
         {
@@ -203,7 +203,7 @@ internal sealed class PumpedThreads(LogEnvironment env, bool isOneOfSeveral) : I
 
     public bool PollOne()
     {
-        if (!_scheduled.TryDequeue(out ReplicaTurns? replica))
+        if (!_scheduled.TryDequeue(out ReplicaScheduler? replica))
         {
             return false;
         }
@@ -229,7 +229,7 @@ internal sealed class PumpedThreads(LogEnvironment env, bool isOneOfSeveral) : I
     public bool WriteHardStates() => HardStates.RunTurn() > 0;
 
     /// <summary>Runs a group commit; false if none was requested.</summary>
-    public bool Flush() => Flushes.RunTurn() > 0;
+    public bool Flush() => Flushes.RunFlush() > 0;
 
     private async Task Guarded(Func<Task> work)
     {

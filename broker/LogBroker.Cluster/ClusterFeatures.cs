@@ -21,8 +21,8 @@ internal sealed class ClusterFeatures(ReplicaEnvironment env, ClusterView cluste
     /// <summary>The features whose data may have been written.</summary>
     public IReadOnlySet<ClusterFeature> InUse => cluster.FeaturesInUse;
 
-    /// <summary>See <see cref="IBroker.Reads"/>.</summary>
-    public bool Reads(ClusterFeature feature)
+    /// <summary>See <see cref="IBroker.Supports"/>.</summary>
+    public bool Supports(ClusterFeature feature)
     {
         if (env.IsAlone || cluster.FeaturesInUse.Contains(feature))
         {
@@ -82,7 +82,7 @@ internal sealed class ClusterFeatures(ReplicaEnvironment env, ClusterView cluste
         {
             if (_demanded.Add(feature))
             {
-                env.Peers.Demand(feature);
+                env.Peers.Require(feature);
             }
         }
     }
@@ -138,7 +138,7 @@ internal sealed class ClusterFeatures(ReplicaEnvironment env, ClusterView cluste
         {
             if (Array.Find(registered, r => r.Node == node.Node) is not { } record)
             {
-                return NotSaid(node.Node);
+                return NotReported(node.Node);
             }
 
             if (!record.Reads(feature))
@@ -182,7 +182,7 @@ internal sealed class ClusterFeatures(ReplicaEnvironment env, ClusterView cluste
             }
             else if ((silentMs < 0 ? env.RunningMs : silentMs) < (long)DeadTicks * settings.TickMs)
             {
-                unknown = NotSaid(node);
+                unknown = NotReported(node);
             }
         }
 
@@ -192,7 +192,7 @@ internal sealed class ClusterFeatures(ReplicaEnvironment env, ClusterView cluste
                 + $"upgrade {(old.Count == 1 ? "it" : "them")}");
     }
 
-    private static BrokerError NotSaid(NodeId node) => new(ErrorCode.Busy, $"node {node} has not reported its features yet; try again");
+    private static BrokerError NotReported(NodeId node) => new(ErrorCode.Busy, $"node {node} has not reported its features yet; try again");
 
     private static string Describe(ClusterFeature feature) => feature switch
     {

@@ -21,7 +21,7 @@ public sealed class ClusterMetrics : IDisposable
         Elections = Meter.CreateCounter<long>("logbroker_leader_elections_total", null, "Leader epochs begun by this node.");
         ReplicatedBytes = Meter.CreateCounter<long>(
             "logbroker_replication_bytes_total", "By", "Bytes of batches and epoch markers replicated from leaders.");
-        PeerNonsense = Meter.CreateCounter<long>(
+        PeerViolations = Meter.CreateCounter<long>(
             "logbroker_peer_nonsense_total", null, "Peer messages ignored as protocol violations.");
         OffsetCommits = Meter.CreateCounter<long>(
             "logbroker_consumer_group_commits_total", null, "Offsets committed by groups that this node coordinates.");
@@ -32,7 +32,7 @@ public sealed class ClusterMetrics : IDisposable
         ProduceDuplicates.Add(0);
         Elections.Add(0);
         ReplicatedBytes.Add(0);
-        PeerNonsense.Add(0);
+        PeerViolations.Add(0);
         OffsetCommits.Add(0);
         TableRebuilds.Add(0);
     }
@@ -44,7 +44,7 @@ public sealed class ClusterMetrics : IDisposable
     public Counter<long> ReplicatedBytes { get; }
 
     /// <summary>Peer messages that violate the protocol.</summary>
-    public Counter<long> PeerNonsense { get; }
+    public Counter<long> PeerViolations { get; }
 
     /// <summary>Records appended, by topic.</summary>
     public Counter<long> ProducedRecords { get; }

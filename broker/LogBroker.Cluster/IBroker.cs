@@ -36,7 +36,7 @@ public interface IBroker
     /// </summary>
     /// <returns>Completes when the next batch of the same caller may be submitted without overtaking this one or overrunning the
     /// queue; it never carries a failure.</returns>
-    ValueTask Produce(in ProduceCommand command, BatchBuffer batch, IProduceSink sink);
+    ValueTask Produce(in ProduceCommand command, BatchBuffer batch, IProduceCallback sink);
 
     /// <summary>Allocates a producer id durably, or the next epoch of a given one.</summary>
     ValueTask<Result<ProducerIdentity>> InitProducer(ProducerIdentity? current, CancellationToken cancellation);
@@ -60,10 +60,10 @@ public interface IBroker
     ValueTask<bool> UntilLed(TopicPartition partition, int waitMs, CancellationToken cancellation);
 
     /// <summary>Looks up the newest records for keys of a compacted partition in this replica's materialized table.</summary>
-    ValueTask<Result<TableAnswer>> GetTable(TableGet ask, CancellationToken cancellation);
+    ValueTask<Result<TableGetResult>> GetTable(TableGet request, CancellationToken cancellation);
 
     /// <summary>A page of the keys of a compacted partition, in order of their bytes.</summary>
-    ValueTask<Result<TablePage>> ScanTable(TableScan ask, CancellationToken cancellation);
+    ValueTask<Result<TablePage>> ScanTable(TableScan request, CancellationToken cancellation);
 
     /// <summary>Creates a topic; durable when it returns.</summary>
     ValueTask<Result<TopicDescription>> CreateTopic(CreateTopicCommand command, CancellationToken cancellation);
@@ -123,7 +123,7 @@ public interface IBroker
     int ReplicationFactorDefault { get; }
 
     /// <summary>True when every member supports the feature, including members that are down.</summary>
-    bool Reads(ClusterFeature feature);
+    bool Supports(ClusterFeature feature);
 }
 
 /// <summary>A node that clients can be sent to.</summary>
@@ -219,7 +219,7 @@ public readonly record struct ProduceOutcome(
 }
 
 /// <summary>The callback for produce results. Called on the broker's own threads: hand off and return, never block or throw.</summary>
-public interface IProduceSink
+public interface IProduceCallback
 {
     /// <summary>One batch is done.</summary>
     void Completed(ulong correlationId, in ProduceOutcome outcome);

@@ -9,11 +9,11 @@ namespace LogBroker.Cluster;
 public interface INodeCalls
 {
     /// <summary>Maximum request size in bytes.</summary>
-    const int QuestionBytesMax = 1024 * 1024;
+    const int RequestBytesMax = 1024 * 1024;
 
     /// <summary>Sends a request to another node. Fails if the node is unreachable, or with an unknown outcome on timeout.</summary>
-    ValueTask<Result<ReadOnlyMemory<byte>>> Ask(NodeId node, ReadOnlyMemory<byte> question, CancellationToken cancellation);
+    ValueTask<Result<ReadOnlyMemory<byte>>> Forward(NodeId node, ReadOnlyMemory<byte> request, CancellationToken cancellation);
 
     /// <summary>Sets the handler for requests from other nodes. Until then they get an empty response.</summary>
-    void AnswerWith(Func<ReadOnlyMemory<byte>, CancellationToken, Task<ReadOnlyMemory<byte>>> answer);
+    void SetHandler(Func<ReadOnlyMemory<byte>, CancellationToken, Task<ReadOnlyMemory<byte>>> handler);
 }

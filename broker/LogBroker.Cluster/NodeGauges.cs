@@ -61,7 +61,7 @@ internal sealed class NodeGauges(
     private void ObservePeers()
     {
         GaugeOfPeers(
-            "logbroker_peer_heard", null, "1 while the peer is reachable in both directions.", n => env.Peers.IsHeard(n) ? 1 : 0);
+            "logbroker_peer_heard", null, "1 while the peer is reachable in both directions.", n => env.Peers.IsReachable(n) ? 1 : 0);
         GaugeOfPeers(
             "logbroker_replication_lag_records", null, "Records of partitions led here that the peer has not reported as durable.",
             n => Lags(n).Sum(l => l.LagRecords));

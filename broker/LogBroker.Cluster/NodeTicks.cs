@@ -21,11 +21,11 @@ internal sealed class NodeTicks(
     Cleaning cleaning,
     HealthMonitor health)
 {
-    private const int TickMsAlone = 100;
+    private const int SingleNodeTickMs = 100;
 
     private int _isTicking;
 
-    public TimeSpan Interval => TimeSpan.FromMilliseconds(env.Settings.Cluster?.TickMs ?? TickMsAlone);
+    public TimeSpan Interval => TimeSpan.FromMilliseconds(env.Settings.Cluster?.TickMs ?? SingleNodeTickMs);
 
     /// <summary>Does nothing while an earlier tick runs, or once the broker stops.</summary>
     public void Tick()

@@ -8,8 +8,8 @@ namespace LogBroker.Raft;
 /// </summary>
 /// <param name="self">The candidate.</param>
 /// <param name="lists">The voter sets of its last epoch marker.</param>
-/// <param name="mayTakeBack">True when the old voter set alone can elect it (R34).</param>
-internal sealed class Ballot(NodeId self, VoterLists lists, bool mayTakeBack)
+/// <param name="mayRollBack">True when the old voter set alone can elect it (R34).</param>
+internal sealed class Ballot(NodeId self, VoterLists lists, bool mayRollBack)
 {
     private readonly List<NodeId> _grants = [];
 
@@ -23,7 +23,7 @@ internal sealed class Ballot(NodeId self, VoterLists lists, bool mayTakeBack)
     public bool IsWon => HasBothLists || (IsWonByOldList && IsPlanTheOldList);
 
     /// <summary>R34: the candidate may lead with the old voter set alone.</summary>
-    public bool IsWonByOldList => mayTakeBack && HasMajorityOf(lists.Voters);
+    public bool IsWonByOldList => mayRollBack && HasMajorityOf(lists.Voters);
 
     private bool HasBothLists => HasMajorityOf(lists.Voters) && (!lists.IsJoint || HasMajorityOf(lists.Next));
 
@@ -39,7 +39,7 @@ internal sealed class Ballot(NodeId self, VoterLists lists, bool mayTakeBack)
     }
 
     /// <summary>The voter sets of the winner's epoch marker, given those of the previous marker (R33, R34).</summary>
-    public VoterLists? RowLists(VoterLists? last) => IsWon ? Plan ?? last : lists with { Next = [] };
+    public VoterLists? MarkerVoters(VoterLists? last) => IsWon ? Plan ?? last : lists with { Next = [] };
 
     private bool HasMajorityOf(IReadOnlyList<NodeId> list) => _grants.Contains(self) && VoterSets.HasMajority(list, _grants.Contains);
 }

@@ -90,7 +90,7 @@ public sealed class EpochTable
     /// longest prefix with no marker of a higher epoch and no record at or after the offset (R17). Markers that start exactly at the
     /// truncation point stay unless their epoch is higher (S9, S10).
     /// </summary>
-    public LogPosition CutAt(Epoch epoch, Offset offset, Offset logEnd)
+    public LogPosition TruncationPoint(Epoch epoch, Offset offset, Offset logEnd)
     {
         int last = LastWithEpochAtMost(epoch);
         Invariant.Require(last >= 0);
@@ -106,7 +106,7 @@ public sealed class EpochTable
         return position;
     }
 
-    /// <summary>Drops the markers after a position returned by <see cref="CutAt"/>. The first marker is never dropped.</summary>
+    /// <summary>Drops the markers after a position returned by <see cref="TruncationPoint"/>. The first marker is never dropped.</summary>
     public void Truncate(LogPosition to)
     {
         int last = LastWithEpochAtMost(to.Epoch);
@@ -144,7 +144,7 @@ public sealed class EpochTable
     /// holds if the epochs are consecutive since the marker that began the change, or since one that is known to be committed. The leader
     /// of a missing epoch may hold a marker with only the new voter set, and be elected by that set (S47).
     /// </summary>
-    public bool MayTakeBack(Offset highWatermark)
+    public bool MayRollBack(Offset highWatermark)
     {
         for (int i = _rows.Count - 1; _rows[i].Lists is { IsJoint: true }; i--)
         {
@@ -167,7 +167,7 @@ public sealed class EpochTable
     /// R15: compares a follower's position with the log. A batch may span the log start: it is served whole, and a reset goes to its
     /// base offset, which is <paramref name="itemStart"/> (R26 speaks of batches of one record).
     /// </summary>
-    public FetchOutcome Judge(LogPosition position, Offset itemStart, Offset logEnd, out LogPosition target)
+    public FetchOutcome Validate(LogPosition position, Offset itemStart, Offset logEnd, out LogPosition target)
     {
         (Epoch q, Offset o) = (position.Epoch, position.Offset);
         target = default;
@@ -184,8 +184,8 @@ public sealed class EpochTable
             return FetchOutcome.Diverging; // (b)
         }
 
-        bool isBehindEnd = o > EndOf(q, logEnd);
-        if (isBehindEnd)
+        bool isAfterEnd = o > EndOf(q, logEnd);
+        if (isAfterEnd)
         {
             target = new LogPosition(q, EndOf(q, logEnd));
             return FetchOutcome.Diverging; // (c) S14: knowing the epoch is not enough

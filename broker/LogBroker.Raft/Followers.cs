@@ -52,7 +52,7 @@ internal sealed class Followers
     }
 
     /// <summary>True when a majority of the old voter set has the leader's epoch marker.</summary>
-    public bool HasOldListTheRow => Quorum.Reached(_old) is not null;
+    public bool OldSetHasMarker => Quorum.Reached(_old) is not null;
 
     /// <summary>The greatest log start that another voter has reported.</summary>
     public Offset GreatestLogStart
@@ -73,7 +73,7 @@ internal sealed class Followers
     /// Continues from the same leader's previous epoch (R33). Check numbers continue too, so an echo in this epoch confirms a leadership
     /// check from that one. Earlier followers that are not voters now become learners, so that they are notified of the new epoch.
     /// </summary>
-    public void GoOnFrom(Followers before)
+    public void ContinueFrom(Followers before)
     {
         Round = before.Round;
         foreach (Progress peer in before._peers)
@@ -191,8 +191,8 @@ internal sealed class Followers
     /// <summary>True when a replica without a vote may be readmitted: R24 for a voter, R37 for a learner.</summary>
     public bool IsReadmissionDue(Progress peer, Epoch epoch, Offset highWatermark, bool countsAppended)
     {
-        bool hasRow = peer.Durable.Epoch == epoch; // S40
-        if (peer.IsReadmitted || !hasRow)
+        bool hasMarker = peer.Durable.Epoch == epoch; // S40
+        if (peer.IsReadmitted || !hasMarker)
         {
             return false;
         }

@@ -64,7 +64,7 @@ public sealed class Progress(NodeId voter)
     internal long ShownRound { get; private set; }
 
     /// <summary>Its last fetch, while the leader could not yet validate it.</summary>
-    internal FetchRequest? Unjudged { get; set; }
+    internal FetchRequest? Unvalidated { get; set; }
 
     /// <summary>True while a matching fetch waits for something to return.</summary>
     internal bool IsParked { get; private set; }
@@ -127,14 +127,14 @@ public sealed class Progress(NodeId voter)
     internal void AwaitReadmission(long round, Offset highWatermark) => (ReadmissionRound, Owed) = (round, highWatermark);
 
     /// <summary>Records the state reported by any fetch of this epoch, matching or not.</summary>
-    internal void Heard(FetchRequest fetch)
+    internal void OnFetch(FetchRequest fetch)
     {
         HasFetched = true;
         IsReadmitted |= fetch.IsReadmitted;
         EchoedRound = Math.Max(EchoedRound, fetch.SeenRound);
         MadeFor = Math.Max(MadeFor, fetch.MadeFor);
         IsReadmissionShown = false;
-        Unjudged = fetch;
+        Unvalidated = fetch;
         _isPatient = fetch.IsPatient;
     }
 
@@ -173,7 +173,7 @@ public sealed class Progress(NodeId voter)
         IsParked = false;
         IsInFlight = false;
         WantsItems = false;
-        Unjudged = null;
+        Unvalidated = null;
     }
 
     /// <summary>Records the values sent in a response.</summary>

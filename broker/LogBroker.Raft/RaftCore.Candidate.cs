@@ -16,7 +16,7 @@ public sealed partial class RaftCore
     public bool IsRenewing => Role == RaftRole.Candidate && _ballot.IsRenewal;
 
     /// <summary>R34: true when the configuration is joint, and the old voter set alone may elect a leader for the next epoch.</summary>
-    public bool MayTakeBack => Lists.IsJoint && (CommittedEpoch == Table.LastEpoch || Table.MayTakeBack(HighWatermark));
+    public bool MayRollBack => Lists.IsJoint && (CommittedEpoch == Table.LastEpoch || Table.MayRollBack(HighWatermark));
 
     // R4, R23, R35, R47: it has a vote, and its log is not being changed and does not predate a recovery
     private bool MayCampaign => IsVoter && IsReadmitted && !IsLogChanging && Table.LastEpoch >= _config.RecoveryEpoch;
@@ -27,7 +27,7 @@ public sealed partial class RaftCore
     /// </summary>
     public void Renew(VoterLists lists)
     {
-        Invariant.Require(IsRowCommitted); // S29, S33
+        Invariant.Require(IsMarkerCommitted); // S29, S33
         Invariant.Require(VoterSets.MayFollow(Lists, lists) && lists.Change >= Lists.Change); // S30
         Invariant.Require(lists.Contains(_config.Self)); // S38
         Campaign(Epoch.Next, lists);
@@ -45,7 +45,7 @@ public sealed partial class RaftCore
         }
 
         _isPreVoting = IsReadmitted;
-        _ballot = new Ballot(_config.Self, Lists, MayTakeBackIn(Epoch.Next));
+        _ballot = new Ballot(_config.Self, Lists, MayRollBackIn(Epoch.Next));
         if (_mayRetrySoon)
         {
             _mayRetrySoon = false;
@@ -67,8 +67,8 @@ public sealed partial class RaftCore
     private void Campaign(Epoch next, VoterLists? plan = null)
     {
         Invariant.Require(MayCampaign);
-        _office.KnewHighWatermark = KnowsHighWatermark;
-        _ballot = new Ballot(_config.Self, Lists, MayTakeBackIn(next)) { IsRenewal = IsLeader, Plan = plan };
+        _leader.KnewHighWatermark = KnowsHighWatermark;
+        _ballot = new Ballot(_config.Self, Lists, MayRollBackIn(next)) { IsRenewal = IsLeader, Plan = plan };
         EnterEpoch(new HardState(next, _config.Self, _config.SelfDirectory));
         Role = RaftRole.Candidate;
         Leader = NodeId.None;
@@ -77,7 +77,7 @@ public sealed partial class RaftCore
     }
 
     /// <summary>R34, S47: in a later epoch another leader may have completed the change already.</summary>
-    private bool MayTakeBackIn(Epoch epoch) => epoch == Table.LastEpoch.Next && MayTakeBack && Lists.Voters.Contains(_config.Self);
+    private bool MayRollBackIn(Epoch epoch) => epoch == Table.LastEpoch.Next && MayRollBack && Lists.Voters.Contains(_config.Self);
 
     /// <summary>R2: the candidate's own vote counts once it is durable.</summary>
     private void TakeVote(NodeId voter)

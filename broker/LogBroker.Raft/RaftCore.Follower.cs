@@ -10,7 +10,7 @@ public sealed partial class RaftCore
 
     private long _seenRound;
     private bool _fetchDue;
-    private LogPosition? _wished; // log entries were requested at this position
+    private LogPosition? _requestedAt; // log entries were requested at this position
     private (int Ticks, LogPosition? At) _retry; // fetches again after this many ticks; with a position, only if the log still ends there
     private bool _isRefusing;
     private bool _isHeldBack;
@@ -34,11 +34,11 @@ public sealed partial class RaftCore
     private bool IsLogChanging => _isTaking || _cut is not null || _reset is not null || _isGivenUp;
 
     /// <summary>The leader reported to peers: itself, or a reachable one. An unreachable one must not block an election (R5).</summary>
-    private NodeId KnownLeader => IsLeader || _isLeaderHeard ? Leader : NodeId.None;
+    private NodeId KnownLeader => IsLeader || _isLeaderReachable ? Leader : NodeId.None;
 
     /// <summary>
     /// Handles a fetch response. If it returns true, the driver appends the response's log entries, if any, and must then call
-    /// <see cref="ItemsTaken"/>.
+    /// <see cref="EntriesAppended"/>.
     /// </summary>
     public bool Receive(in RaftSender from, FetchResult result)
     {
@@ -86,7 +86,7 @@ public sealed partial class RaftCore
     /// <param name="rows">The epoch markers appended, in order, without restated ones (R9 c).</param>
     /// <param name="end">The end of the log now.</param>
     /// <param name="isRefused">The log could not append all entries; the rest is requested after a delay.</param>
-    public void ItemsTaken(FetchResult result, IReadOnlyList<EpochRow> rows, Offset end, bool isRefused)
+    public void EntriesAppended(FetchResult result, IReadOnlyList<EpochRow> rows, Offset end, bool isRefused)
     {
         Invariant.Require(_isTaking);
         _isTaking = false;
@@ -125,7 +125,7 @@ public sealed partial class RaftCore
         End = appended.Offset;
         Durable = durable;
         RequireBoundsOrdered();
-        AskAnew();
+        Refetch();
     }
 
     /// <summary>A <see cref="RaftReady.Reset"/> was carried out: the log is empty and begins at <paramref name="start"/> (R26).</summary>
@@ -140,7 +140,7 @@ public sealed partial class RaftCore
         End = start.Offset;
         Durable = AppendedPosition;
         RaiseHighWatermark(start.Offset); // R13: what the leader has deleted was committed
-        AskAnew();
+        Refetch();
     }
 
     /// <summary>A <see cref="RaftReady.StoreReadmitted"/> is durable: from now on this replica votes and counts (R24).</summary>
@@ -170,10 +170,10 @@ public sealed partial class RaftCore
     /// <summary>Resends the fetch after a reconnect or a long idle time. A leader that resigned resends its resignation (R18).</summary>
     public void Refresh()
     {
-        AskAnew();
-        if (_farewell is { } farewell && farewell.Epoch == Epoch && Leader == NodeId.None)
+        Refetch();
+        if (_resignation is { } resignation && resignation.Epoch == Epoch && Leader == NodeId.None)
         {
-            SendToVoters(farewell);
+            SendToVoters(resignation);
         }
     }
 
@@ -185,7 +185,7 @@ public sealed partial class RaftCore
     public void AskForWatermark()
     {
         _asksWatermark = true;
-        AskAnew();
+        Refetch();
     }
 
     private bool Take(FetchResult result)
@@ -199,7 +199,7 @@ public sealed partial class RaftCore
         switch (result.Outcome)
         {
             case FetchOutcome.Diverging:
-                OrderCut(result.Target);
+                OrderTruncation(result.Target);
                 return false;
             case FetchOutcome.Reset when CountsAppended && result.Target.Offset < HighWatermark:
                 GiveUp();
@@ -218,9 +218,9 @@ public sealed partial class RaftCore
     }
 
     /// <summary>R17: requests a truncation. The high watermark of a diverging response is ignored (R13, S12).</summary>
-    private void OrderCut(LogPosition target)
+    private void OrderTruncation(LogPosition target)
     {
-        bool isLost = CountsAppended && IsCommittedBehind(target);
+        bool isLost = CountsAppended && IsCommittedAfter(target);
         if (isLost)
         {
             GiveUp();
@@ -228,7 +228,7 @@ public sealed partial class RaftCore
         }
 
         Invariant.RequireAtMost(Table.First.Epoch, target.Epoch);
-        LogPosition cut = Table.CutAt(target.Epoch, target.Offset, End);
+        LogPosition cut = Table.TruncationPoint(target.Epoch, target.Offset, End);
         if (cut.Offset < HighWatermark)
         {
             Invariant.Require(
@@ -244,10 +244,10 @@ public sealed partial class RaftCore
     }
 
     /// <summary>True when truncating there would remove committed records, or reach before the first segment.</summary>
-    private bool IsCommittedBehind(LogPosition target) =>
+    private bool IsCommittedAfter(LogPosition target) =>
         target.Epoch < Table.First.Epoch
         || target.Offset < Table.First.Start
-        || Table.CutAt(target.Epoch, target.Offset, End).Offset < HighWatermark;
+        || Table.TruncationPoint(target.Epoch, target.Offset, End).Offset < HighWatermark;
 
     /// <summary>Abandons the log: other replicas lost memory-only commits in a power failure, and the leader's log wins.</summary>
     private void GiveUp()
@@ -276,7 +276,7 @@ public sealed partial class RaftCore
     {
         if (FollowSender(from))
         {
-            AskAnew(); // the leader repeats it because no fetch arrived
+            Refetch(); // the leader repeats it because no fetch arrived
         }
     }
 
@@ -286,7 +286,7 @@ public sealed partial class RaftCore
         _goneLeader = NodeId.None; // its own claim overrides what was assumed
         if (Leader != NodeId.None && Leader != leader)
         {
-            Breaches++; // OneLeaderPerEpoch
+            Violations++; // OneLeaderPerEpoch
             return false;
         }
 
@@ -304,14 +304,14 @@ public sealed partial class RaftCore
         }
 
         BecomeFollower(leader);
-        _isLeaderHeard = true;
+        _isLeaderReachable = true;
         _timer.Stop();
-        AskAnew();
+        Refetch();
     }
 
     private void BecomeFollower(NodeId leader)
     {
-        if (IsInOffice)
+        if (HoldsLeadership)
         {
             _leadershipLost = true; // R18: waiting producers are notified
             _rowNext = null;
@@ -320,14 +320,14 @@ public sealed partial class RaftCore
 
         Role = RaftRole.Follower;
         Leader = leader;
-        _isLeaderHeard = false;
+        _isLeaderReachable = false;
         _isPreVoting = false;
     }
 
-    private void AskAnew()
+    private void Refetch()
     {
         _fetchDue = true;
-        _wished = null;
+        _requestedAt = null;
         _retry.Ticks = 0;
         _isRefusing = false;
     }
@@ -344,7 +344,7 @@ public sealed partial class RaftCore
     {
         if (_retry.Ticks > 0 && --_retry.Ticks == 0 && (_retry.At is not { } at || at == AppendedPosition))
         {
-            AskAnew();
+            Refetch();
         }
     }
 
@@ -356,8 +356,8 @@ public sealed partial class RaftCore
             return;
         }
 
-        bool wantsItems = !_isRefusing && !_isHeldBack && _wished != AppendedPosition;
-        _wished = wantsItems ? AppendedPosition : _wished;
+        bool wantsItems = !_isRefusing && !_isHeldBack && _requestedAt != AppendedPosition;
+        _requestedAt = wantsItems ? AppendedPosition : _requestedAt;
         _fetchDue = false;
         Offset known = _asksWatermark ? LogStart : HighWatermark; // the leader sends only a high watermark above this
         Send(Leader, new FetchRequest(Epoch, AppendedPosition, Durable, known, _seenRound, IsReadmitted, wantsItems, LogStart)

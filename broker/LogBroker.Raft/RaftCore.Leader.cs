@@ -6,34 +6,34 @@ namespace LogBroker.Raft;
 public sealed partial class RaftCore
 {
     private Followers _followers; // of the last epoch that it led
-    private Office _office;
+    private LeaderState _leader;
 
     /// <summary>True when this replica leads its epoch.</summary>
     public bool IsLeader => Role == RaftRole.Leader;
 
     /// <summary>True when it leads, or is a leader campaigning for its next epoch (R33).</summary>
-    public bool IsInOffice => IsLeader || IsRenewing;
+    public bool HoldsLeadership => IsLeader || IsRenewing;
 
     /// <summary>The newest epoch whose marker this replica has committed as its leader, since it was started.</summary>
     public Epoch CommittedEpoch { get; private set; }
 
     /// <summary>True when it leads, and a majority of each voter set has its marker. Only then may it change the voters (R33).</summary>
-    public bool IsRowCommitted => IsLeader && CommittedEpoch == Epoch;
+    public bool IsMarkerCommitted => IsLeader && CommittedEpoch == Epoch;
 
     /// <summary>
     /// True when the leader may accept appends and serve fetches: its epoch marker is in the log (R8). A sole voter's marker must also be
     /// durable, or an epoch that clients or peers have seen could be reused after a loss of the state store (R30, R40, S28, S44).
     /// </summary>
-    public bool MayServe => IsLeader && Table.LastEpoch == Epoch && (!_office.MustFlushFirst || Durable.Epoch == Epoch);
+    public bool MayServe => IsLeader && Table.LastEpoch == Epoch && (!_leader.MustFlushFirst || Durable.Epoch == Epoch);
 
     /// <summary>
     /// True when the high watermark has reached the start of the leader's epoch. Before that it may be below what an earlier leader showed,
     /// so requests for "latest" and for offsets beyond it are not served (R29). A leader that renews its epoch knows it at once (R33).
     /// </summary>
-    public bool KnowsHighWatermark => MayServe && (HighWatermark >= Table.LastStart || _office.KnewHighWatermark);
+    public bool KnowsHighWatermark => MayServe && (HighWatermark >= Table.LastStart || _leader.KnewHighWatermark);
 
     /// <summary>The epoch marker of a <see cref="RaftReady"/> is in the log (R8).</summary>
-    public void RowAppended(EpochRow row)
+    public void MarkerAppended(EpochRow row)
     {
         Invariant.Require(IsLeader && row.Epoch == Epoch && row.Start == End);
         Invariant.Require(_persisted.Epoch >= row.Epoch); // R2: an epoch is stored before its marker is written
@@ -54,17 +54,17 @@ public sealed partial class RaftCore
 
     private void BecomeLeader()
     {
-        VoterLists? rowLists = _ballot.RowLists(Table.LastLists);
+        VoterLists? rowLists = _ballot.MarkerVoters(Table.LastLists);
         VoterLists lists = rowLists ?? Lists;
         var followers = new Followers(_config.Self, lists); // R8, S15: nothing counted survives an election
-        var office = new Office(_config) { MustFlushFirst = Lists.IsOnly(_config.Self) || lists.IsOnly(_config.Self) };
+        var state = new LeaderState(_config) { MustFlushFirst = Lists.IsOnly(_config.Self) || lists.IsOnly(_config.Self) };
         if (_ballot.IsRenewal)
         {
-            followers.GoOnFrom(_followers);
-            office.GoOnFrom(_office);
+            followers.ContinueFrom(_followers);
+            state.ContinueFrom(_leader);
         }
 
-        (_followers, _office) = (followers, office);
+        (_followers, _leader) = (followers, state);
         Role = RaftRole.Leader;
         Leader = _config.Self;
         _timer.Stop();
@@ -75,7 +75,7 @@ public sealed partial class RaftCore
     private void BeginToServe()
     {
         SendBeginEpoch(toLearners: true);
-        JudgeWaiting();
+        ValidateWaiting();
     }
 
     /// <summary>R8: announces the epoch to replicas that have not fetched in it, once the marker is in the log (R30: durable).</summary>
@@ -137,7 +137,7 @@ public sealed partial class RaftCore
         if (CommittedEpoch != Epoch)
         {
             CommittedEpoch = Epoch;
-            JudgeWaiting(); // R36: the learners
+            ValidateWaiting(); // R36: the learners
         }
     }
 }

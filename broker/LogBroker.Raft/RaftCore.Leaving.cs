@@ -5,7 +5,7 @@ namespace LogBroker.Raft;
 /// <summary>Giving up leadership: at a shutdown, for a leadership transfer, or without a majority (R18).</summary>
 public sealed partial class RaftCore
 {
-    private EndEpoch? _farewell;
+    private EndEpoch? _resignation;
 
     /// <summary>A readmitted voter that has all of this leader's log durably, so that it can take over at once (R18); or none.</summary>
     public NodeId CaughtUpPeer => Peers.FirstOrDefault(IsCaughtUp)?.Voter ?? NodeId.None;
@@ -22,13 +22,13 @@ public sealed partial class RaftCore
     /// <summary>As <see cref="Resign()"/>, with a preferred successor.</summary>
     public void Resign(NodeId successor)
     {
-        if (!IsInOffice)
+        if (!HoldsLeadership)
         {
             return;
         }
 
-        _farewell = new EndEpoch(Epoch, _followers.Successors(successor)) { HighWatermark = IsLeader ? HighWatermark : Offset.Zero };
-        SendToVoters(_farewell);
+        _resignation = new EndEpoch(Epoch, _followers.Successors(successor)) { HighWatermark = IsLeader ? HighWatermark : Offset.Zero };
+        SendToVoters(_resignation);
         _endedEpoch = Epoch;
         BecomeFollower(NodeId.None);
     }
@@ -40,7 +40,7 @@ public sealed partial class RaftCore
     {
         if (Leader != NodeId.None && Leader != from)
         {
-            Breaches++;
+            Violations++;
             return;
         }
 

@@ -60,7 +60,7 @@ public sealed partial class RaftCore
 
         if (message.Epoch > Epoch && !MovesEpoch(from.Node, message))
         {
-            _office.NoteEpochAbove(message.Epoch); // R41
+            _leader.OnEpochAbove(message.Epoch); // R41
             return message is FetchRequest; // R14: the response names the leader
         }
 

@@ -17,7 +17,7 @@ public sealed partial class RaftCore
     /// </summary>
     public long BeginRound()
     {
-        Invariant.Require(IsInOffice);
+        Invariant.Require(HoldsLeadership);
         return _followers.BeginRound();
     }
 
@@ -37,7 +37,7 @@ public sealed partial class RaftCore
     /// True when a parked fetch has something to return: log entries, a high watermark (R13), a log start, a leadership check (R22), or the
     /// peer's readmission, unless that has to wait (R24).
     /// </summary>
-    public bool IsAnswerDue(Progress peer, bool mayReadmit = true)
+    public bool IsResponseDue(Progress peer, bool mayReadmit = true)
     {
         if (!MayServe || !peer.IsParked)
         {
@@ -77,10 +77,10 @@ public sealed partial class RaftCore
     /// later entries at the same position are accepted too (R16). If the log start has passed the position, the response is a reset and
     /// must carry no entries.
     /// </summary>
-    public FetchResult Answer(Progress peer, bool withItems, bool mayReadmit = true)
+    public FetchResult Respond(Progress peer, bool withItems, bool mayReadmit = true)
     {
         Invariant.Require(MayServe && peer.IsParked);
-        FetchOutcome outcome = Judge(peer.Position, out LogPosition target);
+        FetchOutcome outcome = Validate(peer.Position, out LogPosition target);
         bool readmit = mayReadmit && outcome == FetchOutcome.Items && IsReadmissionDue(peer);
         if (outcome == FetchOutcome.Items)
         {
@@ -113,36 +113,36 @@ public sealed partial class RaftCore
 
         if (fetch.Durable > fetch.Appended || fetch.SeenRound > _followers.Round || fetch.LogStart > fetch.Durable.Offset)
         {
-            Breaches++;
+            Violations++;
             return;
         }
 
         if (_followers.SenderOf(from, fetch, HighWatermark) is { } peer)
         {
-            peer.Heard(fetch);
-            JudgeFetch(peer);
+            peer.OnFetch(fetch);
+            ValidateFetch(peer);
         }
     }
 
     /// <summary>Handles the fetches that arrived before this leader could serve them.</summary>
-    private void JudgeWaiting()
+    private void ValidateWaiting()
     {
         for (int i = 0; i < Peers.Count && MayServe; i++)
         {
-            JudgeFetch(Peers[i]);
+            ValidateFetch(Peers[i]);
         }
     }
 
-    private void JudgeFetch(Progress peer)
+    private void ValidateFetch(Progress peer)
     {
-        bool isItsTurn = peer.IsVoter || IsRowCommitted; // R36, S37: a learner must not have the longest log
-        if (!MayServe || !isItsTurn || peer.Unjudged is not { } fetch)
+        bool isItsTurn = peer.IsVoter || IsMarkerCommitted; // R36, S37: a learner must not have the longest log
+        if (!MayServe || !isItsTurn || peer.Unvalidated is not { } fetch)
         {
             return;
         }
 
-        peer.Unjudged = null;
-        FetchOutcome outcome = Judge(fetch.Appended, out LogPosition target);
+        peer.Unvalidated = null;
+        FetchOutcome outcome = Validate(fetch.Appended, out LogPosition target);
         if (outcome == FetchOutcome.Items)
         {
             peer.Park(fetch);
@@ -151,12 +151,12 @@ public sealed partial class RaftCore
         }
 
         // R11: a durable marker of this epoch implies that the whole log matches.
-        Breaches += outcome == FetchOutcome.Diverging && fetch.Durable.Epoch == Epoch ? 1 : 0;
+        Violations += outcome == FetchOutcome.Diverging && fetch.Durable.Epoch == Epoch ? 1 : 0;
         peer.Unpark();
         Send(peer.Voter, Result(outcome, fetch.Appended, peer.Directory, target, readmit: false));
     }
 
-    private FetchOutcome Judge(LogPosition position, out LogPosition target) => Table.Judge(position, _itemStart, End, out target);
+    private FetchOutcome Validate(LogPosition position, out LogPosition target) => Table.Validate(position, _itemStart, End, out target);
 
     /// <summary>The log start moved: peers whose parked fetch is before it are reset (R15 d).</summary>
     private void ResetPeersLeftBehind()
@@ -164,9 +164,9 @@ public sealed partial class RaftCore
         for (int i = 0; i < Peers.Count && MayServe; i++)
         {
             Progress peer = Peers[i];
-            if (peer.IsParked && !peer.IsInFlight && Judge(peer.Position, out _) != FetchOutcome.Items)
+            if (peer.IsParked && !peer.IsInFlight && Validate(peer.Position, out _) != FetchOutcome.Items)
             {
-                Send(peer.Voter, Answer(peer, withItems: false));
+                Send(peer.Voter, Respond(peer, withItems: false));
             }
         }
     }

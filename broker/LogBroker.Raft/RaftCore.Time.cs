@@ -8,7 +8,7 @@ public sealed partial class RaftCore
     /// <summary>Ticks between the campaigns of a partition's candidates after its leader died, to avoid a split vote.</summary>
     private const int StaggerTicks = 6;
 
-    private bool _isLeaderHeard;
+    private bool _isLeaderReachable;
     private Epoch _endedEpoch = new(-1); // its leader resigned
     private NodeId _goneLeader; // of the current epoch; other replicas may still name it as leader
 
@@ -19,16 +19,16 @@ public sealed partial class RaftCore
         {
             if (IsLeader)
             {
-                return Lists.IsJoint || _office.NeedsTick || _followers.NeedsTick(AppendedPosition, HighWatermark);
+                return Lists.IsJoint || _leader.NeedsTick || _followers.NeedsTick(AppendedPosition, HighWatermark);
             }
 
-            bool isQuiet = Leader != NodeId.None && _isLeaderHeard && !_timer.IsRunning && !_isPreVoting;
+            bool isQuiet = Leader != NodeId.None && _isLeaderReachable && !_timer.IsRunning && !_isPreVoting;
             return _retry.Ticks > 0 || (!isQuiet && (Leader != NodeId.None || IsVoter));
         }
     }
 
     /// <summary>Advances a sole voter by one tick.</summary>
-    public void Tick() => Tick(new RaftTick(IsLeaderHeard: false, VotersHeard: 1));
+    public void Tick() => Tick(new RaftTick(IsLeaderReachable: false, VotersReachable: 1));
 
     /// <summary>
     /// Advances one tick. A follower whose leader is unreachable counts toward its election timeout (R4, R5); a leader without a majority
@@ -44,8 +44,8 @@ public sealed partial class RaftCore
         }
 
         TickRetry();
-        _isLeaderHeard = Leader != NodeId.None && tick.IsLeaderHeard;
-        if (_isLeaderHeard)
+        _isLeaderReachable = Leader != NodeId.None && tick.IsLeaderReachable;
+        if (_isLeaderReachable)
         {
             _timer.Stop();
             _isPreVoting = false;
@@ -59,7 +59,7 @@ public sealed partial class RaftCore
         }
         else if (Role == RaftRole.Candidate && _ballot.IsWonByOldList)
         {
-            if (!tick.HearsNext(Lists) || _timer.Tick())
+            if (!tick.ReachesNext(Lists) || _timer.Tick())
             {
                 BecomeLeader();
             }
@@ -102,7 +102,7 @@ public sealed partial class RaftCore
     /// Handles a node's claim to lead this epoch, learned from its heartbeats (R28). Acts like <see cref="BeginEpoch"/>, but arrives
     /// periodically. The claim is accepted regardless of the local voter sets (R35).
     /// </summary>
-    public void LeaderHeard(NodeId leader, Epoch epoch)
+    public void OnLeaderClaim(NodeId leader, Epoch epoch)
     {
         if (leader == _config.Self || leader == NodeId.None || IsImplausible(epoch))
         {
@@ -127,18 +127,18 @@ public sealed partial class RaftCore
     private void TickLeader(in RaftTick tick)
     {
         _followers.Tick(AppendedPosition, HighWatermark, _config.ElectionTicksMin);
-        switch (_office.Tick(tick, Lists, _followers, mayTakeBack: Table.LastEpoch == Epoch && MayTakeBack))
+        switch (_leader.Tick(tick, Lists, _followers, mayRollBack: Table.LastEpoch == Epoch && MayRollBack))
         {
-            case OfficeVerdict.TakeBack when MayTakeBackIn(Epoch.Next):
+            case LeaderAction.RollBack when MayRollBackIn(Epoch.Next):
                 Campaign(Epoch.Next, Lists with { Next = [] });
                 break;
-            case OfficeVerdict.TakeBack or OfficeVerdict.Resign:
+            case LeaderAction.RollBack or LeaderAction.Resign:
                 Resign(); // a voter of the old set rolls the change back
                 break;
-            case OfficeVerdict.Raise:
-                Campaign(_office.EpochAbove.Next);
+            case LeaderAction.Raise:
+                Campaign(_leader.EpochAbove.Next);
                 break;
-            case OfficeVerdict.Stay when _office.TickAnnouncement():
+            case LeaderAction.Stay when _leader.TickAnnouncement():
                 SendBeginEpoch(toLearners: false);
                 break;
         }

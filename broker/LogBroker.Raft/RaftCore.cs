@@ -41,9 +41,9 @@ public sealed partial class RaftCore
         _madeFor = config.MadeFor;
         Table = new EpochTable(recovered.Rows);
         Lists = Table.LastLists ?? VoterLists.Of(config.Voters);
-        _ballot = new Ballot(config.Self, Lists, mayTakeBack: false);
+        _ballot = new Ballot(config.Self, Lists, mayRollBack: false);
         _followers = new Followers(config.Self, Lists);
-        _office = new Office(config);
+        _leader = new LeaderState(config);
         Invariant.RequireAtMost(Table.LastStart, recovered.End);
         End = recovered.End;
         LogStart = recovered.LogStart;
@@ -112,7 +112,7 @@ public sealed partial class RaftCore
     public long ImplausibleEpochs { get; private set; }
 
     /// <summary>Messages ignored because they contradict what this replica knows for certain: a bug, to be logged (R11).</summary>
-    public long Breaches { get; private set; }
+    public long Violations { get; private set; }
 
     /// <summary>Takes the effects since the last call.</summary>
     public RaftReady TakeReady()
@@ -122,7 +122,7 @@ public sealed partial class RaftCore
         var ready = new RaftReady
         {
             Persist = _persistNext,
-            AppendRow = _rowNext,
+            AppendMarker = _rowNext,
             HighWatermark = _highWatermarkNext,
             LeadershipLost = _leadershipLost,
             Messages = _outbox.Take(persisted),

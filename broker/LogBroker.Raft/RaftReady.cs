@@ -18,11 +18,11 @@ public readonly record struct RaftReady
     public HardState? Persist { get; init; }
 
     /// <summary>
-    /// Append this epoch marker to the log, then report <see cref="RaftCore.RowAppended"/>, and flush the log whatever the durability of
+    /// Append this epoch marker to the log, then report <see cref="RaftCore.MarkerAppended"/>, and flush the log whatever the durability of
     /// the topic
     /// (R8, R30). A failed append may be repeated until the leadership is lost.
     /// </summary>
-    public EpochRow? AppendRow { get; init; }
+    public EpochRow? AppendMarker { get; init; }
 
     /// <summary>Publish this high watermark: acknowledge producers (R19) and complete parked fetches (R29).</summary>
     public Offset? HighWatermark { get; init; }
@@ -70,6 +70,6 @@ public readonly record struct RaftReady
 
     /// <summary>True when there is nothing to do.</summary>
     public bool IsEmpty =>
-        Persist is null && AppendRow is null && HighWatermark is null && !LeadershipLost && Messages.Count == 0
+        Persist is null && AppendMarker is null && HighWatermark is null && !LeadershipLost && Messages.Count == 0
         && Truncate is null && Reset is null && !GiveUp && !StoreReadmitted && !LeaderChanged;
 }

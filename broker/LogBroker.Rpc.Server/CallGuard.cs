@@ -65,7 +65,7 @@ internal sealed class CallGuard(
             return;
         }
 
-        using var call = new ServerCall(context, method, options, stopping) { Pass = context.Features.Get<ICallPass>() };
+        using var call = new ServerCall(context, method, options, stopping) { Pass = context.Features.Get<IAuthorizedCall>() };
         if (options.Admit is not null && call.Pass is null)
         {
             call.Request.MessageBytesMax = WithoutPassBytesMax;

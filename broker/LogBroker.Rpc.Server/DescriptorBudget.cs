@@ -21,7 +21,7 @@ public sealed partial class DescriptorBudget
     internal DescriptorBudget(int divisor, Func<long>? limit = null)
     {
         _divisor = divisor;
-        _limit = limit ?? AskLimit;
+        _limit = limit ?? ReadLimit;
     }
 
     /// <summary>For connections of clients, of which there may be any number: an eighth, 64 to 4096, is kept free.</summary>
@@ -31,7 +31,7 @@ public sealed partial class DescriptorBudget
     public static DescriptorBudget Preferred { get; } = new(2);
 
     /// <summary>False skips reading the limit from Linux: connections are then unlimited, as on other systems.</summary>
-    public static bool AsksSystem { get; set; } = true;
+    public static bool ReadsLimit { get; set; } = true;
 
     /// <summary>The process's current descriptor limit; <see cref="long.MaxValue"/> when unknown.</summary>
     public long Limit => _limit();
@@ -48,7 +48,7 @@ public sealed partial class DescriptorBudget
 
     private long ReserveOf(long limit) => Math.Min(limit / 2, Math.Clamp(limit / 8, ReserveMin, ReserveMax)) / _divisor;
 
-    private static long AskLimit() => OperatingSystem.IsLinux() && AsksSystem && GetLimit(LimitOfFiles, out var limit) == 0
+    private static long ReadLimit() => OperatingSystem.IsLinux() && ReadsLimit && GetLimit(LimitOfFiles, out var limit) == 0
         ? (long)Math.Min(limit.Soft, long.MaxValue)
         : long.MaxValue;
 

@@ -97,7 +97,7 @@ public sealed record GrpcServerOptions
 
     /// <summary>
     /// Decides on a call before any of its messages is read: null, or the refusal. A call that it admits without an
-    /// <see cref="ICallPass"/> may send small messages only.
+    /// <see cref="IAuthorizedCall"/> may send small messages only.
     /// </summary>
     public Func<HttpContext, Grpc.Core.IMethod, ValueTask<Google.Rpc.Status?>>? Admit { get; init; }
 

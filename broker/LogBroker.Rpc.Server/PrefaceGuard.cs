@@ -17,7 +17,7 @@ internal sealed class PrefaceGuard(GrpcServerOptions options, DirectListener dir
 
     private static ReadOnlySpan<byte> Preface => "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"u8;
 
-    private static ReadOnlySpan<byte> Http1Answer =>
+    private static ReadOnlySpan<byte> Http1Response =>
         "HTTP/1.1 505 HTTP Version Not Supported\r\nContent-Type: text/plain\r\nConnection: close\r\n\r\n"u8;
 
     private static ReadOnlySpan<byte> Http1Text => "This port speaks gRPC: HTTP/2 with prior knowledge only.\r\n"u8;
@@ -43,7 +43,7 @@ internal sealed class PrefaceGuard(GrpcServerOptions options, DirectListener dir
             while (true)
             {
                 var result = await input.ReadAsync(timeout.Token);
-                var verdict = Look(result.Buffer);
+                var verdict = Inspect(result.Buffer);
                 if (verdict == Verdict.Good)
                 {
                     input.AdvanceTo(result.Buffer.Start);
@@ -90,7 +90,7 @@ internal sealed class PrefaceGuard(GrpcServerOptions options, DirectListener dir
         return first[0];
     }
 
-    private static Verdict Look(in ReadOnlySequence<byte> buffer)
+    private static Verdict Inspect(in ReadOnlySequence<byte> buffer)
     {
         Span<byte> start = stackalloc byte[Preface.Length];
         var length = (int)Math.Min(buffer.Length, Preface.Length);
@@ -113,7 +113,7 @@ internal sealed class PrefaceGuard(GrpcServerOptions options, DirectListener dir
             : $"begins with '{Escaped.Cut(first.Split('\n')[0])}'");
         if (first.Contains(" HTTP/1.", StringComparison.Ordinal))
         {
-            connection.Transport.Output.Write(Http1Answer);
+            connection.Transport.Output.Write(Http1Response);
             connection.Transport.Output.Write(Http1Text);
             await connection.Transport.Output.FlushAsync();
         }

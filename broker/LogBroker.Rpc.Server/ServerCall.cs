@@ -45,7 +45,7 @@ internal sealed class ServerCall : IHttpRequestLifetimeFeature, IDisposable
     public GrpcServerOptions Options { get; }
 
     /// <summary>The call's authorization, or null.</summary>
-    public ICallPass? Pass { get; init; }
+    public IAuthorizedCall? Pass { get; init; }
 
     /// <summary>Fires when the server begins to stop.</summary>
     public CancellationToken Stopping { get; }

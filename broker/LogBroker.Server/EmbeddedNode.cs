@@ -47,8 +47,8 @@ internal sealed class EmbeddedNode : IAsyncDisposable
     private readonly ServerMetrics _metrics = new(TimeProvider.System);
     private readonly HealthServiceImpl _grpcHealth = new();
     private readonly NodeHealth _health;
-    private readonly Gatekeeper _gate;
-    private readonly KafkaDoor _kafka;
+    private readonly Authenticator _gate;
+    private readonly KafkaListeners _kafka;
     private readonly GrpcPorts _ports;
     private GrpcPeerTransport? _peers;
     private GrpcServer? _grpc;
@@ -60,8 +60,8 @@ internal sealed class EmbeddedNode : IAsyncDisposable
         _options = options;
         _loggers = loggers;
         _health = new NodeHealth(_grpcHealth);
-        _gate = new Gatekeeper(options.Security, TimeProvider.System, loggers);
-        _kafka = new KafkaDoor(options, _gate, _metrics, loggers);
+        _gate = new Authenticator(options.Security, TimeProvider.System, loggers);
+        _kafka = new KafkaListeners(options, _gate, _metrics, loggers);
         _ports = new GrpcPorts(options, _gate);
     }
 
@@ -99,9 +99,9 @@ internal sealed class EmbeddedNode : IAsyncDisposable
         }
     }
 
-    /// <summary>Serves clients again after <see cref="CloseDoorAsync"/>, on the same port.</summary>
+    /// <summary>Serves clients again after <see cref="CloseListenersAsync"/>, on the same port.</summary>
     /// <exception cref="IOException">The port was taken meanwhile.</exception>
-    public async Task OpenDoorAsync()
+    public async Task OpenListenersAsync()
     {
         if (_grpc is not null)
         {
@@ -135,7 +135,7 @@ internal sealed class EmbeddedNode : IAsyncDisposable
     }
 
     /// <summary>Drops all client connections and accepts no new ones; the broker and its peer links keep running.</summary>
-    public async Task CloseDoorAsync()
+    public async Task CloseListenersAsync()
     {
         if (_grpc is { } grpc)
         {
@@ -159,7 +159,7 @@ internal sealed class EmbeddedNode : IAsyncDisposable
         {
             try
             {
-                await Broker.LeaveOfficeAsync(timeout.Token);
+                await Broker.TransferLeadershipsAsync(timeout.Token);
             }
             catch (OperationCanceledException)
             {
@@ -185,7 +185,7 @@ internal sealed class EmbeddedNode : IAsyncDisposable
         }
 
         _hasEnded = true;
-        await CloseDoorAsync();
+        await CloseListenersAsync();
         try
         {
             if (Broker is not null)
@@ -233,7 +233,7 @@ internal sealed class EmbeddedNode : IAsyncDisposable
         }
 
         _metrics.Observe(Broker);
-        await OpenDoorAsync();
+        await OpenListenersAsync();
         _health.Serving(Broker);
         return null;
     }

@@ -44,14 +44,14 @@ internal static partial class Log
     public static partial void FewDescriptors(ILogger logger, long limit, long reserve, long connections);
 
     [LoggerMessage(1011, LogLevel.Warning, "Not all leadership transfers completed within {Seconds} s")]
-    public static partial void OfficeNotLeft(ILogger logger, double seconds);
+    public static partial void TransferTimedOut(ILogger logger, double seconds);
 
     [LoggerMessage(1016, LogLevel.Information,
         "Configuration: {Key} is {Value}, from {Place}; {BeatenValue}, from {BeatenPlace}, has no effect")]
-    public static partial void Beaten(ILogger logger, string key, string value, string place, string beatenValue, string beatenPlace);
+    public static partial void Overridden(ILogger logger, string key, string value, string place, string beatenValue, string beatenPlace);
 
     [LoggerMessage(1010, LogLevel.Warning, "Configuration: {What}")]
-    public static partial void Unwise(ILogger logger, string what);
+    public static partial void ConfigWarning(ILogger logger, string what);
 
     [LoggerMessage(1008, LogLevel.Error, "The request for {Path} failed")]
     public static partial void HttpFailed(ILogger logger, string path, Exception exception);

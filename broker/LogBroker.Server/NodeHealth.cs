@@ -18,7 +18,7 @@ internal enum NodePhase
 }
 
 /// <summary>The result of a health probe.</summary>
-internal readonly record struct ProbeAnswer(bool IsOk, string Text);
+internal readonly record struct ProbeResult(bool IsOk, string Text);
 
 /// <summary>The state behind the HTTP probes and the gRPC health service. Thread-safe.</summary>
 internal sealed class NodeHealth(HealthServiceImpl grpc)
@@ -51,40 +51,40 @@ internal sealed class NodeHealth(HealthServiceImpl grpc)
     public void Draining() => Set(NodePhase.Draining, ServingStatus.NotServing);
 
     /// <summary>The process responds, and no partition loop is stuck.</summary>
-    public ProbeAnswer Live() => _broker is { Health.NeedsRestart: true }
-        ? new ProbeAnswer(false, "not live: a partition loop is stuck; check the disk, and restart the node")
-        : new ProbeAnswer(true, "live");
+    public ProbeResult Live() => _broker is { Health.NeedsRestart: true }
+        ? new ProbeResult(false, "not live: a partition loop is stuck; check the disk, and restart the node")
+        : new ProbeResult(true, "live");
 
     /// <summary>Recovery is done.</summary>
-    public ProbeAnswer Startup() => _phase is NodePhase.Starting
-        ? new ProbeAnswer(false, $"starting: {_recoveredPercent}% of the log recovered")
-        : new ProbeAnswer(true, "started: 100% of the log recovered");
+    public ProbeResult Startup() => _phase is NodePhase.Starting
+        ? new ProbeResult(false, $"starting: {_recoveredPercent}% of the log recovered")
+        : new ProbeResult(true, "started: 100% of the log recovered");
 
     /// <summary>This node can serve requests, regardless of partitions on other nodes.</summary>
-    public ProbeAnswer Ready()
+    public ProbeResult Ready()
     {
         if (_phase is not NodePhase.Serving || _broker is not { } broker)
         {
-            return new ProbeAnswer(false, _phase is NodePhase.Draining ? "not ready: draining" : "not ready: starting");
+            return new ProbeResult(false, _phase is NodePhase.Draining ? "not ready: draining" : "not ready: starting");
         }
 
         if (broker.NotReady is { } notReady)
         {
-            return new ProbeAnswer(false, "not ready: " + notReady.Message);
+            return new ProbeResult(false, "not ready: " + notReady.Message);
         }
 
         if (broker.Health is { ShouldBeAvoided: true, Outdated: { } why })
         {
-            return new ProbeAnswer(false, "not ready: " + why.Message);
+            return new ProbeResult(false, "not ready: " + why.Message);
         }
 
         return broker.Status.DiskFull
-            ? new ProbeAnswer(false, "not ready: the disk is full up to Storage:DiskHeadroom")
-            : new ProbeAnswer(true, "ready");
+            ? new ProbeResult(false, "not ready: the disk is full up to Storage:DiskHeadroom")
+            : new ProbeResult(true, "ready");
     }
 
     /// <summary>Stopping this node would cost no partition its majority.</summary>
-    public ProbeAnswer MayStop() => SafeToStop.Check(_broker);
+    public ProbeResult MayStop() => SafeToStop.Check(_broker);
 
     private void Set(NodePhase phase, ServingStatus status)
     {

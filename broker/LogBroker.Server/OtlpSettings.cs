@@ -32,7 +32,7 @@ internal sealed class OtlpSettings
         _config = config;
         _environment = environment;
         MetricsIntervalMs = (int)config.Number(ConfigTable.OtlpInterval);
-        if (!IsWritten(ConfigTable.OtlpInterval) && PositiveOf("OTEL_METRIC_EXPORT_INTERVAL") is { } interval)
+        if (!IsSet(ConfigTable.OtlpInterval) && PositiveOf("OTEL_METRIC_EXPORT_INTERVAL") is { } interval)
         {
             MetricsIntervalMs = interval;
         }
@@ -63,8 +63,8 @@ internal sealed class OtlpSettings
 
     private OtlpTarget? TargetOf(string signal, string path)
     {
-        bool? isAskedFor = IsAskedFor($"OTEL_{signal}_EXPORTER");
-        if (isAskedFor is false)
+        bool? isRequested = IsRequested($"OTEL_{signal}_EXPORTER");
+        if (isRequested is false)
         {
             return null;
         }
@@ -72,7 +72,7 @@ internal sealed class OtlpSettings
         bool isHttp = IsHttp(signal);
         string? own = _config.Text(ConfigTable.OtlpEndpoint) is { Length: > 0 } written ? written : null;
         string? ofSignal = own is null ? Of($"{Prefix}{signal}_ENDPOINT") : null;
-        string? ofAll = own ?? Of(Prefix + "ENDPOINT") ?? (isAskedFor is true ? $"http://localhost:{(isHttp ? 4318 : 4317)}" : null);
+        string? ofAll = own ?? Of(Prefix + "ENDPOINT") ?? (isRequested is true ? $"http://localhost:{(isHttp ? 4318 : 4317)}" : null);
         if ((ofSignal ?? ofAll) is not { } address)
         {
             return null;
@@ -100,7 +100,7 @@ internal sealed class OtlpSettings
     }
 
     /// <summary>False for "none" and for unsupported exporters; null when the variable is not set.</summary>
-    private bool? IsAskedFor(string variable)
+    private bool? IsRequested(string variable)
     {
         if (Of(variable) is not { } text)
         {
@@ -119,7 +119,7 @@ internal sealed class OtlpSettings
 
     private bool IsHttp(string signal)
     {
-        if (IsWritten(ConfigTable.OtlpProtocol))
+        if (IsSet(ConfigTable.OtlpProtocol))
         {
             return _config.Text(ConfigTable.OtlpProtocol) == "http";
         }
@@ -187,7 +187,7 @@ internal sealed class OtlpSettings
 
     private string? OfSignalOrAll(string signal, string name) => Of($"{Prefix}{signal}_{name}") ?? Of(Prefix + name);
 
-    private bool IsWritten(ConfigKey key) => _config[key].Origin is not ConfigOrigin.Default;
+    private bool IsSet(ConfigKey key) => _config[key].Origin is not ConfigOrigin.Default;
 
     /// <summary>An empty variable counts as one that is not set.</summary>
     private string? Of(string variable) => _environment(variable)?.Trim() is { Length: > 0 } text ? text : null;

@@ -9,9 +9,9 @@ namespace LogBroker.Server;
 /// </summary>
 internal static class ProbeCommand
 {
-    private const int AnswerBytesMax = 64 * 1024;
+    private const int ResponseBytesMax = 64 * 1024;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(10);
 
     /// <summary>The command.</summary>
     /// <param name="load">Reads the configuration; returns null after reporting errors.</param>
@@ -27,13 +27,13 @@ internal static class ProbeCommand
 
     private static async Task<int> RunAsync(EffectiveConfig config, string page)
     {
-        var (isOk, text) = await AskAsync(config, page);
+        var (isOk, text) = await RequestAsync(config, page);
         (isOk is null ? Console.Error : Console.Out).WriteLine(text);
         return isOk == true ? ServerExit.Ok : ServerExit.Failed;
     }
 
     /// <summary>Requests a page once. The verdict is null when the broker does not respond, and the text then says why.</summary>
-    public static async Task<(bool? IsOk, string Text)> AskAsync(EffectiveConfig config, string page)
+    public static async Task<(bool? IsOk, string Text)> RequestAsync(EffectiveConfig config, string page)
     {
         HostPort.TryParse(config.Text(ConfigTable.ListenHttp), out var at);
         at = at.IsWildcard ? at with { Host = IPAddress.Loopback.ToString() } : at;
@@ -41,17 +41,17 @@ internal static class ProbeCommand
         // The certificate is not checked: nothing secret is sent, and it need not name this address.
         using var handler = new SocketsHttpHandler { UseProxy = false, AllowAutoRedirect = false };
         handler.SslOptions.RemoteCertificateValidationCallback = (_, _, _, _) => true;
-        using var client = new HttpClient(handler) { Timeout = Patience, MaxResponseContentBufferSize = AnswerBytesMax };
+        using var client = new HttpClient(handler) { Timeout = RequestTimeout, MaxResponseContentBufferSize = ResponseBytesMax };
         bool hasTls = ListenerSecurity.Of(config, Listener.DefaultName).Security.UsesTls;
         string address = $"{(hasTls ? "https" : "http")}://{at}/healthz/{page}";
         try
         {
-            using var answer = await client.GetAsync(address);
-            return (answer.IsSuccessStatusCode, (await answer.Content.ReadAsStringAsync()).TrimEnd());
+            using var response = await client.GetAsync(address);
+            return (response.IsSuccessStatusCode, (await response.Content.ReadAsStringAsync()).TrimEnd());
         }
         catch (Exception e) when (e is HttpRequestException or TaskCanceledException)
         {
-            string why = e is TaskCanceledException ? $"it took longer than {Patience.TotalSeconds} s" : e.GetBaseException().Message;
+            string why = e is TaskCanceledException ? $"it took longer than {RequestTimeout.TotalSeconds} s" : e.GetBaseException().Message;
             return (null, $"logbrokerd: no response from {address}: {why.TrimEnd('.')}; "
                 + "if the broker runs, give the probe the same Listen:Http and Tls options");
         }

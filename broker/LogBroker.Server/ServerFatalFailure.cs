@@ -7,7 +7,7 @@ namespace LogBroker.Server;
 /// Exits the process when a write or fsync fails. During startup it waits first: the disk was probably bad at the last stop too, and a
 /// supervisor that restarts immediately would loop. Thread-safe.
 /// </summary>
-internal sealed class ServerFatalFailure(TimeSpan backoff, CancellationToken stopAsked, ILogger logger) : IFatalFailure
+internal sealed class ServerFatalFailure(TimeSpan backoff, CancellationToken stopRequested, ILogger logger) : IFatalFailure
 {
     private readonly ProcessExit _exit = new();
     private volatile bool _isStarted;
@@ -21,7 +21,7 @@ internal sealed class ServerFatalFailure(TimeSpan backoff, CancellationToken sto
         if (!_isStarted && backoff > TimeSpan.Zero)
         {
             Log.BackingOff(logger, backoff.TotalSeconds);
-            stopAsked.WaitHandle.WaitOne(backoff);
+            stopRequested.WaitHandle.WaitOne(backoff);
         }
 
         _exit.Fail(what, cause);

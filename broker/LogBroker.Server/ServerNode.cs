@@ -34,7 +34,7 @@ internal static class ServerNode
     {
         RocksLibrary.LoadInBackground();
         HostSystem.Choose(isPortable: options.Config.Text(ConfigTable.Disk) == HostSystem.Portable);
-        DescriptorBudget.AsksSystem = HostSystem.CallsLinux;
+        DescriptorBudget.ReadsLimit = HostSystem.CallsLinux;
         return ServeAsync(options);
     }
 
@@ -55,7 +55,7 @@ internal static class ServerNode
         var health = new NodeHealth(grpcHealth);
         health.Starting();
         using var progress = new StartProgress(health);
-        using var gate = new Gatekeeper(options.Security, TimeProvider.System, loggers);
+        using var gate = new Authenticator(options.Security, TimeProvider.System, loggers);
         await using var http = new HttpServer(options, gate, loggers);
         AddPages(http, health, new MetricsPages(collector));
         if (await BindAsync(() => http.StartAsync(), options, ConfigTable.ListenHttp) is { } httpFault)
@@ -73,14 +73,14 @@ internal static class ServerNode
             return Refuse(ServerExit.Failed, peersFault.ToString());
         }
 
-        var fatal = new ServerFatalFailure(options.Config.Duration(ConfigTable.FailureBackoff), signals.Asked, log);
-        await using var kafka = new KafkaDoor(options, gate, metrics, loggers);
+        var fatal = new ServerFatalFailure(options.Config.Duration(ConfigTable.FailureBackoff), signals.Requested, log);
+        await using var kafka = new KafkaListeners(options, gate, metrics, loggers);
         var ports = new GrpcPorts(options, gate);
         var settings = WithAddresses(SettingsOf(options, cluster, () => Volatile.Read(ref advertised).Length > 0), ports, kafka);
-        var opened = await OpenAsync(options, settings, peers, loggers, fatal, progress, signals.Asked);
+        var opened = await OpenAsync(options, settings, peers, loggers, fatal, progress, signals.Requested);
         if (!opened.IsOk)
         {
-            return Refuse(opened.Error, signals.Asked);
+            return Refuse(opened.Error, signals.Requested);
         }
 
         await using var broker = opened.Value;
@@ -91,17 +91,17 @@ internal static class ServerNode
         facts = facts with { OpenPorts = options.OpenPortsWith(() => peers?.BoundEndPoints ?? []) };
         await using var grpc = new GrpcServer(
             GrpcOptions(options, broker, ports, metrics), Services(broker, facts, options, grpcHealth), loggers);
-        if ((gate.Open(broker.Access) ?? await OpenDoorsAsync(options, broker, grpc, ports, kafka)) is { } doorFault)
+        if ((gate.Open(broker.Access) ?? await OpenListenersAsync(options, broker, grpc, ports, kafka)) is { } listenerFault)
         {
-            return Refuse(ServerExit.Failed, doorFault);
+            return Refuse(ServerExit.Failed, listenerFault);
         }
 
         Volatile.Write(ref advertised, options.AddressOf(options.Advertised, grpc.BoundEndPoints[0]));
-        http.ConsoleDoor.Open(advertised, grpc.BoundEndPoints[0]);
+        http.ConsoleRouter.Open(advertised, grpc.BoundEndPoints[0]);
         health.Serving(broker);
-        SayReady(options, log, broker, ports, kafka, http, peers, advertised);
+        LogReady(options, log, broker, ports, kafka, http, peers, advertised);
         progress.Ready($"serving gRPC on {grpc.BoundEndPoints[0]}");
-        RehearseIn(cluster);
+        WarmUp(cluster);
         await UntilStoppedAsync(options, log, signals, removed.Task);
         health.Draining();
         await StopAsync(options, broker, grpc, kafka, log);
@@ -109,22 +109,22 @@ internal static class ServerNode
     }
 
     /// <summary>Warms up the JIT for leader changes, which a single node does not have.</summary>
-    private static void RehearseIn(ClusterSettings? cluster)
+    private static void WarmUp(ClusterSettings? cluster)
     {
         if (cluster is not null)
         {
-            ProduceRehearsal.Run();
+            ProduceWarmUp.Run();
         }
     }
 
     /// <summary>Returns an exit code if a port is unavailable or file descriptors are too few, else null.</summary>
     private static int? RefuseStart(BrokerOptions options, ILogger log) =>
         PortProbe.Check(options) is { } fault ? Refuse(ServerExit.Failed, fault.ToString())
-        : SayStart(options, log) is { } tooFew ? Refuse(ServerExit.Configuration, tooFew)
+        : LogStart(options, log) is { } tooFew ? Refuse(ServerExit.Configuration, tooFew)
         : null;
 
-    private static async Task<string?> OpenDoorsAsync(
-        BrokerOptions options, Broker broker, GrpcServer grpc, GrpcPorts ports, KafkaDoor kafka) =>
+    private static async Task<string?> OpenListenersAsync(
+        BrokerOptions options, Broker broker, GrpcServer grpc, GrpcPorts ports, KafkaListeners kafka) =>
         await BindAsync(() => ports.StartAsync(grpc), options, ConfigTable.ListenGrpc) ?? await kafka.OpenAsync(broker);
 
     /// <summary>Starts a listener. Returns the bind error, or null.</summary>
@@ -142,29 +142,29 @@ internal static class ServerNode
     }
 
     /// <summary>Transfers leadership first, then lets calls finish and flushes the logs.</summary>
-    private static async Task StopAsync(BrokerOptions options, Broker broker, GrpcServer grpc, KafkaDoor kafka, ILogger log)
+    private static async Task StopAsync(BrokerOptions options, Broker broker, GrpcServer grpc, KafkaListeners kafka, ILogger log)
     {
         long stoppedAt = TimeProvider.System.GetTimestamp();
         var stopTime = options.Config.Duration(ConfigTable.NodeStopTimeout);
-        await LeaveOfficeAsync(broker, stopTime, log);
+        await TransferLeadershipAsync(broker, stopTime, log);
         await Task.WhenAll(grpc.StopAsync(stopTime), kafka.CloseAsync(stopTime));
         await broker.StopAsync(CancellationToken.None);
         Log.Stopped(log, TimeProvider.System.GetElapsedTime(stoppedAt).TotalSeconds);
     }
 
     /// <summary>Logs the startup lines. Returns an error that prevents startup, or null.</summary>
-    private static string? SayStart(BrokerOptions options, ILogger log)
+    private static string? LogStart(BrokerOptions options, ILogger log)
     {
         Log.Starting(log, ServerVersion.Text, options.DataDirectory, Environment.ProcessId);
-        foreach (var beaten in options.Config.Beaten)
+        foreach (var overridden in options.Config.Overridden)
         {
-            var now = options.Config[beaten.Key];
-            Log.Beaten(log, now.Key.Name, now.Text, now.Place, beaten.Text, beaten.Place);
+            var now = options.Config[overridden.Key];
+            Log.Overridden(log, now.Key.Name, now.Text, now.Place, overridden.Text, overridden.Place);
         }
 
         if (HostSystem.CallsLinux)
         {
-            return SayDescriptors(options, log);
+            return CheckDescriptors(options, log);
         }
 
         Log.Portable(log, RuntimeInformation.RuntimeIdentifier);
@@ -173,7 +173,7 @@ internal static class ServerNode
 
     private static async Task UntilStoppedAsync(BrokerOptions options, ILogger log, StopSignals signals, Task removed)
     {
-        if (await Task.WhenAny(WaitAsync(signals.Asked), removed) != removed)
+        if (await Task.WhenAny(WaitAsync(signals.Requested), removed) != removed)
         {
             Log.Stopping(log, signals.Name);
         }
@@ -189,7 +189,7 @@ internal static class ServerNode
         : OpenFilesPortable;
 
     /// <summary>Logs the file descriptor limit. Returns an error if it is too low to start, else null.</summary>
-    private static string? SayDescriptors(BrokerOptions options, ILogger log)
+    private static string? CheckDescriptors(BrokerOptions options, ILogger log)
     {
         long connections = options.Config.Number(ConfigTable.MaxConnections);
         var descriptors = DescriptorBudget.Ordinary;
@@ -209,16 +209,16 @@ internal static class ServerNode
     }
 
     /// <summary>Transfers leadership while the listeners can still redirect clients.</summary>
-    private static async Task LeaveOfficeAsync(Broker broker, TimeSpan timeMax, ILogger log)
+    private static async Task TransferLeadershipAsync(Broker broker, TimeSpan timeMax, ILogger log)
     {
         using var timeout = new CancellationTokenSource(timeMax);
         try
         {
-            await broker.LeaveOfficeAsync(timeout.Token);
+            await broker.TransferLeadershipsAsync(timeout.Token);
         }
         catch (OperationCanceledException)
         {
-            Log.OfficeNotLeft(log, timeMax.TotalSeconds);
+            Log.TransferTimedOut(log, timeMax.TotalSeconds);
         }
     }
 
@@ -229,14 +229,14 @@ internal static class ServerNode
         ILoggerFactory loggers,
         ServerFatalFailure fatal,
         IProgress<RecoveryProgress> progress,
-        CancellationToken stopAsked)
+        CancellationToken stopRequested)
     {
         try
         {
             return await Broker.OpenAsync(
-                settings, TimeProvider.System, loggers, fatal, peers, progress, stopAsked);
+                settings, TimeProvider.System, loggers, fatal, peers, progress, stopRequested);
         }
-        catch (OperationCanceledException) when (stopAsked.IsCancellationRequested)
+        catch (OperationCanceledException) when (stopRequested.IsCancellationRequested)
         {
             return new BrokerError(ErrorCode.ShuttingDown, "stopped while starting");
         }
@@ -289,7 +289,7 @@ internal static class ServerNode
     };
 
     /// <summary>Lets the broker look up the addresses that this node advertises.</summary>
-    internal static BrokerSettings WithAddresses(BrokerSettings settings, GrpcPorts grpc, KafkaDoor kafka) => settings with
+    internal static BrokerSettings WithAddresses(BrokerSettings settings, GrpcPorts grpc, KafkaListeners kafka) => settings with
     {
         KafkaAddress = () => kafka.Advertised,
         Listeners = grpc.Named.Count + kafka.Named.Count == 0
@@ -318,7 +318,7 @@ internal static class ServerNode
         OffersDirectConnections = true,
         Observer = metrics,
         Guard = ports.Guard,
-        Admit = (context, method) => CallPass.AdmitAsync(context, method, broker),
+        Admit = (context, method) => AuthorizedCall.AdmitAsync(context, method, broker),
     };
 
     /// <summary>The public API.</summary>
@@ -354,12 +354,12 @@ internal static class ServerNode
         http.Add("/metrics/detail", pages.Detail);
     }
 
-    private static void SayReady(
+    private static void LogReady(
         BrokerOptions options,
         ILogger log,
         IBroker broker,
         GrpcPorts grpc,
-        KafkaDoor kafka,
+        KafkaListeners kafka,
         HttpServer http,
         GrpcPeerTransport? peers,
         string advertised)
@@ -371,7 +371,7 @@ internal static class ServerNode
             Log.Insecure(log, endPoint.ToString());
         }
 
-        string console = ConsoleDoor.PlaceOf(options, advertised, http.BoundEndPoints[0]);
+        string console = ConsoleRouter.DescribeUrl(options, advertised, http.BoundEndPoints[0]);
         Log.Serving(log, string.Join(", ", grpc.Default), advertised, string.Join(", ", http.BoundEndPoints), console);
         string peer = peers?.BoundEndPoints is [var bound, ..] ? $"peer={bound} " : "";
         string kafkas = kafka.BoundEndPoints.Count == 0 ? "" : $"kafka={kafka.BoundEndPoints[0]} ";
@@ -387,18 +387,18 @@ internal static class ServerNode
         Console.Out.Flush();
     }
 
-    private static async Task WaitAsync(CancellationToken asked)
+    private static async Task WaitAsync(CancellationToken requested)
     {
         var stop = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        await using (asked.Register(stop.SetResult))
+        await using (requested.Register(stop.SetResult))
         {
             await stop.Task;
         }
     }
 
-    private static int Refuse(BrokerError error, CancellationToken stopAsked)
+    private static int Refuse(BrokerError error, CancellationToken stopRequested)
     {
-        if (stopAsked.IsCancellationRequested)
+        if (stopRequested.IsCancellationRequested)
         {
             return ServerExit.Ok;
         }

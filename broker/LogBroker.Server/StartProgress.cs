@@ -9,27 +9,27 @@ namespace LogBroker.Server;
 /// <remarks>Uses a dedicated thread, because recovery may keep the thread pool busy.</remarks>
 internal sealed class StartProgress : IProgress<RecoveryProgress>, IDisposable
 {
-    private static readonly TimeSpan AskInterval = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan ExtendInterval = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan Extension = TimeSpan.FromSeconds(60);
 
     private readonly NodeHealth _health;
     private readonly TimeSpan _interval;
     private readonly ManualResetEventSlim _isOver = new();
-    private readonly Thread? _asking;
+    private readonly Thread? _extender;
     private volatile string _status = "starting";
 
     /// <summary>Starts extending the timeout, if systemd started the process.</summary>
     public StartProgress(NodeHealth health, TimeSpan? interval = null)
     {
         _health = health;
-        _interval = interval ?? AskInterval;
+        _interval = interval ?? ExtendInterval;
         if (string.IsNullOrEmpty(Environment.GetEnvironmentVariable(SystemdNotify.SocketVariable)))
         {
             return;
         }
 
-        _asking = new Thread(Ask) { IsBackground = true, Name = "systemd" };
-        _asking.Start();
+        _extender = new Thread(ExtendLoop) { IsBackground = true, Name = "systemd" };
+        _extender.Start();
     }
 
     /// <inheritdoc/>
@@ -54,10 +54,10 @@ internal sealed class StartProgress : IProgress<RecoveryProgress>, IDisposable
     private void End()
     {
         _isOver.Set();
-        _asking?.Join();
+        _extender?.Join();
     }
 
-    private void Ask()
+    private void ExtendLoop()
     {
         do
         {

@@ -25,9 +25,9 @@ internal static class StartupOptions
             SystemdNotify.Status(waiting);
             while (LacksOnlyNames() && time.GetElapsedTime(began) < WaitMax)
             {
-                await Task.Delay(RetryInterval, time, signals.Asked).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-                options = signals.Asked.IsCancellationRequested ? null : load(out faults);
-                if (signals.Asked.IsCancellationRequested)
+                await Task.Delay(RetryInterval, time, signals.Requested).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                options = signals.Requested.IsCancellationRequested ? null : load(out faults);
+                if (signals.Requested.IsCancellationRequested)
                 {
                     return (null, ServerExit.Ok);
                 }

@@ -9,7 +9,7 @@ namespace LogBroker.Server;
 /// </summary>
 internal sealed class StopSignals : IDisposable
 {
-    private readonly CancellationTokenSource _asked = new();
+    private readonly CancellationTokenSource _requested = new();
     private readonly List<PosixSignalRegistration> _registrations = [];
     private int _count;
 
@@ -18,12 +18,12 @@ internal sealed class StopSignals : IDisposable
     {
         foreach (var signal in (PosixSignal[])[PosixSignal.SIGTERM, PosixSignal.SIGINT, PosixSignal.SIGQUIT, PosixSignal.SIGHUP])
         {
-            _registrations.Add(PosixSignalRegistration.Create(signal, Take));
+            _registrations.Add(PosixSignalRegistration.Create(signal, OnSignal));
         }
     }
 
     /// <summary>Fires at the first signal.</summary>
-    public CancellationToken Asked => _asked.Token;
+    public CancellationToken Requested => _requested.Token;
 
     /// <summary>The first signal's name.</summary>
     public string Name { get; private set; } = "";
@@ -36,10 +36,10 @@ internal sealed class StopSignals : IDisposable
             registration.Dispose();
         }
 
-        _asked.Dispose();
+        _requested.Dispose();
     }
 
-    private void Take(PosixSignalContext context)
+    private void OnSignal(PosixSignalContext context)
     {
         context.Cancel = true;
         int number = context.Signal switch
@@ -55,6 +55,6 @@ internal sealed class StopSignals : IDisposable
         }
 
         Name = context.Signal.ToString();
-        _asked.Cancel();
+        _requested.Cancel();
     }
 }

@@ -22,7 +22,7 @@ internal sealed class Telemetry : IDisposable
         var otlp = options.Otlp;
         foreach (string note in otlp.Notes)
         {
-            Log.Unwise(logger, note);
+            Log.ConfigWarning(logger, note);
         }
 
         int node = (int)options.Config.Number(ConfigTable.NodeId);

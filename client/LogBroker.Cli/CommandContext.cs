@@ -181,7 +181,7 @@ internal sealed class CommandContext
 
     /// <summary>Confirms a change: passes with <c>--yes</c>, prompts on a terminal, and otherwise refuses.</summary>
     /// <exception cref="CliException">The user declined, or there is no terminal.</exception>
-    public async Task ConfirmAsync(bool isYes, string question, CancellationToken ct)
+    public async Task ConfirmAsync(bool isYes, string request, CancellationToken ct)
     {
         if (isYes)
         {
@@ -196,10 +196,10 @@ internal sealed class CommandContext
                 hasDryRun ? "add --yes, or --dry-run to preview it" : "add --yes");
         }
 
-        await Host.Stderr.WriteAsync(question + " [y/N] ");
+        await Host.Stderr.WriteAsync(request + " [y/N] ");
         using var reader = new StreamReader(Host.Stdin, Encoding.UTF8, false, 64, leaveOpen: true);
-        string answer = (await Task.Run(reader.ReadLine, ct).WaitAsync(ct))?.Trim() ?? "";
-        if (!answer.Equals("y", StringComparison.OrdinalIgnoreCase) && !answer.Equals("yes", StringComparison.OrdinalIgnoreCase))
+        string response = (await Task.Run(reader.ReadLine, ct).WaitAsync(ct))?.Trim() ?? "";
+        if (!response.Equals("y", StringComparison.OrdinalIgnoreCase) && !response.Equals("yes", StringComparison.OrdinalIgnoreCase))
         {
             throw new CliException(ExitCode.Unexpected, "nothing was changed");
         }

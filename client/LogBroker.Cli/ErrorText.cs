@@ -139,7 +139,8 @@ internal static class ErrorText
         ErrorCode.Unauthenticated when IsOfHandshake(failure) =>
             "--tls-ca FILE names the cluster's authority; logbroker certs list shows hosts and expiry",
         ErrorCode.Unauthenticated when context.Connection is { Credentials: null, Tls: null or { CertificateFile: null } } =>
-            "say who you are: --tls-dir DIR with a tls.crt, or --tls-ca FILE --user NAME; a profile holds only for the servers that it names",
+            "say who you are: --tls-dir DIR with a tls.crt, or --tls-ca FILE --user NAME; "
+            + "a profile holds only for the servers that it names",
         ErrorCode.NotAuthorized when AllowingCommand(failure.Details, context) is { } command =>
             "unless a rule denies it, an administrator allows it with: " + command,
         ErrorCode.NodeHasReplicas => "what would move is shown by --move --dry-run",

@@ -122,7 +122,7 @@ public sealed class LogBrokerTestNode
     {
         if (_node is { } node)
         {
-            await node.CloseDoorAsync().ConfigureAwait(false);
+            await node.CloseListenersAsync().ConfigureAwait(false);
         }
     }
 
@@ -131,7 +131,7 @@ public sealed class LogBrokerTestNode
     {
         if (_node is { } node)
         {
-            await node.OpenDoorAsync().ConfigureAwait(false);
+            await node.OpenListenersAsync().ConfigureAwait(false);
         }
     }
 

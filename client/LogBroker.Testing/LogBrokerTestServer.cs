@@ -16,7 +16,7 @@ namespace LogBroker.Testing;
 /// </code></example>
 public sealed class LogBrokerTestServer : IAsyncDisposable
 {
-    private static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(2);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(2);
 
     private readonly LogBrokerTestServerOptions _options;
     private readonly string? _directory;
@@ -178,7 +178,7 @@ public sealed class LogBrokerTestServer : IAsyncDisposable
     {
         using var timeout = new CancellationTokenSource(_options.StartTimeout);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
-        using var timer = new PeriodicTimer(LookInterval);
+        using var timer = new PeriodicTimer(PollInterval);
         try
         {
             while (!await isSo(either.Token).ConfigureAwait(false))

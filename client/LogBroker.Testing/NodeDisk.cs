@@ -48,7 +48,7 @@ internal sealed class NodeDisk(IDisk disk) : IDisk, IDisposable
     public IDiskFile Open(string path, DiskAccess access)
     {
         Enter("open", path);
-        RequireRoom(access == DiskAccess.CreateNew, "open", path);
+        RequireSpace(access == DiskAccess.CreateNew, "open", path);
         return new NodeFile(this, Hold(disk.Open(path, access)));
     }
 
@@ -121,7 +121,7 @@ internal sealed class NodeDisk(IDisk disk) : IDisk, IDisposable
         }
     }
 
-    private void RequireRoom(bool needsRoom, string operation, string path)
+    private void RequireSpace(bool needsRoom, string operation, string path)
     {
         if (needsRoom && IsFull)
         {
@@ -192,14 +192,14 @@ internal sealed class NodeDisk(IDisk disk) : IDisk, IDisposable
         public void Write(long at, ReadOnlySpan<byte> bytes)
         {
             owner.Enter("pwrite", Path);
-            owner.RequireRoom(needsRoom: true, "pwrite", Path);
+            owner.RequireSpace(needsRoom: true, "pwrite", Path);
             file.Write(at, bytes);
         }
 
         public void Write(long at, ReadOnlySpan<ReadOnlyMemory<byte>> parts, bool isUncached = false)
         {
             owner.Enter("pwritev", Path);
-            owner.RequireRoom(needsRoom: true, "pwritev", Path);
+            owner.RequireSpace(needsRoom: true, "pwritev", Path);
             file.Write(at, parts, isUncached);
         }
 

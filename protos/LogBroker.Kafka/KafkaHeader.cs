@@ -35,7 +35,7 @@ public readonly record struct KafkaHeader(short Key, short Version, int Correlat
     }
 
     /// <summary>Writes the header of the response to this request.</summary>
-    public void WriteAnswer(ref KafkaWriter writer)
+    public void WriteResponse(ref KafkaWriter writer)
     {
         writer.Int32(CorrelationId);
 

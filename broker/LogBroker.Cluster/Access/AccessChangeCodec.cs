@@ -4,7 +4,9 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cluster;
 
-/// <summary>Encodes changes to users, ACLs and quotas as a metadata record body; see docs/internals/format.md for the layout. Pure.</summary>
+/// <summary>
+/// Encodes changes to users, ACLs and quotas as a metadata record body; see docs/internals/format.md for the layout. Pure.
+/// </summary>
 internal static class AccessChangeCodec
 {
     private const sbyte Rule = 1;

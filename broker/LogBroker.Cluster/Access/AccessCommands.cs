@@ -14,7 +14,7 @@ internal sealed class AccessCommands(ClusterView cluster, Controller controller,
     public AccessState State => cluster.MetadataIfFormed?.State.Access ?? AccessState.Empty;
 
     /// <inheritdoc/>
-    public bool PeersProveSecretOverTls => features.Reads(ClusterFeature.PeerSecretOverTls);
+    public bool PeersProveSecretOverTls => features.Supports(ClusterFeature.PeerSecretOverTls);
 
     /// <inheritdoc/>
     public bool IsKnown
@@ -26,10 +26,10 @@ internal sealed class AccessCommands(ClusterView cluster, Controller controller,
                 return _isKnown;
             }
 
-            if (!replica.View.Serves && !replica.Distance.HasReachedEnd)
+            if (!replica.View.Serves && !replica.Lag.HasReachedEnd)
             {
                 // A leader with no new records sends nothing unless requested.
-                replica.Table.AskForWhole();
+                replica.Table.RequestWatermark();
             }
             else if (metadata.Applied >= replica.Log.Bounds.End)
             {

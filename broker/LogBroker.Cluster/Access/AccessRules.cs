@@ -10,7 +10,7 @@ namespace LogBroker.Cluster;
 /// </summary>
 public sealed class AccessRules
 {
-    private const string Everybody = AccessRule.UserPrefix + AccessRule.Any;
+    private const string AnyUser = AccessRule.UserPrefix + AccessRule.Any;
 
     private readonly ImmutableDictionary<Key, ImmutableHashSet<AccessRule>> _rules;
 
@@ -48,7 +48,7 @@ public sealed class AccessRules
     public int OperationsOn(string principal, IPAddress host, AccessResource resource, string name)
     {
         (int allowed, int denied) = (0, 0);
-        foreach (AccessRule rule in Covering(principal, resource, name).Concat(Covering(Everybody, resource, name)))
+        foreach (AccessRule rule in Covering(principal, resource, name).Concat(Covering(AnyUser, resource, name)))
         {
             int operations = !IsFrom(rule, host) ? 0 : rule.Operation == AccessOperation.All ? ~0 : BitOf(rule.Operation);
             if (rule.Permission == AccessPermission.Deny)
@@ -66,7 +66,7 @@ public sealed class AccessRules
 
     /// <summary>True if any ACL allows the principal to write some topic, ignoring deny ACLs. Scans all ACLs.</summary>
     public bool AllowsSomeWrite(string principal, IPAddress host) => All.Any(rule =>
-        (rule.Principal == principal || rule.Principal == Everybody)
+        (rule.Principal == principal || rule.Principal == AnyUser)
         && rule is { Resource: AccessResource.Topic, Permission: AccessPermission.Allow }
         && rule.Operation is AccessOperation.Write or AccessOperation.All
         && IsFrom(rule, host));

@@ -8,37 +8,37 @@ namespace LogBroker.Cluster;
 /// </summary>
 internal sealed class AutoBalance(ReplicaEnvironment env, IBrokerThreads threads, ClusterView cluster, ClusterSurvey survey, IMoves moves)
 {
-    private const int LookMs = 5_000;
+    private const int CheckMs = 5_000;
     private const int CalmMs = 60_000;
 
-    private volatile bool _isLooking;
-    private long _lookedMs;
+    private volatile bool _isChecking;
+    private long _checkedMs;
     private long? _calmSinceMs;
     private TopicPartition? _moved;
 
     /// <summary>True while the last move started here is running. That move does not count as instability.</summary>
-    private bool IsMoving => _moved is { } name && cluster.Hosted.Catalog.Find(name.Topic)?.WishOf(name.Partition) is not null;
+    private bool IsMoving => _moved is { } name && cluster.Hosted.Catalog.Find(name.Topic)?.TargetOf(name.Partition) is not null;
 
     public void Tick()
     {
-        if (env.Settings.Cluster is not { AutoBalance: true } || _isLooking || env.RunningMs - _lookedMs < LookMs)
+        if (env.Settings.Cluster is not { AutoBalance: true } || _isChecking || env.RunningMs - _checkedMs < CheckMs)
         {
             return;
         }
 
-        _lookedMs = env.RunningMs;
+        _checkedMs = env.RunningMs;
         if (!cluster.IsController)
         {
             _calmSinceMs = null;
         }
         else if (!IsMoving)
         {
-            _isLooking = true;
-            threads.Start(Look);
+            _isChecking = true;
+            threads.Start(Check);
         }
     }
 
-    private async Task Look()
+    private async Task Check()
     {
         try
         {
@@ -54,7 +54,7 @@ internal sealed class AutoBalance(ReplicaEnvironment env, IBrokerThreads threads
         }
         finally
         {
-            _isLooking = false;
+            _isChecking = false;
         }
     }
 }

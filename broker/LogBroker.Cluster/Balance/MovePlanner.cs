@@ -3,8 +3,8 @@ using LogBroker.Protocol;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// Plans reassignments (docs/operations/balance.md), balancing racks first, then bytes, then leaders. Pure and deterministic; planning again on
-/// the resulting layout yields no moves.
+/// Plans reassignments (docs/operations/balance.md), balancing racks first, then bytes, then leaders. Pure and deterministic; planning
+/// again on the resulting layout yields no moves.
 /// </summary>
 internal static class MovePlanner
 {
@@ -40,8 +40,8 @@ internal static class MovePlanner
     /// <summary>The moves implied by these target assignments, and the load of each node before and after them.</summary>
     public static MovePlan Describe(ClusterLayout layout, IReadOnlyList<WantedNodes> wanted)
     {
-        Dictionary<TopicPartition, IReadOnlyList<NodeId>> wishes = wanted.ToDictionary(w => w.Partition, w => w.Nodes);
-        IReadOnlyList<NodeId> After(LayoutPartition partition) => wishes.GetValueOrDefault(partition.Name, partition.Nodes);
+        Dictionary<TopicPartition, IReadOnlyList<NodeId>> targets = wanted.ToDictionary(w => w.Partition, w => w.Nodes);
+        IReadOnlyList<NodeId> After(LayoutPartition partition) => targets.GetValueOrDefault(partition.Name, partition.Nodes);
         Dictionary<NodeId, NodeLoad> before = Loads(layout, p => p.Nodes);
         Dictionary<NodeId, NodeLoad> after = Loads(layout, After);
         return new MovePlan(

@@ -3,7 +3,7 @@ using LogBroker.Kafka;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// An input to a classic group machine. Each request has a unique positive id and gets exactly one <see cref="ClassicAnswer"/>, possibly
+/// An input to a classic group machine. Each request has a unique positive id and gets exactly one <see cref="ClassicResponse"/>, possibly
 /// much later. Immutable.
 /// </summary>
 public abstract record ClassicEvent
@@ -18,7 +18,7 @@ public abstract record ClassicEvent
     public sealed record Synced(long Ask, ClassicSync Sync) : ClassicEvent;
 
     /// <summary>A member sent a heartbeat.</summary>
-    public sealed record Heard(long Ask, ClassicIdentity Member, int Generation) : ClassicEvent;
+    public sealed record Heartbeat(long Ask, ClassicIdentity Member, int Generation) : ClassicEvent;
 
     /// <summary>Members leave.</summary>
     public sealed record Left(long Ask, IReadOnlyList<ClassicIdentity> Members) : ClassicEvent;
@@ -28,19 +28,19 @@ public abstract record ClassicEvent
 }
 
 /// <summary>The response to a request. Immutable.</summary>
-public abstract record ClassicAnswer(long Ask)
+public abstract record ClassicResponse(long Ask)
 {
     /// <summary>A JoinGroup response.</summary>
-    public sealed record Joined(long Ask, ClassicJoined Value) : ClassicAnswer(Ask);
+    public sealed record Joined(long Ask, ClassicJoined Value) : ClassicResponse(Ask);
 
     /// <summary>A SyncGroup response.</summary>
-    public sealed record Synced(long Ask, ClassicSynced Value) : ClassicAnswer(Ask);
+    public sealed record Synced(long Ask, ClassicSynced Value) : ClassicResponse(Ask);
 
     /// <summary>A LeaveGroup response, with a code for each member.</summary>
-    public sealed record Left(long Ask, KafkaError[] Members) : ClassicAnswer(Ask);
+    public sealed record Left(long Ask, KafkaError[] Members) : ClassicResponse(Ask);
 
     /// <summary>A bare error code, for heartbeats and rejected requests.</summary>
-    public sealed record Code(long Ask, KafkaError Error) : ClassicAnswer(Ask);
+    public sealed record Code(long Ask, KafkaError Error) : ClassicResponse(Ask);
 }
 
 /// <summary>
@@ -53,7 +53,7 @@ public sealed class ClassicEffects
     public bool Writes { get; set; }
 
     /// <summary>Then send these responses.</summary>
-    public List<ClassicAnswer> Answers { get; } = [];
+    public List<ClassicResponse> Responses { get; } = [];
 
     /// <summary>When to apply <see cref="ClassicEvent.TimePassed"/> (slightly later is fine); null if no timer is pending.</summary>
     public long? WakeAtMs { get; set; }
@@ -61,7 +61,7 @@ public sealed class ClassicEffects
     /// <summary>Empties it for the next event.</summary>
     public void Clear()
     {
-        Answers.Clear();
+        Responses.Clear();
         Writes = false;
         WakeAtMs = null;
     }

@@ -23,7 +23,7 @@ public sealed partial class ClassicGroupMachine
         {
             byte[] metadata = member.Protocols.Count == 0 ? [] : member.MetadataFor(_protocol ?? member.Protocols[0].Name);
             if (_protocolType != ConsumerProtocol.Type
-                || ConsumerProtocol.SubscriptionOf(metadata) is not { } says
+                || ConsumerProtocol.SubscriptionOf(metadata) is not { } subscription
                 || ConsumerProtocol.AssignmentOf(member.Assignment) is not { } assignment)
             {
                 return null;
@@ -35,16 +35,16 @@ public sealed partial class ClassicGroupMachine
                 return null;
             }
 
-            seats.Add((member, says, held));
+            seats.Add((member, subscription, held));
         }
 
         var records = new List<GroupRecord> { new GroupRecord.EpochSet(_group, _generation, 0) };
-        foreach ((ClassicMember member, ConsumerProtocolSubscription says, GroupPartitionSet held) in seats)
+        foreach ((ClassicMember member, ConsumerProtocolSubscription subscription, GroupPartitionSet held) in seats)
         {
             // Partitions that it owned but was not assigned again are not released until it rejoins.
-            GroupPartitionSet leaving = GroupPartitionSet.Of(ConsumerProtocol.OwnedBy(says, topics).Where(owned.Add));
+            GroupPartitionSet leaving = GroupPartitionSet.Of(ConsumerProtocol.OwnedBy(subscription, topics).Where(owned.Add));
             GroupMemberState state = leaving.Count > 0 ? GroupMemberState.Revoking : GroupMemberState.Stable;
-            records.Add(new GroupRecord.MemberKnown(_group, member.Id, ConsumerProtocol.FactsOf(member, says)));
+            records.Add(new GroupRecord.MemberKnown(_group, member.Id, ConsumerProtocol.FactsOf(member, subscription)));
             records.Add(new GroupRecord.TargetSet(_group, member.Id, held));
             records.Add(new GroupRecord.CurrentSet(_group, member.Id, _generation, _generation, state, held, leaving));
         }

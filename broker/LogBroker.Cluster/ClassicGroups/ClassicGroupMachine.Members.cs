@@ -8,9 +8,9 @@ public sealed partial class ClassicGroupMachine
     private void Join(ClassicEvent.Joined e)
     {
         ClassicJoin join = e.Join;
-        if (Judge(join) is not KafkaError.None and var error)
+        if (ValidateJoin(join) is not KafkaError.None and var error)
         {
-            Say(e.Ask, error);
+            Respond(e.Ask, error);
             return;
         }
 
@@ -29,14 +29,14 @@ public sealed partial class ClassicGroupMachine
         error = Find(join.Member, out ClassicMember member);
         if (error != KafkaError.None)
         {
-            Say(e.Ask, error);
+            Respond(e.Ask, error);
             return;
         }
 
         JoinAgain(e, member);
     }
 
-    private KafkaError Judge(ClassicJoin join)
+    private KafkaError ValidateJoin(ClassicJoin join)
     {
         if (join.SessionTimeoutMs < _limits.TimeoutMsMin || join.SessionTimeoutMs > _limits.TimeoutMsMax)
         {
@@ -60,14 +60,14 @@ public sealed partial class ClassicGroupMachine
         ClassicJoin join = e.Join;
         if (join.Member.InstanceId is { } instanceId && _instances.TryGetValue(instanceId, out ClassicMember? earlier))
         {
-            TakePlaceOf(earlier, e);
+            ReplaceStatic(earlier, e);
         }
         else if (join.TakesMemberIdFirst && join.Member.InstanceId is null)
         {
             // If the response is lost, the client rejoins without the id. So only a client that has seen its id becomes a member.
             _givenIds[e.NewId] = _nowMs + join.SessionTimeoutMs;
             WakeAt(_nowMs + join.SessionTimeoutMs);
-            _effects.Answers.Add(new ClassicAnswer.Joined(e.Ask, new ClassicJoined(KafkaError.MemberIdRequired, e.NewId)));
+            _effects.Responses.Add(new ClassicResponse.Joined(e.Ask, new ClassicJoined(KafkaError.MemberIdRequired, e.NewId)));
         }
         else
         {
@@ -89,7 +89,7 @@ public sealed partial class ClassicGroupMachine
     /// <summary>Handles a known member's join. If it only missed the last response, that is resent without a rebalance.</summary>
     private void JoinAgain(ClassicEvent.Joined e, ClassicMember member)
     {
-        bool hasNews = !member.Says(e.Join.Protocols);
+        bool hasNews = !member.HasProtocols(e.Join.Protocols);
         bool isLeader = member.Id == _leaderId;
         CountProtocols(member, -1);
         member.Update(e.Join);
@@ -101,15 +101,15 @@ public sealed partial class ClassicGroupMachine
             return;
         }
 
-        Keep(member);
-        _effects.Answers.Add(new ClassicAnswer.Joined(e.Ask, JoinedOf(member)));
+        RenewSession(member);
+        _effects.Responses.Add(new ClassicResponse.Joined(e.Ask, JoinedOf(member)));
     }
 
     /// <summary>
     /// Replaces a static member that restarted under a new id. It keeps its assignment, with no rebalance unless its subscription or the
     /// protocol changed. The old id is fenced.
     /// </summary>
-    private void TakePlaceOf(ClassicMember earlier, ClassicEvent.Joined e)
+    private void ReplaceStatic(ClassicMember earlier, ClassicEvent.Joined e)
     {
         bool wasLeader = earlier.Id == _leaderId;
         bool hadProtocol = earlier.Protocols.Any(p => p.Name == _protocol);
@@ -127,7 +127,7 @@ public sealed partial class ClassicGroupMachine
             return;
         }
 
-        Keep(member);
+        RenewSession(member);
         _effects.Writes = true;
         ClassicJoined joined = JoinedOf(member);
         if (wasLeader)
@@ -138,15 +138,15 @@ public sealed partial class ClassicGroupMachine
                 : joined with { Leader = earlier.Id, Members = [] };
         }
 
-        _effects.Answers.Add(new ClassicAnswer.Joined(e.Ask, joined));
+        _effects.Responses.Add(new ClassicResponse.Joined(e.Ask, joined));
     }
 
-    private void HoldJoin(ClassicMember member, long ask)
+    private void HoldJoin(ClassicMember member, long requestId)
     {
         Release(member, KafkaError.RebalanceInProgress); // the client has abandoned its earlier request
-        member.JoinAsk = ask;
+        member.JoinRequest = requestId;
         _joiningCount++;
-        Keep(member);
+        RenewSession(member);
     }
 
     private ClassicJoined JoinedOf(ClassicMember member) => new(KafkaError.None, member.Id)
@@ -172,12 +172,12 @@ public sealed partial class ClassicGroupMachine
             : KafkaError.None;
         if (error != KafkaError.None)
         {
-            Say(e.Ask, error);
+            Respond(e.Ask, error);
             return;
         }
 
         member.HasSynced = true;
-        Keep(member);
+        RenewSession(member);
         if (State == ClassicGroupState.Stable)
         {
             Give(member, e.Ask);
@@ -185,7 +185,7 @@ public sealed partial class ClassicGroupMachine
         }
 
         Release(member, KafkaError.RebalanceInProgress);
-        member.SyncAsk = e.Ask;
+        member.SyncRequest = e.Ask;
         if (member.Id == _leaderId)
         {
             Assign(sync.Assignments);
@@ -206,27 +206,27 @@ public sealed partial class ClassicGroupMachine
         foreach (ClassicMember member in _members.Values)
         {
             member.Assignment = given.GetValueOrDefault(member.Id) ?? [];
-            if (member.SyncAsk != 0)
+            if (member.SyncRequest != 0)
             {
-                Give(member, member.SyncAsk);
-                member.SyncAsk = 0;
-                Keep(member);
+                Give(member, member.SyncRequest);
+                member.SyncRequest = 0;
+                RenewSession(member);
             }
         }
     }
 
-    private void Give(ClassicMember member, long ask) => _effects.Answers.Add(
-        new ClassicAnswer.Synced(ask, new ClassicSynced(KafkaError.None, _protocolType, _protocol, member.Assignment)));
+    private void Give(ClassicMember member, long requestId) => _effects.Responses.Add(
+        new ClassicResponse.Synced(requestId, new ClassicSynced(KafkaError.None, _protocolType, _protocol, member.Assignment)));
 
-    private KafkaError Hear(ClassicEvent.Heard heard)
+    private KafkaError OnHeartbeat(ClassicEvent.Heartbeat heartbeat)
     {
-        KafkaError error = Find(heard.Member, out ClassicMember member);
-        if (error != KafkaError.None || heard.Generation != _generation)
+        KafkaError error = Find(heartbeat.Member, out ClassicMember member);
+        if (error != KafkaError.None || heartbeat.Generation != _generation)
         {
             return error != KafkaError.None ? error : KafkaError.IllegalGeneration;
         }
 
-        Keep(member);
+        RenewSession(member);
         return State == ClassicGroupState.PreparingRebalance ? KafkaError.RebalanceInProgress : KafkaError.None;
     }
 
@@ -252,7 +252,7 @@ public sealed partial class ClassicGroupMachine
             }
         }
 
-        _effects.Answers.Add(new ClassicAnswer.Left(left.Ask, codes));
+        _effects.Responses.Add(new ClassicResponse.Left(left.Ask, codes));
         if (hasLeft)
         {
             Rebalance();
@@ -260,9 +260,9 @@ public sealed partial class ClassicGroupMachine
     }
 
     /// <summary>Renews the member's session.</summary>
-    private void Keep(ClassicMember member)
+    private void RenewSession(ClassicMember member)
     {
-        member.HeardMs = _nowMs;
+        member.LastSeenMs = _nowMs;
         WakeAt(_nowMs + member.SessionTimeoutMs);
     }
 }

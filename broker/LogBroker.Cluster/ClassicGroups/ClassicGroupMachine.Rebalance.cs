@@ -48,11 +48,11 @@ public sealed partial class ClassicGroupMachine
         _isDelayed = State == ClassicGroupState.Empty && _limits.InitialDelayMs > 0;
         State = ClassicGroupState.PreparingRebalance;
         _phaseBeganMs = _nowMs;
-        foreach (ClassicMember member in _members.Values.Where(m => m.SyncAsk != 0))
+        foreach (ClassicMember member in _members.Values.Where(m => m.SyncRequest != 0))
         {
-            Say(member.SyncAsk, KafkaError.RebalanceInProgress);
-            member.SyncAsk = 0;
-            Keep(member);
+            Respond(member.SyncRequest, KafkaError.RebalanceInProgress);
+            member.SyncRequest = 0;
+            RenewSession(member);
         }
 
         long delayMs = _isDelayed ? Math.Min(_limits.InitialDelayMs, RebalanceTimeoutMs) : RebalanceTimeoutMs;
@@ -66,7 +66,7 @@ public sealed partial class ClassicGroupMachine
     private void EndJoin()
     {
         _isDelayed = false;
-        foreach (ClassicMember member in _members.Values.Where(m => m is { JoinAsk: 0, InstanceId: null }).ToArray())
+        foreach (ClassicMember member in _members.Values.Where(m => m is { JoinRequest: 0, InstanceId: null }).ToArray())
         {
             Remove(member, KafkaError.UnknownMemberId);
         }
@@ -87,9 +87,9 @@ public sealed partial class ClassicGroupMachine
             return;
         }
 
-        if (_leaderId is null || _members.GetValueOrDefault(_leaderId) is not { JoinAsk: > 0 })
+        if (_leaderId is null || _members.GetValueOrDefault(_leaderId) is not { JoinRequest: > 0 })
         {
-            _leaderId = _members.Values.First(m => m.JoinAsk != 0).Id;
+            _leaderId = _members.Values.First(m => m.JoinRequest != 0).Id;
         }
 
         _protocol = ChooseProtocol();
@@ -100,11 +100,11 @@ public sealed partial class ClassicGroupMachine
         foreach (ClassicMember member in _members.Values)
         {
             member.HasSynced = false;
-            if (member.JoinAsk != 0)
+            if (member.JoinRequest != 0)
             {
-                _effects.Answers.Add(new ClassicAnswer.Joined(member.JoinAsk, JoinedOf(member)));
-                member.JoinAsk = 0;
-                Keep(member);
+                _effects.Responses.Add(new ClassicResponse.Joined(member.JoinRequest, JoinedOf(member)));
+                member.JoinRequest = 0;
+                RenewSession(member);
             }
         }
 
@@ -128,20 +128,20 @@ public sealed partial class ClassicGroupMachine
         if (!_isStarted)
         {
             _isStarted = true;
-            BeginSessionsAnew();
+            RestartSessions();
         }
     }
 
     /// <summary>Restarts all sessions, because no heartbeat could be received while the coordinator was absent or stalled.</summary>
-    private void BeginSessionsAnew()
+    private void RestartSessions()
     {
         foreach (ClassicMember member in _members.Values)
         {
-            Keep(member);
+            RenewSession(member);
         }
     }
 
-    private void LookAtTimes()
+    private void CheckTimers()
     {
         if (_nowMs < _wakeAtMs)
         {
@@ -151,18 +151,18 @@ public sealed partial class ClassicGroupMachine
         long lateMs = _nowMs - _wakeAtMs;
         if (lateMs > _limits.StallMs)
         {
-            BeginSessionsAnew();
+            RestartSessions();
             _phaseEndsMs = _phaseEndsMs == long.MaxValue ? long.MaxValue : _phaseEndsMs + lateMs;
         }
 
-        bool isAnybodyGone = ForgetGivenIds();
-        foreach (ClassicMember member in _members.Values.Where(IsSilent).ToArray())
+        bool anyExpired = ForgetGivenIds();
+        foreach (ClassicMember member in _members.Values.Where(IsExpired).ToArray())
         {
             Remove(member, KafkaError.UnknownMemberId);
-            isAnybodyGone = true;
+            anyExpired = true;
         }
 
-        if (isAnybodyGone)
+        if (anyExpired)
         {
             Rebalance();
         }
@@ -175,7 +175,7 @@ public sealed partial class ClassicGroupMachine
         WakeForTheNext();
     }
 
-    private bool IsSilent(ClassicMember member) => !member.IsWaiting && member.HeardMs + member.SessionTimeoutMs <= _nowMs;
+    private bool IsExpired(ClassicMember member) => !member.IsWaiting && member.LastSeenMs + member.SessionTimeoutMs <= _nowMs;
 
     private bool ForgetGivenIds()
     {
@@ -217,7 +217,7 @@ public sealed partial class ClassicGroupMachine
 
         foreach (ClassicMember member in _members.Values.Where(m => !m.IsWaiting))
         {
-            WakeAt(member.HeardMs + member.SessionTimeoutMs);
+            WakeAt(member.LastSeenMs + member.SessionTimeoutMs);
         }
     }
 }

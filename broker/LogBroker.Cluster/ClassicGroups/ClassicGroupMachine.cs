@@ -88,7 +88,7 @@ public sealed partial class ClassicGroupMachine
     public IReadOnlyCollection<string> MemberIds => _members.Keys;
 
     /// <summary>True if no member has ever joined and none is pending.</summary>
-    public bool IsNothing => _members.Count == 0 && _givenIds.Count == 0 && _generation == 0;
+    public bool IsUnused => _members.Count == 0 && _givenIds.Count == 0 && _generation == 0;
 
     /// <summary>Generations that have begun since this coordinator took over.</summary>
     public long Rebalances { get; private set; }
@@ -109,14 +109,14 @@ public sealed partial class ClassicGroupMachine
             case ClassicEvent.Synced synced:
                 Sync(synced);
                 break;
-            case ClassicEvent.Heard heard:
-                Say(heard.Ask, Hear(heard));
+            case ClassicEvent.Heartbeat heartbeat:
+                Respond(heartbeat.Ask, OnHeartbeat(heartbeat));
                 break;
             case ClassicEvent.Left left:
                 Leave(left);
                 break;
             case ClassicEvent.TimePassed:
-                LookAtTimes();
+                CheckTimers();
                 break;
         }
 
@@ -127,7 +127,7 @@ public sealed partial class ClassicGroupMachine
     /// Validates a commit by Kafka's rules. A non-member may commit only to an empty group. A member may commit in the current generation,
     /// except while that awaits its assignments. A commit also renews the member's session.
     /// </summary>
-    public KafkaError JudgeCommit(ClassicIdentity member, int generation, long nowMs)
+    public KafkaError ValidateCommit(ClassicIdentity member, int generation, long nowMs)
     {
         if (generation < 0 && _members.Count == 0)
         {
@@ -144,7 +144,7 @@ public sealed partial class ClassicGroupMachine
             return KafkaError.IllegalGeneration;
         }
 
-        found.HeardMs = Math.Max(found.HeardMs, nowMs);
+        found.LastSeenMs = Math.Max(found.LastSeenMs, nowMs);
         return State == ClassicGroupState.CompletingRebalance ? KafkaError.RebalanceInProgress : KafkaError.None;
     }
 
@@ -238,18 +238,18 @@ public sealed partial class ClassicGroupMachine
     /// <summary>Fails a member's pending requests.</summary>
     private void Release(ClassicMember member, KafkaError error)
     {
-        if (member.JoinAsk != 0)
+        if (member.JoinRequest != 0)
         {
             _joiningCount--;
-            Say(member.JoinAsk, error);
+            Respond(member.JoinRequest, error);
         }
 
-        if (member.SyncAsk != 0)
+        if (member.SyncRequest != 0)
         {
-            Say(member.SyncAsk, error);
+            Respond(member.SyncRequest, error);
         }
 
-        (member.JoinAsk, member.SyncAsk) = (0, 0);
+        (member.JoinRequest, member.SyncRequest) = (0, 0);
     }
 
     private void CountProtocols(ClassicMember member, int by)
@@ -260,7 +260,7 @@ public sealed partial class ClassicGroupMachine
         }
     }
 
-    private void Say(long ask, KafkaError error) => _effects.Answers.Add(new ClassicAnswer.Code(ask, error));
+    private void Respond(long requestId, KafkaError error) => _effects.Responses.Add(new ClassicResponse.Code(requestId, error));
 
     private IEnumerable<string>? TopicsOf(ClassicMember member) => member.Protocols.Count == 0
         ? []

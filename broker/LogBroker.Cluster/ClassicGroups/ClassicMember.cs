@@ -26,18 +26,18 @@ internal sealed class ClassicMember(string id, string? instanceId)
     // In-memory state, not persisted.
 
     /// <summary>The id of its pending join request, or 0.</summary>
-    public long JoinAsk { get; set; }
+    public long JoinRequest { get; set; }
 
     /// <summary>The id of its pending sync request, or 0.</summary>
-    public long SyncAsk { get; set; }
+    public long SyncRequest { get; set; }
 
     /// <summary>True when it has sent SyncGroup in this generation.</summary>
     public bool HasSynced { get; set; } = true;
 
-    public long HeardMs { get; set; }
+    public long LastSeenMs { get; set; }
 
     /// <summary>True while a request is pending. Its session does not expire during that time.</summary>
-    public bool IsWaiting => JoinAsk != 0 || SyncAsk != 0;
+    public bool IsWaiting => JoinRequest != 0 || SyncRequest != 0;
 
     /// <summary>The names of its protocols, each once.</summary>
     public IEnumerable<string> ProtocolNames => Protocols.Select(p => p.Name).Distinct(StringComparer.Ordinal);
@@ -54,7 +54,7 @@ internal sealed class ClassicMember(string id, string? instanceId)
     public byte[] MetadataFor(string? protocol) => Protocols.FirstOrDefault(p => p.Name == protocol).Metadata ?? [];
 
     /// <summary>True if these protocols and their metadata equal the stored ones.</summary>
-    public bool Says(IReadOnlyList<ClassicProtocol> protocols) =>
+    public bool HasProtocols(IReadOnlyList<ClassicProtocol> protocols) =>
         protocols.Count == Protocols.Count
         && protocols.Zip(Protocols).All(p => p.First.Name == p.Second.Name && p.First.Metadata.AsSpan().SequenceEqual(p.Second.Metadata));
 

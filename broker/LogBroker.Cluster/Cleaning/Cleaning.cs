@@ -16,7 +16,7 @@ internal sealed class Cleaning : IDisposable
     private readonly LogCleaner _cleaner;
     private int _isBusy;
     private int _mayBeDue;
-    private long _lookedMs = long.MinValue / 2;
+    private long _checkedMs = long.MinValue / 2;
 
     public Cleaning(LogEnvironment logs, IBrokerThreads threads, BrokerSettings settings)
     {
@@ -35,14 +35,14 @@ internal sealed class Cleaning : IDisposable
             return;
         }
 
-        if (nowMs - _lookedMs >= _settings.CleanerIntervalMs)
+        if (nowMs - _checkedMs >= _settings.CleanerIntervalMs)
         {
-            _lookedMs = nowMs;
+            _checkedMs = nowMs;
             foreach (PartitionReplica replica in replicas)
             {
                 if (replica.Topic.Config.IsCompacted)
                 {
-                    replica.Compaction.Look(this);
+                    replica.Compaction.Check(this);
                 }
             }
         }
@@ -63,18 +63,18 @@ internal sealed class Cleaning : IDisposable
 
         if (dirtiest is not null && Interlocked.Exchange(ref _isBusy, 1) == 0)
         {
-            NoteDue(); // it may not be the only one
+            MarkDue(); // it may not be the only one
             dirtiest.Compaction.Begin(this);
         }
     }
 
     /// <summary>Signals that a log is due. Without this signal, ticks do not search for the dirtiest log.</summary>
-    public void NoteDue() => Volatile.Write(ref _mayBeDue, 1);
+    public void MarkDue() => Volatile.Write(ref _mayBeDue, 1);
 
     /// <summary>Runs a plan on the cleaner thread; <paramref name="done"/> gets the result, or null.</summary>
     public void Run(CompactionPlan plan, Action<CompactionResult?> done)
     {
-        void Work() => done(_cleaner.Run(plan, new CleanerPace(_logs.Time, _settings.CleanerBytesPerSecond, _stopped)));
+        void Work() => done(_cleaner.Run(plan, new CleanerThrottle(_logs.Time, _settings.CleanerBytesPerSecond, _stopped)));
         if (!_threads.TryStartCleaning(Work))
         {
             Work(); // already cancelled, so this only releases the segments

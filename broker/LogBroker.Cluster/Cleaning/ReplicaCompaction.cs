@@ -25,7 +25,7 @@ internal sealed class ReplicaCompaction(
     public LogDirt Dirt => Volatile.Read(ref _dirt).Dirt;
 
     /// <summary>Schedules a check of the uncompacted part, and notifies the cleaner if compaction is due.</summary>
-    public void Look(Cleaning cleaning) => replica.Turns.Post(() => PublishDirt(cleaning));
+    public void Check(Cleaning cleaning) => replica.Turns.Post(() => PublishDirt(cleaning));
 
     /// <summary>Compacts the log, and notifies the cleaner when it has finished.</summary>
     public void Begin(Cleaning cleaning) => replica.Turns.Post(() =>
@@ -57,7 +57,7 @@ internal sealed class ReplicaCompaction(
 
         // A materialized table that has not seen a tombstone yet would keep its key forever.
         return replica.Log.PlanCompaction(
-            replica.Env.DeletionClockMs, producers.Table.KeptInFrontOf(end), table.ViewIfUsed?.Applied);
+            replica.Env.DeletionClockMs, producers.Table.KeptBefore(end), table.ViewIfUsed?.Applied);
     }
 
     private void Finish(CompactionResult? result, Cleaning cleaning)
@@ -74,7 +74,7 @@ internal sealed class ReplicaCompaction(
         }
 
         _pauseMs = 0;
-        logStart.NoteItemStart();
+        logStart.SyncLogStart();
         BrokerLog.Compacted(
             replica.Env.Log, replica.Name.ToString(),
             result.CleanedUpto.Value, result.BytesBefore, result.BytesAfter, result.RecordsAfter);
@@ -91,7 +91,7 @@ internal sealed class ReplicaCompaction(
 
         _pauseMs = Math.Clamp(2 * _pauseMs, PauseMsMin, PauseMsMax);
         _againMs = replica.Env.RunningMs + _pauseMs;
-        BrokerLog.CompactionGivenUp(replica.Env.Log, replica.Name.ToString(), _pauseMs / 1000);
+        BrokerLog.CompactionAborted(replica.Env.Log, replica.Name.ToString(), _pauseMs / 1000);
     }
 
     private void PublishDirt(Cleaning cleaning)
@@ -102,7 +102,7 @@ internal sealed class ReplicaCompaction(
         }
 
         int segments = replica.Log.SegmentCount;
-        LogDirt dirt = replica.Log.LookAtDirt(replica.Env.WallClockMs);
+        LogDirt dirt = replica.Log.MeasureDirt(replica.Env.WallClockMs);
         if (replica.Log.SegmentCount > segments)
         {
             replica.RequestFlush(); // a closed segment must be flushed before compaction, and an idle log requests no flush
@@ -112,7 +112,7 @@ internal sealed class ReplicaCompaction(
         Volatile.Write(ref _dirt, new PublishedDirt(dirt with { IsDue = dirt.IsDue && !isPaused }));
         if (Dirt.IsDue)
         {
-            cleaning.NoteDue();
+            cleaning.MarkDue();
         }
     }
 }

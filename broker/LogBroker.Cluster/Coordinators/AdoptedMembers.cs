@@ -11,43 +11,43 @@ namespace LogBroker.Cluster;
 internal sealed class AdoptedMembers(PartitionReplica replica, ServedGroups groups, GroupMembers members)
 {
     /// <summary>Handles JoinGroup. The generation is the member epoch, and there is no group leader.</summary>
-    public void Join(CoordinatedGroup group, ClassicJoin join, string newId, Action<ClassicAnswer> answer)
+    public void Join(CoordinatedGroup group, ClassicJoin join, string newId, Action<ClassicResponse> response)
     {
         ConsumerProtocolSubscription? subscription = join.ProtocolType == ConsumerProtocol.Type && join.Protocols.Count > 0
             ? ConsumerProtocol.SubscriptionOf(join.Protocols[0].Metadata)
             : null;
-        KafkaError refusal = Judge(group, join, subscription);
+        KafkaError refusal = ValidateJoin(group, join, subscription);
         if (refusal != KafkaError.None)
         {
-            answer(new ClassicAnswer.Code(0, refusal));
+            response(new ClassicResponse.Code(0, refusal));
             return;
         }
 
         string id = join.Member.MemberId.Length == 0 ? newId : join.Member.MemberId;
         if (id == newId && join is { TakesMemberIdFirst: true, Member.InstanceId: null })
         {
-            answer(new ClassicAnswer.Joined(0, new ClassicJoined(KafkaError.MemberIdRequired, newId)));
+            response(new ClassicResponse.Joined(0, new ClassicJoined(KafkaError.MemberIdRequired, newId)));
             return;
         }
 
         GroupMember? member = group.Machine.Find(id);
-        var said = new ClassicMember(id, join.Member.InstanceId ?? (member is { IsStatic: true } ? member.Facts.InstanceId : null));
-        said.Update(join);
+        var joiner = new ClassicMember(id, join.Member.InstanceId ?? (member is { IsStatic: true } ? member.Facts.InstanceId : null));
+        joiner.Update(join);
         GroupPartitionSet held = member is null
             ? GroupPartitionSet.Empty
             : ConsumerProtocol.OwnedBy(subscription!, groups.Topics).Intersect(member.Assigned.Union(member.Pending));
         var opening = new MemberOpening(group.Id, id, Math.Max(member?.Epoch ?? 0, 0))
         {
-            Facts = ConsumerProtocol.FactsOf(said, subscription!),
+            Facts = ConsumerProtocol.FactsOf(joiner, subscription!),
             Held = [.. held.ByTopic().Select(t => new HeldPartitions("", t.Topic, t.Partitions))],
         };
-        members.Open(new MemberStream(replica, members, group.Id, id, new JoinSink(id, join.Protocols[0].Name, answer)), opening);
+        members.Open(new MemberStream(replica, members, group.Id, id, new JoinSink(id, join.Protocols[0].Name, response)), opening);
     }
 
     /// <summary>Handles SyncGroup: returns the assignment from the member's join.</summary>
-    public void Sync(CoordinatedGroup group, ClassicSync sync, Action<ClassicAnswer> answer)
+    public void Sync(CoordinatedGroup group, ClassicSync sync, Action<ClassicResponse> response)
     {
-        KafkaError error = group.Judge(sync.Member, sync.Generation, out GroupMember member);
+        KafkaError error = group.Validate(sync.Member, sync.Generation, out GroupMember member);
         if (error == KafkaError.None)
         {
             ClassicProtocol[] protocols = member.Facts.ClassicProtocols;
@@ -58,39 +58,39 @@ internal sealed class AdoptedMembers(PartitionReplica replica, ServedGroups grou
 
         if (error != KafkaError.None)
         {
-            Answer(group, new ClassicAnswer.Code(0, error), answer);
+            Respond(group, new ClassicResponse.Code(0, error), response);
             return;
         }
 
         ClassicProtocol protocol = member.Facts.ClassicProtocols[0];
         byte[] assignment = ConsumerProtocol.Write(member.Assigned, groups.Topics, protocol.Metadata);
-        Hear(group, member);
+        RenewSession(group, member);
 
         // While waiting for the commit, this member's partitions may have been assigned to others.
         group.Await(failed =>
         {
-            KafkaError now = failed is null ? group.Judge(sync.Member, sync.Generation, out _) : CoordinatorErrors.Of(failed);
-            answer(now != KafkaError.None
-                ? new ClassicAnswer.Code(0, now)
-                : new ClassicAnswer.Synced(0, new ClassicSynced(KafkaError.None, ConsumerProtocol.Type, protocol.Name, assignment)));
+            KafkaError now = failed is null ? group.Validate(sync.Member, sync.Generation, out _) : CoordinatorErrors.Of(failed);
+            response(now != KafkaError.None
+                ? new ClassicResponse.Code(0, now)
+                : new ClassicResponse.Synced(0, new ClassicSynced(KafkaError.None, ConsumerProtocol.Type, protocol.Name, assignment)));
         });
     }
 
     /// <summary>Handles Heartbeat. The response says whether the member must rejoin.</summary>
-    public void Heartbeat(CoordinatedGroup group, ClassicIdentity identity, int generation, Action<ClassicAnswer> answer)
+    public void Heartbeat(CoordinatedGroup group, ClassicIdentity identity, int generation, Action<ClassicResponse> response)
     {
-        KafkaError error = group.Judge(identity, generation, out GroupMember member);
+        KafkaError error = group.Validate(identity, generation, out GroupMember member);
         if (error == KafkaError.None)
         {
-            Hear(group, member);
-            error = member.IsCalled ? KafkaError.RebalanceInProgress : KafkaError.None;
+            RenewSession(group, member);
+            error = member.MustRejoin ? KafkaError.RebalanceInProgress : KafkaError.None;
         }
 
-        Answer(group, new ClassicAnswer.Code(0, error), answer);
+        Respond(group, new ClassicResponse.Code(0, error), response);
     }
 
     /// <summary>Handles LeaveGroup.</summary>
-    public void Leave(CoordinatedGroup group, IReadOnlyList<ClassicIdentity> leaving, Action<ClassicAnswer> answer)
+    public void Leave(CoordinatedGroup group, IReadOnlyList<ClassicIdentity> leaving, Action<ClassicResponse> response)
     {
         var codes = new KafkaError[leaving.Count];
         for (int i = 0; i < codes.Length; i++)
@@ -102,21 +102,21 @@ internal sealed class AdoptedMembers(PartitionReplica replica, ServedGroups grou
             codes[i] = member is null ? KafkaError.UnknownMemberId : isMeant ? KafkaError.None : KafkaError.FencedInstanceId;
             if (isMeant)
             {
-                members.Tell(group, new GroupEvent.MemberLeft(member!.Id, Math.Max(member.Epoch, 0), IsTemporary: false));
+                members.Dispatch(group, new GroupEvent.MemberLeft(member!.Id, Math.Max(member.Epoch, 0), IsTemporary: false));
             }
         }
 
-        Answer(group, new ClassicAnswer.Left(0, codes), answer);
+        Respond(group, new ClassicResponse.Left(0, codes), response);
     }
 
-    private void Hear(CoordinatedGroup group, GroupMember member) =>
-        members.Tell(group, new GroupEvent.HeartbeatReceived(member.Stream, member.Id, member.Epoch, 0, null));
+    private void RenewSession(CoordinatedGroup group, GroupMember member) =>
+        members.Dispatch(group, new GroupEvent.HeartbeatReceived(member.Stream, member.Id, member.Epoch, 0, null));
 
     /// <summary>Responds once all changes so far are committed, or with the error if they fail.</summary>
-    private static void Answer(CoordinatedGroup group, ClassicAnswer value, Action<ClassicAnswer> answer) =>
-        group.Await(error => answer(error is null ? value : new ClassicAnswer.Code(0, CoordinatorErrors.Of(error))));
+    private static void Respond(CoordinatedGroup group, ClassicResponse value, Action<ClassicResponse> response) =>
+        group.Await(error => response(error is null ? value : new ClassicResponse.Code(0, CoordinatorErrors.Of(error))));
 
-    private KafkaError Judge(CoordinatedGroup group, ClassicJoin join, ConsumerProtocolSubscription? subscription)
+    private KafkaError ValidateJoin(CoordinatedGroup group, ClassicJoin join, ConsumerProtocolSubscription? subscription)
     {
         if (join.SessionTimeoutMs < groups.Limits.TimeoutMsMin || join.SessionTimeoutMs > groups.Limits.TimeoutMsMax)
         {
@@ -154,11 +154,12 @@ internal sealed class AdoptedMembers(PartitionReplica replica, ServedGroups grou
     }
 
     /// <summary>The stream of one join: its first message is the response.</summary>
-    internal sealed class JoinSink(string id, string protocol, Action<ClassicAnswer> answer) : IMemberSink
+    internal sealed class JoinSink(string id, string protocol, Action<ClassicResponse> response) : IMemberSink
     {
-        private bool _isAnswered;
+        private bool _hasResponded;
 
-        public void Assigned(MemberMessage.Assigned assignment) => Answer(new ClassicAnswer.Joined(0, new ClassicJoined(KafkaError.None, id)
+        public void Assigned(MemberMessage.Assigned assignment) =>
+            Respond(new ClassicResponse.Joined(0, new ClassicJoined(KafkaError.None, id)
         {
             Generation = assignment.Epoch,
             ProtocolType = ConsumerProtocol.Type,
@@ -169,7 +170,7 @@ internal sealed class AdoptedMembers(PartitionReplica replica, ServedGroups grou
         {
         }
 
-        public void Ended(BrokerError? error) => Answer(new ClassicAnswer.Code(0, error?.Code switch
+        public void Ended(BrokerError? error) => Respond(new ClassicResponse.Code(0, error?.Code switch
         {
             null => KafkaError.UnknownMemberId,
             ErrorCode.FencedMemberEpoch => KafkaError.RebalanceInProgress, // a later join of the same member
@@ -177,12 +178,12 @@ internal sealed class AdoptedMembers(PartitionReplica replica, ServedGroups grou
             _ => CoordinatorErrors.Of(error),
         }));
 
-        private void Answer(ClassicAnswer value)
+        private void Respond(ClassicResponse value)
         {
-            if (!_isAnswered)
+            if (!_hasResponded)
             {
-                _isAnswered = true;
-                answer(value);
+                _hasResponded = true;
+                response(value);
             }
         }
     }

@@ -15,19 +15,19 @@ internal sealed class BrokerClassicGroups(ClusterView cluster, ClusterFeatures f
             return new ClassicJoined(KafkaError.CoordinatorNotAvailable, join.Member.MemberId);
         }
 
-        ClassicAnswer answer = calls.Find(join.Group, out GroupCoordinator coordinator) is { } error
+        ClassicResponse response = calls.Find(join.Group, out GroupCoordinator coordinator) is { } error
             ? Refusal(error)
-            : await calls.AskAndWait<ClassicAnswer>(answered => coordinator.Classic.Join(join, answered), cancellation);
-        return answer is ClassicAnswer.Joined joined ? joined.Value : new ClassicJoined(CodeOf(answer), join.Member.MemberId);
+            : await calls.CallAndWait<ClassicResponse>(answered => coordinator.Classic.Join(join, answered), cancellation);
+        return response is ClassicResponse.Joined joined ? joined.Value : new ClassicJoined(CodeOf(response), join.Member.MemberId);
     }
 
     /// <inheritdoc/>
     public async ValueTask<ClassicSynced> Sync(ClassicSync sync, CancellationToken cancellation)
     {
-        ClassicAnswer answer = calls.Find(sync.Group, out GroupCoordinator coordinator) is { } error
+        ClassicResponse response = calls.Find(sync.Group, out GroupCoordinator coordinator) is { } error
             ? Refusal(error)
-            : await calls.AskAndWait<ClassicAnswer>(answered => coordinator.Classic.Sync(sync, answered), cancellation);
-        return answer is ClassicAnswer.Synced synced ? synced.Value : new ClassicSynced(CodeOf(answer), null, null, []);
+            : await calls.CallAndWait<ClassicResponse>(answered => coordinator.Classic.Sync(sync, answered), cancellation);
+        return response is ClassicResponse.Synced synced ? synced.Value : new ClassicSynced(CodeOf(response), null, null, []);
     }
 
     /// <inheritdoc/>
@@ -35,17 +35,17 @@ internal sealed class BrokerClassicGroups(ClusterView cluster, ClusterFeatures f
         string group, ClassicIdentity member, int generation, CancellationToken cancellation) => CodeOf(
         calls.Find(group, out GroupCoordinator coordinator) is { } error
             ? Refusal(error)
-            : await calls.Ask<ClassicAnswer>(
+            : await calls.Call<ClassicResponse>(
                 answered => coordinator.Classic.Heartbeat(group, member, generation, answered), cancellation));
 
     /// <inheritdoc/>
     public async ValueTask<(KafkaError Error, KafkaError[] Members)> Leave(
         string group, IReadOnlyList<ClassicIdentity> members, CancellationToken cancellation)
     {
-        ClassicAnswer answer = calls.Find(group, out GroupCoordinator coordinator) is { } error
+        ClassicResponse response = calls.Find(group, out GroupCoordinator coordinator) is { } error
             ? Refusal(error)
-            : await calls.Ask<ClassicAnswer>(answered => coordinator.Classic.Leave(group, members, answered), cancellation);
-        return answer is ClassicAnswer.Left left ? (KafkaError.None, left.Members) : (CodeOf(answer), []);
+            : await calls.Call<ClassicResponse>(answered => coordinator.Classic.Leave(group, members, answered), cancellation);
+        return response is ClassicResponse.Left left ? (KafkaError.None, left.Members) : (CodeOf(response), []);
     }
 
     /// <inheritdoc/>
@@ -64,7 +64,7 @@ internal sealed class BrokerClassicGroups(ClusterView cluster, ClusterFeatures f
             errors[i] = Check(commit.Offsets[i], out topics[i]);
         }
 
-        KafkaError refused = await calls.Ask<KafkaError>(
+        KafkaError refused = await calls.Call<KafkaError>(
             answered => coordinator.Offsets.Commit(commit, topics, errors, answered), cancellation);
         return (refused, refused == KafkaError.None ? [.. errors.Select(CoordinatorErrors.OfCommit)] : []);
     }
@@ -78,13 +78,13 @@ internal sealed class BrokerClassicGroups(ClusterView cluster, ClusterFeatures f
             return (CoordinatorErrors.Of(error), []);
         }
 
-        return await calls.Ask<(KafkaError, KafkaError[])>(
+        return await calls.Call<(KafkaError, KafkaError[])>(
             answered => coordinator.Offsets.Forget(group, partitions, answered), cancellation);
     }
 
-    private static ClassicAnswer.Code Refusal(BrokerError error) => new(0, CoordinatorErrors.Of(error));
+    private static ClassicResponse.Code Refusal(BrokerError error) => new(0, CoordinatorErrors.Of(error));
 
-    private static KafkaError CodeOf(ClassicAnswer answer) => ((ClassicAnswer.Code)answer).Error;
+    private static KafkaError CodeOf(ClassicResponse response) => ((ClassicResponse.Code)response).Error;
 
     /// <summary>Checks, like Kafka, that the partition exists and the metadata is short enough. Any offset is accepted.</summary>
     private BrokerError? Check(OffsetToStore offset, out TopicId topic)

@@ -23,7 +23,7 @@ internal sealed class BrokerGroups(
     public IClassicGroups Classic { get; } = new BrokerClassicGroups(cluster, features, calls);
 
     /// <inheritdoc/>
-    public async ValueTask<Result<CoordinatorPlace>> FindCoordinator(string group, CancellationToken cancellation)
+    public async ValueTask<Result<CoordinatorLocation>> FindCoordinator(string group, CancellationToken cancellation)
     {
         if ((GroupChecks.GroupIdLength(group) ?? cluster.NotReady ?? await offsetsTopic.Ensure(cancellation)) is { } error)
         {
@@ -32,10 +32,10 @@ internal sealed class BrokerGroups(
 
         HostedTopic topic = cluster.Hosted.Find(OffsetsTopic.Name)!;
         int partition = GroupIds.PartitionOf(group, topic.Partitions.Length);
-        ReplicaView view = await Led(partition, cancellation);
+        ReplicaView view = await AwaitLeader(partition, cancellation);
         return view.Leader == NodeId.None
             ? GroupErrors.NotCoordinator(group, new TopicPartition(OffsetsTopic.Name, partition), view, null)
-            : new CoordinatorPlace(view.Leader, env.ClientAddressOf(view.Leader) ?? "", partition, view.Epoch);
+            : new CoordinatorLocation(view.Leader, env.ClientAddressOf(view.Leader) ?? "", partition, view.Epoch);
     }
 
     /// <inheritdoc/>
@@ -51,17 +51,17 @@ internal sealed class BrokerGroups(
     }
 
     /// <inheritdoc/>
-    public async ValueTask<Result<HeartbeatAnswer>> Heartbeat(MemberHeartbeat heartbeat, CancellationToken cancellation)
+    public async ValueTask<Result<MemberHeartbeatResult>> Heartbeat(MemberHeartbeat heartbeat, CancellationToken cancellation)
     {
         if (calls.Find(heartbeat.Group, out GroupCoordinator coordinator) is { } error)
         {
             return error;
         }
 
-        Task<Result<HeartbeatAnswer>> answer = calls.AskAndWait<Result<HeartbeatAnswer>>(
-            a => coordinator.Heartbeats.Take(heartbeat, a), cancellation);
-        return await Waiting.InTime(answer, TimeSpan.FromMilliseconds(env.Settings.Groups.CommitMsMax), env.Time)
-            ? await answer
+        Task<Result<MemberHeartbeatResult>> response = calls.CallAndWait<Result<MemberHeartbeatResult>>(
+            a => coordinator.Heartbeats.Handle(heartbeat, a), cancellation);
+        return await Waiting.InTime(response, TimeSpan.FromMilliseconds(env.Settings.Groups.CommitMsMax), env.Time)
+            ? await response
             : GroupErrors.OutcomeUnknown(heartbeat.Group, "is not yet replicated to a majority");
     }
 
@@ -74,8 +74,8 @@ internal sealed class BrokerGroups(
             return error;
         }
 
-        return await calls.Ask<BrokerError?>(
-            answer => coordinator.Members.Leave(group, member, memberEpoch, temporarily, answer), cancellation);
+        return await calls.Call<BrokerError?>(
+            response => coordinator.Members.Leave(group, member, memberEpoch, temporarily, response), cancellation);
     }
 
     /// <inheritdoc/>
@@ -97,8 +97,8 @@ internal sealed class BrokerGroups(
                 : await CheckOffset(offset.Partition, offset.Offset, out topics[i]);
         }
 
-        BrokerError? refused = await calls.Ask<BrokerError?>(
-            answer => coordinator.Offsets.Commit(commit, topics, errors, answer), cancellation);
+        BrokerError? refused = await calls.Call<BrokerError?>(
+            response => coordinator.Offsets.Commit(commit, topics, errors, response), cancellation);
         return refused is not null ? refused : (Result<BrokerError?[]>)errors;
     }
 
@@ -117,11 +117,11 @@ internal sealed class BrokerGroups(
         }
 
         // A coordinator that was replaced without knowing it has stale offsets, so it confirms its leadership first.
-        Task<bool> proven = coordinator.ProveLeadership();
+        Task<bool> proven = coordinator.ConfirmLeadership();
         await threads.Until(proven);
         return await proven.WaitAsync(cancellation)
-            ? await calls.Ask<Result<StoredOffset[]>>(
-                answer => coordinator.Offsets.Fetch(group, member, memberEpoch, partitions, answer), cancellation)
+            ? await calls.Call<Result<StoredOffset[]>>(
+                response => coordinator.Offsets.Fetch(group, member, memberEpoch, partitions, response), cancellation)
             : coordinator.RefusalNow(group);
     }
 
@@ -133,7 +133,7 @@ internal sealed class BrokerGroups(
         {
             if (coordinator.MayServe)
             {
-                all.AddRange(await calls.Ask<IReadOnlyList<GroupListing>>(coordinator.Descriptions.List, cancellation));
+                all.AddRange(await calls.Call<IReadOnlyList<GroupListing>>(coordinator.Descriptions.List, cancellation));
             }
         }
 
@@ -148,7 +148,8 @@ internal sealed class BrokerGroups(
             return error;
         }
 
-        return await calls.Ask<Result<DescribedGroup>>(answer => coordinator.Descriptions.Describe(group, KnownEnd, answer), cancellation);
+        return await calls.Call<Result<DescribedGroup>>(
+            response => coordinator.Descriptions.Describe(group, KnownEnd, response), cancellation);
     }
 
     /// <inheritdoc/>
@@ -170,8 +171,8 @@ internal sealed class BrokerGroups(
             }
         }
 
-        return await calls.Ask<Result<OffsetChange[]>>(
-            answer => coordinator.Offsets.Alter(group, targets, topics, validateOnly, answer), cancellation);
+        return await calls.Call<Result<OffsetChange[]>>(
+            response => coordinator.Offsets.Alter(group, targets, topics, validateOnly, response), cancellation);
     }
 
     /// <inheritdoc/>
@@ -182,7 +183,7 @@ internal sealed class BrokerGroups(
             return error;
         }
 
-        return await calls.Ask<BrokerError?>(answer => coordinator.Offsets.Delete(group, validateOnly, answer), cancellation);
+        return await calls.Call<BrokerError?>(response => coordinator.Offsets.Delete(group, validateOnly, response), cancellation);
     }
 
     /// <summary>Returns an error if a request has too many entries, else null.</summary>
@@ -224,7 +225,7 @@ internal sealed class BrokerGroups(
     }
 
     /// <summary>Waits, with a timeout, until a partition of the offsets topic has a leader, and returns its leader state.</summary>
-    private async Task<ReplicaView> Led(int partition, CancellationToken cancellation)
+    private async Task<ReplicaView> AwaitLeader(int partition, CancellationToken cancellation)
     {
         ReplicaView Now() => cluster.Hosted.Find(OffsetsTopic.Name)?.Partitions[partition] switch
         {

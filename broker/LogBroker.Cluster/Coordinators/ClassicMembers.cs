@@ -12,26 +12,26 @@ internal sealed class ClassicMembers(ReplicaEnvironment env, ServedGroups groups
     private static readonly ClassicEvent TimePassed = new ClassicEvent.TimePassed();
 
     private readonly ClassicEffects _effects = new();
-    private readonly Dictionary<long, (string Group, Action<ClassicAnswer> Answer)> _asks = [];
-    private long _lastAsk;
+    private readonly Dictionary<long, (string Group, Action<ClassicResponse> Answer)> _pending = [];
+    private long _lastRequestId;
 
     /// <summary>Submits a request to a group, which responds immediately or later.</summary>
-    public void Take(CoordinatedGroup? group, Func<long, ClassicEvent> request, Action<ClassicAnswer> answer)
+    public void Submit(CoordinatedGroup? group, Func<long, ClassicEvent> request, Action<ClassicResponse> response)
     {
         if (group?.Classic is null)
         {
-            answer(new ClassicAnswer.Code(0, KafkaError.UnknownMemberId));
+            response(new ClassicResponse.Code(0, KafkaError.UnknownMemberId));
             return;
         }
 
-        long ask = ++_lastAsk;
-        _asks.Add(ask, (group.Id, answer));
-        Tell(group, request(ask));
-        groups.RemoveIfNothing(group);
+        long requestId = ++_lastRequestId;
+        _pending.Add(requestId, (group.Id, response));
+        Dispatch(group, request(requestId));
+        groups.RemoveIfUnused(group);
     }
 
     /// <summary>Converts a group to the consumer protocol and makes its members rejoin. On error, nothing changes.</summary>
-    public BrokerError? GiveOver(CoordinatedGroup group)
+    public BrokerError? ConvertToConsumer(CoordinatedGroup group)
     {
         if (group.Classic is null)
         {
@@ -41,33 +41,33 @@ internal sealed class ClassicMembers(ReplicaEnvironment env, ServedGroups groups
         BrokerError? error = kinds.BecomeConsumer(group);
         if (error is null)
         {
-            AnswerAll(id => id == group.Id, _ => KafkaError.RebalanceInProgress);
+            FailAll(id => id == group.Id, _ => KafkaError.RebalanceInProgress);
         }
 
         return error;
     }
 
     /// <summary>Restarts session timers: a new coordinator has not received any heartbeats yet.</summary>
-    public void BeginTimes()
+    public void StartTimers()
     {
         foreach (CoordinatedGroup group in groups.All.Where(g => g.Classic is { MembersCount: > 0 }).ToArray())
         {
-            Tell(group, TimePassed);
+            Dispatch(group, TimePassed);
         }
     }
 
     /// <summary>Handles a classic group's expired timer.</summary>
-    public void LookAtTime(CoordinatedGroup group)
+    public void CheckTimer(CoordinatedGroup group)
     {
-        Tell(group, TimePassed);
-        groups.RemoveIfNothing(group);
+        Dispatch(group, TimePassed);
+        groups.RemoveIfUnused(group);
     }
 
     /// <summary>Fails all pending requests because this node no longer coordinates the groups.</summary>
-    public void GiveUp() => AnswerAll(_ => true, id => CoordinatorErrors.Of(groups.WhyNotServed(id)));
+    public void FailPending() => FailAll(_ => true, id => CoordinatorErrors.Of(groups.WhyNotServed(id)));
 
     /// <summary>Applies an event to a group machine and carries out its effects: first the record, then the responses.</summary>
-    private void Tell(CoordinatedGroup group, ClassicEvent happened)
+    private void Dispatch(CoordinatedGroup group, ClassicEvent happened)
     {
         ClassicGroupMachine machine = group.Classic!;
         _effects.Clear();
@@ -75,12 +75,12 @@ internal sealed class ClassicMembers(ReplicaEnvironment env, ServedGroups groups
         group.WakeAtMs = _effects.WakeAtMs ?? long.MaxValue;
         groups.WakeAt(group.WakeAtMs);
         groups.IsChanged = true;
-        ClassicAnswer[] answers = [.. _effects.Answers];
+        ClassicResponse[] responses = [.. _effects.Responses];
         if (!_effects.Writes)
         {
-            if (answers.Length > 0)
+            if (responses.Length > 0)
             {
-                group.Say(() => Say(answers));
+                group.AfterCommit(() => Respond(responses));
             }
 
             return;
@@ -91,10 +91,10 @@ internal sealed class ClassicMembers(ReplicaEnvironment env, ServedGroups groups
         {
             Apply = () => group.EmptySinceMs = env.WallClockMs,
         };
-        change.Said.Add(() => Say(answers));
+        change.Notifications.Add(() => Respond(responses));
         if (writer.Write(change) is { } error)
         {
-            BeginAnew(group, error);
+            RollBack(group, error);
             return;
         }
 
@@ -105,30 +105,31 @@ internal sealed class ClassicMembers(ReplicaEnvironment env, ServedGroups groups
     /// Handles a leader's assignment that is too large for a batch. The group resumes from its last record, as after a failover. Pending
     /// requests fail, and their members rejoin or give up.
     /// </summary>
-    private void BeginAnew(CoordinatedGroup group, BrokerError error)
+    private void RollBack(CoordinatedGroup group, BrokerError error)
     {
         BrokerLog.GroupTooLarge(env.Log, group.Id, error.Message);
         group.Classic = new ClassicGroupMachine(group.Id, groups.Limits, group.ClassicRecord ?? new GroupMetadataValue());
-        AnswerAll(id => id == group.Id, _ => KafkaError.Unknown);
-        Tell(group, TimePassed);
+        FailAll(id => id == group.Id, _ => KafkaError.Unknown);
+        Dispatch(group, TimePassed);
     }
 
-    private void AnswerAll(Func<string, bool> isMeant, Func<string, KafkaError> error)
+    private void FailAll(Func<string, bool> isMeant, Func<string, KafkaError> error)
     {
-        foreach ((long ask, (string group, Action<ClassicAnswer> answer)) in _asks.Where(a => isMeant(a.Value.Group)).ToArray())
+        foreach ((long requestId, (string group, Action<ClassicResponse> response)) in _pending.Where(a => isMeant(a.Value.Group))
+            .ToArray())
         {
-            _asks.Remove(ask);
-            answer(new ClassicAnswer.Code(ask, error(group)));
+            _pending.Remove(requestId);
+            response(new ClassicResponse.Code(requestId, error(group)));
         }
     }
 
-    private void Say(ClassicAnswer[] answers)
+    private void Respond(ClassicResponse[] responses)
     {
-        foreach (ClassicAnswer answer in answers)
+        foreach (ClassicResponse response in responses)
         {
-            if (_asks.Remove(answer.Ask, out (string Group, Action<ClassicAnswer> Answer) waiting))
+            if (_pending.Remove(response.Ask, out (string Group, Action<ClassicResponse> Answer) waiting))
             {
-                waiting.Answer(answer);
+                waiting.Answer(response);
             }
         }
     }

@@ -13,11 +13,11 @@ internal sealed class ClassicRequests(
     ClassicMembers classic,
     AdoptedMembers adopted)
 {
-    public void Join(ClassicJoin join, Action<ClassicAnswer> answer) => replica.Post(() =>
+    public void Join(ClassicJoin join, Action<ClassicResponse> response) => replica.Post(() =>
     {
-        if ((groups.Refusal(join.Group) ?? writer.Crowded(join.Group)) is { } error)
+        if ((groups.Refusal(join.Group) ?? writer.BusyError(join.Group)) is { } error)
         {
-            answer(new ClassicAnswer.Code(0, CoordinatorErrors.Of(error)));
+            response(new ClassicResponse.Code(0, CoordinatorErrors.Of(error)));
             return;
         }
 
@@ -26,7 +26,7 @@ internal sealed class ClassicRequests(
         string id = $"{env.Settings.NewId()}";
         if (group is { Classic: null, MembersCount: > 0 })
         {
-            adopted.Join(group, join, id, answer);
+            adopted.Join(group, join, id, response);
             return;
         }
 
@@ -35,27 +35,28 @@ internal sealed class ClassicRequests(
             kinds.BecomeClassic(group!);
         }
 
-        classic.Take(group, ask => new ClassicEvent.Joined(ask, join, $"{join.Member.InstanceId ?? join.ClientId}-{id}"), answer);
+        classic.Submit(group, callId => new ClassicEvent.Joined(callId, join, $"{join.Member.InstanceId ?? join.ClientId}-{id}"), response);
     });
 
-    public void Sync(ClassicSync sync, Action<ClassicAnswer> answer) =>
-        Ask(sync.Group, ask => new ClassicEvent.Synced(ask, sync), group => adopted.Sync(group, sync, answer), answer);
+    public void Sync(ClassicSync sync, Action<ClassicResponse> response) =>
+        Route(sync.Group, callId => new ClassicEvent.Synced(callId, sync), group => adopted.Sync(group, sync, response), response);
 
-    public void Heartbeat(string id, ClassicIdentity member, int generation, Action<ClassicAnswer> answer) => Ask(
+    public void Heartbeat(string id, ClassicIdentity member, int generation, Action<ClassicResponse> response) => Route(
         id,
-        ask => new ClassicEvent.Heard(ask, member, generation),
-        group => adopted.Heartbeat(group, member, generation, answer),
-        answer);
+        callId => new ClassicEvent.Heartbeat(callId, member, generation),
+        group => adopted.Heartbeat(group, member, generation, response),
+        response);
 
-    public void Leave(string id, IReadOnlyList<ClassicIdentity> members, Action<ClassicAnswer> answer) =>
-        Ask(id, ask => new ClassicEvent.Left(ask, members), group => adopted.Leave(group, members, answer), answer);
+    public void Leave(string id, IReadOnlyList<ClassicIdentity> members, Action<ClassicResponse> response) =>
+        Route(id, callId => new ClassicEvent.Left(callId, members), group => adopted.Leave(group, members, response), response);
 
-    private void Ask(
-        string id, Func<long, ClassicEvent> request, Action<CoordinatedGroup> ofAdopted, Action<ClassicAnswer> answer) => replica.Post(() =>
+    private void Route(
+        string id, Func<long, ClassicEvent> request, Action<CoordinatedGroup> ofAdopted, Action<ClassicResponse> response) =>
+            replica.Post(() =>
     {
         if (groups.Refusal(id) is { } error)
         {
-            answer(new ClassicAnswer.Code(0, CoordinatorErrors.Of(error)));
+            response(new ClassicResponse.Code(0, CoordinatorErrors.Of(error)));
             return;
         }
 
@@ -66,7 +67,7 @@ internal sealed class ClassicRequests(
         }
         else
         {
-            classic.Take(group, request, answer);
+            classic.Submit(group, request, response);
         }
     });
 }

@@ -48,7 +48,7 @@ internal sealed class CoordinatedGroup(string id)
     public BrokerError? RequireEmpty() => Classic is null ? Machine.RequireEmpty() : Classic.RequireEmpty();
 
     /// <summary>Returns tombstones for the group's metadata records.</summary>
-    public IReadOnlyList<RecordToWrite> Forget()
+    public IReadOnlyList<RecordToWrite> Tombstones()
     {
         var effects = new GroupEffects();
         if (Machine.Epoch > 0)
@@ -82,21 +82,21 @@ internal sealed class CoordinatedGroup(string id)
         : Machine.DescribeAt(nowMs) with { Kafka = Kafka };
 
     /// <summary>Validates a commit by Kafka's rules, which let any member commit for any partition.</summary>
-    public KafkaError JudgeCommit(ClassicCommit commit, long nowMs)
+    public KafkaError ValidateCommit(ClassicCommit commit, long nowMs)
     {
         if (Classic is not null)
         {
-            return Classic.JudgeCommit(commit.Member, commit.Generation, nowMs);
+            return Classic.ValidateCommit(commit.Member, commit.Generation, nowMs);
         }
 
         bool isTooOld = !commit.KnowsEpochs && Machine.Find(commit.Member.MemberId) is { Facts.Protocol: MemberProtocol.Consumer };
         return commit.Generation < 0 && Machine.MembersCount == 0 ? KafkaError.None
             : isTooOld ? KafkaError.UnsupportedVersion
-            : Judge(commit.Member, commit.Generation, out _);
+            : Validate(commit.Member, commit.Generation, out _);
     }
 
     /// <summary>Checks that a Kafka client belongs to this consumer-protocol group with the given generation or epoch.</summary>
-    public KafkaError Judge(ClassicIdentity identity, int generation, out GroupMember member)
+    public KafkaError Validate(ClassicIdentity identity, int generation, out GroupMember member)
     {
         member = null!;
         if (identity.InstanceId is { } instanceId && Machine.FindInstance(instanceId) is { } holder && holder.Id != identity.MemberId)
@@ -116,34 +116,34 @@ internal sealed class CoordinatedGroup(string id)
         }
 
         // While its join is pending, the member's epoch may have advanced without its knowledge.
-        return found.IsAsking && (generation == found.Epoch || generation == found.PreviousEpoch) ? KafkaError.RebalanceInProgress
+        return found.HasRequest && (generation == found.Epoch || generation == found.PreviousEpoch) ? KafkaError.RebalanceInProgress
             : generation == found.Epoch ? KafkaError.None
             : KafkaError.IllegalGeneration;
     }
 
     /// <summary>Runs an action once all changes so far are committed; immediately if none is pending.</summary>
-    public void Say(Action say)
+    public void AfterCommit(Action action)
     {
         if (Pending.Count > 0)
         {
-            Newest!.Said.Add(say);
+            Newest!.Notifications.Add(action);
         }
         else
         {
-            say();
+            action();
         }
     }
 
     /// <summary>Calls back with null once all changes so far are committed, or with an error if that cannot be confirmed.</summary>
-    public void Await(Action<BrokerError?> answer)
+    public void Await(Action<BrokerError?> response)
     {
         if (Pending.Count > 0)
         {
-            Newest!.Answer += answer;
+            Newest!.Callback += response;
         }
         else
         {
-            answer(null);
+            response(null);
         }
     }
 

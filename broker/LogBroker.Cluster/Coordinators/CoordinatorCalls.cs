@@ -41,19 +41,19 @@ internal sealed class CoordinatorCalls(ReplicaEnvironment env, IBrokerThreads th
     }
 
     /// <summary>Posts a request that completes once the coordinator has handled it and its changes are committed.</summary>
-    public async Task<T> Ask<T>(Action<Action<T>> question, CancellationToken cancellation)
+    public async Task<T> Call<T>(Action<Action<T>> request, CancellationToken cancellation)
     {
         var answered = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
-        question(answered.SetResult);
+        request(answered.SetResult);
         await threads.Until(answered.Task);
         return await answered.Task.WaitAsync(cancellation);
     }
 
     /// <summary>Posts a request that may have to wait for requests from other members.</summary>
-    public async Task<T> AskAndWait<T>(Action<Action<T>> question, CancellationToken cancellation)
+    public async Task<T> CallAndWait<T>(Action<Action<T>> request, CancellationToken cancellation)
     {
         var answered = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
-        question(answered.SetResult);
+        request(answered.SetResult);
         return await answered.Task.WaitAsync(cancellation);
     }
 }

@@ -24,18 +24,18 @@ internal sealed class GroupChange(CoordinatedGroup group, IReadOnlyList<RecordTo
     public Action? Apply { get; init; }
 
     /// <summary>Completion callback: receives null, or why the commit is not confirmed. Called at most once.</summary>
-    public Action<BrokerError?>? Answer { get; set; }
+    public Action<BrokerError?>? Callback { get; set; }
 
     /// <summary>Sends messages to members once the records are committed.</summary>
-    public List<Action> Said { get; } = [];
+    public List<Action> Notifications { get; } = [];
 
     /// <summary>When the request fails with OutcomeUnknown, in milliseconds of monotonic time.</summary>
     public long DeadlineMs { get; init; } = long.MaxValue;
 
-    public void AnswerWith(BrokerError? error)
+    public void Complete(BrokerError? error)
     {
-        Action<BrokerError?>? answer = Answer;
-        Answer = null;
-        answer?.Invoke(error);
+        Action<BrokerError?>? response = Callback;
+        Callback = null;
+        response?.Invoke(error);
     }
 }

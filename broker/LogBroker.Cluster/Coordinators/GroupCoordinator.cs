@@ -11,10 +11,10 @@ namespace LogBroker.Cluster;
 /// Failure policy: a rejected batch (busy, disk full) is retried. On losing leadership, the coordinator unloads all groups and closes their
 /// streams. Members stay in their groups, because the next coordinator reads the same records.
 /// </summary>
-internal sealed class GroupCoordinator : IReplicaCompanion
+internal sealed class GroupCoordinator : IReplicaStateMachine
 {
     // Interval at which an idle partition's view is checked, to record that it is still current.
-    private const long CareMsMax = 10 * 60_000;
+    private const long MaintenanceMsMax = 10 * 60_000;
 
     private readonly ReplicaEnvironment _env;
     private readonly PartitionReplica _replica;
@@ -22,27 +22,28 @@ internal sealed class GroupCoordinator : IReplicaCompanion
     private readonly ServedGroups _groups;
     private readonly GroupWriter _writer;
     private readonly ClassicMembers _classic;
-    private readonly TakeoverLine _takeovers;
+    private readonly TakeoverSummary _takeovers;
 
     // Read by other threads.
     private long _seenUpTo = -1;
-    private long _caredMs;
+    private long _maintainedMs;
 
     // Owned by the poll.
     private long _loadNotBeforeMs;
 
     public GroupCoordinator(
-        ReplicaEnvironment env, PartitionReplica replica, Func<GroupTopics?> topics, Func<TopicId, bool> isDeleted, TakeoverLine takeovers)
+        ReplicaEnvironment env, PartitionReplica replica, Func<GroupTopics?> topics, Func<TopicId, bool> isDeleted,
+        TakeoverSummary takeovers)
     {
         _takeovers = takeovers;
         _env = env;
         _replica = replica;
         _view = new GroupView(env, replica);
         _groups = new ServedGroups(env, replica, topics, isDeleted);
-        _writer = new GroupWriter(env, replica, _groups, lost: Rest);
+        _writer = new GroupWriter(env, replica, _groups, lost: Unload);
         var kinds = new GroupKinds(env, _groups, _writer);
         _classic = new ClassicMembers(env, _groups, _writer, kinds);
-        Members = new GroupMembers(env, replica, _groups, _view, _writer, _classic, BeginAnew);
+        Members = new GroupMembers(env, replica, _groups, _view, _writer, _classic, Reload);
         Classic = new ClassicRequests(env, replica, _groups, _writer, kinds, _classic, new AdoptedMembers(replica, _groups, Members));
         Heartbeats = new GroupHeartbeats(replica, _groups, _writer, Members);
         Offsets = new GroupOffsets(env, replica, _groups, _writer);
@@ -67,16 +68,16 @@ internal sealed class GroupCoordinator : IReplicaCompanion
     /// <summary>The next timer deadline, in milliseconds of monotonic time. Any thread.</summary>
     public long WakeAtMs => _groups.WakeAtMs;
 
-    /// <summary>True when <see cref="Care"/> has something to do. Any thread.</summary>
-    public bool NeedsCare => _groups.IsChanged
+    /// <summary>True when <see cref="Maintain"/> has something to do. Any thread.</summary>
+    public bool NeedsMaintenance => _groups.IsChanged
         || _replica.Log.Bounds.HighWatermark.Value != Volatile.Read(ref _seenUpTo)
-        || _env.RunningMs - Volatile.Read(ref _caredMs) > CareMsMax;
+        || _env.RunningMs - Volatile.Read(ref _maintainedMs) > MaintenanceMsMax;
 
     /// <summary>True while this node leads the partition. Any thread.</summary>
     public bool MayServe => _replica.AdvertisedView.Serves;
 
     /// <summary>Confirms that this node still leads the partition. Any thread.</summary>
-    public Task<bool> ProveLeadership() => _replica.ConfirmLeadership();
+    public Task<bool> ConfirmLeadership() => _replica.ConfirmLeadership();
 
     /// <summary>Returns the error that redirects the client or makes it wait. Any thread.</summary>
     public BrokerError RefusalNow(string group) => _groups.RefusalBy(_replica.View, group);
@@ -85,11 +86,11 @@ internal sealed class GroupCoordinator : IReplicaCompanion
     public void Post(Action command) => _replica.Post(command);
 
     /// <summary>Handles a change of topics or partition counts. Any thread.</summary>
-    public void LookAtTopics() => Post(() =>
+    public void OnTopicsChanged() => Post(() =>
     {
         if (_groups.IsServing)
         {
-            Members.LookAtTopics();
+            Members.OnTopicsChanged();
             Offsets.Forget(isExpiry: false);
         }
     });
@@ -98,15 +99,15 @@ internal sealed class GroupCoordinator : IReplicaCompanion
     public void Work()
     {
         ReplicaView view = _replica.View;
-        if (_groups.Stage != CoordinatorStage.Resting && (!view.Serves || view.ServesSince != _groups.Epoch))
+        if (_groups.Stage != CoordinatorStage.Unloaded && (!view.Serves || view.ServesSince != _groups.Epoch))
         {
-            Rest();
+            Unload();
         }
 
         _groups.Damage = view.Serves ? _groups.Damage : null; // retry loading in the next leadership
         // Wait for the in-flight batch first: until it completes, it is unknown what there is to load.
         bool mayLoad = view.Serves && _groups.Damage is null && !_writer.IsWriting && _env.RunningMs >= _loadNotBeforeMs;
-        if (_groups.Stage == CoordinatorStage.Resting && mayLoad)
+        if (_groups.Stage == CoordinatorStage.Unloaded && mayLoad)
         {
             _groups.Stage = CoordinatorStage.Loading;
             _groups.Epoch = view.ServesSince;
@@ -122,8 +123,8 @@ internal sealed class GroupCoordinator : IReplicaCompanion
             long nowMs = _env.RunningMs;
             if (nowMs >= _groups.WakeAtMs)
             {
-                _writer.LookAtTimes(nowMs);
-                Members.LookAtTimes(nowMs);
+                _writer.CheckTimers(nowMs);
+                Members.CheckTimers(nowMs);
             }
 
             _writer.Append();
@@ -133,20 +134,20 @@ internal sealed class GroupCoordinator : IReplicaCompanion
     /// <summary>
     /// Advances the view one step, on leaders and followers, and publishes metrics. Posted about once a second if needed.
     /// </summary>
-    public void Care()
+    public void Maintain()
     {
         if (_groups.Stage != CoordinatorStage.Loading && _replica.Log.Damage is null && !_replica.IsStopped)
         {
-            CareForView();
+            MaintainView();
         }
 
         Volatile.Write(ref _seenUpTo, _view.UpTo?.Value ?? -1);
-        Volatile.Write(ref _caredMs, _env.RunningMs);
+        Volatile.Write(ref _maintainedMs, _env.RunningMs);
         _groups.IsChanged = false;
         Descriptions.Publish();
     }
 
-    private void CareForView()
+    private void MaintainView()
     {
         if (_view.IsCaughtUp)
         {
@@ -157,7 +158,7 @@ internal sealed class GroupCoordinator : IReplicaCompanion
         _ = _view.Step(isLeading: false); // errors are reported at takeover
         if (_view.StepBytes > GroupView.StepBytesMax / 2)
         {
-            Post(Care); // continue in another poll
+            Post(Maintain); // continue in another poll
         }
     }
 
@@ -181,7 +182,7 @@ internal sealed class GroupCoordinator : IReplicaCompanion
         {
             _groups.Damage = error;
             BrokerLog.GroupsUnreadable(_env.Log, _replica.Name.ToString(), error.Message);
-            Rest();
+            Unload();
         }
     }
 
@@ -244,32 +245,32 @@ internal sealed class GroupCoordinator : IReplicaCompanion
 
         _groups.Stage = CoordinatorStage.Serving;
         _groups.WakeAtMs = long.MaxValue;
-        Members.BeginTimes();
-        _classic.BeginTimes();
+        Members.StartTimers();
+        _classic.StartTimers();
         Offsets.Forget(isExpiry: false);
         _groups.IsChanged = true;
         return null;
     }
 
     /// <summary>Unloads all groups, because another node coordinates them or this one will reload them.</summary>
-    private void Rest()
+    private void Unload()
     {
-        _groups.Stage = CoordinatorStage.Resting;
+        _groups.Stage = CoordinatorStage.Unloaded;
         _groups.WakeAtMs = long.MaxValue;
-        _writer.GiveUp();
+        _writer.FailQueued();
         foreach (CoordinatedGroup group in _groups.All)
         {
             group.CloseStreams(_groups.WhyNotServed(group.Id));
         }
 
-        _classic.GiveUp();
+        _classic.FailPending();
         _groups.Clear();
         Descriptions.Publish();
     }
 
-    private void BeginAnew(int afterMs)
+    private void Reload(int afterMs)
     {
-        Rest();
+        Unload();
         _loadNotBeforeMs = _env.RunningMs + afterMs;
         _groups.WakeAt(_loadNotBeforeMs);
     }

@@ -7,7 +7,7 @@ namespace LogBroker.Cluster;
 /// <param name="Members">The member count.</param>
 /// <param name="Rebalances">How often the target assignment changed on this coordinator.</param>
 /// <param name="Partitions">Owned or committed partitions; offset -1 where nothing is committed yet.</param>
-internal sealed record GroupFigures(string Group, int Members, long Rebalances, IReadOnlyList<StoredOffset> Partitions);
+internal sealed record GroupSnapshot(string Group, int Members, long Rebalances, IReadOnlyList<StoredOffset> Partitions);
 
 /// <summary>
 /// Lists and describes groups. A response shows the state at request time and is sent once that state is committed: the machines run ahead
@@ -16,13 +16,13 @@ internal sealed record GroupFigures(string Group, int Members, long Rebalances, 
 internal sealed class GroupDescriptions(
     ReplicaEnvironment env, PartitionReplica replica, ServedGroups groups, GroupWriter writer, GroupOffsets offsets)
 {
-    private IReadOnlyList<GroupFigures> _figures = [];
+    private IReadOnlyList<GroupSnapshot> _snapshots = [];
 
     /// <summary>Recent snapshots of the groups, for metrics. Any thread.</summary>
-    public IReadOnlyList<GroupFigures> Figures => Volatile.Read(ref _figures);
+    public IReadOnlyList<GroupSnapshot> Snapshots => Volatile.Read(ref _snapshots);
 
     /// <summary>Lists the groups coordinated here; empty until they are loaded.</summary>
-    public void List(Action<IReadOnlyList<GroupListing>> answer) => replica.Post(() =>
+    public void List(Action<IReadOnlyList<GroupListing>> response) => replica.Post(() =>
     {
         GroupListing[] listed = !groups.IsServing ? [] :
         [
@@ -34,26 +34,26 @@ internal sealed class GroupDescriptions(
         ];
         if (writer.Uncommitted.LastOrDefault() is { } newest)
         {
-            newest.Answer += error => answer(error is null ? listed : []);
+            newest.Callback += error => response(error is null ? listed : []);
         }
         else
         {
-            answer(listed);
+            response(listed);
         }
     });
 
     /// <summary>A group, with every partition that is assigned or committed.</summary>
-    public void Describe(string id, Func<TopicPartition, long> endOf, Action<Result<DescribedGroup>> answer) => replica.Post(() =>
+    public void Describe(string id, Func<TopicPartition, long> endOf, Action<Result<DescribedGroup>> response) => replica.Post(() =>
     {
         if (groups.Refusal(id) is { } error)
         {
-            answer(error);
+            response(error);
             return;
         }
 
         if (groups.Find(id) is not { } group)
         {
-            answer(GroupErrors.Unknown(id));
+            response(GroupErrors.Unknown(id));
             return;
         }
 
@@ -62,7 +62,7 @@ internal sealed class GroupDescriptions(
             description,
             env.Node,
             [.. PartitionsOf(group, description).Select(p => new DescribedPartition(p.Stored, p.Holder, endOf(p.Stored.Partition)))]);
-        group.Await(unknown => answer(unknown is null ? described : unknown));
+        group.Await(unknown => response(unknown is null ? described : unknown));
     });
 
     /// <summary>Every partition that is held or committed, by topic and number.</summary>
@@ -88,9 +88,9 @@ internal sealed class GroupDescriptions(
     }
 
     /// <summary>Publishes the current snapshots for metrics; empty while not serving.</summary>
-    public void Publish() => Volatile.Write(ref _figures, !groups.IsServing ? [] :
+    public void Publish() => Volatile.Write(ref _snapshots, !groups.IsServing ? [] :
     [
-        .. groups.All.Select(g => new GroupFigures(
+        .. groups.All.Select(g => new GroupSnapshot(
             g.Id,
             g.MembersCount,
             g.Rebalances,

@@ -9,70 +9,70 @@ namespace LogBroker.Cluster;
 internal sealed class GroupHeartbeats(PartitionReplica replica, ServedGroups groups, GroupWriter writer, GroupMembers members)
 {
     /// <summary>Handles a request and responds once its changes are committed.</summary>
-    public void Take(MemberHeartbeat asked, Action<Result<HeartbeatAnswer>> answer) => replica.Post(() =>
+    public void Handle(MemberHeartbeat request, Action<Result<MemberHeartbeatResult>> response) => replica.Post(() =>
     {
-        CoordinatedGroup? group = groups.Find(asked.Group);
-        GroupMember? member = group?.Machine.Find(asked.Member);
-        BrokerError? noGroup = group is null && asked.MemberEpoch > 0 ? GroupErrors.Unknown(asked.Group) : null;
-        if ((groups.Refusal(asked.Group) ?? writer.Crowded(asked.Group) ?? noGroup ?? Judge(asked, member)) is { } error)
+        CoordinatedGroup? group = groups.Find(request.Group);
+        GroupMember? member = group?.Machine.Find(request.Member);
+        BrokerError? noGroup = group is null && request.MemberEpoch > 0 ? GroupErrors.Unknown(request.Group) : null;
+        if ((groups.Refusal(request.Group) ?? writer.BusyError(request.Group) ?? noGroup ?? Validate(request, member)) is { } error)
         {
-            answer(error);
+            response(error);
             return;
         }
 
         MemberStream? stream = member is null ? null : group!.Streams.GetValueOrDefault(member.Stream);
-        if (asked.MemberEpoch > 0 && !asked.HasFacts && stream?.Sink is HeartbeatSink open)
+        if (request.MemberEpoch > 0 && !request.HasFacts && stream?.Sink is HeartbeatSink open)
         {
-            open.Await(answer, asked.IsFull);
-            members.TakeHeartbeat(stream, asked.MemberEpoch, member!.Number, asked.Held);
+            open.Await(response, request.IsFull);
+            members.OnHeartbeat(stream, request.MemberEpoch, member!.Number, request.Held);
             return;
         }
 
         var sink = new HeartbeatSink();
-        sink.Await(answer, asked.IsFull);
-        members.Open(new MemberStream(replica, members, asked.Group, asked.Member, sink), OpeningOf(asked, member));
+        sink.Await(response, request.IsFull);
+        members.Open(new MemberStream(replica, members, request.Group, request.Member, sink), OpeningOf(request, member));
     });
 
     /// <summary>
     /// Stricter than the machine, like Kafka: a member may lag one epoch (lost response) only if it reports what it owns.
     /// </summary>
-    private static BrokerError? Judge(MemberHeartbeat asked, GroupMember? member)
+    private static BrokerError? Validate(MemberHeartbeat request, GroupMember? member)
     {
-        if (asked.MemberEpoch == 0)
+        if (request.MemberEpoch == 0)
         {
             return null;
         }
 
         if (member is null || member.IsAway)
         {
-            return GroupErrors.UnknownMember(asked.Group, asked.Member);
+            return GroupErrors.UnknownMember(request.Group, request.Member);
         }
 
-        bool isBehind = asked.MemberEpoch == member.PreviousEpoch && asked.Held is not null;
-        return asked.MemberEpoch == member.Epoch || isBehind
+        bool isBehind = request.MemberEpoch == member.PreviousEpoch && request.Held is not null;
+        return request.MemberEpoch == member.Epoch || isBehind
             ? null
-            : GroupErrors.FencedMember(asked.Group, asked.Member, asked.MemberEpoch, member.Epoch);
+            : GroupErrors.FencedMember(request.Group, request.Member, request.MemberEpoch, member.Epoch);
     }
 
     /// <summary>Fields that the request omits keep their stored values.</summary>
-    private static MemberOpening OpeningOf(MemberHeartbeat asked, GroupMember? member)
+    private static MemberOpening OpeningOf(MemberHeartbeat request, GroupMember? member)
     {
-        GroupMemberFacts? known = asked.MemberEpoch == 0 ? null : member?.Facts;
+        GroupMemberFacts? known = request.MemberEpoch == 0 ? null : member?.Facts;
         IReadOnlyList<HeldPartitions> all = known is null
             ? []
             : [.. member!.Assigned.Union(member.Pending).ByTopic().Select(t => new HeldPartitions("", t.Topic, t.Partitions))];
-        return new MemberOpening(asked.Group, asked.Member, asked.MemberEpoch)
+        return new MemberOpening(request.Group, request.Member, request.MemberEpoch)
         {
             Protocol = MemberProtocol.Consumer,
-            InstanceId = asked.InstanceId ?? known?.InstanceId ?? "",
-            Rack = asked.Rack ?? known?.Rack ?? "",
-            ClientId = asked.ClientId,
-            Address = asked.Address,
-            Topics = asked.Topics ?? known?.Topics ?? [],
-            TopicRegex = asked.TopicRegex ?? known?.TopicRegex ?? "",
-            Assignor = asked.Assignor ?? known?.Assignor ?? "",
-            RebalanceTimeoutMs = asked.RebalanceTimeoutMs ?? known?.RebalanceTimeoutMs ?? 0,
-            Held = asked.Held ?? all,
+            InstanceId = request.InstanceId ?? known?.InstanceId ?? "",
+            Rack = request.Rack ?? known?.Rack ?? "",
+            ClientId = request.ClientId,
+            Address = request.Address,
+            Topics = request.Topics ?? known?.Topics ?? [],
+            TopicRegex = request.TopicRegex ?? known?.TopicRegex ?? "",
+            Assignor = request.Assignor ?? known?.Assignor ?? "",
+            RebalanceTimeoutMs = request.RebalanceTimeoutMs ?? known?.RebalanceTimeoutMs ?? 0,
+            Held = request.Held ?? all,
         };
     }
 
@@ -81,14 +81,14 @@ internal sealed class GroupHeartbeats(PartitionReplica replica, ServedGroups gro
     {
         private MemberMessage.Assigned? _assignment;
         private bool _isNew;
-        private Action<Result<HeartbeatAnswer>>? _answer;
+        private Action<Result<MemberHeartbeatResult>>? _respond;
         private bool _isFull;
 
         /// <summary>Makes the next message respond to this request. An earlier pending request was abandoned by its client.</summary>
-        public void Await(Action<Result<HeartbeatAnswer>> answer, bool isFull)
+        public void Await(Action<Result<MemberHeartbeatResult>> response, bool isFull)
         {
-            _answer?.Invoke(new BrokerError(ErrorCode.Timeout, "this heartbeat was superseded by a later one from the same member"));
-            (_answer, _isFull) = (answer, isFull);
+            _respond?.Invoke(new BrokerError(ErrorCode.Timeout, "this heartbeat was superseded by a later one from the same member"));
+            (_respond, _isFull) = (response, isFull);
         }
 
         public void Assigned(MemberMessage.Assigned assignment)
@@ -99,10 +99,10 @@ internal sealed class GroupHeartbeats(PartitionReplica replica, ServedGroups gro
 
         public void Alive(int memberEpoch)
         {
-            if (_answer is { } answer && _assignment is { } assignment)
+            if (_respond is { } response && _assignment is { } assignment)
             {
-                _answer = null;
-                answer(new HeartbeatAnswer(
+                _respond = null;
+                response(new MemberHeartbeatResult(
                     memberEpoch, assignment.HeartbeatIntervalMs, _isNew || _isFull ? assignment.Topics : null));
                 _isNew = false;
             }
@@ -110,8 +110,8 @@ internal sealed class GroupHeartbeats(PartitionReplica replica, ServedGroups gro
 
         public void Ended(BrokerError? error)
         {
-            _answer?.Invoke(error ?? new BrokerError(ErrorCode.UnknownMember, "the member has left the group"));
-            _answer = null;
+            _respond?.Invoke(error ?? new BrokerError(ErrorCode.UnknownMember, "the member has left the group"));
+            _respond = null;
         }
     }
 }

@@ -54,5 +54,5 @@ internal sealed class GroupKinds(ReplicaEnvironment env, ServedGroups groups, Gr
     }
 
     private BrokerError? Write(CoordinatedGroup group, RecordToWrite[] records) => writer.Write(
-        new GroupChange(group, [.. group.Forget(), .. records]) { Apply = () => group.EmptySinceMs = env.WallClockMs });
+        new GroupChange(group, [.. group.Tombstones(), .. records]) { Apply = () => group.EmptySinceMs = env.WallClockMs });
 }

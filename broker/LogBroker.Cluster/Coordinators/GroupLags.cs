@@ -12,7 +12,7 @@ namespace LogBroker.Cluster;
 /// </summary>
 internal sealed class GroupLags(ReplicaEnvironment env, IBrokerThreads threads, ClusterView cluster, NodeCoordinators coordinators)
 {
-    private readonly ConcurrentDictionary<NodeId, bool> _endsBeingTold = [];
+    private readonly ConcurrentDictionary<NodeId, bool> _responding = [];
     private readonly RemoteEnds _remoteEnds = new(env);
 
     /// <summary>Adds the metrics of groups to those of the broker.</summary>
@@ -36,17 +36,17 @@ internal sealed class GroupLags(ReplicaEnvironment env, IBrokerThreads threads, 
             "Time since the oldest record that the group has not committed was appended.");
     }
 
-    private IEnumerable<GroupFigures> FiguresOfGroups() => coordinators.All.SelectMany(c => c.Descriptions.Figures);
+    private IEnumerable<GroupSnapshot> Snapshots() => coordinators.All.SelectMany(c => c.Descriptions.Snapshots);
 
     /// <summary>Returns one series for each group that has a value.</summary>
-    private IEnumerable<Measurement<long>> OfEachGroup(Func<GroupFigures, long?> value) =>
-        from g in FiguresOfGroups()
+    private IEnumerable<Measurement<long>> OfEachGroup(Func<GroupSnapshot, long?> value) =>
+        from g in Snapshots()
         let known = value(g)
         where known is not null
         select new Measurement<long>(known.Value, new KeyValuePair<string, object?>("group", g.Group));
 
     /// <summary>A topic with any unknown partition lag has no series, because its sum would be too low.</summary>
-    private IEnumerable<Measurement<long>> LagsByTopic() => FiguresOfGroups().SelectMany(g => LagsOf(g, withAge: false)
+    private IEnumerable<Measurement<long>> LagsByTopic() => Snapshots().SelectMany(g => LagsOf(g, withAge: false)
         .GroupBy(l => l.Topic, StringComparer.Ordinal)
         .Where(t => t.All(l => l.IsKnown))
         .Select(t => new Measurement<long>(
@@ -74,14 +74,14 @@ internal sealed class GroupLags(ReplicaEnvironment env, IBrokerThreads threads, 
     }
 
     /// <summary>Without a commit, lag counts from the log start, where a group begins by default.</summary>
-    private IEnumerable<GroupPartitionLag> LagsOf(GroupFigures group, bool withAge)
+    private IEnumerable<GroupPartitionLag> LagsOf(GroupSnapshot group, bool withAge)
     {
         if (!env.IsAlone)
         {
-            _remoteEnds.Ask(RemotePlaces()); // for the next scrape
+            _remoteEnds.Request(RemotePositions()); // for the next scrape
         }
 
-        foreach ((GroupPlace place, string topic, HostedPartition partition) in PlacesOf(group))
+        foreach ((GroupPlace place, string topic, HostedPartition partition) in PositionsOf(group))
         {
             (Offset Next, PartitionEnd End)? known = partition.Replica is { View.Serves: true } replica
                 ? (place.Next, EndOf(replica, place.Next, withAge))
@@ -96,15 +96,15 @@ internal sealed class GroupLags(ReplicaEnvironment env, IBrokerThreads threads, 
         }
     }
 
-    private IEnumerable<RemotePlace> RemotePlaces() =>
-        from g in FiguresOfGroups()
-        from at in PlacesOf(g)
+    private IEnumerable<RemotePosition> RemotePositions() =>
+        from g in Snapshots()
+        from at in PositionsOf(g)
         let leader = at.Partition.Replica?.View.Leader ?? at.Partition.Elsewhere?.View.Leader ?? NodeId.None
         where leader != NodeId.None && leader != env.Node
-        select new RemotePlace(leader, g.Group, at.Place);
+        select new RemotePosition(leader, g.Group, at.Place);
 
     /// <summary>Returns the group's positions in the partitions that exist.</summary>
-    private IEnumerable<(GroupPlace Place, string Topic, HostedPartition Partition)> PlacesOf(GroupFigures group)
+    private IEnumerable<(GroupPlace Place, string Topic, HostedPartition Partition)> PositionsOf(GroupSnapshot group)
     {
         HostedTopics hosted = cluster.Hosted;
         foreach (StoredOffset stored in group.Partitions)
@@ -129,9 +129,9 @@ internal sealed class GroupLags(ReplicaEnvironment env, IBrokerThreads threads, 
     }
 
     /// <summary>Responds to another node's coordinator. Serves one request per node at a time and drops others, which are resent.</summary>
-    public void Tell(NodeId to, PartitionEndsAsked asked)
+    public void OnEndsRequest(NodeId to, PartitionEndsAsked request)
     {
-        if (!_endsBeingTold.TryAdd(to, true))
+        if (!_responding.TryAdd(to, true))
         {
             return;
         }
@@ -139,14 +139,14 @@ internal sealed class GroupLags(ReplicaEnvironment env, IBrokerThreads threads, 
         threads.Start(() =>
         {
             HostedTopics hosted = cluster.Hosted;
-            env.Peers.Send(to, new PartitionEndsTold(asked.Round, [.. asked.Places.Select(p => EndAt(hosted, p))]));
-            _ = _endsBeingTold.TryRemove(to, out _);
+            env.Peers.Send(to, new PartitionEndsTold(request.Round, [.. request.Places.Select(p => EndAt(hosted, p))]));
+            _ = _responding.TryRemove(to, out _);
             return Task.CompletedTask;
         });
     }
 
     /// <summary>Handles another node's report on the partitions that it leads.</summary>
-    public void Take(NodeId from, PartitionEndsTold told) => _remoteEnds.Take(from, told);
+    public void OnEndsResponse(NodeId from, PartitionEndsTold response) => _remoteEnds.OnResponse(from, response);
 
     private static PartitionEnd EndAt(HostedTopics hosted, GroupPlace place) =>
         hosted.Catalog.Find(place.Partition.Topic) is { } topic

@@ -12,7 +12,7 @@ namespace LogBroker.Cluster;
 /// <param name="view">The committed records.</param>
 /// <param name="writer">Writes what changes.</param>
 /// <param name="classic">Converts a classic group when a consumer-protocol member joins.</param>
-/// <param name="beginAnew">Unloads the groups and reloads them after some milliseconds, if an unwritable change cannot be undone.</param>
+/// <param name="reload">Unloads the groups and reloads them after some milliseconds, if an unwritable change cannot be undone.</param>
 internal sealed class GroupMembers(
     ReplicaEnvironment env,
     PartitionReplica replica,
@@ -20,7 +20,7 @@ internal sealed class GroupMembers(
     GroupView view,
     GroupWriter writer,
     ClassicMembers classic,
-    Action<int> beginAnew)
+    Action<int> reload)
 {
     private static readonly GroupEvent TimePassed = new GroupEvent.TimePassed();
     private static readonly GroupEvent TopicsChanged = new GroupEvent.TopicsChanged();
@@ -39,9 +39,9 @@ internal sealed class GroupMembers(
     }
 
     /// <summary>Ends a membership; responds after the commit. Any thread.</summary>
-    public void Leave(string id, string member, int memberEpoch, bool temporarily, Action<BrokerError?> answer) => replica.Post(() =>
+    public void Leave(string id, string member, int memberEpoch, bool temporarily, Action<BrokerError?> response) => replica.Post(() =>
     {
-        BrokerError? error = groups.Refusal(id) ?? writer.Crowded(id);
+        BrokerError? error = groups.Refusal(id) ?? writer.BusyError(id);
         if (error is null && groups.Find(id) is null)
         {
             error = GroupErrors.UnknownMember(id, member);
@@ -49,42 +49,42 @@ internal sealed class GroupMembers(
 
         if (error is not null)
         {
-            answer(error);
+            response(error);
             return;
         }
 
-        Tell(groups.Find(id)!, new GroupEvent.MemberLeft(member, memberEpoch, temporarily), answer, answer);
+        Dispatch(groups.Find(id)!, new GroupEvent.MemberLeft(member, memberEpoch, temporarily), response, response);
     });
 
     /// <summary>A heartbeat of an open stream; in the poll.</summary>
-    public void TakeHeartbeat(MemberStream stream, int memberEpoch, int seen, IReadOnlyList<HeldPartitions>? held)
+    public void OnHeartbeat(MemberStream stream, int memberEpoch, int seen, IReadOnlyList<HeldPartitions>? held)
     {
         if (GroupWith(stream) is { } group)
         {
             GroupPartitionSet? holds = held is null ? null : SetOf(held);
             var heartbeat = new GroupEvent.HeartbeatReceived(stream.Number, stream.Member, memberEpoch, seen, holds);
-            Tell(group, heartbeat, EndsWhenRefused(group, stream));
+            Dispatch(group, heartbeat, EndsWhenRefused(group, stream));
         }
     }
 
     /// <summary>A stream broke; in the poll.</summary>
-    public void TakeClosed(MemberStream stream)
+    public void OnClosed(MemberStream stream)
     {
         if (GroupWith(stream) is { } group)
         {
             group.Streams.Remove(stream.Number);
-            Tell(group, new GroupEvent.StreamClosed(stream.Number, stream.Member));
+            Dispatch(group, new GroupEvent.StreamClosed(stream.Number, stream.Member));
         }
     }
 
     /// <summary>Notifies all groups that topics or partition counts changed.</summary>
-    public void LookAtTopics() => TellAll(TopicsChanged);
+    public void OnTopicsChanged() => DispatchToAll(TopicsChanged);
 
     /// <summary>Restarts session timers: a new coordinator has not received any heartbeats yet.</summary>
-    public void BeginTimes() => TellAll(TimePassed);
+    public void StartTimers() => DispatchToAll(TimePassed);
 
     /// <summary>Fires the group timers that are due.</summary>
-    public void LookAtTimes(long nowMs)
+    public void CheckTimers(long nowMs)
     {
         foreach (CoordinatedGroup group in groups.All.ToArray())
         {
@@ -96,22 +96,22 @@ internal sealed class GroupMembers(
             if (nowMs >= group.WakeAtMs)
             {
                 group.WakeAtMs = long.MaxValue;
-                LookAtTime(group);
+                CheckTimer(group);
             }
 
             groups.WakeAt(group.WakeAtMs);
         }
     }
 
-    private void LookAtTime(CoordinatedGroup group)
+    private void CheckTimer(CoordinatedGroup group)
     {
         if (group.Classic is not null)
         {
-            classic.LookAtTime(group);
+            classic.CheckTimer(group);
         }
         else
         {
-            Tell(group, TimePassed);
+            Dispatch(group, TimePassed);
         }
     }
 
@@ -121,7 +121,7 @@ internal sealed class GroupMembers(
     /// <summary>Opens a member's stream; in the poll.</summary>
     public void Open(MemberStream stream, MemberOpening opening)
     {
-        if ((groups.Refusal(opening.Group) ?? writer.Crowded(opening.Group)) is { } error)
+        if ((groups.Refusal(opening.Group) ?? writer.BusyError(opening.Group)) is { } error)
         {
             stream.End(error);
             return;
@@ -130,24 +130,24 @@ internal sealed class GroupMembers(
         CoordinatedGroup group = groups.FindOrAdd(opening.Group);
         long number = ++_streamsOpened;
         GroupEvent.MemberJoined joined = EventOf(number, opening);
-        if (group.Classic is not null && JudgeFirst(group, joined) is { } refusal)
+        if (group.Classic is not null && TryConvert(group, joined) is { } refusal)
         {
             stream.End(refusal);
-            groups.RemoveIfNothing(group);
+            groups.RemoveIfUnused(group);
             return;
         }
 
         stream.Number = number;
         group.Streams.Add(number, stream);
-        Tell(group, joined, EndsWhenRefused(group, stream));
-        groups.RemoveIfNothing(group);
+        Dispatch(group, joined, EndsWhenRefused(group, stream));
+        groups.RemoveIfUnused(group);
     }
 
     /// <summary>Validates the first consumer-protocol member of a classic group, and converts the group.</summary>
-    private BrokerError? JudgeFirst(CoordinatedGroup group, GroupEvent.MemberJoined joined) =>
+    private BrokerError? TryConvert(CoordinatedGroup group, GroupEvent.MemberJoined joined) =>
         joined.MemberEpoch > 0
             ? GroupErrors.UnknownMember(group.Id, joined.MemberId)
-            : GroupChecks.Facts(joined, groups.Limits).Error ?? classic.GiveOver(group);
+            : GroupChecks.Facts(joined, groups.Limits).Error ?? classic.ConvertToConsumer(group);
 
     private GroupEvent.MemberJoined EventOf(long stream, MemberOpening opening) =>
         new(stream, opening.Member, opening.MemberEpoch)
@@ -190,23 +190,23 @@ internal sealed class GroupMembers(
     /// <param name="group">The group.</param>
     /// <param name="happened">The event.</param>
     /// <param name="refused">Called immediately if the machine rejects the event or its records cannot be written.</param>
-    /// <param name="answer">Called with null after the commit, or with a write error (instead of <paramref name="refused"/>).</param>
-    public void Tell(
-        CoordinatedGroup group, GroupEvent happened, Action<BrokerError>? refused = null, Action<BrokerError?>? answer = null)
+    /// <param name="response">Called with null after the commit, or with a write error (instead of <paramref name="refused"/>).</param>
+    public void Dispatch(
+        CoordinatedGroup group, GroupEvent happened, Action<BrokerError>? refused = null, Action<BrokerError?>? response = null)
     {
         bool isLast = happened is GroupEvent.MemberJoined;
-        while (Apply(group, happened, ref refused, ref answer) is { } change && writer.Write(change) is { } error)
+        while (Apply(group, happened, ref refused, ref response) is { } change && writer.Write(change) is { } error)
         {
             BrokerLog.GroupTooLarge(env.Log, group.Id, error.Message);
             if (isLast)
             {
-                RefuseOnce(error, ref refused, ref answer);
+                RefuseOnce(error, ref refused, ref response);
             }
 
             if (!TryUndo(group))
             {
-                RefuseOnce(error, ref refused, ref answer);
-                beginAnew(LoadAgainMs); // it may happen again
+                RefuseOnce(error, ref refused, ref response);
+                reload(LoadAgainMs); // it may happen again
                 return;
             }
 
@@ -219,24 +219,24 @@ internal sealed class GroupMembers(
         }
     }
 
-    private static void RefuseOnce(BrokerError error, ref Action<BrokerError>? refused, ref Action<BrokerError?>? answer)
+    private static void RefuseOnce(BrokerError error, ref Action<BrokerError>? refused, ref Action<BrokerError?>? response)
     {
-        Action<BrokerError>? told = refused;
-        Action<BrokerError?>? answered = answer;
-        (refused, answer) = (null, null);
+        Action<BrokerError>? onRefused = refused;
+        Action<BrokerError?>? answered = response;
+        (refused, response) = (null, null);
         if (answered is not null)
         {
             answered(error);
         }
         else
         {
-            told?.Invoke(error);
+            onRefused?.Invoke(error);
         }
     }
 
     /// <summary>Applies an event and returns the change to write, or null. After a rejection, no callback is called again.</summary>
     private GroupChange? Apply(
-        CoordinatedGroup group, GroupEvent happened, ref Action<BrokerError>? refused, ref Action<BrokerError?>? answer)
+        CoordinatedGroup group, GroupEvent happened, ref Action<BrokerError>? refused, ref Action<BrokerError?>? response)
     {
         _effects.Clear();
         group.Machine.Apply(happened, env.RunningMs, groups.Topics, _effects);
@@ -246,7 +246,7 @@ internal sealed class GroupMembers(
         if (_effects.Refused is { } refusal)
         {
             refused?.Invoke(refusal);
-            (refused, answer) = (null, null);
+            (refused, response) = (null, null);
         }
 
         MemberMessage[] messages = [.. _effects.Send];
@@ -262,12 +262,12 @@ internal sealed class GroupMembers(
         {
             if (messages.Length > 0)
             {
-                group.Say(() => Say(group, messages));
+                group.AfterCommit(() => Send(group, messages));
             }
 
-            if (answer is not null)
+            if (response is not null)
             {
-                group.Await(answer);
+                group.Await(response);
             }
 
             return null;
@@ -278,10 +278,10 @@ internal sealed class GroupMembers(
         var change = new GroupChange(group, records)
         {
             Apply = () => group.EmptySinceMs = isEpoch ? env.WallClockMs : group.EmptySinceMs,
-            Answer = answer,
-            DeadlineMs = answer is null ? long.MaxValue : env.RunningMs + env.Settings.Groups.CommitMsMax,
+            Callback = response,
+            DeadlineMs = response is null ? long.MaxValue : env.RunningMs + env.Settings.Groups.CommitMsMax,
         };
-        change.Said.Add(() => Say(group, messages));
+        change.Notifications.Add(() => Send(group, messages));
         return change;
     }
 
@@ -299,12 +299,12 @@ internal sealed class GroupMembers(
         long nowMs = env.RunningMs;
         var machine = new GroupMachine(group.Id, groups.Limits, records);
         var streams = new Dictionary<string, (long Stream, int Number)>(StringComparer.Ordinal);
-        foreach (MemberStream stream in group.Streams.Values.Where(s => s.HearsMore).OrderBy(s => s.Number))
+        foreach (MemberStream stream in group.Streams.Values.Where(s => s.AcceptsMore).OrderBy(s => s.Number))
         {
             streams[stream.Member] = (stream.Number, stream.AssignmentsMade); // the newer stream wins; the older one is being closed
         }
 
-        machine.GoOnFrom(group.Machine, streams, nowMs, nowMs + LoadAgainMs);
+        machine.ResumeFrom(group.Machine, streams, nowMs, nowMs + LoadAgainMs);
         group.Machine = machine;
         group.WakeAtMs = nowMs + LoadAgainMs;
         groups.WakeAt(group.WakeAtMs);
@@ -324,9 +324,9 @@ internal sealed class GroupMembers(
         }
 
         IEnumerable<RecordToWrite> written = view.Of(group).Select(r => new RecordToWrite(r.Key, r.Value));
-        IEnumerable<RecordToWrite> onTheirWay = writer.Uncommitted.Where(c => c.Group.Id == group).SelectMany(c => c.Records);
+        IEnumerable<RecordToWrite> pending = writer.Uncommitted.Where(c => c.Group.Id == group).SelectMany(c => c.Records);
         var records = new List<GroupRecord>();
-        foreach (RecordToWrite record in written.Concat(onTheirWay).Where(r => GroupRecord.VersionOf(r.Key) >= GroupRecord.KeyVersionMin))
+        foreach (RecordToWrite record in written.Concat(pending).Where(r => GroupRecord.VersionOf(r.Key) >= GroupRecord.KeyVersionMin))
         {
             Result<GroupRecord> read = GroupRecord.Read(record.Key, record.Value, record.Value is null);
             if (!read.IsOk)
@@ -340,7 +340,7 @@ internal sealed class GroupMembers(
         return records;
     }
 
-    private static void Say(CoordinatedGroup group, MemberMessage[] messages)
+    private static void Send(CoordinatedGroup group, MemberMessage[] messages)
     {
         foreach (MemberMessage message in messages)
         {
@@ -354,17 +354,17 @@ internal sealed class GroupMembers(
                 group.Streams.Remove(message.Stream);
             }
 
-            stream.Tell(message);
+            stream.Send(message);
         }
     }
 
-    private void TellAll(GroupEvent happened)
+    private void DispatchToAll(GroupEvent happened)
     {
         foreach (CoordinatedGroup group in groups.All.ToArray())
         {
             if (groups.IsServing && group.Machine.MembersCount > 0)
             {
-                Tell(group, happened); // an oversized change may unload the groups
+                Dispatch(group, happened); // an oversized change may unload the groups
             }
         }
     }

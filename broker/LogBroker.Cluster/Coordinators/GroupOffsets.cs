@@ -13,40 +13,40 @@ internal sealed class GroupOffsets(ReplicaEnvironment env, PartitionReplica repl
     /// <param name="commit">The commit, with validated fields.</param>
     /// <param name="topics">The topic's id per offset.</param>
     /// <param name="errors">Per offset, why it must not be stored, or null.</param>
-    /// <param name="answer">Called with null, or with an error for the whole commit.</param>
-    public void Commit(OffsetCommit commit, TopicId[] topics, BrokerError?[] errors, Action<BrokerError?> answer) => replica.Post(() =>
+    /// <param name="response">Called with null, or with an error for the whole commit.</param>
+    public void Commit(OffsetCommit commit, TopicId[] topics, BrokerError?[] errors, Action<BrokerError?> response) => replica.Post(() =>
     {
         BrokerError? error = groups.Refusal(commit.Group)
-            ?? writer.Crowded(commit.Group)
-            ?? Judge(commit, topics, errors);
+            ?? writer.BusyError(commit.Group)
+            ?? Validate(commit, topics, errors);
         if (error is not null || errors.All(e => e is not null))
         {
-            answer(error);
+            response(error);
             return;
         }
 
-        Store(commit.Group, commit.Offsets, topics, errors, answer);
+        Store(commit.Group, commit.Offsets, topics, errors, response);
     });
 
     /// <summary>The same for a Kafka client, by Kafka's rules.</summary>
-    public void Commit(ClassicCommit commit, TopicId[] topics, BrokerError?[] errors, Action<KafkaError> answer) => replica.Post(() =>
+    public void Commit(ClassicCommit commit, TopicId[] topics, BrokerError?[] errors, Action<KafkaError> response) => replica.Post(() =>
     {
-        KafkaError refused = (groups.Refusal(commit.Group) ?? writer.Crowded(commit.Group)) is { } error
+        KafkaError refused = (groups.Refusal(commit.Group) ?? writer.BusyError(commit.Group)) is { } error
             ? CoordinatorErrors.OfCommit(error)
-            : groups.Find(commit.Group) is { } group ? group.JudgeCommit(commit, env.RunningMs)
+            : groups.Find(commit.Group) is { } group ? group.ValidateCommit(commit, env.RunningMs)
             : commit.Generation < 0 ? KafkaError.None
             : KafkaError.GroupIdNotFound;
         if (refused != KafkaError.None || errors.All(e => e is not null))
         {
-            answer(refused);
+            response(refused);
             return;
         }
 
-        Store(commit.Group, commit.Offsets, topics, errors, e => answer(CoordinatorErrors.OfCommit(e)));
+        Store(commit.Group, commit.Offsets, topics, errors, e => response(CoordinatorErrors.OfCommit(e)));
     });
 
     private void Store(
-        string id, IReadOnlyList<OffsetToStore> offsets, TopicId[] topics, BrokerError?[] errors, Action<BrokerError?> answer)
+        string id, IReadOnlyList<OffsetToStore> offsets, TopicId[] topics, BrokerError?[] errors, Action<BrokerError?> response)
     {
         long nowMs = env.WallClockMs;
         var entries = new List<(TopicPartition, CommittedEntry?)>(errors.Length);
@@ -60,7 +60,7 @@ internal sealed class GroupOffsets(ReplicaEnvironment env, PartitionReplica repl
             }
         }
 
-        Store(groups.FindOrAdd(id), entries, answer);
+        Store(groups.FindOrAdd(id), entries, response);
         env.Metrics.OffsetCommits.Add(entries.Count);
     }
 
@@ -70,19 +70,19 @@ internal sealed class GroupOffsets(ReplicaEnvironment env, PartitionReplica repl
         string member,
         int memberEpoch,
         IReadOnlyList<TopicPartition>? partitions,
-        Action<Result<StoredOffset[]>> answer) => replica.Post(() =>
+        Action<Result<StoredOffset[]>> response) => replica.Post(() =>
     {
         CoordinatedGroup? group = groups.Find(id);
         bool isFree = member.Length == 0 || group is null or { Classic: not null };
-        BrokerError? notMember = isFree ? null : group!.Machine.JudgeCommit(member, memberEpoch);
+        BrokerError? notMember = isFree ? null : group!.Machine.ValidateCommit(member, memberEpoch);
         if ((groups.Refusal(id) ?? notMember) is { } error)
         {
-            answer(error);
+            response(error);
             return;
         }
 
-        IEnumerable<TopicPartition> asked = partitions ?? (IEnumerable<TopicPartition>?)group?.Offsets.Keys ?? [];
-        IEnumerable<StoredOffset> stored = asked.Select(p => StoredOf(group, p));
+        IEnumerable<TopicPartition> requested = partitions ?? (IEnumerable<TopicPartition>?)group?.Offsets.Keys ?? [];
+        IEnumerable<StoredOffset> stored = requested.Select(p => StoredOf(group, p));
         if (partitions is null)
         {
             stored = stored.Where(s => s.IsCommitted)
@@ -90,25 +90,25 @@ internal sealed class GroupOffsets(ReplicaEnvironment env, PartitionReplica repl
                 .ThenBy(s => s.Partition.Partition);
         }
 
-        answer(stored.ToArray());
+        response(stored.ToArray());
     });
 
     /// <summary>Sets or deletes offsets of an empty group, and responds after the commit. Any thread.</summary>
     public void Alter(
         string id, IReadOnlyList<OffsetTarget> targets, TopicId[] topics, bool validateOnly,
-        Action<Result<OffsetChange[]>> answer) => replica.Post(() =>
+        Action<Result<OffsetChange[]>> response) => replica.Post(() =>
     {
         CoordinatedGroup? group = groups.Find(id);
-        if ((groups.Refusal(id) ?? writer.Crowded(id) ?? group?.RequireEmpty()) is { } error)
+        if ((groups.Refusal(id) ?? writer.BusyError(id) ?? group?.RequireEmpty()) is { } error)
         {
-            answer(error);
+            response(error);
             return;
         }
 
         OffsetChange[] changes = [.. targets.Select(t => new OffsetChange(t.Partition, StoredOf(group, t.Partition).Offset, t.Offset))];
         if (validateOnly || changes.Length == 0)
         {
-            answer(changes);
+            response(changes);
             return;
         }
 
@@ -120,16 +120,16 @@ internal sealed class GroupOffsets(ReplicaEnvironment env, PartitionReplica repl
             entries.Add((targets[i].Partition, offset < 0 ? null : new CommittedEntry(offset, -1, "", nowMs, topics[i])));
         }
 
-        Store(groups.FindOrAdd(id), entries, e => answer(e is null ? changes : e));
+        Store(groups.FindOrAdd(id), entries, e => response(e is null ? changes : e));
     });
 
     /// <summary>Deletes an empty group, and responds after the commit. Any thread.</summary>
-    public void Delete(string id, bool validateOnly, Action<BrokerError?> answer) =>
-        replica.Post(() => DeleteNow(id, validateOnly, answer));
+    public void Delete(string id, bool validateOnly, Action<BrokerError?> response) =>
+        replica.Post(() => DeleteNow(id, validateOnly, response));
 
     /// <summary>Deletes offsets of topics that no member subscribes to, and responds after the commit. Any thread.</summary>
     public void Forget(
-        string id, IReadOnlyList<TopicPartition> partitions, Action<(KafkaError, KafkaError[])> answer) => replica.Post(() =>
+        string id, IReadOnlyList<TopicPartition> partitions, Action<(KafkaError, KafkaError[])> response) => replica.Post(() =>
     {
         CoordinatedGroup? group = groups.Find(id);
         KafkaError refused = groups.Refusal(id) is { } error ? CoordinatorErrors.Of(error)
@@ -138,7 +138,7 @@ internal sealed class GroupOffsets(ReplicaEnvironment env, PartitionReplica repl
             : KafkaError.None;
         if (refused != KafkaError.None)
         {
-            answer((refused, []));
+            response((refused, []));
             return;
         }
 
@@ -155,11 +155,11 @@ internal sealed class GroupOffsets(ReplicaEnvironment env, PartitionReplica repl
 
         if (gone.Count == 0)
         {
-            answer((KafkaError.None, codes));
+            response((KafkaError.None, codes));
             return;
         }
 
-        Store(group, gone, e => answer((CoordinatorErrors.Of(e), e is null ? codes : [])));
+        Store(group, gone, e => response((CoordinatorErrors.Of(e), e is null ? codes : [])));
     });
 
     /// <summary>Deletes expired offsets, and groups that have nothing left. Any thread.</summary>
@@ -171,13 +171,13 @@ internal sealed class GroupOffsets(ReplicaEnvironment env, PartitionReplica repl
         }
     });
 
-    private void DeleteNow(string id, bool validateOnly, Action<BrokerError?> answer)
+    private void DeleteNow(string id, bool validateOnly, Action<BrokerError?> response)
     {
         CoordinatedGroup? group = groups.Find(id);
         BrokerError? error = groups.Refusal(id) ?? (group is null ? GroupErrors.Unknown(id) : group.RequireEmpty());
         if (error is not null || validateOnly)
         {
-            answer(error);
+            response(error);
         }
         else if (group!.Pending.Count > 0)
         {
@@ -185,17 +185,17 @@ internal sealed class GroupOffsets(ReplicaEnvironment env, PartitionReplica repl
             {
                 if (e is null)
                 {
-                    DeleteNow(id, validateOnly, answer); // also deletes what the pending changes wrote
+                    DeleteNow(id, validateOnly, response); // also deletes what the pending changes wrote
                 }
                 else
                 {
-                    answer(e);
+                    response(e);
                 }
             });
         }
         else
         {
-            Remove(group, answer);
+            Remove(group, response);
         }
     }
 
@@ -203,25 +203,25 @@ internal sealed class GroupOffsets(ReplicaEnvironment env, PartitionReplica repl
     /// Deletes all records of a group that has no pending changes. New requests see it as gone immediately, and their records are written
     /// after the tombstones.
     /// </summary>
-    private void Remove(CoordinatedGroup group, Action<BrokerError?>? answer)
+    private void Remove(CoordinatedGroup group, Action<BrokerError?>? response)
     {
         RecordToWrite[] records =
         [
             .. group.Offsets.Keys.Select(p => new RecordToWrite(OffsetRecord.Key(group.Id, p), null)),
-            .. group.Forget(),
+            .. group.Tombstones(),
         ];
         var change = new GroupChange(group, records)
         {
-            Answer = answer,
-            DeadlineMs = answer is null ? long.MaxValue : env.RunningMs + env.Settings.Groups.CommitMsMax,
+            Callback = response,
+            DeadlineMs = response is null ? long.MaxValue : env.RunningMs + env.Settings.Groups.CommitMsMax,
         };
         if (records.Length == 0)
         {
-            change.AnswerWith(null);
+            change.Complete(null);
         }
         else if (writer.Write(change) is { } error)
         {
-            change.AnswerWith(error);
+            change.Complete(error);
             return;
         }
 
@@ -230,7 +230,7 @@ internal sealed class GroupOffsets(ReplicaEnvironment env, PartitionReplica repl
     }
 
     /// <summary>Returns an error for the whole commit, or null. Partitions that the member does not own get their own errors.</summary>
-    private BrokerError? Judge(OffsetCommit commit, TopicId[] topics, BrokerError?[] errors)
+    private BrokerError? Validate(OffsetCommit commit, TopicId[] topics, BrokerError?[] errors)
     {
         CoordinatedGroup? group = groups.Find(commit.Group);
         if (group is null)
@@ -243,14 +243,14 @@ internal sealed class GroupOffsets(ReplicaEnvironment env, PartitionReplica repl
             return commit.Member.Length == 0 ? group.RequireEmpty() : GroupErrors.UnknownMember(commit.Group, commit.Member);
         }
 
-        if (group.Machine.JudgeCommit(commit.Member, commit.MemberEpoch) is { } refused)
+        if (group.Machine.ValidateCommit(commit.Member, commit.MemberEpoch) is { } refused)
         {
             return refused;
         }
 
         for (int i = 0; i < errors.Length; i++)
         {
-            errors[i] ??= group.Machine.JudgeCommit(
+            errors[i] ??= group.Machine.ValidateCommit(
                 commit.Member, new PartitionId(topics[i], commit.Offsets[i].Partition.Partition));
         }
 
@@ -259,7 +259,7 @@ internal sealed class GroupOffsets(ReplicaEnvironment env, PartitionReplica repl
 
     /// <summary>Writes offsets, or tombstones for null entries. They take effect when committed.</summary>
     private void Store(
-        CoordinatedGroup group, List<(TopicPartition Partition, CommittedEntry? Entry)> entries, Action<BrokerError?>? answer)
+        CoordinatedGroup group, List<(TopicPartition Partition, CommittedEntry? Entry)> entries, Action<BrokerError?>? response)
     {
         RecordToWrite[] records =
         [
@@ -268,8 +268,8 @@ internal sealed class GroupOffsets(ReplicaEnvironment env, PartitionReplica repl
         ];
         var change = new GroupChange(group, records)
         {
-            Answer = answer,
-            DeadlineMs = answer is null ? long.MaxValue : env.RunningMs + env.Settings.Groups.CommitMsMax,
+            Callback = response,
+            DeadlineMs = response is null ? long.MaxValue : env.RunningMs + env.Settings.Groups.CommitMsMax,
             Apply = () =>
             {
                 foreach ((TopicPartition partition, CommittedEntry? entry) in entries)
@@ -287,8 +287,8 @@ internal sealed class GroupOffsets(ReplicaEnvironment env, PartitionReplica repl
         };
         if (writer.Write(change) is { } error)
         {
-            change.AnswerWith(error);
-            groups.RemoveIfNothing(group);
+            change.Complete(error);
+            groups.RemoveIfUnused(group);
         }
     }
 
@@ -334,11 +334,11 @@ internal sealed class GroupOffsets(ReplicaEnvironment env, PartitionReplica repl
             bool goes = isEmpty && isExpiry && gone.Count == group.Offsets.Count && group.EmptySinceMs <= beforeMs;
             if (goes)
             {
-                Remove(group, answer: null);
+                Remove(group, response: null);
             }
             else if (gone.Count > 0)
             {
-                Store(group, gone, answer: null);
+                Store(group, gone, response: null);
             }
         }
     }

@@ -98,7 +98,7 @@ internal sealed class GroupView(ReplicaEnvironment env, PartitionReplica replica
 
         if (!HasAll(upTo))
         {
-            replica.Table.AskForWhole();
+            replica.Table.RequestWatermark();
             return false;
         }
 
@@ -109,7 +109,7 @@ internal sealed class GroupView(ReplicaEnvironment env, PartitionReplica replica
 
     /// <summary>True when nothing is known to be committed at or after the offset.</summary>
     private bool HasAll(Offset upTo) => upTo == replica.Log.Bounds.HighWatermark
-        && (replica.View.Serves || (replica.View.Leader != env.Node && replica.Distance.BehindMs == 0));
+        && (replica.View.Serves || (replica.View.Leader != env.Node && replica.Lag.BehindMs == 0));
 
     /// <summary>All live records, those of one group together.</summary>
     public IEnumerable<LiveRecord> All() => Under([]);

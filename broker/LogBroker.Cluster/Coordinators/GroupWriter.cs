@@ -11,7 +11,7 @@ namespace LogBroker.Cluster;
 /// <param name="replica">The partition's replica.</param>
 /// <param name="groups">The groups.</param>
 /// <param name="lost">Unloads the groups when the in-memory state is ahead of what is known to be committed.</param>
-internal sealed class GroupWriter(ReplicaEnvironment env, PartitionReplica replica, ServedGroups groups, Action lost) : IProduceSink
+internal sealed class GroupWriter(ReplicaEnvironment env, PartitionReplica replica, ServedGroups groups, Action lost) : IProduceCallback
 {
     private const int BatchBytesAim = 1024 * 1024;
     private const int RetryMs = 100;
@@ -68,7 +68,7 @@ internal sealed class GroupWriter(ReplicaEnvironment env, PartitionReplica repli
     }
 
     /// <summary>Returns a Busy error while the queue is full, else null.</summary>
-    public BrokerError? Crowded(string group) => _waitingBytes >= env.Settings.Groups.WaitingBytesMax
+    public BrokerError? BusyError(string group) => _waitingBytes >= env.Settings.Groups.WaitingBytesMax
         ? GroupErrors.Busy(group, _waitingBytes, env.Settings.Groups.WaitingBytesMax)
         : null;
 
@@ -113,11 +113,11 @@ internal sealed class GroupWriter(ReplicaEnvironment env, PartitionReplica repli
                 change.Apply?.Invoke();
             }
 
-            change.AnswerWith(null);
-            change.Said.ForEach(say => say());
+            change.Complete(null);
+            change.Notifications.ForEach(notify => notify());
             if (isOurs)
             {
-                groups.RemoveIfNothing(change.Group);
+                groups.RemoveIfUnused(change.Group);
             }
         }
 
@@ -146,23 +146,23 @@ internal sealed class GroupWriter(ReplicaEnvironment env, PartitionReplica repli
         foreach (GroupChange change in changes)
         {
             bool isUnknown = error.Code == ErrorCode.OutcomeUnknown;
-            change.AnswerWith(isUnknown
+            change.Complete(isUnknown
                 ? GroupErrors.OutcomeUnknown(change.Group.Id, "the leadership was lost")
                 : groups.RefusalBy(replica.View, change.Group.Id));
         }
 
-        if (groups.Stage != CoordinatorStage.Resting)
+        if (groups.Stage != CoordinatorStage.Unloaded)
         {
             lost();
         }
     }
 
     /// <summary>Fails all queued changes; nothing more is written.</summary>
-    public void GiveUp()
+    public void FailQueued()
     {
         foreach (GroupChange change in _waiting)
         {
-            change.AnswerWith(groups.WhyNotServed(change.Group.Id));
+            change.Complete(groups.WhyNotServed(change.Group.Id));
         }
 
         _waiting.Clear();
@@ -170,16 +170,16 @@ internal sealed class GroupWriter(ReplicaEnvironment env, PartitionReplica repli
     }
 
     /// <summary>Fails requests that timed out, and recomputes the next wake-up time.</summary>
-    public void LookAtTimes(long nowMs)
+    public void CheckTimers(long nowMs)
     {
         groups.WakeAtMs = nowMs < _retryAtMs ? _retryAtMs : long.MaxValue;
         foreach (GroupChange change in Uncommitted)
         {
-            if (change.Answer is not null && nowMs >= change.DeadlineMs)
+            if (change.Callback is not null && nowMs >= change.DeadlineMs)
             {
-                change.AnswerWith(GroupErrors.OutcomeUnknown(change.Group.Id, "is not yet replicated to a majority"));
+                change.Complete(GroupErrors.OutcomeUnknown(change.Group.Id, "is not yet replicated to a majority"));
             }
-            else if (change.Answer is not null)
+            else if (change.Callback is not null)
             {
                 groups.WakeAt(change.DeadlineMs);
             }

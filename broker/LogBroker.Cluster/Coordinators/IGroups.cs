@@ -13,7 +13,7 @@ public interface IGroups
     IClassicGroups Classic { get; }
 
     /// <summary>Finds a group's coordinator. The first call makes the controller create the offsets topic.</summary>
-    ValueTask<Result<CoordinatorPlace>> FindCoordinator(string group, CancellationToken cancellation);
+    ValueTask<Result<CoordinatorLocation>> FindCoordinator(string group, CancellationToken cancellation);
 
     /// <summary>
     /// Starts or resumes a membership. All results, including rejections, go to the sink, which is called on broker threads, one call at a
@@ -23,7 +23,7 @@ public interface IGroups
     IMembership Join(MemberOpening opening, IMemberSink sink);
 
     /// <summary>Starts or renews the membership of a member that polls instead of streaming. It leaves with <see cref="Leave"/>.</summary>
-    ValueTask<Result<HeartbeatAnswer>> Heartbeat(MemberHeartbeat heartbeat, CancellationToken cancellation);
+    ValueTask<Result<MemberHeartbeatResult>> Heartbeat(MemberHeartbeat heartbeat, CancellationToken cancellation);
 
     /// <summary>Ends a membership immediately; null, or UnknownMember, FencedMemberEpoch and the like. Durable when it returns.</summary>
     ValueTask<BrokerError?> Leave(string group, string member, int memberEpoch, bool temporarily, CancellationToken cancellation);
@@ -62,7 +62,7 @@ public interface IGroups
 /// <param name="Address">HOST:PORT for clients, or "" when it is not known.</param>
 /// <param name="Partition">The partition of <c>__consumer_offsets</c>.</param>
 /// <param name="LeaderEpoch">Its leader's epoch.</param>
-public sealed record CoordinatorPlace(NodeId Node, string Address, int Partition, Epoch LeaderEpoch);
+public sealed record CoordinatorLocation(NodeId Node, string Address, int Partition, Epoch LeaderEpoch);
 
 /// <summary>An offset to store.</summary>
 /// <param name="Partition">The partition.</param>

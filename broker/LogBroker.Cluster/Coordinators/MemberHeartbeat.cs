@@ -48,4 +48,4 @@ public sealed record MemberHeartbeat(string Group, string Member, int MemberEpoc
 /// <param name="MemberEpoch">Its epoch from now on.</param>
 /// <param name="HeartbeatIntervalMs">How long to wait until the next request.</param>
 /// <param name="Assignment">The full assignment; null if unchanged.</param>
-public sealed record HeartbeatAnswer(int MemberEpoch, int HeartbeatIntervalMs, IReadOnlyList<GroupTopicPartitions>? Assignment);
+public sealed record MemberHeartbeatResult(int MemberEpoch, int HeartbeatIntervalMs, IReadOnlyList<GroupTopicPartitions>? Assignment);

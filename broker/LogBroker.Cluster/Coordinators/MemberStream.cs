@@ -118,21 +118,21 @@ internal sealed class MemberStream(PartitionReplica replica, GroupMembers member
     public int AssignmentsMade { get; set; }
 
     /// <summary>False once a classic join's stream has its single assignment.</summary>
-    public bool HearsMore => AssignmentsMade == 0 || sink is not AdoptedMembers.JoinSink;
+    public bool AcceptsMore => AssignmentsMade == 0 || sink is not AdoptedMembers.JoinSink;
 
     public void Heartbeat(int memberEpoch, int seen, IReadOnlyList<HeldPartitions>? held) =>
-        replica.Post(() => members.TakeHeartbeat(this, memberEpoch, seen, held));
+        replica.Post(() => members.OnHeartbeat(this, memberEpoch, seen, held));
 
     public void Close() => replica.Post(() =>
     {
         if (!_hasEnded)
         {
             _hasEnded = true;
-            members.TakeClosed(this);
+            members.OnClosed(this);
         }
     });
 
-    public void Tell(MemberMessage message)
+    public void Send(MemberMessage message)
     {
         if (_hasEnded)
         {

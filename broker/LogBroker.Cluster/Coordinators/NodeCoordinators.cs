@@ -9,15 +9,15 @@ namespace LogBroker.Cluster;
 /// </summary>
 internal sealed class NodeCoordinators(ReplicaEnvironment env, ClusterView cluster)
 {
-    private const int CareMs = 1_000;
+    private const int MaintenanceMs = 1_000;
 
-    private readonly TakeoverLine _takeovers = new(env.Log);
+    private readonly TakeoverSummary _takeovers = new(env.Log);
     private KnownTopics _topics = new(HostedTopics.None, [], GroupTopics.Empty);
     private bool _areTopicsKnown;
 
     // Owned by the tick thread.
-    private GroupTopics _topicsTold = GroupTopics.Empty;
-    private long _caredMs;
+    private GroupTopics _notifiedTopics = GroupTopics.Empty;
+    private long _maintainedMs;
     private long _expiredMs;
 
     /// <summary>All coordinators, including those that are unloaded because another node leads their partition.</summary>
@@ -28,7 +28,7 @@ internal sealed class NodeCoordinators(ReplicaEnvironment env, ClusterView clust
         hosted.Find(OffsetsTopic.Name)?.Partitions.Select(p => p.Replica?.Companion).OfType<GroupCoordinator>() ?? [];
 
     /// <summary>Attaches a coordinator to a replica of the offsets topic, before its first poll.</summary>
-    public void Accompany(PartitionReplica replica)
+    public void Attach(PartitionReplica replica)
     {
         if (replica.Topic.Name == OffsetsTopic.Name)
         {
@@ -37,7 +37,7 @@ internal sealed class NodeCoordinators(ReplicaEnvironment env, ClusterView clust
     }
 
     /// <summary>Signals that the hosted topics match the metadata log, and wakes the coordinators that waited for this.</summary>
-    public void KnowTopics()
+    public void OnTopicsKnown()
     {
         if (!_areTopicsKnown)
         {
@@ -58,12 +58,12 @@ internal sealed class NodeCoordinators(ReplicaEnvironment env, ClusterView clust
         }
 
         GroupTopics? topics = Topics();
-        bool isOther = topics is not null && !ReferenceEquals(topics, _topicsTold);
-        _topicsTold = topics ?? _topicsTold;
+        bool isOther = topics is not null && !ReferenceEquals(topics, _notifiedTopics);
+        _notifiedTopics = topics ?? _notifiedTopics;
         long nowMs = env.RunningMs;
         _takeovers.Tick(nowMs);
-        bool cares = nowMs - _caredMs >= CareMs;
-        _caredMs = cares ? nowMs : _caredMs;
+        bool maintains = nowMs - _maintainedMs >= MaintenanceMs;
+        _maintainedMs = maintains ? nowMs : _maintainedMs;
         bool expires = nowMs - _expiredMs >= env.Settings.Groups.OffsetsCheckMs;
         _expiredMs = expires ? nowMs : _expiredMs;
         foreach (HostedPartition partition in offsets.Partitions)
@@ -75,7 +75,7 @@ internal sealed class NodeCoordinators(ReplicaEnvironment env, ClusterView clust
 
             if (isOther)
             {
-                coordinator.LookAtTopics();
+                coordinator.OnTopicsChanged();
             }
 
             if (expires)
@@ -83,9 +83,9 @@ internal sealed class NodeCoordinators(ReplicaEnvironment env, ClusterView clust
                 coordinator.Offsets.Expire();
             }
 
-            if (cares && coordinator.NeedsCare)
+            if (maintains && coordinator.NeedsMaintenance)
             {
-                coordinator.Post(coordinator.Care);
+                coordinator.Post(coordinator.Maintain);
             }
             else if (nowMs >= coordinator.WakeAtMs)
             {

@@ -6,15 +6,15 @@ namespace LogBroker.Cluster;
 internal sealed class OffsetsTopicCreation(
     ReplicaEnvironment env, ClusterView cluster, Controller controller, TopicCommands topics, TickWatches watches)
 {
-    private const int AskControllerMax = 5;
-    private const int AskControllerWaitMs = 1_000;
+    private const int AttemptsMax = 5;
+    private const int AttemptWaitMs = 1_000;
 
     private bool IsKnown => cluster.Hosted.Find(OffsetsTopic.Name) is not null;
 
     /// <summary>Has the controller create the topic, and waits, with a timeout, until this node knows it. Null on success.</summary>
     public async ValueTask<BrokerError?> Ensure(CancellationToken cancellation)
     {
-        for (int attempt = 0; attempt < AskControllerMax && !IsKnown; attempt++)
+        for (int attempt = 0; attempt < AttemptsMax && !IsKnown; attempt++)
         {
             NodeId leader = cluster.Metadata.Replica.View.Leader;
             if (leader == env.Node || env.IsAlone)
@@ -31,7 +31,7 @@ internal sealed class OffsetsTopicCreation(
                     env.Peers.Send(leader, new OffsetsTopicAsked());
                 }
 
-                await watches.Until(() => IsKnown, AskControllerWaitMs).WaitAsync(cancellation);
+                await watches.Until(() => IsKnown, AttemptWaitMs).WaitAsync(cancellation);
             }
         }
 
@@ -50,7 +50,7 @@ internal sealed class OffsetsTopicCreation(
                 return true;
             }
 
-            BrokerError? error = TopicChecks.Room(cluster.Hosted.PartitionCount, planned.PartitionCount) ?? await topics.Add(planned);
+            BrokerError? error = TopicChecks.Capacity(cluster.Hosted.PartitionCount, planned.PartitionCount) ?? await topics.Add(planned);
             return error is null ? true : error;
         });
         return created.Error;

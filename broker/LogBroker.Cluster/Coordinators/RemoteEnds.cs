@@ -3,7 +3,7 @@ using LogBroker.Protocol;
 namespace LogBroker.Cluster;
 
 /// <summary>A group's position in a partition that another node leads.</summary>
-internal readonly record struct RemotePlace(NodeId Leader, string Group, GroupPlace Place);
+internal readonly record struct RemotePosition(NodeId Leader, string Group, GroupPlace Place);
 
 /// <summary>
 /// Caches, for lag metrics, the end offsets that other nodes report for partitions they lead. A scrape sends new requests, at most once a
@@ -11,56 +11,56 @@ internal readonly record struct RemotePlace(NodeId Leader, string Group, GroupPl
 /// </summary>
 internal sealed class RemoteEnds(ReplicaEnvironment env)
 {
-    private const int AskMsMin = 1_000;
+    private const int RequestMsMin = 1_000;
 
     /// <summary>Entries expire after this time, which is longer than a scrape interval.</summary>
     private const int KnownMsMax = 300_000;
 
     private readonly Lock _lock = new();
-    private readonly Dictionary<(string Group, PartitionId Partition), Told> _told = [];
+    private readonly Dictionary<(string Group, PartitionId Partition), Report> _reports = [];
     private readonly Dictionary<NodeId, Round> _rounds = [];
-    private long _askedMs = -AskMsMin;
+    private long _requestedMs = -RequestMsMin;
     private long _round;
 
     /// <summary>Sends one request to each leader. Positions that do not fit are requested in later rounds.</summary>
     /// <param name="places">Enumerated only when a request is due.</param>
-    public void Ask(IEnumerable<RemotePlace> places)
+    public void Request(IEnumerable<RemotePosition> places)
     {
-        var asked = new List<(NodeId Leader, PartitionEndsAsked Message)>();
+        var requests = new List<(NodeId Leader, PartitionEndsAsked Message)>();
         lock (_lock)
         {
             long nowMs = env.RunningMs;
-            if (nowMs - _askedMs < AskMsMin)
+            if (nowMs - _requestedMs < RequestMsMin)
             {
                 return;
             }
 
-            (_askedMs, _round) = (nowMs, _round + 1);
-            foreach (KeyValuePair<(string, PartitionId), Told> old in _told.Where(t => nowMs - t.Value.AtMs > KnownMsMax).ToArray())
+            (_requestedMs, _round) = (nowMs, _round + 1);
+            foreach (KeyValuePair<(string, PartitionId), Report> old in _reports.Where(t => nowMs - t.Value.AtMs > KnownMsMax).ToArray())
             {
-                _told.Remove(old.Key);
+                _reports.Remove(old.Key);
             }
 
-            foreach (IGrouping<NodeId, RemotePlace> ofLeader in places.GroupBy(p => p.Leader))
+            foreach (IGrouping<NodeId, RemotePosition> ofLeader in places.GroupBy(p => p.Leader))
             {
-                RemotePlace[] some = [.. ofLeader.OrderBy(ToldAtMs).Take(PartitionEndsAsked.PlacesMax)];
+                RemotePosition[] some = [.. ofLeader.OrderBy(ReportedAtMs).Take(PartitionEndsAsked.PlacesMax)];
                 _rounds[ofLeader.Key] = new Round(_round, some);
-                asked.Add((ofLeader.Key, new PartitionEndsAsked(_round, [.. some.Select(p => p.Place)])));
+                requests.Add((ofLeader.Key, new PartitionEndsAsked(_round, [.. some.Select(p => p.Place)])));
             }
         }
 
-        foreach ((NodeId leader, PartitionEndsAsked message) in asked)
+        foreach ((NodeId leader, PartitionEndsAsked message) in requests)
         {
             env.Peers.Send(leader, message);
         }
     }
 
     /// <summary>Handles a response. Unsolicited responses and those of earlier rounds are ignored.</summary>
-    public void Take(NodeId from, PartitionEndsTold told)
+    public void OnResponse(NodeId from, PartitionEndsTold report)
     {
         lock (_lock)
         {
-            if (!_rounds.TryGetValue(from, out Round? round) || round.Number != told.Round || round.Places.Length != told.Ends.Count)
+            if (!_rounds.TryGetValue(from, out Round? round) || round.Number != report.Round || round.Places.Length != report.Ends.Count)
             {
                 return;
             }
@@ -68,10 +68,10 @@ internal sealed class RemoteEnds(ReplicaEnvironment env)
             _rounds.Remove(from);
             for (int i = 0; i < round.Places.Length; i++)
             {
-                if (told.Ends[i].LogStart != Offset.None)
+                if (report.Ends[i].LogStart != Offset.None)
                 {
-                    RemotePlace place = round.Places[i];
-                    _told[(place.Group, place.Place.Partition)] = new Told(place.Place.Next, told.Ends[i], env.RunningMs);
+                    RemotePosition place = round.Places[i];
+                    _reports[(place.Group, place.Place.Partition)] = new Report(place.Place.Next, report.Ends[i], env.RunningMs);
                 }
             }
         }
@@ -82,16 +82,16 @@ internal sealed class RemoteEnds(ReplicaEnvironment env)
     {
         lock (_lock)
         {
-            return _told.TryGetValue((group, partition), out Told told) && env.RunningMs - told.AtMs <= KnownMsMax
-                ? (told.Next, told.End)
+            return _reports.TryGetValue((group, partition), out Report report) && env.RunningMs - report.AtMs <= KnownMsMax
+                ? (report.Next, report.End)
                 : null;
         }
     }
 
-    private long ToldAtMs(RemotePlace place) =>
-        _told.TryGetValue((place.Group, place.Place.Partition), out Told told) ? told.AtMs : long.MinValue;
+    private long ReportedAtMs(RemotePosition place) =>
+        _reports.TryGetValue((place.Group, place.Place.Partition), out Report report) ? report.AtMs : long.MinValue;
 
-    private readonly record struct Told(Offset Next, PartitionEnd End, long AtMs);
+    private readonly record struct Report(Offset Next, PartitionEnd End, long AtMs);
 
-    private sealed record Round(long Number, RemotePlace[] Places);
+    private sealed record Round(long Number, RemotePosition[] Places);
 }

@@ -6,7 +6,7 @@ namespace LogBroker.Cluster;
 internal enum CoordinatorStage
 {
     /// <summary>This node does not lead the partition.</summary>
-    Resting,
+    Unloaded,
 
     /// <summary>It leads the partition and is loading the groups.</summary>
     Loading,
@@ -81,10 +81,10 @@ internal sealed class ServedGroups(
     public void Remove(CoordinatedGroup group) => _groups.Remove(group.Id);
 
     /// <summary>Removes a placeholder group for which nothing was ever written.</summary>
-    public void RemoveIfNothing(CoordinatedGroup group)
+    public void RemoveIfUnused(CoordinatedGroup group)
     {
         bool isNothing = group.Pending.Count == 0 && group.Offsets.Count == 0 && group.Streams.Count == 0 && group.Machine.Epoch == 0
-            && group.Classic is null or { IsNothing: true };
+            && group.Classic is null or { IsUnused: true };
         if (isNothing && Find(group.Id) == group)
         {
             Remove(group);

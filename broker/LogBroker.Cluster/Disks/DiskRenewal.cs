@@ -29,7 +29,7 @@ internal sealed class DiskRenewal(
         }
 
         OwnDisk disk = env.Peers.Disks!.Own;
-        if (disk.Accuser != NodeId.None)
+        if (disk.StaleReporter != NodeId.None)
         {
             if (!_isRenewing)
             {
@@ -41,20 +41,20 @@ internal sealed class DiskRenewal(
         }
 
         _isRenewing = false;
-        var witnesses = new DiskWitnesses(env.Node, env.Peers.Nodes!.Peers.Others, [], NodeId.None);
-        if (!disk.MaySpeak && cluster.MetadataIfFormed?.Replica is { } log)
+        var witnesses = new ConfirmingPeers(env.Node, env.Peers.Nodes!.Peers.Others, [], NodeId.None);
+        if (!disk.MayParticipate && cluster.MetadataIfFormed?.Replica is { } log)
         {
             // A log from before a recovery names voters that may never respond, and the next controller may need this node's vote.
             IReadOnlyList<NodeId> voters = log.Log.Epochs.Last < env.Peers.Nodes!.Roster!.Recovery.Epoch ? [env.Node] : log.Lists.Voters;
             witnesses = witnesses with { Voters = voters, Controller = env.Peers.Liveness!.LeaderOf(log.Id).Node };
         }
 
-        switch (disk.Tick(env.Flushes.Turns + threads.HardStates.Written, mayStore: !env.Logs.Space.IsFull, witnesses))
+        switch (disk.Tick(env.Flushes.FlushCount + threads.HardStates.Written, mayStore: !env.Logs.Space.IsFull, witnesses))
         {
-            case DiskTurn.Speaks:
-                env.Peers.BeginToSpeak();
+            case DiskTickResult.Confirmed:
+                env.Peers.StartParticipating();
                 break;
-            case DiskTurn.WaitsForAll:
+            case DiskTickResult.WaitsForAll:
                 BrokerLog.Copied(env.Log);
                 break;
         }
@@ -67,8 +67,8 @@ internal sealed class DiskRenewal(
     private Task Renew() => changes.Run(async () =>
     {
         OwnDisk disk = env.Peers.Disks!.Own;
-        BrokerLog.OldCopy(env.Log, disk.Accuser.Value);
-        directory.BecomeAnother(env.Logs.State);
+        BrokerLog.StaleDirectory(env.Log, disk.StaleReporter.Value);
+        directory.RenewIdentity(env.Logs.State);
         env.Disk = directory.Meta.DirectoryId;
         foreach (PartitionReplica replica in cluster.Hosted.Replicas.ToArray())
         {
@@ -102,7 +102,7 @@ internal sealed class DiskRenewal(
             await opener.Lead([replica]);
             if (topic.Info.Id == MetadataLog.TopicId)
             {
-                metadata.GoOnWith(replica);
+                metadata.ResumeWith(replica);
             }
         }
 

@@ -34,8 +34,8 @@ internal sealed class KnownDisks
     }
 
     /// <summary>True if a store proves that a directory which restarts at this generation is stale.</summary>
-    internal static bool Proves(IStateStore state, DiskAge disk) =>
-        state.Get(KeyOf(disk.Directory)) is { } value && Read(value) is { } known && (known.IsReplaced || known.Age >= disk.Age);
+    internal static bool Proves(IStateStore state, DiskGeneration disk) =>
+        state.Get(KeyOf(disk.Directory)) is { } value && Read(value) is { } known && (known.IsReplaced || known.Age >= disk.Generation);
 
     /// <summary>Adds the deletion of all entries to a batch.</summary>
     internal static void Forget(IStateStore state, StateBatch batch)
@@ -47,9 +47,9 @@ internal sealed class KnownDisks
     }
 
     /// <summary>Handles a peer's generation. A new one is stored asynchronously, and confirmed to the peer once it is durable.</summary>
-    public void Heard(PeerIdentity from, DiskAge disk)
+    public void OnHeartbeat(PeerIdentity from, DiskGeneration disk)
     {
-        if (disk.Age == 0)
+        if (disk.Generation == 0)
         {
             return; // an older version, which sends no generation
         }
@@ -57,9 +57,9 @@ internal sealed class KnownDisks
         lock (_lock)
         {
             Known? known = _disks.GetValueOrDefault(disk.Directory);
-            bool isOldCopy = known is not null && (known.IsReplaced || (known.Boot != from.Boot && disk.Age <= known.Age));
-            _last[from.Node] = (from.Boot, disk.Directory, isOldCopy);
-            if (isOldCopy || (known is not null && known.Boot == from.Boot && disk.Age <= known.Age))
+            bool isStale = known is not null && (known.IsReplaced || (known.Boot != from.Boot && disk.Generation <= known.Age));
+            _last[from.Node] = (from.Boot, disk.Directory, isStale);
+            if (isStale || (known is not null && known.Boot == from.Boot && disk.Generation <= known.Age))
             {
                 return;
             }
@@ -71,7 +71,7 @@ internal sealed class KnownDisks
             }
 
             known.Stored = known.Boot == from.Boot ? known.Stored : 0;
-            (known.Node, known.Boot, known.Age) = (from.Node, from.Boot, disk.Age);
+            (known.Node, known.Boot, known.Age) = (from.Node, from.Boot, disk.Generation);
             Store(disk.Directory, known);
         }
     }
@@ -82,7 +82,7 @@ internal sealed class KnownDisks
         lock (_lock)
         {
             return _last.TryGetValue(peer, out (BootId Boot, DirectoryId Disk, bool IsOldCopy) last) && last.Boot == boot
-                ? new DiskNote(new DiskAge(last.Disk, last.IsOldCopy ? 0 : _disks[last.Disk].Stored), last.IsOldCopy)
+                ? new DiskNote(new DiskGeneration(last.Disk, last.IsOldCopy ? 0 : _disks[last.Disk].Stored), last.IsOldCopy)
                 : default;
         }
     }

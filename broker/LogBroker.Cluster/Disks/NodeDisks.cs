@@ -11,13 +11,13 @@ internal sealed record NodeDisks(OwnDisk Own, KnownDisks Others)
         IStateStore state, HardStateQueue store, BootId boot, PeerList peers, DataDirectory directory, bool isNew) => new(
             new OwnDisk(state, store, boot, hasPeers: peers.Others.Count > 0, directory, isNew), new KnownDisks(state, store));
 
-    public void Heard(PeerIdentity from, Heartbeat heartbeat)
+    public void OnHeartbeat(PeerIdentity from, Heartbeat heartbeat)
     {
-        Others.Heard(from, heartbeat.Disk);
-        Own.Heard(from.Node, heartbeat);
+        Others.OnHeartbeat(from, heartbeat.Disk);
+        Own.OnHeartbeat(from.Node, heartbeat);
     }
 
     /// <summary>Adds the data directory fields to an outgoing heartbeat.</summary>
     public Heartbeat Complete(NodeId to, Heartbeat heartbeat) =>
-        heartbeat with { Disk = Own.Age, Noted = Others.NoteFor(to, heartbeat.EchoBoot) };
+        heartbeat with { Disk = Own.Generation, Noted = Others.NoteFor(to, heartbeat.EchoBoot) };
 }

@@ -27,7 +27,7 @@ internal static class RestoredCluster
             int restores = state.Get(UnderWayKey) is { Length: sizeof(int) } stored
                 ? BinaryPrimitives.ReadInt32BigEndian(stored)
                 : (roster?.Restores ?? 0) + 1;
-            BeginAnew(state, restores);
+            ResetState(state, restores);
             if (roster is not null)
             {
                 // The restored metadata log may end before this member list's version, and must take precedence.
@@ -59,7 +59,7 @@ internal static class RestoredCluster
         }
     }
 
-    private static void BeginAnew(IStateStore state, int restores)
+    private static void ResetState(IStateStore state, int restores)
     {
         var number = new byte[sizeof(int)];
         BinaryPrimitives.WriteInt32BigEndian(number, restores);

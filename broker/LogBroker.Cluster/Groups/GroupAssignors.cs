@@ -15,7 +15,7 @@ public static class GroupAssignors
     public const string Range = "range";
 
     /// <summary>Returns the assignor that most members prefer; uniform on a tie or if none has a preference.</summary>
-    internal static string WishedBy(IReadOnlyCollection<GroupMember> members)
+    internal static string PreferredBy(IReadOnlyCollection<GroupMember> members)
     {
         int range = members.Count(m => m.Facts.Assignor == Range);
         int uniform = members.Count(m => m.Facts.Assignor == Uniform);

@@ -19,7 +19,7 @@ public sealed partial class GroupMachine
             Phase,
             _epoch,
             _targetEpoch,
-            GroupAssignors.WishedBy(_members.Values),
+            GroupAssignors.PreferredBy(_members.Values),
             [.. _members.Values.Select(m => Describe(m, nowMs))],
             waitingFor,
             waitingFor.Length == 0 ? 0 : Math.Max(nowMs - sinceMs, 0),
@@ -36,7 +36,7 @@ public sealed partial class GroupMachine
         Named(member.Target),
         Named(member.Pending),
         member.Stream != 0 || member.IsClassic,
-        _isStarted ? Math.Max(nowMs - member.HeardMs, 0) : 0);
+        _isStarted ? Math.Max(nowMs - member.LastSeenMs, 0) : 0);
 
     /// <summary>Names the member that has blocked the longest: one that has not revoked yet, or else one that is disconnected.</summary>
     private (string Sentence, long SinceMs) WaitingFor(long nowMs)
@@ -52,21 +52,21 @@ public sealed partial class GroupMachine
         }
 
         GroupMember? blocker = _members.Values.Where(m => m.Pending.Count > 0).MinBy(m => m.RevokingSinceMs)
-            ?? _members.Values.Where(m => !IsAtTarget(m) && m.Stream == 0).MinBy(m => m.HeardMs);
+            ?? _members.Values.Where(m => !IsAtTarget(m) && m.Stream == 0).MinBy(m => m.LastSeenMs);
         if (blocker is null)
         {
             return ("members to receive their assignments", _unsettledSinceMs);
         }
 
-        string ends = $"its session ends in {Math.Max(blocker.HeardMs + blocker.Facts.SessionTimeoutMs - nowMs, 0)} ms";
+        string ends = $"its session ends in {Math.Max(blocker.LastSeenMs + blocker.Facts.SessionTimeoutMs - nowMs, 0)} ms";
         if (blocker.Stream == 0)
         {
             string held = blocker.Assigned.Count + blocker.Pending.Count == 0
                 ? ""
                 : $" with {ShowPartitions(blocker.Assigned.Union(blocker.Pending))}";
             return blocker.IsAway
-                ? ($"member {Show(blocker)} to come back: it left temporarily{held}; {ends}", blocker.HeardMs)
-                : ($"member {Show(blocker)} to come back: it has no connection{held}; {ends}", blocker.HeardMs);
+                ? ($"member {Show(blocker)} to come back: it left temporarily{held}; {ends}", blocker.LastSeenMs)
+                : ($"member {Show(blocker)} to come back: it has no connection{held}; {ends}", blocker.LastSeenMs);
         }
 
         long leftMs = Math.Max(blocker.RevokingSinceMs + blocker.Facts.RebalanceTimeoutMs - nowMs, 0);
@@ -76,7 +76,7 @@ public sealed partial class GroupMachine
             blocker.RevokingSinceMs);
     }
 
-    private void NoteWhetherSettled()
+    private void UpdateSettled()
     {
         bool isUnsettled = Phase is GroupPhase.Assigning or GroupPhase.Reconciling;
         _unsettledSinceMs = isUnsettled && !_isUnsettled ? _nowMs : _unsettledSinceMs;

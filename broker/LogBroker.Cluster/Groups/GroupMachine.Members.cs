@@ -26,14 +26,14 @@ public sealed partial class GroupMachine
         }
 
         GroupMember? member = _members.GetValueOrDefault(join.MemberId);
-        BrokerError? refusal = member is null ? JudgeNew(join, facts) : JudgeReturn(member, join, facts);
+        BrokerError? refusal = member is null ? ValidateNew(join, facts) : ValidateRejoin(member, join, facts);
         if (refusal is not null)
         {
             return refusal;
         }
 
         member ??= _instances.TryGetValue(facts.InstanceId, out GroupMember? earlier)
-            ? TakePlaceOf(earlier, join.MemberId, facts, subscription.Value)
+            ? ReplaceStatic(earlier, join.MemberId, facts, subscription.Value)
             : Add(join.MemberId, facts, subscription.Value);
         Update(member, facts, subscription.Value);
         member.Attempt = join.Attempt;
@@ -41,7 +41,7 @@ public sealed partial class GroupMachine
         return null;
     }
 
-    private BrokerError? JudgeNew(GroupEvent.MemberJoined join, GroupMemberFacts facts)
+    private BrokerError? ValidateNew(GroupEvent.MemberJoined join, GroupMemberFacts facts)
     {
         if (_instances.TryGetValue(facts.InstanceId, out GroupMember? holder) && !holder.IsAway)
         {
@@ -67,7 +67,7 @@ public sealed partial class GroupMachine
             : Error(ErrorCode.GroupFull, $"has {_members.Count} members; the limit is {_limits.MembersMax}");
     }
 
-    private BrokerError? JudgeReturn(GroupMember member, GroupEvent.MemberJoined join, GroupMemberFacts facts)
+    private BrokerError? ValidateRejoin(GroupMember member, GroupEvent.MemberJoined join, GroupMemberFacts facts)
     {
         if (facts.InstanceId != member.Facts.InstanceId)
         {
@@ -90,14 +90,14 @@ public sealed partial class GroupMachine
 
         return member.IsAway
             ? Error(ErrorCode.FencedMemberEpoch, $"recorded that {ShownValue.Of(member.Id)} left; it must rejoin with epoch 0")
-            : JudgeEpoch(member, join.MemberEpoch) ?? JudgeHeld(member, join.Held);
+            : ValidateEpoch(member, join.MemberEpoch) ?? ValidateHeld(member, join.Held);
     }
 
     /// <summary>
     /// Rejects an epoch above the member's, which was never issued. A lower one means that the member has not seen the latest message yet,
     /// which is harmless as long as it owns every partition that it reports.
     /// </summary>
-    private BrokerError? JudgeEpoch(GroupMember member, int epoch) =>
+    private BrokerError? ValidateEpoch(GroupMember member, int epoch) =>
         epoch <= member.Epoch
             ? null
             : Error(
@@ -105,7 +105,7 @@ public sealed partial class GroupMachine
                 $"has member {ShownValue.Of(member.Id)} in epoch {member.Epoch}, not yet in {epoch}",
                 ("memberEpoch", Text(member.Epoch)));
 
-    private BrokerError? JudgeHeld(GroupMember member, GroupPartitionSet held)
+    private BrokerError? ValidateHeld(GroupMember member, GroupPartitionSet held)
     {
         GroupPartitionSet foreign = held.Except(member.Assigned);
         foreign = foreign.Count == 0 ? foreign : foreign.Except(member.Pending);
@@ -148,7 +148,7 @@ public sealed partial class GroupMachine
     /// Replaces a static member that returned under a new id. It inherits the assignment and the target, so nothing else moves. The old
     /// member is fenced if still connected, and its partitions pending revocation are released.
     /// </summary>
-    private GroupMember TakePlaceOf(GroupMember earlier, string memberId, GroupMemberFacts facts, GroupSubscription subscription)
+    private GroupMember ReplaceStatic(GroupMember earlier, string memberId, GroupMemberFacts facts, GroupSubscription subscription)
     {
         if (earlier.Stream != 0)
         {
@@ -156,7 +156,7 @@ public sealed partial class GroupMachine
             _effects.Send.Add(new MemberMessage.Fenced(earlier.Id, earlier.Stream, error));
         }
 
-        LetGo(earlier, earlier.Pending);
+        ReleasePartitions(earlier, earlier.Pending);
         bool wasChanged = _isChanged;
         Drop(earlier);
         GroupMember member = Add(memberId, earlier.Facts, earlier.Subscription);
@@ -216,14 +216,14 @@ public sealed partial class GroupMachine
         member.Number = 0;
         member.Sent = null;
         member.HeldAtOpen = held;
-        (member.IsAsking, member.IsCalled) = (true, false);
-        member.HeardMs = _nowMs;
+        (member.HasRequest, member.MustRejoin) = (true, false);
+        member.LastSeenMs = _nowMs;
         Schedule(member);
-        LetGo(member, member.Pending.Except(held));
+        ReleasePartitions(member, member.Pending.Except(held));
         Touch(member);
     }
 
-    private BrokerError? Hear(GroupEvent.HeartbeatReceived heartbeat)
+    private BrokerError? OnHeartbeat(GroupEvent.HeartbeatReceived heartbeat)
     {
         GroupMember? member = _members.GetValueOrDefault(heartbeat.MemberId);
         if (member is null || member.IsAway)
@@ -236,21 +236,21 @@ public sealed partial class GroupMachine
             return Error(ErrorCode.FencedMemberEpoch, $"has another stream of member {ShownValue.Of(member.Id)} now");
         }
 
-        BrokerError? refusal = JudgeEpoch(member, heartbeat.MemberEpoch)
-            ?? (heartbeat.Held is null ? null : JudgeHeld(member, heartbeat.Held));
+        BrokerError? refusal = ValidateEpoch(member, heartbeat.MemberEpoch)
+            ?? (heartbeat.Held is null ? null : ValidateHeld(member, heartbeat.Held));
         if (refusal is not null)
         {
             return refusal;
         }
 
-        member.HeardMs = _nowMs;
+        member.LastSeenMs = _nowMs;
         if (member.IsClassic)
         {
-            Call(member);
+            RequestRejoin(member);
             return null;
         }
 
-        member.IsAsking = true;
+        member.HasRequest = true;
         if (!IsAtTarget(member))
         {
             Touch(member);
@@ -259,20 +259,20 @@ public sealed partial class GroupMachine
         if (heartbeat.Held is not null && heartbeat.Seen == member.Number && member.Number > 0)
         {
             // It has seen the assignment without these, so it cannot reacquire them. An older heartbeat may have crossed an assignment.
-            LetGo(member, member.Pending.Except(heartbeat.Held));
-            TellAgainWhatIsLacking(member, heartbeat.Held);
+            ReleasePartitions(member, member.Pending.Except(heartbeat.Held));
+            ResendIfIncomplete(member, heartbeat.Held);
         }
 
         return null;
     }
 
     /// <summary>Makes a classic member rejoin, through its heartbeat response, within its rebalance timeout.</summary>
-    private void Call(GroupMember member)
+    private void RequestRejoin(GroupMember member)
     {
-        if (!member.IsCalled && HasNewsFor(member))
+        if (!member.MustRejoin && MustRejoin(member))
         {
             member.RevokingSinceMs = member.Pending.Count > 0 ? member.RevokingSinceMs : _nowMs;
-            member.IsCalled = true;
+            member.MustRejoin = true;
             Schedule(member);
         }
     }
@@ -281,7 +281,7 @@ public sealed partial class GroupMachine
     /// Resends the assignment to a member that has seen it but lacked part of it in two consecutive heartbeats. It lost those partitions
     /// locally, and otherwise they would stay unread.
     /// </summary>
-    private void TellAgainWhatIsLacking(GroupMember member, GroupPartitionSet held)
+    private void ResendIfIncomplete(GroupMember member, GroupPartitionSet held)
     {
         member.BeatsLacking = member.Assigned.Except(held).Count > 0 ? member.BeatsLacking + 1 : 0;
         if (member.BeatsLacking >= 2)
@@ -292,12 +292,12 @@ public sealed partial class GroupMachine
         }
     }
 
-    private void Answer(string memberId, long stream)
+    private void AckHeartbeat(string memberId, long stream)
     {
         GroupMember? member = _members.GetValueOrDefault(memberId);
         if (member is not null && member.Stream == stream && !_effects.Send.Any(m => m.Stream == stream))
         {
-            member.IsAsking = false;
+            member.HasRequest = false;
             _effects.Send.Add(new MemberMessage.Alive(memberId, stream, member.Epoch));
         }
     }
@@ -310,7 +310,7 @@ public sealed partial class GroupMachine
             return Unknown(left.MemberId);
         }
 
-        if (!member.IsAway && JudgeEpoch(member, left.MemberEpoch) is { } refusal)
+        if (!member.IsAway && ValidateEpoch(member, left.MemberEpoch) is { } refusal)
         {
             return refusal;
         }
@@ -331,8 +331,8 @@ public sealed partial class GroupMachine
         member.State = GroupMemberState.Stable;
         member.Stream = 0;
         member.HeldAtOpen = null;
-        member.HeardMs = _nowMs;
-        LetGo(member, member.Pending);
+        member.LastSeenMs = _nowMs;
+        ReleasePartitions(member, member.Pending);
         Touch(member);
         return null;
     }

@@ -59,7 +59,7 @@ public sealed partial class GroupMachine
     {
         GroupMember[] members = [.. _members.Values];
         var input = GroupAssignorInput.Of(members, _subscriptions.Values);
-        GroupPartitionSet[] targets = GroupAssignors.Assign(GroupAssignors.WishedBy(members), input);
+        GroupPartitionSet[] targets = GroupAssignors.Assign(GroupAssignors.PreferredBy(members), input);
         bool isOther = false;
         _targetOwners.Clear();
         for (int i = 0; i < members.Length; i++)
@@ -79,7 +79,7 @@ public sealed partial class GroupMachine
             }
 
             Enqueue(member);
-            if (member is { IsClassic: true, IsAsking: true })
+            if (member is { IsClassic: true, HasRequest: true })
             {
                 Touch(member); // its join was waiting for this target
             }
@@ -104,13 +104,13 @@ public sealed partial class GroupMachine
     }
 
     /// <summary>True if an assignment can be sent now. A classic member gets one per join, so it waits for a pending target.</summary>
-    private bool Hears(GroupMember member) => member.Listens && !(member.IsClassic && _epoch > _targetEpoch);
+    private bool CanReceive(GroupMember member) => member.Listens && !(member.IsClassic && _epoch > _targetEpoch);
 
     /// <summary>
     /// True if a classic member must rejoin: to revoke partitions, to confirm a revocation, or to receive more. Until then it keeps its
     /// last assignment.
     /// </summary>
-    private bool HasNewsFor(GroupMember member) =>
+    private bool MustRejoin(GroupMember member) =>
         member.Epoch != _targetEpoch
         || member.Pending.Count > 0
         || (member.State == GroupMemberState.Waiting && member.Target.Except(member.Assigned).Any(p => !_owners.ContainsKey(p)));
@@ -120,11 +120,11 @@ public sealed partial class GroupMachine
         if (member.IsAway)
         {
             // It owns nothing, so partitions outside its target are released immediately.
-            LetGo(member, member.Assigned.Except(member.Target));
+            ReleasePartitions(member, member.Assigned.Except(member.Target));
             return;
         }
 
-        if (!Hears(member) || member.Pending.Count > 0)
+        if (!CanReceive(member) || member.Pending.Count > 0)
         {
             return; // it cannot receive an assignment now, or has not revoked yet
         }
@@ -132,7 +132,7 @@ public sealed partial class GroupMachine
         GroupPartitionSet leaving = member.Assigned.Except(member.Target);
         if (leaving.Count > 0 && member.HeldAtOpen is not null)
         {
-            LetGo(member, leaving.Except(member.HeldAtOpen));
+            ReleasePartitions(member, leaving.Except(member.HeldAtOpen));
             leaving = leaving.Intersect(member.HeldAtOpen);
         }
 
@@ -167,7 +167,7 @@ public sealed partial class GroupMachine
     }
 
     /// <summary>Records that a member has released partitions.</summary>
-    private void LetGo(GroupMember member, GroupPartitionSet partitions)
+    private void ReleasePartitions(GroupMember member, GroupPartitionSet partitions)
     {
         if (partitions.Count == 0)
         {
@@ -223,26 +223,26 @@ public sealed partial class GroupMachine
                 _effects.Append.Add(current);
             }
 
-            bool isToldThis = member.Sent is { } sent && sent.Epoch == member.Epoch && sent.Assigned.Equals(member.Assigned);
-            if (Hears(member) && member.HasTarget && !isToldThis)
+            bool isSent = member.Sent is { } sent && sent.Epoch == member.Epoch && sent.Assigned.Equals(member.Assigned);
+            if (CanReceive(member) && member.HasTarget && !isSent)
             {
-                Tell(member);
+                SendAssignment(member);
             }
         }
 
         _touched.Clear();
     }
 
-    private void Tell(GroupMember member)
+    private void SendAssignment(GroupMember member)
     {
         member.Number++;
         member.Sent = (member.Epoch, member.Assigned);
         member.HeldAtOpen = null;
-        member.IsAsking = false;
+        member.HasRequest = false;
         // A polling member learns of partitions only from heartbeat responses, so it polls faster while it waits for some.
-        bool asksSoon = member.Facts.Protocol == MemberProtocol.Consumer && !IsAtTarget(member);
+        bool pollsFast = member.Facts.Protocol == MemberProtocol.Consumer && !IsAtTarget(member);
         int heartbeatMs = Math.Min(_limits.HeartbeatMsMax, member.Facts.SessionTimeoutMs / 3);
-        heartbeatMs = asksSoon ? Math.Min(heartbeatMs, _limits.HeartbeatMsWaiting + _members.Count) : heartbeatMs;
+        heartbeatMs = pollsFast ? Math.Min(heartbeatMs, _limits.HeartbeatMsWaiting + _members.Count) : heartbeatMs;
         _effects.Send.Add(new MemberMessage.Assigned(
             member.Id, member.Stream, member.Number, member.Epoch, Named(member.Assigned), heartbeatMs));
     }

@@ -14,7 +14,7 @@ public sealed partial class GroupMachine
     /// <param name="streams">Each member's open stream and highest assignment number.</param>
     /// <param name="nowMs">As with <see cref="Apply"/>.</param>
     /// <param name="assignNotBeforeMs">No target is computed before this time, unless the group is empty.</param>
-    public void GoOnFrom(
+    public void ResumeFrom(
         GroupMachine earlier, IReadOnlyDictionary<string, (long Stream, int Number)> streams, long nowMs, long assignNotBeforeMs)
     {
         _nowMs = nowMs;
@@ -26,12 +26,12 @@ public sealed partial class GroupMachine
         {
             GroupMember? before = earlier._members.GetValueOrDefault(member.Id) ?? earlier._dropped.Find(m => m.Id == member.Id);
             member.Attempt = before?.Attempt ?? 0;
-            member.HeardMs = before?.HeardMs ?? nowMs;
+            member.LastSeenMs = before?.LastSeenMs ?? nowMs;
             member.RevokingSinceMs = before?.RevokingSinceMs ?? nowMs;
             Schedule(member);
             if (!member.IsAway && streams.TryGetValue(member.Id, out (long Stream, int Number) open))
             {
-                (member.Stream, member.Number, member.IsAsking) = (open.Stream, open.Number, true);
+                (member.Stream, member.Number, member.HasRequest) = (open.Stream, open.Number, true);
                 Touch(member);
             }
         }

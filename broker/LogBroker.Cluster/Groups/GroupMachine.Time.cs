@@ -21,15 +21,15 @@ public sealed partial class GroupMachine
         }
 
         _isStarted = true;
-        BeginSessionsAnew();
+        RestartSessions();
     }
 
     /// <summary>Restarts all sessions, because no heartbeat could be received while the coordinator was absent or stalled.</summary>
-    private void BeginSessionsAnew()
+    private void RestartSessions()
     {
         foreach (GroupMember member in _members.Values)
         {
-            member.HeardMs = _nowMs;
+            member.LastSeenMs = _nowMs;
             member.RevokingSinceMs = _nowMs;
             Schedule(member);
         }
@@ -45,11 +45,11 @@ public sealed partial class GroupMachine
         }
     }
 
-    private void FenceTheLate()
+    private void FenceExpired()
     {
         if (_wakeAtMs is { } wakeAtMs && _nowMs - wakeAtMs > _limits.StallMs)
         {
-            BeginSessionsAnew();
+            RestartSessions();
         }
 
         while (_schedule.TryPeek(out GroupMember? member, out long dueMs) && dueMs <= _nowMs)
@@ -74,15 +74,15 @@ public sealed partial class GroupMachine
 
     private void Fence(GroupMember member)
     {
-        BrokerError error = member.HeardMs + member.Facts.SessionTimeoutMs <= _nowMs
+        BrokerError error = member.LastSeenMs + member.Facts.SessionTimeoutMs <= _nowMs
             ? Error(
                 ErrorCode.UnknownMember,
                 $"ended the session of member {ShownValue.Of(member.Id)}: no heartbeat for {member.Facts.SessionTimeoutMs} ms "
                 + "(session_timeout_ms)")
             : Error(
                 ErrorCode.FencedMemberEpoch,
-                $"reassigned {ShowPartitions(member.IsCalled ? member.Assigned.Union(member.Pending) : member.Pending)}: member "
-                + $"{ShownValue.Of(member.Id)} did not {(member.IsCalled ? "rejoin" : "revoke them")} within "
+                $"reassigned {ShowPartitions(member.MustRejoin ? member.Assigned.Union(member.Pending) : member.Pending)}: member "
+                + $"{ShownValue.Of(member.Id)} did not {(member.MustRejoin ? "rejoin" : "revoke them")} within "
                 + $"{member.Facts.RebalanceTimeoutMs} ms (rebalance_timeout_ms)");
         if (member.Stream != 0)
         {

@@ -115,7 +115,7 @@ public sealed partial class GroupMachine
                 effects.Refused = Join(joined);
                 break;
             case GroupEvent.HeartbeatReceived heartbeat:
-                effects.Refused = Hear(heartbeat);
+                effects.Refused = OnHeartbeat(heartbeat);
                 break;
             case GroupEvent.MemberLeft left:
                 effects.Refused = Leave(left);
@@ -124,7 +124,7 @@ public sealed partial class GroupMachine
                 Close(closed);
                 break;
             case GroupEvent.TimePassed:
-                FenceTheLate();
+                FenceExpired();
                 break;
         }
 
@@ -139,25 +139,25 @@ public sealed partial class GroupMachine
         Flush();
         if (effects.Append.Count > appended)
         {
-            NoteWhetherSettled(); // scans all members, so plain heartbeats skip it
+            UpdateSettled(); // scans all members, so plain heartbeats skip it
         }
 
         if (e is GroupEvent.HeartbeatReceived { Stream: var stream, MemberId: var id } && effects.Refused is null)
         {
-            Answer(id, stream);
+            AckHeartbeat(id, stream);
         }
 
         effects.WakeAtMs = _wakeAtMs = NextWakeMs();
     }
 
-    /// <summary>Validates a commit's member and epoch. Call it before <see cref="JudgeCommit(string, PartitionId)"/>.</summary>
+    /// <summary>Validates a commit's member and epoch. Call it before <see cref="ValidateCommit(string, PartitionId)"/>.</summary>
     /// <param name="memberId">The member, or "" for a commit without membership.</param>
     /// <param name="memberEpoch">The epoch in the request.</param>
     /// <returns>
     /// Null, or <see cref="ErrorCode.GroupNotEmpty"/> without a member id while there are members,
     /// <see cref="ErrorCode.UnknownMember"/>, or <see cref="ErrorCode.StaleMemberEpoch"/> for any epoch but the member's.
     /// </returns>
-    public BrokerError? JudgeCommit(string memberId, int memberEpoch)
+    public BrokerError? ValidateCommit(string memberId, int memberEpoch)
     {
         if (memberId.Length == 0)
         {
@@ -182,7 +182,7 @@ public sealed partial class GroupMachine
 
     /// <summary>Checks that a member owns a partition, or is still revoking it, and so may commit for it.</summary>
     /// <returns>Null, or <see cref="ErrorCode.NotAssigned"/>.</returns>
-    public BrokerError? JudgeCommit(string memberId, PartitionId partition)
+    public BrokerError? ValidateCommit(string memberId, PartitionId partition)
     {
         if (memberId.Length == 0)
         {

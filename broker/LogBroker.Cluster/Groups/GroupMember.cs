@@ -55,15 +55,15 @@ internal sealed class GroupMember(string group, string id, GroupMemberFacts fact
     /// True while a request (for a classic member, a join) awaits its response. A polling member cannot be notified between requests, so it
     /// advances only during one; otherwise it would unknowingly commit with a stale epoch.
     /// </summary>
-    public bool IsAsking { get; set; }
+    public bool HasRequest { get; set; }
 
     /// <summary>True if it can receive a message now.</summary>
-    public bool Listens => Stream != 0 && (IsAsking || Facts.Protocol == MemberProtocol.LogBroker);
+    public bool Listens => Stream != 0 && (HasRequest || Facts.Protocol == MemberProtocol.LogBroker);
 
     public bool IsClassic => Facts.Protocol == MemberProtocol.Classic;
 
     /// <summary>True when a classic member was told to join again, and has not yet.</summary>
-    public bool IsCalled { get; set; }
+    public bool MustRejoin { get; set; }
 
     /// <summary>The partitions that it reported on opening the stream. Until the first assignment is sent, it can own no others.</summary>
     public GroupPartitionSet? HeldAtOpen { get; set; }
@@ -72,7 +72,7 @@ internal sealed class GroupMember(string group, string id, GroupMemberFacts fact
     public int BeatsLacking { get; set; }
 
     /// <summary>Time of its last heartbeat.</summary>
-    public long HeardMs { get; set; }
+    public long LastSeenMs { get; set; }
 
     /// <summary>When it was asked to revoke partitions or to rejoin.</summary>
     public long RevokingSinceMs { get; set; }
@@ -90,8 +90,8 @@ internal sealed class GroupMember(string group, string id, GroupMemberFacts fact
 
     /// <summary>When it is fenced, unless it sends a heartbeat or completes its revocation first.</summary>
     public long DeadlineMs => Math.Min(
-        HeardMs + Facts.SessionTimeoutMs,
-        Pending.Count > 0 || IsCalled ? RevokingSinceMs + Facts.RebalanceTimeoutMs : long.MaxValue);
+        LastSeenMs + Facts.SessionTimeoutMs,
+        Pending.Count > 0 || MustRejoin ? RevokingSinceMs + Facts.RebalanceTimeoutMs : long.MaxValue);
 
     /// <summary>Moves to another epoch; the same one again changes nothing.</summary>
     public void MoveTo(int epoch)

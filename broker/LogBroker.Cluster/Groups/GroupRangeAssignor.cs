@@ -88,17 +88,17 @@ internal sealed class GroupRangeAssignor
             }
         }
 
-        var room = new Dictionary<int, int>(members.Length);
+        var capacity = new Dictionary<int, int>(members.Length);
         foreach (int member in members.OrderByDescending(m => held[m].Count)) // stable: else in order
         {
-            room[member] = (units / members.Length) + (room.Count < units % members.Length ? 1 : 0);
+            capacity[member] = (units / members.Length) + (capacity.Count < units % members.Length ? 1 : 0);
         }
 
         bool[] isGiven = new bool[units];
         void Give(int unit, int member)
         {
             isGiven[unit] = true;
-            room[member]--;
+            capacity[member]--;
             _assigned[member].AddRange(topics.Select(t => new PartitionId(_input.Topics[t].Id, unit)));
         }
 
@@ -106,7 +106,7 @@ internal sealed class GroupRangeAssignor
         {
             // Give up units outside the member's rack first, then the highest indexes.
             string rack = _input.Members[member].Rack;
-            foreach (int unit in held[member].OrderByDescending(u => NearTo(topics, u, rack)).Take(room[member]).ToArray())
+            foreach (int unit in held[member].OrderByDescending(u => NearTo(topics, u, rack)).Take(capacity[member]).ToArray())
             {
                 Give(unit, member);
             }
@@ -114,13 +114,13 @@ internal sealed class GroupRangeAssignor
 
         if (_hasRacks)
         {
-            GiveToTheNear(topics, members, isGiven, room, Give);
+            AssignByRack(topics, members, isGiven, capacity, Give);
         }
 
         int next = 0;
         foreach (int member in members)
         {
-            for (; room[member] > 0; next++)
+            for (; capacity[member] > 0; next++)
             {
                 if (!isGiven[next])
                 {
@@ -144,12 +144,12 @@ internal sealed class GroupRangeAssignor
     }
 
     /// <summary>Gives each unassigned unit to the rack with most of its replicas, then most capacity. Members fill up in order.</summary>
-    private void GiveToTheNear(int[] topics, int[] members, bool[] isGiven, Dictionary<int, int> room, Action<int, int> give)
+    private void AssignByRack(int[] topics, int[] members, bool[] isGiven, Dictionary<int, int> capacity, Action<int, int> give)
     {
-        var queues = members.Where(m => _input.Members[m].Rack.Length > 0 && room[m] > 0)
+        var queues = members.Where(m => _input.Members[m].Rack.Length > 0 && capacity[m] > 0)
             .GroupBy(m => _input.Members[m].Rack, StringComparer.Ordinal)
             .ToDictionary(r => r.Key, r => new Queue<int>(r), StringComparer.Ordinal);
-        var roomIn = queues.ToDictionary(q => q.Key, q => q.Value.Sum(m => room[m]), StringComparer.Ordinal);
+        var rackCapacity = queues.ToDictionary(q => q.Key, q => q.Value.Sum(m => capacity[m]), StringComparer.Ordinal);
         for (int unit = 0; unit < isGiven.Length; unit++)
         {
             if (isGiven[unit])
@@ -161,7 +161,7 @@ internal sealed class GroupRangeAssignor
             (int Near, int Room, string Rack) best = (0, 0, "");
             foreach ((string rack, int near) in _near)
             {
-                int free = roomIn.GetValueOrDefault(rack);
+                int free = rackCapacity.GetValueOrDefault(rack);
                 bool isBetter = near != best.Near ? near > best.Near
                     : free != best.Room ? free > best.Room
                     : string.CompareOrdinal(rack, best.Rack) < 0;
@@ -172,8 +172,8 @@ internal sealed class GroupRangeAssignor
             {
                 int member = queues[best.Rack].Peek();
                 give(unit, member);
-                roomIn[best.Rack]--;
-                _ = room[member] == 0 ? queues[best.Rack].Dequeue() : 0;
+                rackCapacity[best.Rack]--;
+                _ = capacity[member] == 0 ? queues[best.Rack].Dequeue() : 0;
             }
         }
     }

@@ -92,14 +92,14 @@ internal sealed class HealthMonitor(ReplicaEnvironment env, IBrokerThreads threa
         return health with
         {
             Outdated = new BrokerError(ErrorCode.NotLeader, $"the metadata of node {env.Node} may be out of date: {why}; try another node"),
-            ShouldBeAvoided = isReplaced || 2 * env.Peers.CountHeard(members) < members.Length,
+            ShouldBeAvoided = isReplaced || 2 * env.Peers.CountReachable(members) < members.Length,
         };
     }
 
     /// <summary>When a reachable majority does not replace an unreachable leader, only the link from this node to it is broken.</summary>
     private void FindUnreachableLeaders(int elapsedMs)
     {
-        if (_unreachableLeadersMs.Count == 0 && env.Peers.Liveness!.HeardPeers.Count + 1 >= cluster.Members.Count)
+        if (_unreachableLeadersMs.Count == 0 && env.Peers.Liveness!.ReachablePeers.Count + 1 >= cluster.Members.Count)
         {
             return;
         }
@@ -109,19 +109,19 @@ internal sealed class HealthMonitor(ReplicaEnvironment env, IBrokerThreads threa
             .Where(leader => leader != NodeId.None)
             .Distinct()
             .ToDictionary(leader => leader, leader => _unreachableLeadersMs.GetValueOrDefault(leader) + elapsedMs);
-        cluster.LeadersBehindBrokenLinks = [.. _unreachableLeadersMs.Where(l => l.Value >= UnreachableMs).Select(l => l.Key)];
+        cluster.UnreachableLeaders = [.. _unreachableLeadersMs.Where(l => l.Value >= UnreachableMs).Select(l => l.Key)];
     }
 
     private NodeId UnreachableLeaderOf(TopicInfo topic, HostedPartition partition)
     {
         NodeId leader = partition.Replica?.View.Leader ?? env.Peers.Liveness!.LeaderOf(new PartitionId(topic.Id, partition.Index)).Node;
-        if (leader == NodeId.None || env.Peers.IsHeard(leader))
+        if (leader == NodeId.None || env.Peers.IsReachable(leader))
         {
             return NodeId.None;
         }
 
         IReadOnlyList<NodeId> voters = topic.ReplicasOf(partition.Index, leader);
-        return env.Peers.CountHeard(voters) >= Quorum.Majority(voters.Count) ? leader : NodeId.None;
+        return env.Peers.CountReachable(voters) >= Quorum.Majority(voters.Count) ? leader : NodeId.None;
     }
 
     /// <summary>Disks often fill up together, and a follower of a full leader has no write from which it would learn that.</summary>

@@ -40,7 +40,7 @@ internal sealed class LeaderEvacuation(ReplicaEnvironment env, ClusterView clust
             if (corrected != replica.CorrectedView)
             {
                 replica.CorrectedView = corrected;
-                env.Peers.NoteView();
+                env.Peers.OnLeaderStateChanged();
                 replica.Reads.Waiters.WakeAll();
             }
         }
@@ -55,7 +55,7 @@ internal sealed class LeaderEvacuation(ReplicaEnvironment env, ClusterView clust
     public bool HasHealthyMajority(IReadOnlyList<NodeId> nodes) => nodes.Count(IsHealthyPeer) >= Quorum.Majority(nodes.Count);
 
     private bool IsHealthyPeer(NodeId node) =>
-        node != env.Node && Liveness.IsHeard(node) && !Liveness.IsLeaving(node) && Liveness.ConditionOf(node) < NodeCondition.Slow;
+        node != env.Node && Liveness.IsReachable(node) && !Liveness.IsLeaving(node) && Liveness.ConditionOf(node) < NodeCondition.Slow;
 
     private bool CanBeReplaced(PartitionReplica replica)
     {

@@ -46,7 +46,7 @@ internal sealed class ClusterDescriber(ReplicaEnvironment env, DataDirectory dir
     }
 
     /// <summary>See <see cref="IBroker.Nodes"/>.</summary>
-    public IReadOnlyList<BrokerNode> HeardNodes => NodesWhere(n => env.Peers.IsHeard(n) || cluster.LeadersBehindBrokenLinks.Contains(n));
+    public IReadOnlyList<BrokerNode> ReachableNodes => NodesWhere(n => env.Peers.IsReachable(n) || cluster.UnreachableLeaders.Contains(n));
 
     /// <summary>See <see cref="IBroker.AllNodes"/>.</summary>
     public IReadOnlyList<BrokerNode> AllNodes => NodesWhere(static _ => true);
@@ -57,7 +57,7 @@ internal sealed class ClusterDescriber(ReplicaEnvironment env, DataDirectory dir
         [
             .. Members(settings).Where(n => isListed(n.Node)).Select(n => n.Node == env.Node
                 ? new BrokerNode(n.Node, env.Settings.KafkaAddress(), settings.Rack, env.Settings.Listeners())
-                : Heard(n.Node)),
+                : Registered(n.Node)),
         ];
 
     /// <summary>Takes the members from the metadata once it lists this node; until then from peers or the configuration.</summary>
@@ -68,7 +68,7 @@ internal sealed class ClusterDescriber(ReplicaEnvironment env, DataDirectory dir
         return known.OrderBy(n => n.Node.Value);
     }
 
-    private BrokerNode Heard(NodeId node) => Array.Find(cluster.Nodes, r => r.Node == node) is { } record
+    private BrokerNode Registered(NodeId node) => Array.Find(cluster.Nodes, r => r.Node == node) is { } record
         ? new BrokerNode(node, record.KafkaAddress, record.Rack, record.Listeners)
         : new BrokerNode(node, "", "");
 
@@ -109,7 +109,7 @@ internal sealed class ClusterDescriber(ReplicaEnvironment env, DataDirectory dir
                 cluster.Nodes.FirstOrDefault(r => r.Node == n.Node),
                 env.Peers.Nodes!.Peers.MovedTo(n.Node)
                     ?? (env.Peers.Nodes.AddressOf(n.Node) is { Length: > 0 } dialed ? dialed : n.PeerAddress),
-                env.Peers.IsHeard(n.Node),
+                env.Peers.IsReachable(n.Node),
                 liveness.SilentMs(n.Node),
                 cluster.IsDraining(n.Node))
             {

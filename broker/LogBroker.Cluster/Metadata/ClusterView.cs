@@ -80,7 +80,7 @@ internal sealed class ClusterView
     public BrokerHealth Health { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = BrokerHealth.Good;
 
     /// <summary>Nodes that this one cannot reach, and that others still follow. Set by the tick thread.</summary>
-    public NodeId[] LeadersBehindBrokenLinks { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = [];
+    public NodeId[] UnreachableLeaders { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = [];
 
     /// <summary>The reason a topic that is unknown to this node may still exist, or null.</summary>
     public BrokerError? MayMissTopics => NotReady ?? Health.Outdated;
@@ -104,7 +104,7 @@ internal sealed class ClusterView
             }
 
             ReplicaView view = metadata.Replica.View;
-            if (!_wasCaughtUp && metadata.Replica.Distance.FirstCommittedEnd is { } end && HostedUpTo >= end)
+            if (!_wasCaughtUp && metadata.Replica.Lag.FirstCommittedEnd is { } end && HostedUpTo >= end)
             {
                 _wasCaughtUp = true;
             }

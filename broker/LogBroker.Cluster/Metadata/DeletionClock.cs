@@ -27,25 +27,25 @@ internal sealed class DeletionClock
 
     /// <summary>The time to measure ages with, in milliseconds since 1970-01-01.</summary>
     /// <param name="wallMs">The wall clock now.</param>
-    /// <param name="runningMs">Monotonic time now.</param>
-    public long At(long wallMs, long runningMs)
+    /// <param name="monotonicMs">Monotonic time now.</param>
+    public long At(long wallMs, long monotonicMs)
     {
         lock (_gate)
         {
-            long leadMs = wallMs - runningMs;
+            long leadMs = wallMs - monotonicMs;
             bool isJump = leadMs - _leadMs > JumpMsMin;
-            if (!isJump || (_jumpedAtMs >= 0 && runningMs - _jumpedAtMs >= _holdMs) || _holdMs == 0)
+            if (!isJump || (_jumpedAtMs >= 0 && monotonicMs - _jumpedAtMs >= _holdMs) || _holdMs == 0)
             {
                 _leadMs = leadMs;
                 _jumpedAtMs = -1;
             }
             else if (_jumpedAtMs < 0)
             {
-                _jumpedAtMs = runningMs;
+                _jumpedAtMs = monotonicMs;
                 _held(leadMs - _leadMs, _holdMs);
             }
 
-            return runningMs + _leadMs;
+            return monotonicMs + _leadMs;
         }
     }
 }

@@ -12,9 +12,9 @@ internal static class HostingRule
     /// </summary>
     public static long WantedFor(PartitionInfo partition, NodeId node)
     {
-        IReadOnlyList<VoterWish> open = partition.Wishes.Open;
+        IReadOnlyList<ReplicaAssignment> open = partition.Assignments.Pending;
         bool staysVoter = partition.Nodes.Contains(node) && open.All(w => w.Nodes.Contains(node));
-        VoterWish? newest = staysVoter || partition.IsMetadata ? null : open.LastOrDefault(w => w.Nodes.Contains(node));
+        ReplicaAssignment? newest = staysVoter || partition.IsMetadata ? null : open.LastOrDefault(w => w.Nodes.Contains(node));
         return newest?.Change ?? VoterLists.NoChange;
     }
 

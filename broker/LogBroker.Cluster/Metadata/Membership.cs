@@ -19,9 +19,9 @@ internal sealed class Membership(
     Controller controller,
     MetadataFollower metadata)
 {
-    private const int AskTicks = 10;
+    private const int QueryTicks = 10;
     private const int RegisterTicks = 10;
-    private const int AnswerTicksMax = 40;
+    private const int ResponseTicksMax = 40;
 
     private readonly Dictionary<NodeId, (DirectoryId Directory, long Tick)> _emptyPeers = [];
     private readonly RosterKeeper _keeper = new(env, threads, directory, changes, cluster);
@@ -65,7 +65,7 @@ internal sealed class Membership(
                 env.Peers.Send(from.Node, new FormingAnswered(IsEmpty: true, null));
                 break;
             case FormingAnswered { IsEmpty: true } when MayForm && Lowest == env.Node:
-                threads.Start(() => NoteEmpty(from));
+                threads.Start(() => OnPeerEmpty(from));
                 break;
             case ClusterOffered offer when !meta.IsFormed:
                 threads.Start(() => Join(offer));
@@ -94,18 +94,18 @@ internal sealed class Membership(
         }
         else if (Nodes.Roster is null)
         {
-            AskWhoIsEmpty();
+            QueryEmptyPeers();
         }
         else if (!directory.Meta.IsFormed)
         {
-            threads.Start(JoinByRoster);
+            threads.Start(JoinByMemberList);
         }
     }
 
-    private void AskWhoIsEmpty()
+    private void QueryEmptyPeers()
     {
         bool isWaitOver = _ticks == Settings.FormingWaitTicks;
-        if (_ticks % AskTicks != 1 && !isWaitOver)
+        if (_ticks % QueryTicks != 1 && !isWaitOver)
         {
             return;
         }
@@ -117,7 +117,7 @@ internal sealed class Membership(
 
         if (MayForm && Settings.Nodes.Count == 1)
         {
-            threads.Start(() => NoteEmpty(null)); // there are no peers to wait for
+            threads.Start(() => OnPeerEmpty(null)); // there are no peers to wait for
         }
         else if (MayForm && isWaitOver && Lowest != env.Node)
         {
@@ -190,7 +190,7 @@ internal sealed class Membership(
 
     /// <summary>Bootstraps on the lowest node once all configured peers have recently reported an empty directory (R27).</summary>
     /// <param name="peer">The peer that has just reported; null in a single-node cluster.</param>
-    private Task NoteEmpty(PeerIdentity? peer) => changes.Run(async () =>
+    private Task OnPeerEmpty(PeerIdentity? peer) => changes.Run(async () =>
     {
         ClusterSettings settings = Settings;
         if (directory.Meta.IsFormed || (peer is not null && settings.Nodes.All(n => n.Node != peer.Node)))
@@ -204,7 +204,7 @@ internal sealed class Membership(
         }
 
         bool isComplete = settings.Nodes.All(n => n.Node == env.Node
-            || (_emptyPeers.TryGetValue(n.Node, out (DirectoryId, long Tick) empty) && _ticks - empty.Tick <= AnswerTicksMax));
+            || (_emptyPeers.TryGetValue(n.Node, out (DirectoryId, long Tick) empty) && _ticks - empty.Tick <= ResponseTicksMax));
         if (!isComplete)
         {
             return;
@@ -216,12 +216,12 @@ internal sealed class Membership(
                 .Select(n => new FormedVoter(n.Node, n.Node == env.Node ? env.Directory : _emptyPeers[n.Node].Directory)),
         ];
         var offer = new ClusterOffered(new ClusterId(env.Settings.DirectoryOptions.NewId()), voters);
-        if (!Nodes.TryBegin(KnownNodes.OfForming(offer.Cluster, voters)))
+        if (!Nodes.TryBegin(KnownNodes.OfBootstrap(offer.Cluster, voters)))
         {
             return;
         }
 
-        await Belong();
+        await PersistMembership();
         BrokerLog.Formed(env.Log, offer.Cluster.ToString(), string.Join(", ", voters.Select(v => v.Node)));
         foreach (FormedVoter voter in voters.Where(v => v.Node != env.Node))
         {
@@ -246,22 +246,22 @@ internal sealed class Membership(
             return;
         }
 
-        if (Nodes.TryBegin(KnownNodes.OfForming(offer.Cluster, offer.FormedWith)))
+        if (Nodes.TryBegin(KnownNodes.OfBootstrap(offer.Cluster, offer.FormedWith)))
         {
-            SayJoined(await Belong());
+            LogJoined(await PersistMembership());
         }
     });
 
     /// <summary>Joins the cluster whose member list includes this node.</summary>
-    private Task JoinByRoster() => changes.Run(async () =>
+    private Task JoinByMemberList() => changes.Run(async () =>
     {
         if (!directory.Meta.IsFormed)
         {
-            SayJoined(await Belong());
+            LogJoined(await PersistMembership());
         }
     });
 
-    private void SayJoined(Roster roster)
+    private void LogJoined(Roster roster)
     {
         BrokerLog.Joined(env.Log, roster.Cluster.ToString(), string.Join(", ", roster.Members.Select(m => m.Node)));
         if (roster.FormedWith.Any(v => v.Node == env.Node && v.Directory != env.Disk))
@@ -276,7 +276,7 @@ internal sealed class Membership(
     /// Persists this node's membership before it hosts any of the cluster's data. The member list is stored first, so that of any two
     /// members, the one that joined later can always dial the other.
     /// </summary>
-    private async Task<Roster> Belong()
+    private async Task<Roster> PersistMembership()
     {
         Roster roster = Nodes.Roster!;
         try

@@ -58,7 +58,7 @@ internal sealed class MetadataFollower(
     }
 
     /// <summary>Resumes from a reopened replica. Applied records stay applied, because the refetched log is identical.</summary>
-    public void GoOnWith(PartitionReplica replica)
+    public void ResumeWith(PartitionReplica replica)
     {
         cluster.Metadata = cluster.Metadata.With(replica);
         Follow(replica);
@@ -66,7 +66,7 @@ internal sealed class MetadataFollower(
 
     private void Follow(PartitionReplica replica)
     {
-        replica.Table.AskForWhole(); // the node is ready once a leader has confirmed its high watermark
+        replica.Table.RequestWatermark(); // the node is ready once a leader has confirmed its high watermark
         replica.HighWatermarkMoved = Moved;
         Moved();
     }

@@ -96,7 +96,7 @@ internal sealed class MetadataLog(PartitionReplica replica, IBrokerThreads threa
                 ErrorCode.LimitExceeded, $"the metadata change is larger than {bytesMax} bytes; nothing was changed: split it");
     }
 
-    private sealed class OneOutcome : IProduceSink
+    private sealed class OneOutcome : IProduceCallback
     {
         private readonly TaskCompletionSource<ProduceOutcome> _done = new(TaskCreationOptions.RunContinuationsAsynchronously);
 

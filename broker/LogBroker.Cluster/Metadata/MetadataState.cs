@@ -95,13 +95,14 @@ public sealed class MetadataState(TopicConfig topicDefaults, TopicInfo metadataT
                 _draining.Remove(removed.Node);
                 break;
             case MetadataRecord.NodesWanted wanted when Find(wanted.Partition) is { } partition:
-                Put(partition.WithWish(new VoterWish(wanted.Nodes, offset), timeMs));
+                Put(partition.WithTarget(new ReplicaAssignment(wanted.Nodes, offset), timeMs));
                 break;
             case MetadataRecord.MoveEnded ended when Find(ended.Partition) is { } partition && ended.Change > partition.Change:
-                Put(partition.WithOutcome(new VoterWish(ended.Nodes, ended.Change), timeMs));
+                Put(partition.WithCompleted(new ReplicaAssignment(ended.Nodes, ended.Change), timeMs));
                 break;
             case MetadataRecord.PartitionRecovered recovered when Find(recovered.Partition) is { } partition:
-                Put(partition.WithRecovery(new VoterWish(recovered.Nodes, recovered.Change), new RecoveredEnd(recovered.At, timeMs)));
+                Put(partition.WithRecovery(
+                    new ReplicaAssignment(recovered.Nodes, recovered.Change), new RecoveredEnd(recovered.At, timeMs)));
                 break;
             case MetadataRecord.MovesThrottled throttled:
                 MoveBytesPerSecond = throttled.BytesPerSecond;

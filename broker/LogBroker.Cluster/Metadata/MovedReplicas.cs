@@ -26,7 +26,7 @@ internal sealed class MovedReplicas(ReplicaEnvironment env, IBrokerThreads threa
     }
 
     public void Postpone(IEnumerable<PartitionInfo> partitions) =>
-        _left.UnionWith(partitions.Where(p => p.Topic.Wishes.ContainsKey(p.Index)).Select(p => p.Id));
+        _left.UnionWith(partitions.Where(p => p.Topic.Assignments.ContainsKey(p.Index)).Select(p => p.Id));
 
     /// <summary>Applies the target and current assignments of these hosted partitions.</summary>
     public async Task Follow(IEnumerable<PartitionInfo> partitions)
@@ -35,7 +35,7 @@ internal sealed class MovedReplicas(ReplicaEnvironment env, IBrokerThreads threa
         var gone = new List<PartitionInfo>();
         foreach (PartitionInfo partition in partitions)
         {
-            if (partition.Topic.Wishes.ContainsKey(partition.Index) && cluster.Hosted.Find(partition) is { Elsewhere: null } hosted)
+            if (partition.Topic.Assignments.ContainsKey(partition.Index) && cluster.Hosted.Find(partition) is { Elsewhere: null } hosted)
             {
                 long madeFor = _identities.Of(partition).MadeFor;
                 long wantedFor = HostingRule.WantedFor(partition, env.Node);

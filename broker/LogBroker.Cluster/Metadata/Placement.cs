@@ -13,12 +13,12 @@ internal static class Placement
     /// resort; unreachable nodes get replicas only if there are not enough others.
     /// </summary>
     /// <param name="state">Nodes and topics as committed.</param>
-    /// <param name="isHeard">Whether a node is currently reachable.</param>
+    /// <param name="isReachable">Whether a node is currently reachable.</param>
     /// <param name="count">New partitions.</param>
     /// <param name="replicas">Replicas of each; at most <see cref="MetadataState.Seats"/>.</param>
-    public static IReadOnlyList<PartitionPlacement> Choose(MetadataState state, Func<NodeId, bool> isHeard, int count, int replicas)
+    public static IReadOnlyList<PartitionPlacement> Choose(MetadataState state, Func<NodeId, bool> isReachable, int count, int replicas)
     {
-        Seat[] seats = [.. state.Seats.Select(n => new Seat(n, isHeard(n.Node), state.Draining.Contains(n.Node)))];
+        Seat[] seats = [.. state.Seats.Select(n => new Seat(n, isReachable(n.Node), state.Draining.Contains(n.Node)))];
         Invariant.Require(replicas > 0 && replicas <= seats.Length);
         Dictionary<NodeId, Seat> seatOf = seats.ToDictionary(s => s.Node.Node);
         foreach (IReadOnlyList<NodeId> nodes in state.Catalog.Topics.SelectMany(PartitionInfo.AllOf).Select(p => p.Wanted))
@@ -78,11 +78,11 @@ internal static class Placement
         return new PartitionPlacement([.. chosen.Select(c => new FormedVoter(c.Node.Node, c.Node.Directory))]);
     }
 
-    private sealed class Seat(NodeRecord node, bool isHeard, bool isDraining)
+    private sealed class Seat(NodeRecord node, bool isReachable, bool isDraining)
     {
         public NodeRecord Node => node;
 
-        public bool IsHeard => isHeard;
+        public bool IsHeard => isReachable;
 
         public bool IsDraining => isDraining;
 

@@ -38,29 +38,30 @@ public sealed record TopicInfo(
     public IReadOnlyList<FormedVoter> VotersOf(int partition) => partition < Placements.Count ? Placements[partition].Voters : [];
 
     /// <summary>Target and current assignments of the partitions that ever had a reassignment.</summary>
-    public ImmutableDictionary<int, PartitionWishes> Wishes { get; init; } = ImmutableDictionary<int, PartitionWishes>.Empty;
+    public ImmutableDictionary<int, PartitionAssignments> Assignments { get; init; } = ImmutableDictionary<int, PartitionAssignments>.Empty;
 
     /// <summary>The positions at which each partition was recovered after losing its majority, oldest first.</summary>
     public ImmutableDictionary<int, IReadOnlyList<RecoveredEnd>> RecoveredEnds { get; init; } =
         ImmutableDictionary<int, IReadOnlyList<RecoveredEnd>>.Empty;
 
     /// <summary>A partition's current assignment: from its last completed reassignment, or else its initial voters.</summary>
-    public VoterWish OutcomeOf(int partition) =>
-        Wishes.GetValueOrDefault(partition)?.Outcome ?? new VoterWish(NodesOf(partition), VoterLists.NoChange);
+    public ReplicaAssignment AssignmentOf(int partition) =>
+        Assignments.GetValueOrDefault(partition)?.Current ?? new ReplicaAssignment(NodesOf(partition), VoterLists.NoChange);
 
-    /// <summary>The nodes of <see cref="OutcomeOf"/>, the preferred leader first. Allocates nothing.</summary>
+    /// <summary>The nodes of <see cref="AssignmentOf"/>, the preferred leader first. Allocates nothing.</summary>
     public IReadOnlyList<NodeId> NodesOf(int partition) =>
-        Wishes.GetValueOrDefault(partition)?.Outcome?.Nodes ?? (partition < Placements.Count ? Placements[partition].Nodes : []);
+        Assignments.GetValueOrDefault(partition)?.Current?.Nodes ?? (partition < Placements.Count ? Placements[partition].Nodes : []);
 
     /// <summary>The replicas reported to clients. Late in a reassignment, the leader may be outside the current assignment.</summary>
     public IReadOnlyList<NodeId> ReplicasOf(int partition, NodeId leader)
     {
-        IReadOnlyList<NodeId> outcome = NodesOf(partition);
-        return leader == NodeId.None || outcome.Contains(leader) ? outcome : [.. outcome, leader];
+        IReadOnlyList<NodeId> current = NodesOf(partition);
+        return leader == NodeId.None || current.Contains(leader) ? current : [.. current, leader];
     }
 
     /// <summary>The newest pending target assignment, or null.</summary>
-    public VoterWish? WishOf(int partition) => Wishes.GetValueOrDefault(partition) is { Open: [.., var newest] } ? newest : null;
+    public ReplicaAssignment? TargetOf(int partition) =>
+        Assignments.GetValueOrDefault(partition) is { Pending: [.., var newest] } ? newest : null;
 
     /// <summary>True for internal topics.</summary>
     public bool IsInternal => TopicName.IsInternal(Name);

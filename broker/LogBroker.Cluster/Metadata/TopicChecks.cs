@@ -141,7 +141,7 @@ internal static class TopicChecks
     }
 
     /// <summary>Checks the node's partition limit; null if the new partitions fit.</summary>
-    public static BrokerError? Room(int hosted, int more) => hosted + more > Limits.PartitionsPerNodeMax
+    public static BrokerError? Capacity(int hosted, int more) => hosted + more > Limits.PartitionsPerNodeMax
         ? new BrokerError(
             ErrorCode.LimitExceeded,
             $"{more} more partitions do not fit: the node has {hosted} of at most {Limits.PartitionsPerNodeMax}")

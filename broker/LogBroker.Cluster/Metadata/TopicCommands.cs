@@ -29,7 +29,7 @@ internal sealed class TopicCommands(
         }
 
         // Version 0.1.0 treats every such name as internal and would reject the records. Newer versions support classic groups.
-        if (command.Name.StartsWith(TopicName.InternalPrefix, StringComparison.Ordinal) && !features.Reads(ClusterFeature.ClassicGroups))
+        if (command.Name.StartsWith(TopicName.InternalPrefix, StringComparison.Ordinal) && !features.Supports(ClusterFeature.ClassicGroups))
         {
             return PartitionErrors.InternalYet(command.Name);
         }
@@ -49,7 +49,7 @@ internal sealed class TopicCommands(
                 return existing.IsOk ? cluster.Hosted.Find(topic.Name)!.Describe() : existing.Error;
             }
 
-            BrokerError? refusal = TopicChecks.Room(cluster.Hosted.PartitionCount, topic.PartitionCount)
+            BrokerError? refusal = TopicChecks.Capacity(cluster.Hosted.PartitionCount, topic.PartitionCount)
                 ?? TopicChecks.Replicas(command.Replicas, topic.PartitionCount, topic.ReplicationFactor, IsNode)
                 ?? Unregistered(command.Replicas);
             Result<TopicInfo> admitted = refusal ?? await _settings.Admit(topic, command.Config, command.ValidateOnly);
@@ -148,7 +148,7 @@ internal sealed class TopicCommands(
 
     private IReadOnlyList<PartitionPlacement> Place(TopicInfo topic, int count, IReadOnlyList<IReadOnlyList<NodeId>>? replicas) =>
         replicas is null
-            ? Placement.Choose(cluster.Metadata.State, env.Peers.IsHeard, count, topic.ReplicationFactor)
+            ? Placement.Choose(cluster.Metadata.State, env.Peers.IsReachable, count, topic.ReplicationFactor)
             : Placement.Given(cluster.Metadata.State, replicas);
 
     /// <summary>See <see cref="IBroker.AlterTopic"/>.</summary>
@@ -198,7 +198,7 @@ internal sealed class TopicCommands(
             TopicInfo info = found.Value.Info;
             int more = partitions - info.PartitionCount;
             BrokerError? refusal = TopicChecks.Growth(info, partitions)
-                ?? TopicChecks.Room(cluster.Hosted.PartitionCount, more)
+                ?? TopicChecks.Capacity(cluster.Hosted.PartitionCount, more)
                 ?? TopicChecks.Replicas(command.Replicas, more, info.ReplicationFactor, IsNode)
                 ?? Unregistered(command.Replicas)
                 ?? (more > 0 ? TooFewNodes(info) : null);

@@ -62,7 +62,7 @@ public static class TopicConfigKeys
     private const int IndexIntervalBytesMin = 64;
     private const int IndexIntervalBytesMax = 1024 * 1024;
 
-    private static readonly TopicConfigKey[] Obeyed =
+    private static readonly TopicConfigKey[] Supported =
     [
         Policy("cleanup.policy",
             "delete: whole segments are deleted by age and size. compact: the newest record of each key is kept, and records must have "
@@ -155,7 +155,7 @@ public static class TopicConfigKeys
     /// <summary>All keys in order of name.</summary>
     public static IReadOnlyList<TopicConfigKey> All { get; } =
     [
-        .. Obeyed.Concat(OptIn.Select(k => k with { IsListedOnlyWhenSet = true })).Concat(KeptTopicKeys.All)
+        .. Supported.Concat(OptIn.Select(k => k with { IsListedOnlyWhenSet = true })).Concat(KeptTopicKeys.All)
             .OrderBy(k => k.Key, StringComparer.Ordinal),
     ];
 

@@ -28,20 +28,20 @@ internal sealed class TopicHosting(
     public async Task Begin(IProgress<RecoveryProgress>? progress, CancellationToken cancellation)
     {
         _moved.Postpone(await Host(progress, cancellation));
-        Shown();
+        Publish();
     }
 
     /// <summary>Reconciles hosted replicas with the committed metadata and publishes them in <see cref="ClusterView"/>.</summary>
     public async Task Reconcile()
     {
         await _moved.Follow(await Host(progress: null, CancellationToken.None));
-        Shown();
+        Publish();
     }
 
-    private void Shown()
+    private void Publish()
     {
         cluster.HostedUpTo = cluster.Metadata.Applied;
-        coordinators.KnowTopics();
+        coordinators.OnTopicsKnown();
     }
 
     /// <summary>Hosts the topics of the metadata and no others; returns the partitions for which something has changed.</summary>
@@ -86,7 +86,7 @@ internal sealed class TopicHosting(
             bool isForAll = !ReferenceEquals(now?.Info.Overrides, topic.Overrides) || now?.Info.PartitionCount != topic.PartitionCount;
             foreach (HostedPartition partition in now?.Partitions ?? [])
             {
-                if (isForAll || HasOtherWishes(now!.Info, topic, partition.Index))
+                if (isForAll || WasReassigned(now!.Info, topic, partition.Index))
                 {
                     partition.Replica?.Configure(topic);
                 }
@@ -107,10 +107,11 @@ internal sealed class TopicHosting(
     private static bool IsTouched(PartitionInfo partition, HostedTopics hosted) => hosted.Find(partition.Topic.Name) is not { } now
         || partition.Index >= now.Partitions.Length
         || now.Partitions[partition.Index].IsMissing
-        || HasOtherWishes(now.Info, partition.Topic, partition.Index);
+        || WasReassigned(now.Info, partition.Topic, partition.Index);
 
-    private static bool HasOtherWishes(TopicInfo before, TopicInfo after, int index) => !ReferenceEquals(before.Wishes, after.Wishes)
-        && !ReferenceEquals(before.Wishes.GetValueOrDefault(index), after.Wishes.GetValueOrDefault(index));
+    private static bool WasReassigned(TopicInfo before, TopicInfo after, int index) =>
+        !ReferenceEquals(before.Assignments, after.Assignments)
+        && !ReferenceEquals(before.Assignments.GetValueOrDefault(index), after.Assignments.GetValueOrDefault(index));
 
     /// <summary>Removes files of deleted topics left by a crash. A directory unknown to the metadata is logged and kept.</summary>
     public void RemoveLeftovers()

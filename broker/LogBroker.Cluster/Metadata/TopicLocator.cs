@@ -49,7 +49,7 @@ internal sealed class TopicLocator(ReplicaEnvironment env, ClusterView cluster)
 
     /// <summary>The leader's in-sync replicas, minus unreachable nodes: this node detects a failed peer sooner.</summary>
     private IReadOnlyList<NodeId> InSync(IReadOnlyList<NodeId> replicas, LedBy led) =>
-        led.Lagging.Count == 0 && env.Peers.CountHeard(replicas) == replicas.Count
+        led.Lagging.Count == 0 && env.Peers.CountReachable(replicas) == replicas.Count
             ? replicas
-            : [.. replicas.Where(node => node == led.Node || (!led.Lagging.Contains(node) && env.Peers.IsHeard(node)))];
+            : [.. replicas.Where(node => node == led.Node || (!led.Lagging.Contains(node) && env.Peers.IsReachable(node)))];
 }

@@ -49,7 +49,7 @@ internal sealed class BrokerMoves(
             return notReady;
         }
 
-        LoadRound round = await loads.Ask(onlyMoving: false, cancellation);
+        LoadRound round = await loads.Query(onlyMoving: false, cancellation);
         ClusterMap map = ClusterMap.Of(env, cluster);
         ClusterLayout layout = map.Layout(loads.SizesBy(round));
         Result<MoveDecision> decided = PartitionChanges.Plan(map, layout, request);
@@ -75,7 +75,7 @@ internal sealed class BrokerMoves(
     private async Task<Result<MovePlan>> Move(
         Func<ClusterMap, ClusterLayout, Result<MoveDecision>> decide, bool validateOnly, CancellationToken cancellation)
     {
-        LoadRound round = cluster.IsController ? await loads.Ask(onlyMoving: false, cancellation) : new LoadRound([], []);
+        LoadRound round = cluster.IsController ? await loads.Query(onlyMoving: false, cancellation) : new LoadRound([], []);
         return await controller.RunOnView<MovePlan>(cancellation, async () =>
         {
             ClusterMap map = ClusterMap.Of(env, cluster);

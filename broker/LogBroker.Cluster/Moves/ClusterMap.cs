@@ -6,10 +6,10 @@ namespace LogBroker.Cluster;
 /// <param name="Node">The node.</param>
 /// <param name="PeerAddress">HOST:PORT of its peer API; "" while that is not known.</param>
 /// <param name="Registered">Its registration; null if it has never registered.</param>
-/// <param name="IsHeard">True when it is reachable from this node.</param>
+/// <param name="IsReachable">True when it is reachable from this node.</param>
 /// <param name="IsLeaving">True when it is removed as soon as it has no replicas.</param>
 /// <param name="IsDraining">True when it should lead no partition.</param>
-internal sealed record MapNode(NodeId Node, string PeerAddress, NodeRecord? Registered, bool IsHeard, bool IsLeaving, bool IsDraining)
+internal sealed record MapNode(NodeId Node, string PeerAddress, NodeRecord? Registered, bool IsReachable, bool IsLeaving, bool IsDraining)
 {
     public string Rack => Registered?.Rack ?? "";
 }
@@ -38,7 +38,7 @@ internal sealed record ClusterMap(TopicCatalog Topics, MemberList Members, IRead
                 m.Node,
                 m.PeerAddress,
                 registered.GetValueOrDefault(m.Node),
-                env.Peers.IsHeard(m.Node),
+                env.Peers.IsReachable(m.Node),
                 members.Leaving.Contains(m.Node),
                 cluster.IsDraining(m.Node))),
         ];
@@ -60,6 +60,6 @@ internal sealed record ClusterMap(TopicCatalog Topics, MemberList Members, IRead
     /// <summary>Builds the planner's input.</summary>
     /// <param name="bytesOf">The size of one replica of a partition.</param>
     public ClusterLayout Layout(Func<PartitionId, long> bytesOf) => new(
-        [.. Nodes.Select(n => new LayoutNode(n.Node, n.Rack, TakesReplicas: n.IsHeard && !n.IsLeaving, MayLead: !n.IsDraining))],
+        [.. Nodes.Select(n => new LayoutNode(n.Node, n.Rack, TakesReplicas: n.IsReachable && !n.IsLeaving, MayLead: !n.IsDraining))],
         [.. Partitions.Select(p => new LayoutPartition(p.Name, p.Wanted, bytesOf(p.Id)))]);
 }

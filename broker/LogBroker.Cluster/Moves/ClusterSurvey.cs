@@ -11,7 +11,7 @@ internal sealed class ClusterSurvey(ReplicaEnvironment env, ClusterView cluster,
     /// <summary>Takes one round trip, or a timeout if a node does not respond.</summary>
     public async Task<ClusterCondition> Take(CancellationToken cancellation)
     {
-        LoadRound round = await loads.Ask(onlyMoving: false, cancellation);
+        LoadRound round = await loads.Query(onlyMoving: false, cancellation);
         ClusterMap map = ClusterMap.Of(env, cluster);
         return new ClusterCondition(map.Layout(loads.SizesBy(round)), cluster.NotReady?.Message ?? TroubleOf(map, round));
     }
@@ -20,13 +20,13 @@ internal sealed class ClusterSurvey(ReplicaEnvironment env, ClusterView cluster,
         .Concat(map.Partitions.Select(p => TroubleOf(p, round)))
         .FirstOrDefault(t => t is not null);
 
-    private static string? TroubleOf(MapNode node, LoadRound round) => !node.IsHeard ? $"node {node.Node} is unreachable"
+    private static string? TroubleOf(MapNode node, LoadRound round) => !node.IsReachable ? $"node {node.Node} is unreachable"
         : node.IsLeaving ? $"node {node.Node} is being removed"
         : node.IsDraining ? $"node {node.Node} is drained"
-        : !round.Answered.Contains(node.Node) ? $"node {node.Node} has not reported the partitions it leads"
+        : !round.Responded.Contains(node.Node) ? $"node {node.Node} has not reported the partitions it leads"
         : null;
 
-    private static string? TroubleOf(PartitionInfo partition, LoadRound round) => partition.Wish is not null
+    private static string? TroubleOf(PartitionInfo partition, LoadRound round) => partition.Target is not null
         ? $"partition {partition.Name} is moving"
         : round.Partitions.GetValueOrDefault(partition.Id) switch
         {

@@ -35,7 +35,7 @@ internal static class InternalReplicas
         ClusterMap map, PartitionInfo partition, IReadOnlyList<NodeId> nodes, Dictionary<NodeId, int> held)
     {
         // An admitted node counts once it has joined, or if an assignment includes it.
-        MapNode[] seats = [.. map.Nodes.Where(n => !n.IsLeaving && (n.Registered is not null || n.IsHeard || nodes.Contains(n.Node)))];
+        MapNode[] seats = [.. map.Nodes.Where(n => !n.IsLeaving && (n.Registered is not null || n.IsReachable || nodes.Contains(n.Node)))];
         if (seats.Length == 0)
         {
             return nodes;
@@ -47,9 +47,9 @@ internal static class InternalReplicas
         List<MapNode> chosen = [.. nodes.Select(n => Array.Find(seats, s => s.Node == n)).OfType<MapNode>()];
 
         // An unreachable node that is only in an earlier target has no replica yet: keep it only if there is no better node.
-        chosen.RemoveAll(n => !n.IsHeard && !partition.Nodes.Contains(n.Node) && partition.Wanted.Contains(n.Node));
+        chosen.RemoveAll(n => !n.IsReachable && !partition.Nodes.Contains(n.Node) && partition.Wanted.Contains(n.Node));
         (bool, int, int) Cost(MapNode node) => (
-            !node.IsHeard,
+            !node.IsReachable,
             node.Rack.Length == 0 ? 0 : chosen.Count(c => c.Node != node.Node && c.Rack == node.Rack),
             held.GetValueOrDefault(node.Node));
         while (chosen.Count > count)

@@ -4,8 +4,8 @@ namespace LogBroker.Cluster;
 
 /// <summary>The reports of the partition leaders for one request. Immutable once returned.</summary>
 /// <param name="Partitions">The report for each partition.</param>
-/// <param name="Answered">The nodes that responded, including this one.</param>
-internal sealed record LoadRound(Dictionary<PartitionId, PartitionLoad> Partitions, HashSet<NodeId> Answered);
+/// <param name="Responded">The nodes that responded, including this one.</param>
+internal sealed record LoadRound(Dictionary<PartitionId, PartitionLoad> Partitions, HashSet<NodeId> Responded);
 
 /// <summary>
 /// Requests the sizes and reassignment progress of the partitions that other nodes lead, and responds to such requests. Messages may be
@@ -20,9 +20,9 @@ internal sealed class LeaderLoads(ReplicaEnvironment env, ClusterView cluster, T
     private long _round;
 
     /// <summary>Queries all reachable nodes that support the request.</summary>
-    public async Task<LoadRound> Ask(bool onlyMoving, CancellationToken cancellation)
+    public async Task<LoadRound> Query(bool onlyMoving, CancellationToken cancellation)
     {
-        NodeId[] asked = [.. cluster.Nodes.Where(IsAsked).Select(n => n.Node)];
+        NodeId[] asked = [.. cluster.Nodes.Where(ShouldQuery).Select(n => n.Node)];
         var round = new LoadRound(Own(onlyMoving).ToDictionary(l => l.Partition), [env.Node]);
         long number;
         lock (_lock)
@@ -58,7 +58,7 @@ internal sealed class LeaderLoads(ReplicaEnvironment env, ClusterView cluster, T
     }
 
     /// <summary>Responds to another node's request.</summary>
-    public void Tell(NodeId to, LoadsAsked asked)
+    public void Respond(NodeId to, LoadsAsked asked)
     {
         PartitionLoad[][] parts = [.. Own(asked.OnlyMoving).Chunk(LoadsTold.LoadsMax).DefaultIfEmpty([])];
         for (int i = 0; i < parts.Length; i++)
@@ -68,7 +68,7 @@ internal sealed class LeaderLoads(ReplicaEnvironment env, ClusterView cluster, T
     }
 
     /// <summary>Handles a response; late ones are ignored.</summary>
-    public void Take(NodeId from, LoadsTold told)
+    public void OnResponse(NodeId from, LoadsTold told)
     {
         lock (_lock)
         {
@@ -84,18 +84,19 @@ internal sealed class LeaderLoads(ReplicaEnvironment env, ClusterView cluster, T
 
             if (told.IsLast)
             {
-                round.Answered.Add(from);
+                round.Responded.Add(from);
             }
         }
     }
 
-    private bool IsAsked(NodeRecord node) => node.Node != env.Node && env.Peers.IsHeard(node.Node) && node.Reads(ClusterFeature.Membership);
+    private bool ShouldQuery(NodeRecord node) =>
+        node.Node != env.Node && env.Peers.IsReachable(node.Node) && node.Reads(ClusterFeature.Membership);
 
     private bool HasAll(LoadRound round, NodeId[] asked)
     {
         lock (_lock)
         {
-            return asked.All(n => round.Answered.Contains(n) || !env.Peers.IsHeard(n));
+            return asked.All(n => round.Responded.Contains(n) || !env.Peers.IsReachable(n));
         }
     }
 

@@ -7,14 +7,14 @@ namespace LogBroker.Cluster;
 /// cluster uses <see cref="ClusterFeature.Membership"/>.
 /// </summary>
 /// <param name="Outcomes">At most <see cref="OutcomesMax"/>.</param>
-public sealed record VotersTold(IReadOnlyList<ToldVoters> Outcomes) : PeerMessage
+public sealed record VotersTold(IReadOnlyList<ReportedVoters> Outcomes) : PeerMessage
 {
     /// <summary>The maximum number of completions per message.</summary>
     public const int OutcomesMax = 1_000;
 }
 
 /// <summary>The completed reassignment of one partition.</summary>
-public sealed record ToldVoters(PartitionId Partition, SettledVoters Settled);
+public sealed record ReportedVoters(PartitionId Partition, SettledVoters Settled);
 
 /// <summary>Requests a <see cref="LoadsTold"/>. Sent only to nodes that support <see cref="ClusterFeature.Membership"/>.</summary>
 /// <param name="Round">A correlation id, which the response repeats.</param>

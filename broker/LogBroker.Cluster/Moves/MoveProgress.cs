@@ -33,4 +33,4 @@ public sealed record MoveProgress(MoveState State, string Reason, long StateMs, 
 /// <summary>The voters in effect: the leader's epoch marker is committed and holds a single voter set (R39).</summary>
 /// <param name="Epoch">The leader's epoch.</param>
 /// <param name="Voters">The voter set, with the id of the reassignment that it completes.</param>
-public sealed record SettledVoters(Epoch Epoch, VoterWish Voters);
+public sealed record SettledVoters(Epoch Epoch, ReplicaAssignment Voters);

@@ -22,14 +22,14 @@ internal sealed class MoveReports(ReplicaEnvironment env, ClusterView cluster, L
         }
 
         bool isMoving = cluster.Hosted.Catalog.Topics.SelectMany(PartitionInfo.MovingOf).Any();
-        LoadRound round = isMoving ? await loads.Ask(onlyMoving: true, cancellation) : new LoadRound([], []);
+        LoadRound round = isMoving ? await loads.Query(onlyMoving: true, cancellation) : new LoadRound([], []);
         ClusterMap map = ClusterMap.Of(env, cluster);
         long nowMs = env.WallClockMs;
         PartitionMove[] moves =
         [
-            .. map.Topics.Topics.SelectMany(t => t.Wishes.Keys.Order().Select(i => new PartitionInfo(t, i)))
-                .Where(p => p.Wish is not null || nowMs - p.Wishes.ChangedMs <= EndedMsMax)
-                .Select(p => MoveOf(map, p, round, Math.Max(0, nowMs - p.Wishes.ChangedMs))),
+            .. map.Topics.Topics.SelectMany(t => t.Assignments.Keys.Order().Select(i => new PartitionInfo(t, i)))
+                .Where(p => p.Target is not null || nowMs - p.Assignments.ChangedMs <= EndedMsMax)
+                .Select(p => MoveOf(map, p, round, Math.Max(0, nowMs - p.Assignments.ChangedMs))),
         ];
         return new MovesReport(moves, map.Members.Leaving, cluster.MoveBytesPerSecond);
     }
@@ -54,10 +54,10 @@ internal sealed class MoveReports(ReplicaEnvironment env, ClusterView cluster, L
     {
         HostedPartition? hosted = cluster.Hosted.Find(partition);
         NodeId leader = (hosted?.Replica?.View ?? hosted?.Elsewhere?.View)?.Leader ?? NodeId.None;
-        leader = leader != NodeId.None && env.Peers.IsHeard(leader) ? leader : NodeId.None;
-        if (partition.Wish is not { } wish)
+        leader = leader != NodeId.None && env.Peers.IsReachable(leader) ? leader : NodeId.None;
+        if (partition.Target is not { } target)
         {
-            IReadOnlyList<NodeId> before = partition.Wishes.Before;
+            IReadOnlyList<NodeId> before = partition.Assignments.Before;
             bool isBack = before.SequenceEqual(partition.Nodes);
             string reason = $"it {(isBack ? "stays" : "is")} on {Named(partition.Nodes)}";
             var ended = new MoveProgress(isBack ? MoveState.Cancelled : MoveState.Done, reason, sinceMs, 0, 0, 0);
@@ -67,40 +67,41 @@ internal sealed class MoveReports(ReplicaEnvironment env, ClusterView cluster, L
         MoveProgress? told = round.Partitions.GetValueOrDefault(partition.Id)?.Move;
         MoveProgress progress = told switch
         {
-            null => new MoveProgress(MoveState.Waiting, WhyUntold(map, partition, leader, round), sinceMs, 0, 0, -1),
-            { State: MoveState.Waiting } when NeverStarted(map, wish) is { } why => told with { Reason = why },
+            null => new MoveProgress(MoveState.Waiting, WhyUnreported(map, partition, leader, round), sinceMs, 0, 0, -1),
+            { State: MoveState.Waiting } when NeverStarted(map, target) is { } why => told with { Reason = why },
             { State: MoveState.Changing } when !HasController => told with { Reason = $"{told.Reason}; no controller is available" },
             _ => told,
         };
-        return new PartitionMove(partition.Name, partition.Nodes, wish.Nodes, leader, progress);
+        return new PartitionMove(partition.Name, partition.Nodes, target.Nodes, leader, progress);
     }
 
     private bool HasController => cluster.Metadata.Replica.HasLeader;
 
     /// <summary>Explains why no leader has reported a reassignment's progress.</summary>
-    private string WhyUntold(ClusterMap map, PartitionInfo partition, NodeId leader, LoadRound round)
+    private string WhyUnreported(ClusterMap map, PartitionInfo partition, NodeId leader, LoadRound round)
     {
         if (leader == NodeId.None)
         {
-            NodeId[] silent = [.. partition.Nodes.Union(partition.Wanted).Where(n => !env.Peers.IsHeard(n))];
-            return silent.Length == 0
+            NodeId[] unreachable = [.. partition.Nodes.Union(partition.Wanted).Where(n => !env.Peers.IsReachable(n))];
+            return unreachable.Length == 0
                 ? "the partition has no leader: one is being elected"
-                : $"the partition has no leader, and {Named(silent)} {(silent.Length == 1 ? "is" : "are")} unreachable";
+                : $"the partition has no leader, and {Named(unreachable)} {(unreachable.Length == 1 ? "is" : "are")} unreachable";
         }
 
-        return !round.Answered.Contains(leader) ? $"its leader, node {leader}, has not reported its progress"
+        return !round.Responded.Contains(leader) ? $"its leader, node {leader}, has not reported its progress"
             : !HasController ? $"its leader, node {leader}, has not received the reassignment, and no controller is available"
-            : NeverStarted(map, partition.Wish!) ?? $"its leader, node {leader}, has just taken over or has not read the reassignment yet";
+            : NeverStarted(map, partition.Target!)
+                ?? $"its leader, node {leader}, has just taken over or has not read the reassignment yet";
     }
 
-    private static string? NeverStarted(ClusterMap map, VoterWish wish)
+    private static string? NeverStarted(ClusterMap map, ReplicaAssignment target)
     {
-        if (wish.Nodes.Select(n => map.Find(n)).FirstOrDefault(n => n is { Registered: null, IsHeard: false }) is not { } node)
+        if (target.Nodes.Select(n => map.Find(n)).FirstOrDefault(n => n is { Registered: null, IsReachable: false }) is not { } node)
         {
             return null;
         }
 
-        string through = map.Nodes.FirstOrDefault(n => n is { IsHeard: true, IsLeaving: false })?.PeerAddress ?? "HOST:PORT";
+        string through = map.Nodes.FirstOrDefault(n => n is { IsReachable: true, IsLeaving: false })?.PeerAddress ?? "HOST:PORT";
         return $"node {node.Node} has never joined; start it with: logbrokerd --node-id {node.Node} --join {through}";
     }
 

@@ -7,12 +7,12 @@ namespace LogBroker.Cluster;
 /// the tick thread. Checks only replicas with a pending reassignment, so it costs nothing when there is none.
 /// </summary>
 internal sealed class MoveTicks(
-    ReplicaEnvironment env, IBrokerThreads threads, ChangeLock changes, ClusterView cluster, TopicHosting hosting, MoveEndings endings)
+    ReplicaEnvironment env, IBrokerThreads threads, ChangeLock changes, ClusterView cluster, TopicHosting hosting, MoveCompletions endings)
 {
     private const int RepeatTicks = 10;
     private const int RetryTicks = 100;
 
-    private readonly HashSet<(PartitionId Partition, long Change)> _told = [];
+    private readonly HashSet<(PartitionId Partition, long Change)> _reported = [];
     private HostedTopics _hosted = HostedTopics.None;
     private (PartitionReplica Replica, long Outcome)[] _moving = [];
     private long _ticks;
@@ -26,7 +26,7 @@ internal sealed class MoveTicks(
 
         if (++_ticks % RepeatTicks == 0)
         {
-            _told.Clear();
+            _reported.Clear();
         }
 
         if (_ticks % RetryTicks == 0 && hosting.HasWorkLeft)
@@ -37,7 +37,7 @@ internal sealed class MoveTicks(
         FindMoving();
         if (_moving.Length > 0 && cluster.Metadata.Replica.View.Leader is { Value: > 0 } controller)
         {
-            Tell(controller);
+            Report(controller);
         }
 
         endings.Tick();
@@ -60,18 +60,18 @@ internal sealed class MoveTicks(
         ];
     }
 
-    private void Tell(NodeId controller)
+    private void Report(NodeId controller)
     {
-        var outcomes = new List<ToldVoters>();
+        var outcomes = new List<ReportedVoters>();
         foreach ((PartitionReplica replica, long outcome) in _moving)
         {
-            if (replica.Settled is { } settled && settled.Voters.Change > outcome && _told.Add((replica.Id, settled.Voters.Change)))
+            if (replica.Settled is { } settled && settled.Voters.Change > outcome && _reported.Add((replica.Id, settled.Voters.Change)))
             {
-                outcomes.Add(new ToldVoters(replica.Id, settled));
+                outcomes.Add(new ReportedVoters(replica.Id, settled));
             }
         }
 
-        foreach (ToldVoters[] some in outcomes.Chunk(VotersTold.OutcomesMax))
+        foreach (ReportedVoters[] some in outcomes.Chunk(VotersTold.OutcomesMax))
         {
             if (controller == env.Node)
             {

@@ -26,7 +26,8 @@ internal static class NodeChanges
         }
 
         // A new machine may take the address of a dead one.
-        if (map.Nodes.FirstOrDefault(n => n.Node != node && n.PeerAddress == address && (n.IsHeard || n.Registered is null)) is { } other)
+        if (map.Nodes.FirstOrDefault(n => n.Node != node && n.PeerAddress == address && (n.IsReachable || n.Registered is null))
+            is { } other)
         {
             return MoveErrors.Invalid($"peer address {address} is used by node {other.Node}; each node needs its own");
         }
@@ -69,7 +70,7 @@ internal static class NodeChanges
             return MoveErrors.HasReplicas(node, held.Length);
         }
 
-        if (!member.IsHeard && Array.FindIndex(held, p => p.Nodes.SequenceEqual([node])) is >= 0 and var only)
+        if (!member.IsReachable && Array.FindIndex(held, p => p.Nodes.SequenceEqual([node])) is >= 0 and var only)
         {
             return MoveErrors.Invalid(
                 $"node {node} is the last node of partition {held[only].Name} and is unreachable, so its records cannot be copied; "
@@ -103,7 +104,7 @@ internal static class NodeChanges
     /// </summary>
     public static MoveDecision FollowUp(ClusterMap map)
     {
-        List<WantedNodes> wanted = InternalReplicas.Fit(map, p => (p.Wish?.Change ?? p.Change) < map.Members.ChangedAt ? p.Wanted : null);
+        List<WantedNodes> wanted = InternalReplicas.Fit(map, p => (p.Target?.Change ?? p.Change) < map.Members.ChangedAt ? p.Wanted : null);
         return new MoveDecision([.. map.Nodes.Where(n => n.IsLeaving && IsEmpty(map, n)).Select(n => Removal(map, n))], wanted);
     }
 

@@ -11,27 +11,27 @@ internal static class PartitionChanges
         HashSet<NodeId> staying = [.. map.Nodes.Where(n => !n.IsLeaving).Select(n => n.Node)];
         var named = new HashSet<TopicPartition>();
         var others = new List<WantedNodes>();
-        foreach (WantedNodes wish in wanted)
+        foreach (WantedNodes target in wanted)
         {
-            Result<PartitionInfo> found = map.Find(wish.Partition);
+            Result<PartitionInfo> found = map.Find(target.Partition);
             if (!found.IsOk)
             {
                 return found.Error;
             }
 
-            if (!named.Add(wish.Partition))
+            if (!named.Add(target.Partition))
             {
-                return MoveErrors.Invalid($"partition {wish.Partition} is named twice");
+                return MoveErrors.Invalid($"partition {target.Partition} is named twice");
             }
 
-            if (Refusal(map, staying, found.Value, wish.Nodes) is { } refusal)
+            if (Refusal(map, staying, found.Value, target.Nodes) is { } refusal)
             {
                 return refusal;
             }
 
-            if (!wish.Nodes.SequenceEqual(found.Value.Wanted))
+            if (!target.Nodes.SequenceEqual(found.Value.Wanted))
             {
-                others.Add(wish with { Nodes = [.. wish.Nodes] });
+                others.Add(target with { Nodes = [.. target.Nodes] });
             }
         }
 
@@ -123,5 +123,5 @@ internal static class PartitionChanges
     private static bool GrowsWithCluster(ClusterMap map, PartitionInfo partition) => partition.Topic.IsInternal
         && partition.Wanted.Count > partition.Nodes.Count
         && partition.Nodes.All(partition.Wanted.Contains)
-        && partition.Wanted.Except(partition.Nodes).All(n => map.Find(n) is { IsHeard: true } or { Registered: not null });
+        && partition.Wanted.Except(partition.Nodes).All(n => map.Find(n) is { IsReachable: true } or { Registered: not null });
 }

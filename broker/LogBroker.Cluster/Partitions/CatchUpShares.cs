@@ -10,7 +10,7 @@ namespace LogBroker.Cluster;
 internal sealed class CatchUpShares
 {
     /// <summary>Largest response, as a multiple of the normal size. Responses for other partitions queue after it on the link.</summary>
-    private const int AnswersMax = 4;
+    private const int SizeFactorMax = 4;
 
     /// <summary>A partition that has not fetched for twice this long counts as caught up.</summary>
     private const int PeriodMs = 1_000;
@@ -32,7 +32,7 @@ internal sealed class CatchUpShares
             count = sharers.Count(partition, nowMs / PeriodMs);
         }
 
-        return (int)Math.Clamp(settings.PeerBytesMax / count, settings.FetchBytesMax, (long)AnswersMax * settings.FetchBytesMax);
+        return (int)Math.Clamp(settings.PeerBytesMax / count, settings.FetchBytesMax, (long)SizeFactorMax * settings.FetchBytesMax);
     }
 
     /// <summary>The partitions that send to one node in the current or the previous period.</summary>

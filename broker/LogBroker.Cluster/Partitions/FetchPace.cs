@@ -14,17 +14,17 @@ internal sealed class FetchPace(ReplicaContext replica, LearnerPace throttle)
     private long _portionBytes; // received since then
 
     /// <summary>Records bytes of log entries received from a leader with the given high watermark.</summary>
-    public void NoteTaken(int bytes, Offset committed)
+    public void OnReceived(int bytes, Offset committed)
     {
-        throttle.NoteTaken(bytes);
+        throttle.OnReceived(bytes);
         _portionBytes = replica.Core.End < committed && !replica.Core.CountsAppended ? _portionBytes + bytes : 0;
-        Look();
+        Update();
     }
 
     /// <summary>Pauses or resumes fetching.</summary>
-    public void Look()
+    public void Update()
     {
-        throttle.Look();
+        throttle.Update();
         replica.Core.HoldBack(IsAheadOfDisk() || throttle.IsWaiting);
     }
 

@@ -16,10 +16,10 @@ internal sealed class HardStateQueue : IWorker, IDisposable
     private readonly AutoResetEvent _wake = new(false);
     private readonly Thread? _thread;
     private readonly StateBatch _batch = new();
-    private List<(PartitionReplica Replica, HardState State)> _wanting = [];
-    private List<(PartitionReplica Replica, HardState State)> _serving = [];
-    private List<(byte[]? Key, byte[] Value, Action Written)> _wantingValues = [];
-    private List<(byte[]? Key, byte[] Value, Action Written)> _servingValues = [];
+    private List<(PartitionReplica Replica, HardState State)> _queued = [];
+    private List<(PartitionReplica Replica, HardState State)> _writing = [];
+    private List<(byte[]? Key, byte[] Value, Action Written)> _queuedValues = [];
+    private List<(byte[]? Key, byte[] Value, Action Written)> _writingValues = [];
     private volatile bool _isStopping;
     private volatile bool _hasFailed;
     private long _written;
@@ -45,7 +45,7 @@ internal sealed class HardStateQueue : IWorker, IDisposable
         {
             lock (_gate)
             {
-                return _wanting.Count + _serving.Count + _wantingValues.Count + _servingValues.Count > 0;
+                return _queued.Count + _writing.Count + _queuedValues.Count + _writingValues.Count > 0;
             }
         }
     }
@@ -58,7 +58,7 @@ internal sealed class HardStateQueue : IWorker, IDisposable
     {
         lock (_gate)
         {
-            _wanting.Add((replica, state));
+            _queued.Add((replica, state));
         }
 
         if (_thread is not null)
@@ -77,7 +77,7 @@ internal sealed class HardStateQueue : IWorker, IDisposable
     {
         lock (_gate)
         {
-            _wantingValues.Add((key, value, written));
+            _queuedValues.Add((key, value, written));
         }
 
         if (_thread is not null)
@@ -91,23 +91,23 @@ internal sealed class HardStateQueue : IWorker, IDisposable
     {
         lock (_gate)
         {
-            (_serving, _wanting) = (_wanting, _serving);
-            (_servingValues, _wantingValues) = (_wantingValues, _servingValues);
+            (_writing, _queued) = (_queued, _writing);
+            (_writingValues, _queuedValues) = (_queuedValues, _writingValues);
         }
 
-        int count = _serving.Count + _servingValues.Count;
+        int count = _writing.Count + _writingValues.Count;
         if (count == 0 || _hasFailed)
         {
             return 0;
         }
 
         _batch.Clear();
-        foreach ((PartitionReplica replica, HardState state) in _serving)
+        foreach ((PartitionReplica replica, HardState state) in _writing)
         {
             HardStateStore.Put(_batch, replica.Id, state);
         }
 
-        foreach ((byte[]? key, byte[] value, _) in _servingValues.Where(v => v.Key is not null))
+        foreach ((byte[]? key, byte[] value, _) in _writingValues.Where(v => v.Key is not null))
         {
             _batch.Put(key!, value);
         }
@@ -123,20 +123,20 @@ internal sealed class HardStateQueue : IWorker, IDisposable
             throw;
         }
 
-        foreach ((PartitionReplica replica, HardState state) in _serving)
+        foreach ((PartitionReplica replica, HardState state) in _writing)
         {
             replica.Inbox.HardStateWritten(state);
         }
 
-        foreach ((_, _, Action written) in _servingValues)
+        foreach ((_, _, Action written) in _writingValues)
         {
             written();
         }
 
-        Volatile.Write(ref _written, _written + _serving.Count);
+        Volatile.Write(ref _written, _written + _writing.Count);
         Volatile.Write(ref _turns, _turns + 1);
-        _serving.Clear();
-        _servingValues.Clear();
+        _writing.Clear();
+        _writingValues.Clear();
         return count;
     }
 

@@ -14,40 +14,40 @@ internal sealed class Leadership(
     ReplicaProducers producers,
     AppendConditions conditions,
     ReplicaReads reads,
-    ReplicaAnswers answers,
+    PendingAcks acks,
     ReplicaTable table,
     ReplicaLogStart logStart,
-    LeaderDistance distance)
+    FollowerLag distance)
 {
     private readonly TaskCompletionSource _served = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private EpochRow? _rowToAppend; // waits while the disk is full
+    private EpochRow? _pendingMarker; // waits while the disk is full
     private bool _isDeletingFirst; // serves once it has deleted what a majority has deleted
 
     /// <summary>Completes when the replica first serves, or has published why it cannot.</summary>
     public Task Served => _served.Task;
 
-    public HandOver HandOver { get; } = new(replica);
+    public LeadershipTransfer Transfer { get; } = new(replica);
 
     public ProgressWatch Progress { get; } = new(replica);
 
-    public bool NeedsTick => HandOver.HasDeadline || _isDeletingFirst;
+    public bool NeedsTick => Transfer.HasDeadline || _isDeletingFirst;
 
     /// <summary>True while batches must wait in the queue, for a successor or for this leader's next epoch.</summary>
-    public bool IsHolding() => HandOver.IsHolding()
-        || (!replica.Core.MayServe && replica.Core.IsInOffice && replica.View.Serves && replica.Life == ReplicaLife.Running);
+    public bool IsHolding() => Transfer.IsHolding()
+        || (!replica.Core.MayServe && replica.Core.HoldsLeadership && replica.View.Serves && replica.Life == ReplicaLife.Running);
 
     /// <summary>Called when the core has won an election, with the marker that starts its epoch.</summary>
-    public void Begin(EpochRow row) => _rowToAppend = row;
+    public void Begin(EpochRow marker) => _pendingMarker = marker;
 
     /// <summary>Appends the pending epoch marker, and starts serving once the high watermark is known.</summary>
-    public void GoOn()
+    public void Advance()
     {
-        if (_rowToAppend is { } row)
+        if (_pendingMarker is { } marker)
         {
-            AppendRow(row);
+            AppendMarker(marker);
         }
 
-        if (!replica.View.Serves && replica.Core.KnowsHighWatermark && !HandOver.IsUnderWay)
+        if (!replica.View.Serves && replica.Core.KnowsHighWatermark && !Transfer.IsUnderWay)
         {
             StartServing();
         }
@@ -59,9 +59,9 @@ internal sealed class Leadership(
 
     /// <summary>Advances a leadership transfer. The leader resumes serving if its successor did not catch up in time.</summary>
     /// <param name="carryOut">Applies the core's decisions.</param>
-    public void GoOnWithHandOver(Action carryOut)
+    public void AdvanceTransfer(Action carryOut)
     {
-        bool hasEnded = HandOver.TryEnd(carryOut);
+        bool hasEnded = Transfer.TryEnd(carryOut);
         if (hasEnded && replica.Core.IsLeader && replica.Core.KnowsHighWatermark && replica.Life == ReplicaLife.Running)
         {
             StartServing();
@@ -72,14 +72,14 @@ internal sealed class Leadership(
     public void PublishLeader()
     {
         RaftCore core = replica.Core;
-        if (core.IsInOffice && replica.HasServed)
+        if (core.HoldsLeadership && replica.HasServed)
         {
             return; // epoch renewal: the new epoch is published once its marker is in the log
         }
 
         if (core.IsLeader && replica.Voters.Count > 1)
         {
-            HandOver.HoldUntilServing();
+            Transfer.HoldUntilServing();
         }
 
         string detail = core.IsLeader ? "its leader has not reached the start of its epoch yet"
@@ -91,39 +91,39 @@ internal sealed class Leadership(
 
     public void Lose()
     {
-        _rowToAppend = null;
-        producers.NoteLeadershipLost();
+        _pendingMarker = null;
+        producers.OnLeadershipLost();
         if (replica.HasServed)
         {
-            distance.NoteLeadershipLost();
+            distance.OnLeadershipLost();
         }
 
         replica.HasServed = false;
         _isDeletingFirst = false;
         conditions.Forget();
         Progress.Forget();
-        answers.FailAll("leadership was lost");
-        logStart.NoteLeadershipLost();
+        acks.FailAll("leadership was lost");
+        logStart.OnLeadershipLost();
     }
 
     /// <summary>Releases all waiters, because the replica is stopping.</summary>
     public void Stop()
     {
-        HandOver.End(isDone: false);
+        Transfer.End(isDone: false);
         _served.TrySetResult();
     }
 
-    private void AppendRow(EpochRow row)
+    private void AppendMarker(EpochRow marker)
     {
-        BrokerError? error = replica.Log.AppendRow(row.Epoch, replica.Env.WallClockMs, row.Lists);
+        BrokerError? error = replica.Log.AppendMarker(marker.Epoch, replica.Env.WallClockMs, marker.Lists);
         if (error is not null)
         {
-            SayWhyNot(error); // the marker was not written, so the epoch has not started; retried at the next tick
+            PublishError(error); // the marker was not written, so the epoch has not started; retried at the next tick
             return;
         }
 
-        _rowToAppend = null;
-        replica.Core.RowAppended(row);
+        _pendingMarker = null;
+        replica.Core.MarkerAppended(marker);
         replica.PublishLists();
         replica.Env.Metrics.Elections.Add(replica.HasServed ? 0 : 1);
         replica.RequestFlush();
@@ -132,10 +132,10 @@ internal sealed class Leadership(
     private void StartServing()
     {
         producers.Commit(replica.Core.HighWatermark);
-        table.NoteWhole();
+        table.OnCaughtUp();
         if (producers.Recover() is { } error)
         {
-            SayWhyNot(error);
+            PublishError(error);
             return;
         }
 
@@ -154,7 +154,7 @@ internal sealed class Leadership(
         reads.Waiters.WakeAll();
     }
 
-    private void SayWhyNot(BrokerError error)
+    private void PublishError(BrokerError error)
     {
         replica.Publish(new ReplicaView(NodeId.None, Epoch.None, false, error.Message));
         _served.TrySetResult();

@@ -13,15 +13,15 @@ internal sealed class Leaderships(ReplicaEnvironment env, ClusterView cluster, C
     public const int LeaderWaitMs = 3_000;
 
     private const int BalanceTicks = 20;
-    private const int PreferredHeardMsMin = 5_000;
-    private const int MovesPerLook = 32;
+    private const int PreferredReachableMsMin = 5_000;
+    private const int MovesPerPass = 32;
     private const int LeaveWaitMs = 1_500;
     private const int SuccessorWaitMs = 500;
 
     private long _ticks;
 
     /// <summary>Transfers all leaderships before the node stops. Does nothing in a single-node cluster.</summary>
-    public async Task LeaveOffice(CancellationToken cancellation)
+    public async Task ResignAll(CancellationToken cancellation)
     {
         if (env.IsAlone)
         {
@@ -38,7 +38,7 @@ internal sealed class Leaderships(ReplicaEnvironment env, ClusterView cluster, C
         await watches.Until(() => led.All(r => r.View.Leader != NodeId.None), SuccessorWaitMs).WaitAsync(cancellation);
         if (leaving.Length > 0)
         {
-            BrokerLog.HandedOver(env.Log, leaving.Length, env.RunningMs - startedMs, leaving.Count(l => !l.Result));
+            BrokerLog.LeadershipsTransferred(env.Log, leaving.Length, env.RunningMs - startedMs, leaving.Count(l => !l.Result));
         }
     }
 
@@ -84,7 +84,7 @@ internal sealed class Leaderships(ReplicaEnvironment env, ClusterView cluster, C
         }
 
         // Pause producers only for a target that is nearly caught up; otherwise they would wait in vain.
-        if (!env.Peers.IsHeard(target)
+        if (!env.Peers.IsReachable(target)
             || !await watches.Until(() => !IsFarBehind(replica, target), LeaveWaitMs).WaitAsync(cancellation)
             || !await replica.Leave(target, LeaveWaitMs, must: false).WaitAsync(cancellation))
         {
@@ -155,7 +155,7 @@ internal sealed class Leaderships(ReplicaEnvironment env, ClusterView cluster, C
         int moves = 0;
         foreach (PartitionReplica replica in env.Peers.All())
         {
-            if (!replica.View.Serves || moves >= MovesPerLook)
+            if (!replica.View.Serves || moves >= MovesPerPass)
             {
                 continue;
             }
@@ -175,7 +175,7 @@ internal sealed class Leaderships(ReplicaEnvironment env, ClusterView cluster, C
     /// </summary>
     private NodeId SuccessorOfDraining(PartitionReplica replica)
     {
-        IReadOnlyList<NodeId> wanted = replica.Topic.WishOf(replica.Index)?.Nodes ?? replica.Voters;
+        IReadOnlyList<NodeId> wanted = replica.Topic.TargetOf(replica.Index)?.Nodes ?? replica.Voters;
         IEnumerable<NodeId> successors = replica.Lists.IsJoint ? []
             : wanted.Contains(env.Node) ? replica.Voters.Intersect(wanted)
             : replica.Voters.OrderBy(v => !wanted.Contains(v));
@@ -190,7 +190,7 @@ internal sealed class Leaderships(ReplicaEnvironment env, ClusterView cluster, C
             && !replica.IsMoving
             && !cluster.IsDraining(preferred)
             && liveness.ConditionOf(preferred) == NodeCondition.Healthy
-            && liveness.HeardForMs(preferred) >= PreferredHeardMsMin
+            && liveness.ReachableForMs(preferred) >= PreferredReachableMsMin
             && MayLead(replica, preferred);
         return isDue ? preferred : NodeId.None;
     }
@@ -199,7 +199,7 @@ internal sealed class Leaderships(ReplicaEnvironment env, ClusterView cluster, C
         replica.Progress.Any(p => p.Node == node && p is { IsInSync: false, LagRecords: > ProgressWatch.InSyncLagRecords });
 
     private bool MayLead(PartitionReplica replica, NodeId node) =>
-        env.Peers.IsHeard(node)
+        env.Peers.IsReachable(node)
         && !env.Peers.Liveness!.IsLeaving(node)
         && env.Peers.Liveness.ConditionOf(node) != NodeCondition.Sick
         && replica.Progress.Any(p => p.Node == node && p.IsInSync);

@@ -39,5 +39,5 @@ internal static class MinInSyncReplicas
         : replica.Core.FindPeer(voter)?.Counted >= next;
 
     private static bool IsAvailable(ReplicaContext replica, NodeId voter) => voter == replica.Env.Node
-        || (replica.Env.Peers.IsHeard(voter) && replica.Core.FindPeer(voter) is not { HasFetched: true, IsReadmitted: false });
+        || (replica.Env.Peers.IsReachable(voter) && replica.Core.FindPeer(voter) is not { HasFetched: true, IsReadmitted: false });
 }

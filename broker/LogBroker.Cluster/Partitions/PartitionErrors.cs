@@ -152,18 +152,19 @@ internal static class PartitionErrors
     }
 
     /// <summary>Returns null if the caller's epoch is current, or one that this leader has served without interruption (R33).</summary>
-    public static BrokerError? CheckEpoch(TopicPartition partition, Epoch asked, ReplicaView view)
+    public static BrokerError? CheckEpoch(TopicPartition partition, Epoch requested, ReplicaView view)
     {
         Epoch current = view.Epoch;
-        if (asked == Epoch.None || asked == current || (view.Serves && asked >= view.ServesSince && asked < current))
+        if (requested == Epoch.None || requested == current || (view.Serves && requested >= view.ServesSince && requested < current))
         {
             return null;
         }
 
-        BrokerError error = asked < current
-            ? Named(partition, ErrorCode.FencedEpoch, $"partition {partition} is at leader epoch {current}; the request is for {asked}")
-            : Named(partition, ErrorCode.UnknownEpoch, $"partition {partition} is at leader epoch {current}; the request is for {asked}");
-        return With(error, ("leaderEpoch", current.ToString()), ("requestEpoch", asked.ToString()));
+        BrokerError error = requested < current
+            ? Named(partition, ErrorCode.FencedEpoch, $"partition {partition} is at leader epoch {current}; the request is for {requested}")
+            : Named(partition, ErrorCode.UnknownEpoch,
+                $"partition {partition} is at leader epoch {current}; the request is for {requested}");
+        return With(error, ("leaderEpoch", current.ToString()), ("requestEpoch", requested.ToString()));
     }
 
     public static BrokerError OffsetNotAvailable(TopicPartition partition) => Named(

@@ -15,7 +15,7 @@ internal sealed class PartitionLookup(ReplicaEnvironment env, ClusterView cluste
             return new KnownPartition(NodeId.None, Epoch.None, Offset.None);
         }
 
-        bool isHeard = view.Leader != NodeId.None && env.Peers.IsHeard(view.Leader);
+        bool isHeard = view.Leader != NodeId.None && env.Peers.IsReachable(view.Leader);
         Offset logStart = partition!.Replica?.Log.Bounds.LogStart ?? Offset.None;
         return new KnownPartition(isHeard ? view.Leader : NodeId.None, view.Epoch, logStart);
     }

@@ -5,11 +5,11 @@ namespace LogBroker.Cluster;
 /// <summary>Schedules polls of partitions that have work. Thread-safe.</summary>
 internal interface IPartitionScheduler
 {
-    /// <summary>Schedules a call of <see cref="ReplicaTurns.Poll"/>, after those scheduled earlier.</summary>
-    void Schedule(ReplicaTurns replica);
+    /// <summary>Schedules a call of <see cref="ReplicaScheduler.Poll"/>, after those scheduled earlier.</summary>
+    void Schedule(ReplicaScheduler replica);
 
-    /// <summary>Polls on the caller's thread, if that is possible now; see <see cref="GuestPolls"/>.</summary>
-    bool TryPollHere(ReplicaTurns replica) => false;
+    /// <summary>Polls on the caller's thread, if that is possible now; see <see cref="InlinePolls"/>.</summary>
+    bool TryPollHere(ReplicaScheduler replica) => false;
 }
 
 /// <summary>
@@ -19,16 +19,16 @@ internal interface IPartitionScheduler
 internal sealed class PartitionLoop : IPartitionScheduler, IWorker, IDisposable
 {
     private readonly IFatalFailure _fatal;
-    private readonly GuestPolls _guests;
+    private readonly InlinePolls _guests;
     private readonly Thread _thread;
     private readonly Lock _lock = new();
     private readonly AutoResetEvent _wake = new(false);
-    private List<ReplicaTurns> _scheduled = [];
-    private List<ReplicaTurns> _polling = [];
+    private List<ReplicaScheduler> _scheduled = [];
+    private List<ReplicaScheduler> _polling = [];
     private volatile bool _isStopping;
     private long _polls;
 
-    public PartitionLoop(int index, IFatalFailure fatal, GuestPolls guests)
+    public PartitionLoop(int index, IFatalFailure fatal, InlinePolls guests)
     {
         _fatal = fatal;
         _guests = guests;
@@ -51,7 +51,7 @@ internal sealed class PartitionLoop : IPartitionScheduler, IWorker, IDisposable
     /// <inheritdoc/>
     public long StepsDone => Volatile.Read(ref _polls);
 
-    public void Schedule(ReplicaTurns replica)
+    public void Schedule(ReplicaScheduler replica)
     {
         if (!replica.TryMarkScheduled())
         {
@@ -71,7 +71,7 @@ internal sealed class PartitionLoop : IPartitionScheduler, IWorker, IDisposable
         }
     }
 
-    public bool TryPollHere(ReplicaTurns replica) => _guests.TryPoll(replica);
+    public bool TryPollHere(ReplicaScheduler replica) => _guests.TryPoll(replica);
 
     /// <summary>Stops the thread without polling the replicas that are still scheduled.</summary>
     public void Dispose()
@@ -98,7 +98,7 @@ internal sealed class PartitionLoop : IPartitionScheduler, IWorker, IDisposable
                     (_scheduled, _polling) = (_polling, _scheduled);
                 }
 
-                foreach (ReplicaTurns replica in _polling)
+                foreach (ReplicaScheduler replica in _polling)
                 {
                     replica.ClearScheduled();
                     replica.Poll();

@@ -30,7 +30,7 @@ internal sealed class PartitionOpener(
         string path;
         try
         {
-            _identities.MakeForWishes([partition]);
+            _identities.CreateForTargets([partition]);
             path = CreateDirectory(topic, index);
         }
         catch (DiskException e) when (e is DiskFullException or DiskBusyException)
@@ -42,7 +42,7 @@ internal sealed class PartitionOpener(
         ReplicaIdentity identity = _identities.Of(partition);
         LogOpening opening = OpenLog(topic.Config, id, path, name, damage, ref identity);
         scannedBytes = opening.Report.ScannedBytes;
-        if (opening.Damage is { IsForRoom: true } full)
+        if (opening.Damage is { IsTransient: true } full)
         {
             BrokerLog.NotHosted(env.Log, name.ToString(), full.ToString());
             return new HostedPartition(index, null, null, full.ToString()); // retried until there is free space
@@ -59,7 +59,7 @@ internal sealed class PartitionOpener(
         int number = Interlocked.Increment(ref _opened) - 1;
         IReadOnlyList<NodeId> voters = topic.Placements[index].Nodes;
         var replica = new PartitionReplica(env, threads.SchedulerOf(number), number, topic, index, log, identity, voters);
-        coordinators.Accompany(replica);
+        coordinators.Attach(replica);
         env.Peers.Add(replica);
         return new HostedPartition(index, replica, null, "");
     }
@@ -70,7 +70,7 @@ internal sealed class PartitionOpener(
     {
         try
         {
-            _identities.MakeForWishes(wanted); // one sync for all
+            _identities.CreateForTargets(wanted); // one sync for all
         }
         catch (DiskException e) when (e is DiskFullException or DiskBusyException)
         {
@@ -93,7 +93,7 @@ internal sealed class PartitionOpener(
         }
 
         scans.Moved = progress is null ? null : Tell;
-        if (threads.OpensAtOnce == 1 || wanted.Count <= 1)
+        if (threads.ParallelOpens == 1 || wanted.Count <= 1)
         {
             for (int i = 0; i < wanted.Count; i++)
             {
@@ -103,7 +103,7 @@ internal sealed class PartitionOpener(
         }
         else
         {
-            var options = new ParallelOptions { MaxDegreeOfParallelism = threads.OpensAtOnce, CancellationToken = cancellation };
+            var options = new ParallelOptions { MaxDegreeOfParallelism = threads.ParallelOpens, CancellationToken = cancellation };
             await Task.Run(() => Parallel.For(0, wanted.Count, options, OpenOne), cancellation);
         }
 
@@ -181,12 +181,12 @@ internal sealed class PartitionOpener(
         LogOpening? tried = known is null ? PartitionLog.Open(env.Logs, id, path, config, options) : null;
         if (tried is { Damage: null } opening)
         {
-            NoteCut(name, opening);
+            LogTruncation(name, opening);
             return opening;
         }
 
         LogDamage damage = known ?? tried!.Damage!;
-        if (env.IsAlone || damage.IsForRoom)
+        if (env.IsAlone || damage.IsTransient)
         {
             return tried!;
         }
@@ -198,7 +198,7 @@ internal sealed class PartitionOpener(
 
         GiveUpVote(id, ref identity);
         opening = PartitionLog.OpenDamaged(env.Logs, id, path, config, options, damage.IsGivenUp);
-        NoteCut(name, opening);
+        LogTruncation(name, opening);
         return opening;
     }
 
@@ -214,7 +214,7 @@ internal sealed class PartitionOpener(
         }
 
         LogOpening opening = PartitionLog.Open(env.Logs, id, path, config, OptionsOf(id));
-        if (opening.Damage is { IsForRoom: false } damage && string.CompareOrdinal(damage.File, last) > 0
+        if (opening.Damage is { IsTransient: false } damage && string.CompareOrdinal(damage.File, last) > 0
             && Path.GetExtension(damage.File) == Path.GetExtension(last))
         {
             GiveUpVote(id, ref identity);
@@ -222,13 +222,13 @@ internal sealed class PartitionOpener(
             opening = PartitionLog.Open(env.Logs, id, path, config, OptionsOf(id));
         }
 
-        NoteCut(name, opening);
+        LogTruncation(name, opening);
         return opening;
     }
 
     private void GiveUpVote(PartitionId id, ref ReplicaIdentity identity)
     {
-        identity = _identities.Anew(identity.MadeFor);
+        identity = _identities.NewIdentity(identity.MadeFor);
         var batch = new StateBatch();
         ReplicaIdentityStore.Put(batch, id, identity);
         env.StoreState(batch, "new identity of a damaged partition");
@@ -238,11 +238,11 @@ internal sealed class PartitionOpener(
     private LogOpenOptions OptionsOf(PartitionId id) =>
         new(env.WallClockMs, env.IsAlone ? null : HardStateStore.Load(env.Logs.State, id)?.Epoch);
 
-    private void NoteCut(TopicPartition name, LogOpening opening)
+    private void LogTruncation(TopicPartition name, LogOpening opening)
     {
         if (opening.Report.Cut is { } cut)
         {
-            BrokerLog.Cut(env.Log, name.ToString(), cut.File, cut.Position, cut.Reason, opening.Report.CutFiles.Count);
+            BrokerLog.TailTruncated(env.Log, name.ToString(), cut.File, cut.Position, cut.Reason, opening.Report.CutFiles.Count);
         }
     }
 

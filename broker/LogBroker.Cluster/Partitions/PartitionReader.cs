@@ -27,9 +27,9 @@ internal sealed class PartitionReader(ReplicaEnvironment env, ChangeLock changes
         }
 
         command = Clamp(command);
-        FetchLook look = await Look(command);
+        FetchAttempt attempt = await ReadOnce(command);
         long deadlineMs = env.RunningMs + command.WaitMsMax;
-        while (!look.IsFinal && look.Bytes < command.BytesMin)
+        while (!attempt.IsFinal && attempt.Bytes < command.BytesMin)
         {
             long waitMs = deadlineMs - env.RunningMs;
             if (waitMs <= 0 || changes.IsStopping)
@@ -39,11 +39,11 @@ internal sealed class PartitionReader(ReplicaEnvironment env, ChangeLock changes
 
             if (FetchesParked >= env.Settings.FetchWaitersMax)
             {
-                look.Answer.Dispose();
+                attempt.Answer.Dispose();
                 return PartitionErrors.BusyFetches(env.Settings.FetchWaitersMax);
             }
 
-            look.Answer.Dispose();
+            attempt.Answer.Dispose();
             Interlocked.Increment(ref _fetchesParked);
             try
             {
@@ -54,27 +54,27 @@ internal sealed class PartitionReader(ReplicaEnvironment env, ChangeLock changes
                 Interlocked.Decrement(ref _fetchesParked);
             }
 
-            look = await Look(command);
+            attempt = await ReadOnce(command);
         }
 
-        if (BeyondEnd(command, look.Answer) is { } unsure)
+        if (BeyondEnd(command, attempt.Answer) is { } unsure)
         {
-            look.Answer.Dispose();
-            look = await Confirm(command, unsure);
+            attempt.Answer.Dispose();
+            attempt = await Confirm(command, unsure);
         }
 
-        Count(command, look.Answer);
-        return look.Answer;
+        Count(command, attempt.Answer);
+        return attempt.Answer;
     }
 
     /// <summary>Leaders that got a fetch beyond their log end and have not confirmed their leadership.</summary>
-    private List<PartitionReplica>? BeyondEnd(FetchCommand command, FetchAnswer answer)
+    private List<PartitionReplica>? BeyondEnd(FetchCommand command, FetchAnswer response)
     {
         List<PartitionReplica>? unsure = null;
         HostedTopics hosted = cluster.Hosted;
         for (int i = 0; i < command.Items.Count; i++)
         {
-            bool isUnsure = answer.Items[i].Error is { Code: ErrorCode.OffsetNotAvailable };
+            bool isUnsure = response.Items[i].Error is { Code: ErrorCode.OffsetNotAvailable };
             if (isUnsure && hosted.Find(command.Items[i].Partition, out HostedPartition partition) is null)
             {
                 (unsure ??= []).Add(partition.Replica!);
@@ -85,7 +85,7 @@ internal sealed class PartitionReader(ReplicaEnvironment env, ChangeLock changes
     }
 
     /// <summary>Reads again after a leadership check that started after the first read (R29).</summary>
-    private async Task<FetchLook> Confirm(FetchCommand command, List<PartitionReplica> leaders)
+    private async Task<FetchAttempt> Confirm(FetchCommand command, List<PartitionReplica> leaders)
     {
         Task<bool[]> confirmed = Waiting.All([.. leaders.Select(l => l.ConfirmLeadership())]);
         bool isConfirmed = await Waiting.InTime(confirmed, ConfirmTimeMax, env.Time) && confirmed.Result.All(c => c);
@@ -100,12 +100,12 @@ internal sealed class PartitionReader(ReplicaEnvironment env, ChangeLock changes
         return found.IsOk && query.WithAge ? WithAge(hosted.Replica!.Log, found.Value) : ValueTask.FromResult(found);
     }
 
-    private async ValueTask<Result<OffsetAnswer>> WithAge(PartitionLog log, OffsetAnswer answer)
+    private async ValueTask<Result<OffsetAnswer>> WithAge(PartitionLog log, OffsetAnswer response)
     {
-        long Look() => FirstRecord.AppendedMsOf(log, answer.Offset, log.Bounds.HighWatermark);
-        ColdReads? cold = log.IsProbablyCold(answer.Offset, FirstRecord.LookAheadBytes) ? env.Cold : null;
-        long appendedMs = cold is null ? Look() : await cold.Run(Look);
-        return answer with { AgeMs = appendedMs > 0 ? Math.Max(0, env.WallClockMs - appendedMs) : 0 };
+        long ReadOnce() => FirstRecord.AppendedMsOf(log, response.Offset, log.Bounds.HighWatermark);
+        ColdReads? cold = log.IsProbablyCold(response.Offset, FirstRecord.LookAheadBytes) ? env.Cold : null;
+        long appendedMs = cold is null ? ReadOnce() : await cold.Run(ReadOnce);
+        return response with { AgeMs = appendedMs > 0 ? Math.Max(0, env.WallClockMs - appendedMs) : 0 };
     }
 
     private static BrokerError? CheckFetch(FetchCommand command)
@@ -159,11 +159,11 @@ internal sealed class PartitionReader(ReplicaEnvironment env, ChangeLock changes
     }
 
     /// <summary>Reads once, on the caller's thread unless that would block on the disk.</summary>
-    private ValueTask<FetchLook> Look(FetchCommand command) =>
-        IsProbablyCold(command) ? new ValueTask<FetchLook>(LookElsewhere(command)) : ValueTask.FromResult(FetchNow(command));
+    private ValueTask<FetchAttempt> ReadOnce(FetchCommand command) =>
+        IsProbablyCold(command) ? new ValueTask<FetchAttempt>(ReadCold(command)) : ValueTask.FromResult(FetchNow(command));
 
     /// <summary>A separate method, so that only a cold read allocates the closure.</summary>
-    private Task<FetchLook> LookElsewhere(FetchCommand command) => env.Cold!.Run(() => FetchNow(command));
+    private Task<FetchAttempt> ReadCold(FetchCommand command) => env.Cold!.Run(() => FetchNow(command));
 
     private bool IsProbablyCold(FetchCommand command)
     {
@@ -190,7 +190,7 @@ internal sealed class PartitionReader(ReplicaEnvironment env, ChangeLock changes
     /// result is final if waiting cannot help: a partition failed, or has more data than its slice holds (a slice ends at a segment end, at
     /// an epoch marker, or before a batch that does not fit).
     /// </summary>
-    private FetchLook FetchNow(FetchCommand command, bool isConfirmed = false)
+    private FetchAttempt FetchNow(FetchCommand command, bool isConfirmed = false)
     {
         HostedTopics hosted = cluster.Hosted;
         var items = new FetchedItem[command.Items.Count];
@@ -212,25 +212,26 @@ internal sealed class PartitionReader(ReplicaEnvironment env, ChangeLock changes
             throw;
         }
 
-        return new FetchLook(new FetchAnswer(items), bytes, isFinal);
+        return new FetchAttempt(new FetchAnswer(items), bytes, isFinal);
     }
 
     private FetchedItem FetchOne(
         HostedTopics hosted, FetchCommand command, int at, long bytesLeft, bool isFirst, bool isConfirmed, ref bool isFinal)
     {
-        FetchItem asked = command.Items[at];
-        if ((cluster.Find(hosted, asked.Partition, out HostedPartition partition) ?? RefusalAtEnd(partition.Replica!, asked)) is { } error)
+        FetchItem wanted = command.Items[at];
+        if ((cluster.Find(hosted, wanted.Partition, out HostedPartition partition)
+            ?? RefusalAtEnd(partition.Replica!, wanted)) is { } error)
         {
             isFinal = true;
-            return new FetchedItem(error, LogSlice.Empty(asked.Offset), Offset.None, Offset.None, Epoch.None);
+            return new FetchedItem(error, LogSlice.Empty(wanted.Offset), Offset.None, Offset.None, Epoch.None);
         }
 
-        FetchedItem item = partition.Replica!.Reads.Fetch(asked, (int)Math.Min(asked.BytesMax, bytesLeft), command, isConfirmed);
+        FetchedItem item = partition.Replica!.Reads.Fetch(wanted, (int)Math.Min(wanted.BytesMax, bytesLeft), command, isConfirmed);
         isFinal |= item.Error is not null || (item.Slice.Length > 0 && item.Slice.NextOffset < item.HighWatermark);
         if (!isFirst && item.Slice.Length > bytesLeft)
         {
             item.Slice.Dispose();
-            item = item with { Slice = LogSlice.Empty(asked.Offset) };
+            item = item with { Slice = LogSlice.Empty(wanted.Offset) };
             isFinal = true;
         }
 
@@ -262,9 +263,9 @@ internal sealed class PartitionReader(ReplicaEnvironment env, ChangeLock changes
                 }
             }
 
-            FetchLook look = FetchNow(command);
-            look.Answer.Dispose();
-            waiter.Expect(look.IsFinal || changes.IsStopping ? 0 : command.BytesMin - look.Bytes);
+            FetchAttempt attempt = FetchNow(command);
+            attempt.Answer.Dispose();
+            waiter.Expect(attempt.IsFinal || changes.IsStopping ? 0 : command.BytesMin - attempt.Bytes);
             await waiter.Done;
         }
         finally
@@ -276,15 +277,15 @@ internal sealed class PartitionReader(ReplicaEnvironment env, ChangeLock changes
         }
     }
 
-    private void Count(FetchCommand command, FetchAnswer answer)
+    private void Count(FetchCommand command, FetchAnswer response)
     {
         HostedTopics hosted = cluster.Hosted;
         for (int i = 0; i < command.Items.Count; i++)
         {
-            FetchItem asked = command.Items[i];
-            if (answer.Items[i].Slice.Length > 0 && hosted.Find(asked.Partition, out HostedPartition partition) is null)
+            FetchItem wanted = command.Items[i];
+            if (response.Items[i].Slice.Length > 0 && hosted.Find(wanted.Partition, out HostedPartition partition) is null)
             {
-                partition.Replica!.Reads.NoteFetched(answer.Items[i], asked.Offset);
+                partition.Replica!.Reads.OnFetched(response.Items[i], wanted.Offset);
             }
         }
     }
@@ -292,15 +293,15 @@ internal sealed class PartitionReader(ReplicaEnvironment env, ChangeLock changes
     /// <param name="Answer">The data that is available.</param>
     /// <param name="Bytes">Its bytes.</param>
     /// <param name="IsFinal">True when waiting would not bring more.</param>
-    private readonly record struct FetchLook(FetchAnswer Answer, long Bytes, bool IsFinal);
+    private readonly record struct FetchAttempt(FetchAnswer Answer, long Bytes, bool IsFinal);
 
     /// <summary>A sick or isolated follower gets no more records, so it serves what it has and then redirects to the leader.</summary>
-    private BrokerError? RefusalAtEnd(PartitionReplica replica, in FetchItem asked)
+    private BrokerError? RefusalAtEnd(PartitionReplica replica, in FetchItem wanted)
     {
         bool getsNoRecords = env.Peers.Liveness?.Condition == NodeCondition.Sick
-            || ((cluster.Health.Outdated is not null || cluster.LeadersBehindBrokenLinks.Length > 0) && !replica.HasLeader);
-        return getsNoRecords && replica.View is var view && view.Leader != env.Node && asked.Offset >= replica.Log.Bounds.HighWatermark
-            ? PartitionErrors.NotLeader(asked.Partition, view, cluster.ClientAddressOf(view.Leader))
+            || ((cluster.Health.Outdated is not null || cluster.UnreachableLeaders.Length > 0) && !replica.HasLeader);
+        return getsNoRecords && replica.View is var view && view.Leader != env.Node && wanted.Offset >= replica.Log.Bounds.HighWatermark
+            ? PartitionErrors.NotLeader(wanted.Partition, view, cluster.ClientAddressOf(view.Leader))
             : null;
     }
 }

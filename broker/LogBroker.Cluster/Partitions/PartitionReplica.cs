@@ -7,9 +7,9 @@ namespace LogBroker.Cluster;
 /// <summary>
 /// One replica of one partition. Each of its components owns part of the state; this class drives them, applies the decisions of
 /// <see cref="RaftCore"/>, and manages the replica's lifecycle.
-/// The order in <see cref="CarryOut"/> is part of the protocol: a hard state before what reveals it, a truncation before later appends.
+/// The order in <see cref="ApplyReady"/> is part of the protocol: a hard state before what reveals it, a truncation before later appends.
 /// Owns no thread: a poll does all pending work and returns, and any thread with new work schedules the next poll
-/// (<see cref="ReplicaTurns"/>). Private methods run in a poll, or after the partition's loop has stopped.
+/// (<see cref="ReplicaScheduler"/>). Private methods run in a poll, or after the partition's loop has stopped.
 /// Failure policy: a full disk is reported to producers; any other failed write or sync terminates the process, and nothing is acknowledged
 /// after it. Damage quarantines only this replica.
 /// </summary>
@@ -19,13 +19,13 @@ internal sealed class PartitionReplica
     private readonly ReplicaProducers _producers;
     private readonly SentProducers _sentProducers;
     private readonly ReplicaAppends _appends;
-    private readonly ReplicaAnswers _answers;
+    private readonly PendingAcks _acks;
     private readonly FetchPace _pace;
-    private readonly LeaderItems _leaderItems;
-    private readonly LeadershipProofs _proofs;
+    private readonly FollowerAppender _appender;
+    private readonly LeadershipChecks _checks;
     private readonly Leadership _leadership;
     private readonly ReplicaVote _vote;
-    private readonly ReplicaUpkeep _upkeep;
+    private readonly ReplicaMaintenance _maintenance;
     private readonly ReplicaMove _move;
     private readonly TaskCompletionSource _drained = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile bool _needsTick = true;
@@ -43,7 +43,7 @@ internal sealed class PartitionReplica
     {
         identity = ReplicaRecovery.IdentityOf(env, log, identity, voters, topic);
         RaftCore core = ReplicaRecovery.Start(env, log, identity, voters, topic);
-        _replica = new ReplicaContext(env, new ReplicaTurns(scheduler, Work), log, core, identity)
+        _replica = new ReplicaContext(env, new ReplicaScheduler(scheduler, Work), log, core, identity)
         {
             Index = index,
             Number = number,
@@ -52,24 +52,24 @@ internal sealed class PartitionReplica
         };
         Inbox = new ReplicaInbox(_replica);
         Reads = new ReplicaReads(_replica);
-        Distance = new LeaderDistance(_replica);
+        Lag = new FollowerLag(_replica);
         Faults = new PeerFaults(_replica);
-        _proofs = new LeadershipProofs(_replica);
-        _answers = new ReplicaAnswers(_replica);
+        _checks = new LeadershipChecks(_replica);
+        _acks = new PendingAcks(_replica);
         _producers = new ReplicaProducers(_replica);
         _sentProducers = new SentProducers(_replica, _producers);
-        Table = new ReplicaTable(_replica, Distance, _proofs);
+        Table = new ReplicaTable(_replica, Lag, _checks);
         LogStart = new ReplicaLogStart(_replica, _producers);
         Compaction = new ReplicaCompaction(_replica, _producers, Table, LogStart);
         var conditions = new AppendConditions(_replica, Table);
-        _appends = new ReplicaAppends(_replica, _producers, conditions, Reads, _answers);
-        _leadership = new Leadership(_replica, _producers, conditions, Reads, _answers, Table, LogStart, Distance);
-        _move = new ReplicaMove(_replica, _leadership.HandOver);
+        _appends = new ReplicaAppends(_replica, _producers, conditions, Reads, _acks);
+        _leadership = new Leadership(_replica, _producers, conditions, Reads, _acks, Table, LogStart, Lag);
+        _move = new ReplicaMove(_replica, _leadership.Transfer);
         _pace = new FetchPace(_replica, _move.Pace);
-        _leaderItems = new LeaderItems(_replica, _producers, _sentProducers, Reads, Table, Distance, LogStart, Faults, _pace);
+        _appender = new FollowerAppender(_replica, _producers, _sentProducers, Reads, Table, Lag, LogStart, Faults, _pace);
         Outbox = new ReplicaOutbox(_replica, _sentProducers, _move.Copies);
         _vote = new ReplicaVote(_replica, _producers, _sentProducers);
-        _upkeep = new ReplicaUpkeep(_replica, _producers, LogStart, Table);
+        _maintenance = new ReplicaMaintenance(_replica, _producers, LogStart, Table);
         log.FlushListener = Inbox;
         log.RaiseHighWatermark(core.HighWatermark);
     }
@@ -124,7 +124,7 @@ internal sealed class PartitionReplica
     public bool HasLeader => _replica.HasLeader;
 
     /// <summary>Schedules this replica's polls. Any thread.</summary>
-    public ReplicaTurns Turns => _replica.Turns;
+    public ReplicaScheduler Turns => _replica.Turns;
 
     /// <summary>Runs an action in the next poll. Any thread.</summary>
     public void Post(Action action) => Turns.Post(action);
@@ -142,7 +142,7 @@ internal sealed class PartitionReplica
     public ReplicaTable Table { get; }
 
     /// <summary>How far this replica lags its leader. Any thread.</summary>
-    public LeaderDistance Distance { get; }
+    public FollowerLag Lag { get; }
 
     /// <summary>For deletions of records. Any thread.</summary>
     public ReplicaLogStart LogStart { get; }
@@ -157,7 +157,7 @@ internal sealed class PartitionReplica
     public PeerFaults Faults { get; }
 
     /// <summary>The state machine built on this partition's records; set before the first poll.</summary>
-    public IReplicaCompanion? Companion
+    public IReplicaStateMachine? Companion
     {
         get => _replica.Companion;
         set => _replica.Companion = value;
@@ -170,7 +170,7 @@ internal sealed class PartitionReplica
     public Task Served => _leadership.Served;
 
     /// <summary>True while produce or delete requests are pending; they have deadlines. Any thread.</summary>
-    public bool HasPending => _answers.Count > 0 || LogStart.TrimsCount > 0;
+    public bool HasPending => _acks.Count > 0 || LogStart.TrimsCount > 0;
 
     /// <summary>True if the next tick may change something, regardless of which peers are reachable. Any thread.</summary>
     public bool NeedsTick => _needsTick;
@@ -181,14 +181,14 @@ internal sealed class PartitionReplica
     /// <summary>Which voters are not in sync, when this replica leads; see <see cref="LedPartition.Lagging"/>.</summary>
     public IReadOnlyList<NodeId> Lagging => _leadership.Progress.Lagging;
 
-    /// <summary>False while <see cref="NoteProgress"/> would find nothing new. Any thread.</summary>
-    public bool IsProgressDue => _leadership.Progress.IsLookDue;
+    /// <summary>False while <see cref="UpdateProgress"/> would find nothing new. Any thread.</summary>
+    public bool IsProgressDue => _leadership.Progress.IsUpdateDue;
 
     /// <summary>Number of idempotent producers with state. Any thread.</summary>
     public int ProducersRemembered => _producers.Table.Count;
 
     /// <summary>Accepts a batch; the result goes to the callback. Completes when the queue has capacity for more. Any thread.</summary>
-    public ValueTask Produce(in ProduceCommand command, BatchBuffer batch, IProduceSink sink, bool isInternal) =>
+    public ValueTask Produce(in ProduceCommand command, BatchBuffer batch, IProduceCallback sink, bool isInternal) =>
         _appends.Produce(command, batch, sink, isInternal);
 
     /// <summary>An election tick. Any thread.</summary>
@@ -203,27 +203,27 @@ internal sealed class PartitionReplica
     /// <summary>Resends the current fetch, to recover from silently lost messages. Any thread.</summary>
     public void Refresh() => Turns.Post(() =>
     {
-        Distance.NoteSilence();
+        Lag.OnIdle();
         Core.Refresh();
     });
 
     /// <summary>Returns true once leadership is confirmed, false if this replica is no longer the leader. Any thread.</summary>
-    public Task<bool> ConfirmLeadership() => _proofs.Ask();
+    public Task<bool> ConfirmLeadership() => _checks.Request();
 
     /// <summary>
     /// Stops appends, waits up to a timeout for a successor to catch up, and resigns in its favour (R18). With <paramref name="must"/> it
     /// resigns in any case. Returns true if the successor was caught up. Any thread.
     /// </summary>
-    public Task<bool> Leave(NodeId to, int waitMs, bool must) => _leadership.HandOver.Begin(to, waitMs, must);
+    public Task<bool> Leave(NodeId to, int waitMs, bool must) => _leadership.Transfer.Begin(to, waitMs, must);
 
     /// <summary>Schedules an update of <see cref="Progress"/>. Any thread.</summary>
-    public void NoteProgress() => Turns.Post(_leadership.Progress.Look);
+    public void UpdateProgress() => Turns.Post(_leadership.Progress.Update);
 
     /// <summary>Schedules retention, expiry and snapshot checks. Any thread.</summary>
-    public void Maintain() => Turns.Post(_upkeep.Maintain);
+    public void Maintain() => Turns.Post(_maintenance.Maintain);
 
     /// <summary>Stores the high watermark, a hint for the next start. Any thread.</summary>
-    public void StoreHighWatermark() => Turns.Post(_upkeep.StoreHighWatermark);
+    public void StoreHighWatermark() => Turns.Post(_maintenance.StoreHighWatermark);
 
     /// <summary>Applies a new configuration, partition count or target assignment. Any thread.</summary>
     public void Configure(TopicInfo topic) => Turns.Post(() =>
@@ -239,7 +239,7 @@ internal sealed class PartitionReplica
         bool countsAppended = topic.Config.Durability == TopicDurability.Memory;
         if (Core.CountsAppended && !countsAppended)
         {
-            _answers.NoteMemoryUntilNow();
+            _acks.MarkMemoryUntilNow();
             _replica.RequestFlush();
         }
 
@@ -277,7 +277,7 @@ internal sealed class PartitionReplica
         TakeFlushed();
         bool hasServed = _replica.HasServed;
         Core.Resign();
-        CarryOut(isClosing: true);
+        ApplyReady(isClosing: true);
         Stop("the node is stopping");
         Log.Close();
         _producers.StoreAtClose(hasServed);
@@ -297,7 +297,7 @@ internal sealed class PartitionReplica
                 string why = reason ?? "the topic was deleted";
                 Core.Resign();
                 Outbox.Send(Core.TakeReady().Messages);
-                _answers.FailAll(why);
+                _acks.FailAll(why);
                 Stop(why);
                 Log.Dispose();
             }
@@ -315,13 +315,13 @@ internal sealed class PartitionReplica
         if (!IsStopped)
         {
             TakeEvents();
-            CarryOut();
+            ApplyReady();
         }
 
-        TakeMail();
+        TakeMessages();
         if (!IsStopped)
         {
-            CarryOut();
+            ApplyReady();
         }
 
         _sentProducers.Drop();
@@ -334,32 +334,32 @@ internal sealed class PartitionReplica
 
         if (!IsStopped)
         {
-            _pace.Look();
-            CarryOut();
+            _pace.Update();
+            ApplyReady();
             if (LogStart.TryMove())
             {
-                CarryOut(); // reports the new log start, and resets followers that are before it
+                ApplyReady(); // reports the new log start, and resets followers that are before it
             }
 
             if (_move.Change.Step())
             {
-                CarryOut();
+                ApplyReady();
             }
 
-            if (_leadership.HandOver.IsUnderWay)
+            if (_leadership.Transfer.IsUnderWay)
             {
-                _leadership.GoOnWithHandOver(() => CarryOut());
-                _move.Change.NoteOffice();
+                _leadership.AdvanceTransfer(() => ApplyReady());
+                _move.Change.ResetIfDeposed();
             }
 
             Outbox.ServeFollowers();
-            _leadership.Progress.NoteChanges();
+            _leadership.Progress.OnPollEnded();
             _needsTick = Core.NeedsTick || _leadership.NeedsTick || _move.NeedsTick;
         }
 
-        _proofs.Answer();
-        _answers.Answer();
-        if (_replica.Life == ReplicaLife.Stopping && _answers.Count == 0)
+        _checks.CompleteReady();
+        _acks.CompleteReady();
+        if (_replica.Life == ReplicaLife.Stopping && _acks.Count == 0)
         {
             _drained.TrySetResult();
         }
@@ -388,7 +388,7 @@ internal sealed class PartitionReplica
         }
     }
 
-    private void TakeMail()
+    private void TakeMessages()
     {
         while (Inbox.TryTakeMail(out PeerMail mail))
         {
@@ -400,12 +400,12 @@ internal sealed class PartitionReplica
                 {
                     Core.Receive(sender, mail.Message.Message);
                 }
-                else if (!_leaderItems.TryTake(sender, result, received, mail.Message.AppendedMs))
+                else if (!_appender.TryTake(sender, result, received, mail.Message.AppendedMs))
                 {
-                    CarryOut(); // apply a truncation or reset before the next message
+                    ApplyReady(); // apply a truncation or reset before the next message
                 }
 
-                Faults.NoteMessage(mail.From.Node);
+                Faults.OnMessage(mail.From.Node);
             }
 
             received?.Return();
@@ -413,7 +413,7 @@ internal sealed class PartitionReplica
     }
 
     /// <summary>Applies the core's decisions until none are left.</summary>
-    private void CarryOut(bool isClosing = false)
+    private void ApplyReady(bool isClosing = false)
     {
         for (RaftReady ready = Core.TakeReady(); !ready.IsEmpty; ready = Core.TakeReady())
         {
@@ -434,17 +434,17 @@ internal sealed class PartitionReplica
 
             if (ready.Truncate is { } cut)
             {
-                _leaderItems.Cut(cut);
+                _appender.Truncate(cut);
             }
 
             if (ready.Reset is { } start)
             {
-                _leaderItems.BeginAnew(start, ready.ResetLists);
+                _appender.Reset(start, ready.ResetLists);
             }
 
             if (ready.GiveUp)
             {
-                _leaderItems.GiveUp(isWhole: Log.Bounds.HighWatermark == Log.Bounds.LogStart);
+                _appender.GiveUp(isWhole: Log.Bounds.HighWatermark == Log.Bounds.LogStart);
             }
 
             if (ready.StoreReadmitted)
@@ -452,7 +452,7 @@ internal sealed class PartitionReplica
                 _vote.StoreReadmission();
             }
 
-            if (ready.AppendRow is { } row)
+            if (ready.AppendMarker is { } row)
             {
                 _leadership.Begin(row);
             }
@@ -472,7 +472,7 @@ internal sealed class PartitionReplica
         _replica.PublishLists();
         if (!isClosing)
         {
-            _leadership.GoOn();
+            _leadership.Advance();
         }
     }
 
@@ -481,9 +481,9 @@ internal sealed class PartitionReplica
         _replica.Life = ReplicaLife.Stopped;
         _replica.Publish(View with { Leader = NodeId.None, Serves = false, Detail = why });
         LogStart.Stop();
-        _proofs.Answer();
+        _checks.CompleteReady();
         _leadership.Stop();
-        _move.Change.Rest();
+        _move.Change.Reset();
         Reads.Waiters.WakeAll();
     }
 }

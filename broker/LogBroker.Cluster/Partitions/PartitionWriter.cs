@@ -9,7 +9,7 @@ namespace LogBroker.Cluster;
 internal sealed class PartitionWriter(ReplicaEnvironment env, ChangeLock changes, ClusterView cluster, ClusterFeatures features)
 {
     /// <summary>See <see cref="IBroker.Produce"/>.</summary>
-    public ValueTask Produce(in ProduceCommand command, BatchBuffer batch, IProduceSink sink)
+    public ValueTask Produce(in ProduceCommand command, BatchBuffer batch, IProduceCallback sink)
     {
         BrokerError? error = Check(command, out HostedPartition partition);
         CompressionCodec codec = batch.Length < BatchHeader.Bytes ? CompressionCodec.None : new RecordBatch(batch.Span).Codec;
@@ -18,7 +18,7 @@ internal sealed class PartitionWriter(ReplicaEnvironment env, ChangeLock changes
             ValueTask<BrokerError?> use = features.Use(ClusterFeature.Codecs, CancellationToken.None);
             if (!use.IsCompletedSuccessfully)
             {
-                return HandWhenUsed(use, command, partition, batch, sink);
+                return ProduceWhenEnabled(use, command, partition, batch, sink);
             }
 
             error = use.Result;
@@ -31,13 +31,13 @@ internal sealed class PartitionWriter(ReplicaEnvironment env, ChangeLock changes
         }
 
         // Every node must be able to decompress the batches that compaction and tables read.
-        return codec == CompressionCodec.Gzip && partition.Replica!.Topic.Config.IsCompacted && !features.Reads(ClusterFeature.Codecs)
+        return codec == CompressionCodec.Gzip && partition.Replica!.Topic.Config.IsCompacted && !features.Supports(ClusterFeature.Codecs)
             ? partition.Replica.Produce(command with { IsForFirstRelease = true }, batch, sink, isInternal: false)
             : partition.Replica!.Produce(command, batch, sink, isInternal: false);
     }
 
-    private async ValueTask HandWhenUsed(
-        ValueTask<BrokerError?> use, ProduceCommand command, HostedPartition partition, BatchBuffer batch, IProduceSink sink)
+    private async ValueTask ProduceWhenEnabled(
+        ValueTask<BrokerError?> use, ProduceCommand command, HostedPartition partition, BatchBuffer batch, IProduceCallback sink)
     {
         if (await use is { } error)
         {
@@ -48,9 +48,9 @@ internal sealed class PartitionWriter(ReplicaEnvironment env, ChangeLock changes
         await partition.Replica!.Produce(command, batch, sink, isInternal: false);
     }
 
-    private void Refuse(BrokerError error, in ProduceCommand command, BatchBuffer batch, IProduceSink sink)
+    private void Refuse(BrokerError error, in ProduceCommand command, BatchBuffer batch, IProduceCallback sink)
     {
-        NoteRefusal(command.Partition, batch.Span, sink);
+        RecordRefusal(command.Partition, batch.Span, sink);
         batch.Return();
         sink.Completed(command.CorrelationId, new ProduceOutcome(error, Offset.None, Epoch.None, ReachedDurability.None, false, -1));
     }
@@ -83,7 +83,7 @@ internal sealed class PartitionWriter(ReplicaEnvironment env, ChangeLock changes
     /// Records a rejection made before queueing, because the partition may already accept the producer's next batch. Invalid topic names
     /// are not recorded.
     /// </summary>
-    private void NoteRefusal(TopicPartition partition, ReadOnlySpan<byte> batch, IProduceSink sink)
+    private void RecordRefusal(TopicPartition partition, ReadOnlySpan<byte> batch, IProduceCallback sink)
     {
         if (changes.IsStopping || TopicName.Check(partition.Topic) is not null)
         {
@@ -93,7 +93,7 @@ internal sealed class PartitionWriter(ReplicaEnvironment env, ChangeLock changes
         ProducerBatch producer = ProducerBatch.OfHeader(batch);
         if (producer.Id.IsSome)
         {
-            env.Refusals.Note(sink, partition, producer);
+            env.Refusals.Add(sink, partition, producer);
         }
     }
 }

@@ -6,62 +6,62 @@ namespace LogBroker.Cluster;
 /// <summary>Counts invalid messages from other replicas, and logs them with a rate limit. Owned by the partition's loop.</summary>
 internal sealed class PeerFaults(ReplicaContext replica)
 {
-    private const int NonsenseQuietMs = 10_000;
+    private const int ViolationQuietMs = 10_000;
 
     /// <summary>A replica that cannot append entries refetches them every half second; this is logged once per interval.</summary>
     private const int RefusalQuietMs = 60_000;
 
     private long _implausibleEpochs;
     private long _breaches;
-    private long _nonsenseQuietUntilMs;
+    private long _violationQuietUntilMs;
     private (NodeId Leader, ErrorCode Code) _refusal;
     private long _refusalQuietUntilMs;
-    private long _refusalsUnsaid;
+    private long _refusalsUnlogged;
 
     /// <summary>Total number of times that entries from the leader could not be appended.</summary>
     public long ItemsRefused { get; private set; }
 
     /// <summary>Reports a message that the core rejected: an implausibly high epoch, or a protocol violation.</summary>
-    public void NoteMessage(NodeId from)
+    public void OnMessage(NodeId from)
     {
         RaftCore core = replica.Core;
-        if (core.ImplausibleEpochs == _implausibleEpochs && core.Breaches == _breaches)
+        if (core.ImplausibleEpochs == _implausibleEpochs && core.Violations == _breaches)
         {
             return;
         }
 
         bool isImplausible = core.ImplausibleEpochs != _implausibleEpochs;
-        (_implausibleEpochs, _breaches) = (core.ImplausibleEpochs, core.Breaches);
-        replica.Env.Metrics.PeerNonsense.Add(1);
-        if (replica.Env.RunningMs < _nonsenseQuietUntilMs)
+        (_implausibleEpochs, _breaches) = (core.ImplausibleEpochs, core.Violations);
+        replica.Env.Metrics.PeerViolations.Add(1);
+        if (replica.Env.RunningMs < _violationQuietUntilMs)
         {
             return;
         }
 
-        _nonsenseQuietUntilMs = replica.Env.RunningMs + NonsenseQuietMs;
+        _violationQuietUntilMs = replica.Env.RunningMs + ViolationQuietMs;
         if (isImplausible)
         {
             BrokerLog.ImplausibleEpoch(replica.Env.Log, from.Value, replica.Name.ToString());
         }
         else
         {
-            BrokerLog.Breach(replica.Env.Log, from.Value, replica.Name.ToString(), _breaches);
+            BrokerLog.ProtocolViolation(replica.Env.Log, from.Value, replica.Name.ToString(), _breaches);
         }
     }
 
     /// <summary>Reports that the log rejected entries from the leader.</summary>
-    public void NoteItemsRefused(NodeId leader, BrokerError error)
+    public void OnEntriesRefused(NodeId leader, BrokerError error)
     {
         ItemsRefused++;
         if (_refusal == (leader, error.Code) && replica.Env.RunningMs < _refusalQuietUntilMs)
         {
-            _refusalsUnsaid++;
+            _refusalsUnlogged++;
             return;
         }
 
         _refusal = (leader, error.Code);
         _refusalQuietUntilMs = replica.Env.RunningMs + RefusalQuietMs;
-        BrokerLog.ItemsRefused(replica.Env.Log, replica.Name.ToString(), leader.Value, error.Message, _refusalsUnsaid);
-        _refusalsUnsaid = 0;
+        BrokerLog.EntriesRefused(replica.Env.Log, replica.Name.ToString(), leader.Value, error.Message, _refusalsUnlogged);
+        _refusalsUnlogged = 0;
     }
 }

@@ -5,7 +5,7 @@ namespace LogBroker.Cluster;
 /// <summary>A batch, or a rejection that keeps its place in the order, queued for the partition's loop.</summary>
 internal struct ProduceEntry
 {
-    public IProduceSink Sink;
+    public IProduceCallback Sink;
     public ulong CorrelationId;
     public RequiredAcks Acks;
     public Epoch LeaderEpoch;
@@ -35,7 +35,7 @@ internal struct ProduceEntry
 /// <summary>A pending acknowledgement: the condition it waits for and the result to send.</summary>
 internal struct PendingAck
 {
-    public IProduceSink Sink;
+    public IProduceCallback Sink;
     public ulong CorrelationId;
     public RequiredAcks Acks;
     public long DeadlineMs;
@@ -47,7 +47,7 @@ internal struct PendingAck
     public bool IsDuplicate;
 
     /// <summary>The log end, including earlier batches of the group, on which the rejection was based; zero if irrelevant.</summary>
-    public Offset JudgedAt;
+    public Offset ValidatedAt;
 
     /// <summary>The leadership check that must succeed before the error is sent (R22); 0 if none is needed.</summary>
     public long Round;

@@ -31,7 +31,7 @@ internal sealed class ProduceQueue(long bytesMax, int batchesMax, ProduceBudget 
     private readonly Queue<ProduceEntry> _entries = new();
     private long _bytes;
     private int _batches;
-    private TaskCompletionSource? _room;
+    private TaskCompletionSource? _capacity;
 
     /// <summary>Bytes of batches that wait.</summary>
     public long Bytes => Interlocked.Read(ref _bytes);
@@ -79,7 +79,7 @@ internal sealed class ProduceQueue(long bytesMax, int batchesMax, ProduceBudget 
     /// <summary>Appends entries to <paramref name="into"/>, up to <paramref name="groupBytesMax"/> but at least one, if any.</summary>
     public void Take(List<ProduceEntry> into, int groupBytesMax)
     {
-        TaskCompletionSource? room = null;
+        TaskCompletionSource? capacity = null;
         lock (_lock)
         {
             long bytes = 0;
@@ -94,31 +94,31 @@ internal sealed class ProduceQueue(long bytesMax, int batchesMax, ProduceBudget 
                 }
             }
 
-            if (_room is not null && HasRoom)
+            if (_capacity is not null && HasCapacity)
             {
-                (room, _room) = (_room, null);
+                (capacity, _capacity) = (_capacity, null);
             }
         }
 
-        room?.SetResult();
+        capacity?.SetResult();
     }
 
     /// <summary>Completes when the queue is at most half full, so a caller that waits for this does not get Busy.</summary>
-    public ValueTask WhenRoom()
+    public ValueTask WhenCapacity()
     {
         lock (_lock)
         {
-            if (HasRoom)
+            if (HasCapacity)
             {
                 return ValueTask.CompletedTask;
             }
 
-            _room ??= new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-            return new ValueTask(_room.Task);
+            _capacity ??= new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            return new ValueTask(_capacity.Task);
         }
     }
 
-    private bool HasRoom => _bytes <= bytesMax / 2 && _batches <= batchesMax / 2;
+    private bool HasCapacity => _bytes <= bytesMax / 2 && _batches <= batchesMax / 2;
 
     private void Release(int bytes)
     {

@@ -19,11 +19,11 @@ internal sealed class ProgressWatch(ReplicaContext replica)
     private readonly Dictionary<NodeId, long> _laggingSinceMs = [];
     private volatile IReadOnlyList<ReplicaProgress> _replicas = [];
     private volatile IReadOnlyList<NodeId> _lagging = [];
-    private volatile bool _isLookDue;
-    private Epoch _lookedEpoch;
+    private volatile bool _isUpdateDue;
+    private Epoch _updatedEpoch;
 
     /// <summary>False while an update would change nothing: every voter is in sync and has all records.</summary>
-    public bool IsLookDue => _isLookDue;
+    public bool IsUpdateDue => _isUpdateDue;
 
     /// <summary>Progress of the voters as of the last update; empty unless this replica leads.</summary>
     public IReadOnlyList<ReplicaProgress> Replicas => _replicas;
@@ -37,23 +37,23 @@ internal sealed class ProgressWatch(ReplicaContext replica)
         _laggingSinceMs.Clear();
         _replicas = [];
         _lagging = [];
-        _lookedEpoch = Epoch.None;
+        _updatedEpoch = Epoch.None;
     }
 
     /// <summary>Called at the end of each poll, which may have changed anything.</summary>
-    public void NoteChanges()
+    public void OnPollEnded()
     {
-        if (!_isLookDue && replica.Core.IsInOffice && (replica.Core.Epoch != _lookedEpoch || !HaveAllEverything()))
+        if (!_isUpdateDue && replica.Core.HoldsLeadership && (replica.Core.Epoch != _updatedEpoch || !AreAllCaughtUp()))
         {
-            _isLookDue = true;
+            _isUpdateDue = true;
         }
     }
 
-    public void Look()
+    public void Update()
     {
         RaftCore core = replica.Core;
         NodeId self = replica.Env.Node;
-        if (!core.IsInOffice)
+        if (!core.HoldsLeadership)
         {
             _replicas = [];
             return;
@@ -76,21 +76,21 @@ internal sealed class ProgressWatch(ReplicaContext replica)
         if (!_lagging.SequenceEqual(lagging))
         {
             _lagging = lagging;
-            replica.Env.Peers.NoteView(); // sent to the other nodes with the next heartbeat
+            replica.Env.Peers.OnLeaderStateChanged(); // sent to the other nodes with the next heartbeat
         }
 
-        _lookedEpoch = core.Epoch;
-        _isLookDue = lagging.Length > 0 || !HaveAllEverything();
+        _updatedEpoch = core.Epoch;
+        _isUpdateDue = lagging.Length > 0 || !AreAllCaughtUp();
     }
 
-    private bool HaveAllEverything()
+    private bool AreAllCaughtUp()
     {
         RaftCore core = replica.Core;
         IReadOnlyList<Progress> peers = core.Peers;
         for (int i = 0; i < peers.Count; i++)
         {
             Progress peer = peers[i];
-            if (peer.IsVoter && !(peer.Counted == core.End && peer.IsReadmitted && replica.Env.Peers.IsHeard(peer.Voter)))
+            if (peer.IsVoter && !(peer.Counted == core.End && peer.IsReadmitted && replica.Env.Peers.IsReachable(peer.Voter)))
             {
                 return false;
             }
@@ -119,7 +119,7 @@ internal sealed class ProgressWatch(ReplicaContext replica)
 
         long lagMs = lags ? Math.Max(1, nowMs - _laggingSinceMs[peer.Voter]) : 0;
         bool isLittle = core.End - (peer.Counted ?? Offset.Zero) <= InSyncLagRecords;
-        bool isInSync = replica.Env.Peers.IsHeard(peer.Voter) && peer.IsReadmitted && peer.Counted is not null
+        bool isInSync = replica.Env.Peers.IsReachable(peer.Voter) && peer.IsReadmitted && peer.Counted is not null
             && (isLittle || lagMs < InSyncLagMs)
             && !(lags && replica.Env.Peers.Liveness?.ConditionOf(peer.Voter) == NodeCondition.Sick);
 

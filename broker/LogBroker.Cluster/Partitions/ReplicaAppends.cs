@@ -11,10 +11,10 @@ namespace LogBroker.Cluster;
 /// lists and buffers are reused between polls.
 /// </summary>
 internal sealed class ReplicaAppends(
-    ReplicaContext replica, ReplicaProducers producers, AppendConditions conditions, ReplicaReads reads, ReplicaAnswers answers)
+    ReplicaContext replica, ReplicaProducers producers, AppendConditions conditions, ReplicaReads reads, PendingAcks acks)
 {
     /// <summary>A larger batch is written by the loop, while its caller receives and checks the next one.</summary>
-    private const int GuestBytesMax = 16 * 1024;
+    private const int InlineBytesMax = 16 * 1024;
 
     private readonly ProduceQueue _queue = new(
         replica.Env.Settings.ProduceQueueBytesMax, replica.Env.Settings.ProduceQueueBatchesMax, replica.Env.Budget);
@@ -26,7 +26,7 @@ internal sealed class ReplicaAppends(
     private Memory<byte>[] _batches = new Memory<byte>[16];
 
     /// <summary>Validates a batch in place and queues it. Any thread; the result goes to the callback.</summary>
-    public ValueTask Produce(in ProduceCommand command, BatchBuffer batch, IProduceSink sink, bool isInternal)
+    public ValueTask Produce(in ProduceCommand command, BatchBuffer batch, IProduceCallback sink, bool isInternal)
     {
         TopicInfo topic = replica.Topic;
         var entry = new ProduceEntry
@@ -64,16 +64,16 @@ internal sealed class ReplicaAppends(
         }
 
         _queue.Put(entry);
-        if (command.IsOnlyInFlight && entry.Buffer.Length <= GuestBytesMax)
+        if (command.IsOnlyInFlight && entry.Buffer.Length <= InlineBytesMax)
         {
             replica.Turns.PollOrSchedule();
         }
         else
         {
-            replica.Turns.ScheduleHandedIn();
+            replica.Turns.ScheduleSubmitted();
         }
 
-        return _queue.WhenRoom();
+        return _queue.WhenCapacity();
     }
 
     /// <summary>Appends the queued batches in groups, one write per group. On the loop.</summary>
@@ -96,8 +96,8 @@ internal sealed class ReplicaAppends(
     private BrokerError? Admit(BatchBuffer batch, in BatchRules rules, bool isInternal, out BatchFacts facts)
     {
         facts = default;
-        bool needsRoom = batch.Length <= rules.BatchBytesMax;
-        if (needsRoom && !_queue.TryReserve(batch.Length))
+        bool needsCapacity = batch.Length <= rules.BatchBytesMax;
+        if (needsCapacity && !_queue.TryReserve(batch.Length))
         {
             return PartitionErrors.Busy(replica.Name, batch.Length);
         }
@@ -105,8 +105,8 @@ internal sealed class ReplicaAppends(
         BrokerError? error = rules.IsFromKafka
             ? BatchMender.Check(batch.Span, rules, out facts)
             : BatchValidator.Check(batch.Span, rules, out facts);
-        Invariant.Require(error is null ? needsRoom : !isInternal);
-        if (error is not null && needsRoom)
+        Invariant.Require(error is null ? needsCapacity : !isInternal);
+        if (error is not null && needsCapacity)
         {
             _queue.GiveBack(batch.Length);
         }
@@ -160,7 +160,7 @@ internal sealed class ReplicaAppends(
         long wallClockMs = replica.Env.WallClockMs;
         foreach (ref ProduceEntry entry in CollectionsMarshal.AsSpan(_taken))
         {
-            PendingAck ack = Judge(entry, next, nowMs, wallClockMs);
+            PendingAck ack = Validate(entry, next, nowMs, wallClockMs);
             _group.Add(ack);
             if (ack.Error is not null || ack.IsDuplicate)
             {
@@ -196,12 +196,12 @@ internal sealed class ReplicaAppends(
 
         foreach (PendingAck ack in _group)
         {
-            answers.Add(ack);
+            acks.Add(ack);
         }
     }
 
     /// <summary>Decides on one batch: refused, duplicate, or next in the log at <paramref name="next"/>.</summary>
-    private PendingAck Judge(in ProduceEntry entry, Offset next, long nowMs, long wallClockMs)
+    private PendingAck Validate(in ProduceEntry entry, Offset next, long nowMs, long wallClockMs)
     {
         var ack = new PendingAck
         {
@@ -216,7 +216,7 @@ internal sealed class ReplicaAppends(
         bool hasProducer = entry.Producer.Id.IsSome;
         if (ack.Error is null && hasProducer)
         {
-            JudgeSequence(entry, ref ack);
+            CheckSequence(entry, ref ack);
         }
 
         if (entry.IsRefusedForRecords)
@@ -225,13 +225,13 @@ internal sealed class ReplicaAppends(
         }
         else if (ack.Error is null && !ack.IsDuplicate)
         {
-            JudgeConditions(entry, next, ref ack);
+            CheckConditions(entry, next, ref ack);
         }
 
-        ack.JudgedAt = ack.Error is not null && !ReferenceEquals(ack.Error, entry.Error) ? next : default;
+        ack.ValidatedAt = ack.Error is not null && !ReferenceEquals(ack.Error, entry.Error) ? next : default;
         if (hasProducer && ack.Error is { Code: not ErrorCode.ProducerFenced })
         {
-            replica.Env.Refusals.Note(entry.Sink, replica.Name, entry.Producer);
+            replica.Env.Refusals.Add(entry.Sink, replica.Name, entry.Producer);
         }
 
         if (ack.Error is not null || ack.IsDuplicate)
@@ -242,7 +242,7 @@ internal sealed class ReplicaAppends(
         ack.BaseOffset = next;
         ack.NextOffset = next + new RecordBatch(entry.Buffer.Span).LastOffsetDelta + 1;
         ack.AppendTimeMs = replica.Topic.Config.TimestampType == TopicTimestampType.LogAppendTime ? wallClockMs : -1;
-        conditions.NoteAccepted(entry, ack);
+        conditions.OnAccepted(entry, ack);
         if (hasProducer)
         {
             producers.Table.Append(entry.Producer, ack.BaseOffset, ack.NextOffset, ack.LeaderEpoch, ack.AppendTimeMs, nowMs);
@@ -280,7 +280,7 @@ internal sealed class ReplicaAppends(
             ?? (nowMs >= entry.DeadlineMs ? PartitionErrors.TimedOut(replica.Name) : null);
     }
 
-    private void JudgeSequence(in ProduceEntry entry, ref PendingAck ack)
+    private void CheckSequence(in ProduceEntry entry, ref PendingAck ack)
     {
         SequenceVerdict verdict = producers.Table.Check(entry.Producer);
         if (verdict.Error is not null
@@ -308,7 +308,7 @@ internal sealed class ReplicaAppends(
         if (ack.Error is not null)
         {
             // A deposed leader may lack the producer's latest batches, so confirm leadership before failing the producer.
-            AskForLeadersWord(ref ack);
+            RequireLeadershipCheck(ref ack);
         }
     }
 
@@ -327,21 +327,21 @@ internal sealed class ReplicaAppends(
         ack.Error = entry.Error;
         if (hasProducer)
         {
-            AskForLeadersWord(ref ack);
+            RequireLeadershipCheck(ref ack);
         }
     }
 
-    private void JudgeConditions(in ProduceEntry entry, Offset next, ref PendingAck ack)
+    private void CheckConditions(in ProduceEntry entry, Offset next, ref PendingAck ack)
     {
-        ack.Error = conditions.Judge(entry, next);
+        ack.Error = conditions.Validate(entry, next);
         if (ack.Error is { Code: ErrorCode.OffsetMismatch or ErrorCode.KeyVersionMismatch })
         {
-            AskForLeadersWord(ref ack);
+            RequireLeadershipCheck(ref ack);
         }
     }
 
     /// <summary>Delays the error until a majority has confirmed this replica's leadership, after the validation (R22).</summary>
-    private void AskForLeadersWord(ref PendingAck ack)
+    private void RequireLeadershipCheck(ref PendingAck ack)
     {
         if (replica.Voters.Count > 1)
         {
@@ -373,7 +373,7 @@ internal sealed class ReplicaAppends(
             replica.Env.Metrics.ProducedRecords.Add(records, replica.TopicTag);
         }
 
-        producers.NoteAppended(bytes);
+        producers.OnAppended(bytes);
         replica.AppendedBytes += bytes;
         replica.Core.Appended(end);
         if (!replica.Core.CountsAppended)
@@ -390,7 +390,7 @@ internal sealed class ReplicaAppends(
         {
             PendingAck ack = _group[i];
             bool isRefused = ack.Error is not null;
-            if (isRefused && ack.JudgedAt <= end)
+            if (isRefused && ack.ValidatedAt <= end)
             {
                 continue;
             }
@@ -400,7 +400,7 @@ internal sealed class ReplicaAppends(
                 producersInLog += !ack.IsDuplicate && _taken[i].Producer.Id.IsSome ? 1 : 0;
                 if (!ack.IsDuplicate)
                 {
-                    reads.NoteAppended(ack.NextOffset, _taken[i].Buffer.Length);
+                    reads.OnAppended(ack.NextOffset, _taken[i].Buffer.Length);
                 }
 
                 continue;
@@ -411,7 +411,7 @@ internal sealed class ReplicaAppends(
             _group[i] = ack;
             if (_taken[i].Producer.Id.IsSome)
             {
-                replica.Env.Refusals.Note(ack.Sink, replica.Name, _taken[i].Producer);
+                replica.Env.Refusals.Add(ack.Sink, replica.Name, _taken[i].Producer);
             }
         }
 

@@ -9,17 +9,18 @@ namespace LogBroker.Cluster;
 /// Ownership: <see cref="Core"/> and all mutations belong to the partition's loop. Any thread may read the topic, the leader state, the
 /// voters, the lifecycle stage and what the log publishes, and may use <see cref="Turns"/>.
 /// </summary>
-internal sealed class ReplicaContext(ReplicaEnvironment env, ReplicaTurns turns, PartitionLog log, RaftCore core, ReplicaIdentity identity)
+internal sealed class ReplicaContext(
+    ReplicaEnvironment env, ReplicaScheduler turns, PartitionLog log, RaftCore core, ReplicaIdentity identity)
 {
     private ReplicaView _view = ReplicaView.Starting;
     private TopicInfo _topic = null!;
     private volatile ReplicaLife _life;
     private volatile VoterLists _lists = core.Lists;
-    private volatile IReadOnlyList<NodeId> _voters = Everybody(core.Lists);
+    private volatile IReadOnlyList<NodeId> _voters = AllVoters(core.Lists);
 
     public ReplicaEnvironment Env => env;
 
-    public ReplicaTurns Turns => turns;
+    public ReplicaScheduler Turns => turns;
 
     public PartitionLog Log => log;
 
@@ -65,7 +66,7 @@ internal sealed class ReplicaContext(ReplicaEnvironment env, ReplicaTurns turns,
     public required KeyValuePair<string, object?> TopicTag { get; init; }
 
     /// <summary>The state machine built on this partition's records; set before the first poll.</summary>
-    public IReplicaCompanion? Companion { get; set; }
+    public IReplicaStateMachine? Companion { get; set; }
 
     /// <summary>The leader state published to other threads.</summary>
     public ReplicaView View => Volatile.Read(ref _view);
@@ -87,7 +88,7 @@ internal sealed class ReplicaContext(ReplicaEnvironment env, ReplicaTurns turns,
 
     /// <summary>True when this replica serves, or follows a reachable leader.</summary>
     public bool HasLeader => View is var view
-        && (view.Serves || (view.Leader != NodeId.None && view.Leader != env.Node && env.Peers.IsHeard(view.Leader)));
+        && (view.Serves || (view.Leader != NodeId.None && view.Leader != env.Node && env.Peers.IsReachable(view.Leader)));
 
     /// <summary>
     /// Publishes a new leader state. Peers learn from it what this node leads, so every change must be published (R28). An unchanged state
@@ -101,7 +102,7 @@ internal sealed class ReplicaContext(ReplicaEnvironment env, ReplicaTurns turns,
         }
 
         Volatile.Write(ref _view, view);
-        env.Peers.NoteView();
+        env.Peers.OnLeaderStateChanged();
         if (Companion is not null)
         {
             turns.Schedule();
@@ -113,7 +114,7 @@ internal sealed class ReplicaContext(ReplicaEnvironment env, ReplicaTurns turns,
     {
         if (!ReferenceEquals(core.Lists, _lists))
         {
-            _voters = Everybody(core.Lists);
+            _voters = AllVoters(core.Lists);
             _lists = core.Lists;
         }
     }
@@ -162,5 +163,5 @@ internal sealed class ReplicaContext(ReplicaEnvironment env, ReplicaTurns turns,
 
     public BrokerError Quarantined() => PartitionErrors.Quarantined(Name, log.Damage!);
 
-    private static IReadOnlyList<NodeId> Everybody(VoterLists lists) => lists.IsJoint ? [.. lists.Next.Union(lists.Voters)] : lists.Voters;
+    private static IReadOnlyList<NodeId> AllVoters(VoterLists lists) => lists.IsJoint ? [.. lists.Next.Union(lists.Voters)] : lists.Voters;
 }

@@ -44,7 +44,7 @@ internal sealed class ReplicaEnvironment(TimeProvider time)
     public CatchUpShares CatchUps { get; } = new();
 
     /// <summary>Materialized tables of the compacted partitions that are read by key.</summary>
-    public required TableHome Tables { get; init; }
+    public required TableHost Tables { get; init; }
 
     public required ProduceBudget Budget { get; init; }
 

@@ -17,11 +17,11 @@ internal sealed class ReplicaIdentities(ReplicaEnvironment env, DataDirectory di
         env.Logs.Disk.DirectoryExists(directory.PathOf(partition.Topic.Name, partition.Topic.Id, partition.Index));
 
     /// <summary>A new identity, for a replica that has promised nothing and has no vote.</summary>
-    public ReplicaIdentity Anew(long madeFor) => new(new DirectoryId(env.Settings.NewId()), IsReadmitted: false, madeFor);
+    public ReplicaIdentity NewIdentity(long madeFor) => new(new DirectoryId(env.Settings.NewId()), IsReadmitted: false, madeFor);
 
     /// <summary>Durably stores these replicas' reassignment ids. A new replica has no vote, even if it was an initial voter.</summary>
     /// <exception cref="DiskException">The disk is full or busy; nothing was stored.</exception>
-    public void MakeForWishes(IEnumerable<PartitionInfo> partitions)
+    public void CreateForTargets(IEnumerable<PartitionInfo> partitions)
     {
         var batch = new StateBatch();
         foreach (PartitionInfo partition in partitions)
@@ -30,7 +30,7 @@ internal sealed class ReplicaIdentities(ReplicaEnvironment env, DataDirectory di
             if (change != VoterLists.NoChange && Of(partition) is var identity && identity.MadeFor < change && !HasOnlyFiles(partition))
             {
                 bool isNew = !partition.Nodes.Contains(env.Node) && ReplicaIdentityStore.Find(env.Logs.State, partition.Id) is null;
-                ReplicaIdentityStore.Put(batch, partition.Id, isNew ? Anew(change) : identity with { MadeFor = change });
+                ReplicaIdentityStore.Put(batch, partition.Id, isNew ? NewIdentity(change) : identity with { MadeFor = change });
             }
         }
 
@@ -50,7 +50,7 @@ internal sealed class ReplicaIdentities(ReplicaEnvironment env, DataDirectory di
         var batch = new StateBatch();
         foreach (PartitionInfo partition in partitions)
         {
-            ReplicaIdentityStore.Put(batch, partition.Id, Anew(Of(partition).MadeFor));
+            ReplicaIdentityStore.Put(batch, partition.Id, NewIdentity(Of(partition).MadeFor));
         }
 
         env.StoreState(batch, "identity of replicas that have moved away");

@@ -46,12 +46,12 @@ internal static class ReplicaIdentityStore
     /// <summary>Serializes in the oldest version that can represent the identity.</summary>
     private static byte[] ValueOf(ReplicaIdentity identity)
     {
-        bool isForWish = identity.MadeFor != VoterLists.NoChange;
-        var value = new byte[isForWish ? SecondBytes : FirstBytes];
-        value[0] = isForWish ? (byte)2 : (byte)1;
+        bool hasMoveId = identity.MadeFor != VoterLists.NoChange;
+        var value = new byte[hasMoveId ? SecondBytes : FirstBytes];
+        value[0] = hasMoveId ? (byte)2 : (byte)1;
         identity.Directory.Value.TryWriteBytes(value.AsSpan(1), bigEndian: true, out _);
         value[17] = identity.IsReadmitted ? (byte)1 : (byte)0;
-        if (isForWish)
+        if (hasMoveId)
         {
             BinaryPrimitives.WriteInt64BigEndian(value.AsSpan(FirstBytes), identity.MadeFor);
         }

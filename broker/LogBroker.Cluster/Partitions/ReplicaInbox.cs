@@ -33,7 +33,7 @@ internal sealed class ReplicaInbox(ReplicaContext replica) : IFlushListener
         }
 
         _mail.Enqueue(new PeerMail(from, message));
-        replica.Turns.ScheduleHandedIn();
+        replica.Turns.ScheduleSubmitted();
     }
 
     /// <summary>A hard state of this replica is durable. On the thread that wrote it.</summary>
@@ -66,7 +66,7 @@ internal sealed class ReplicaInbox(ReplicaContext replica) : IFlushListener
     public void LeaderGone(NodeId node) => replica.Turns.Post(() => replica.Core.LeaderGone(node));
 
     /// <summary>A node reports that it leads the partition.</summary>
-    public void LeaderHeard(NodeId leader, Epoch epoch) => replica.Turns.Post(() => replica.Core.LeaderHeard(leader, epoch));
+    public void LeaderHeard(NodeId leader, Epoch epoch) => replica.Turns.Post(() => replica.Core.OnLeaderClaim(leader, epoch));
 
     /// <summary>The link to a peer was reconnected; messages in flight in either direction may be lost.</summary>
     public void LinkUp(NodeId peer)
@@ -120,7 +120,7 @@ internal sealed class ReplicaInbox(ReplicaContext replica) : IFlushListener
 
         VoterLists lists = replica.Core.Lists;
         PeerRouter peers = replica.Env.Peers;
-        return new RaftTick(Volatile.Read(ref _isLeaderHeard), peers.CountHeard(lists.Voters), peers.CountHeard(lists.Next));
+        return new RaftTick(Volatile.Read(ref _isLeaderHeard), peers.CountReachable(lists.Voters), peers.CountReachable(lists.Next));
     }
 }
 

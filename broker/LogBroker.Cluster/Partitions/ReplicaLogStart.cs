@@ -63,7 +63,7 @@ internal sealed class ReplicaLogStart(ReplicaContext replica, ReplicaProducers p
     }
 
     /// <summary>Records the log start that a leader reported.</summary>
-    public void NoteLeadersStart(Offset start) => _leadersStart = Offset.Max(_leadersStart, start);
+    public void OnLeaderLogStart(Offset start) => _leadersStart = Offset.Max(_leadersStart, start);
 
     /// <summary>Advances the log start as far as requested and allowed. Returns true if it moved; the core then reports it.</summary>
     public bool TryMove()
@@ -80,19 +80,19 @@ internal sealed class ReplicaLogStart(ReplicaContext replica, ReplicaProducers p
     /// </summary>
     public void Follow()
     {
-        Offset told = OthersStart;
-        if (told <= replica.Core.LogStart || replica.Log.Damage is not null)
+        Offset reported = OthersStart;
+        if (reported <= replica.Core.LogStart || replica.Log.Damage is not null)
         {
             return;
         }
 
-        Offset allowed = replica.Core.LogStartFor(told).Offset;
+        Offset allowed = replica.Core.LogStartFor(reported).Offset;
         if (allowed > replica.Core.LogStart)
         {
             _ = TryAdvance(allowed);
         }
 
-        if (replica.Core.Durable.Offset < Offset.Min(told, replica.Core.HighWatermark))
+        if (replica.Core.Durable.Offset < Offset.Min(reported, replica.Core.HighWatermark))
         {
             replica.RequestFlush(); // a memory topic is not flushed automatically
         }
@@ -109,14 +109,14 @@ internal sealed class ReplicaLogStart(ReplicaContext replica, ReplicaProducers p
     }
 
     /// <summary>Updates the core's log start and its batch start. After a compaction that batch may be a larger, empty one.</summary>
-    public void NoteItemStart()
+    public void SyncLogStart()
     {
         LogPosition start = replica.Log.Bounds.Start;
-        replica.Core.LogStartAdvanced(start, ReplicaRecovery.RowsOf(replica.Log)[0], replica.Log.ItemStartOf(start.Offset));
+        replica.Core.LogStartAdvanced(start, ReplicaRecovery.RowsOf(replica.Log)[0], replica.Log.EntryStartOf(start.Offset));
     }
 
     /// <summary>Fails the pending deletions, because this replica is no longer the leader.</summary>
-    public void NoteLeadershipLost()
+    public void OnLeadershipLost()
     {
         var view = new ReplicaView(replica.Core.Leader, replica.Core.Epoch, false, "leadership was lost");
         foreach ((Offset before, _, TaskCompletionSource<Result<Offset>> done) in _trims)
@@ -195,7 +195,7 @@ internal sealed class ReplicaLogStart(ReplicaContext replica, ReplicaProducers p
         replica.Log.AdvanceLogStart(to);
         if (replica.Log.Bounds.LogStart > replica.Core.LogStart)
         {
-            NoteItemStart();
+            SyncLogStart();
         }
 
         return true;

@@ -49,10 +49,10 @@ internal sealed class ReplicaOutbox(ReplicaContext replica, SentProducers produc
         {
             if (replica.Core.IsReadmissionOwed(peers[i]) && producers.MayReadmit())
             {
-                Answer(peers[i], null, readmits: true); // sent separately: its payload is not log entries
+                Respond(peers[i], null, readmits: true); // sent separately: its payload is not log entries
             }
 
-            if (replica.Core.IsAnswerDue(peers[i], mayReadmit: false))
+            if (replica.Core.IsResponseDue(peers[i], mayReadmit: false))
             {
                 Serve(peers[i]);
             }
@@ -60,15 +60,15 @@ internal sealed class ReplicaOutbox(ReplicaContext replica, SentProducers produc
     }
 
     /// <summary>Sends the entries that were read, unless the follower no longer waits for them.</summary>
-    internal void TakeColdRead(in ColdRead asked, Result<LogSlice> read)
+    internal void TakeColdRead(in ColdRead request, Result<LogSlice> read)
     {
         _isColdReading = false;
-        NodeId to = asked.To;
-        bool leadsStill = replica.Core.IsLeader && replica.Core.Epoch == asked.Epoch && replica.Life != ReplicaLife.Stopped;
+        NodeId to = request.To;
+        bool leadsStill = replica.Core.IsLeader && replica.Core.Epoch == request.Epoch && replica.Life != ReplicaLife.Stopped;
         Progress? peer = leadsStill ? replica.Core.FindPeer(to) : null;
-        if (peer is { WantsItems: true } && peer.Position == asked.Position)
+        if (peer is { WantsItems: true } && peer.Position == request.Position)
         {
-            SendItems(peer, read);
+            SendEntries(peer, read);
         }
         else if (read.IsOk)
         {
@@ -81,7 +81,7 @@ internal sealed class ReplicaOutbox(ReplicaContext replica, SentProducers produc
         bool hasItems = peer.WantsItems && peer.Position < replica.Core.AppendedPosition;
         if (!hasItems)
         {
-            Answer(peer, null);
+            Respond(peer, null);
             return;
         }
 
@@ -94,9 +94,9 @@ internal sealed class ReplicaOutbox(ReplicaContext replica, SentProducers produc
             return;
         }
 
-        if (!replica.Env.Peers.HasRoom(peer.Voter, isCatchUp))
+        if (!replica.Env.Peers.HasCapacity(peer.Voter, isCatchUp))
         {
-            replica.Env.Peers.WaitForRoom(peer.Voter, replica.Turns);
+            replica.Env.Peers.WaitForCapacity(peer.Voter, replica.Turns);
             return;
         }
 
@@ -112,7 +112,7 @@ internal sealed class ReplicaOutbox(ReplicaContext replica, SentProducers produc
             return;
         }
 
-        SendItems(peer, replica.Log.ReadItems(peer.Position, bytesMax));
+        SendEntries(peer, replica.Log.ReadEntries(peer.Position, bytesMax));
     }
 
     private void ReadCold(ColdReads cold, Progress peer, int bytesMax)
@@ -123,20 +123,20 @@ internal sealed class ReplicaOutbox(ReplicaContext replica, SentProducers produc
         }
 
         _isColdReading = true;
-        var asked = new ColdRead(peer.Voter, peer.Position, replica.Core.Epoch);
+        var request = new ColdRead(peer.Voter, peer.Position, replica.Core.Epoch);
         _ = cold.Run(() =>
         {
             Action taken;
             try
             {
-                Result<LogSlice> read = replica.Log.ReadItems(asked.Position, bytesMax);
+                Result<LogSlice> read = replica.Log.ReadEntries(request.Position, bytesMax);
                 taken = read is { IsOk: false, Error: { Code: ErrorCode.Busy } busy }
-                    ? () => EndColdRead(asked, new IOException(busy.Message))
-                    : () => TakeColdRead(asked, read);
+                    ? () => EndColdRead(request, new IOException(busy.Message))
+                    : () => TakeColdRead(request, read);
             }
             catch (Exception e)
             {
-                taken = () => EndColdRead(asked, e);
+                taken = () => EndColdRead(request, e);
             }
 
             replica.Turns.Post(taken);
@@ -145,14 +145,14 @@ internal sealed class ReplicaOutbox(ReplicaContext replica, SentProducers produc
     }
 
     /// <summary>Handles a read failure that is not caused by the log. The read is retried at the follower's next fetch.</summary>
-    private void EndColdRead(in ColdRead asked, Exception why)
+    private void EndColdRead(in ColdRead request, Exception why)
     {
         _isColdReading = false;
-        BrokerLog.CatchUpUnreadable(replica.Env.Log, replica.Name.ToString(), asked.Position.ToString(), asked.To.Value, why);
-        replica.Core.PeerLost(asked.To);
+        BrokerLog.CatchUpUnreadable(replica.Env.Log, replica.Name.ToString(), request.Position.ToString(), request.To.Value, why);
+        replica.Core.PeerLost(request.To);
     }
 
-    private void SendItems(Progress peer, in Result<LogSlice> read)
+    private void SendEntries(Progress peer, in Result<LogSlice> read)
     {
         if (!read.IsOk)
         {
@@ -166,13 +166,13 @@ internal sealed class ReplicaOutbox(ReplicaContext replica, SentProducers produc
         }
 
         _recordBytes = read.Value.Length / Math.Max(1, read.Value.NextOffset - read.Value.BaseOffset);
-        copies.NoteSent(peer, read.Value.Length);
-        Answer(peer, read.Value);
+        copies.OnSent(peer, read.Value.Length);
+        Respond(peer, read.Value);
     }
 
-    private void Answer(Progress peer, LogSlice? items, bool readmits = false)
+    private void Respond(Progress peer, LogSlice? items, bool readmits = false)
     {
-        FetchResult result = replica.Core.Answer(peer, items is not null, readmits);
+        FetchResult result = replica.Core.Respond(peer, items is not null, readmits);
         if (result.Outcome != FetchOutcome.Items)
         {
             items?.Dispose(); // the log start has overtaken the position

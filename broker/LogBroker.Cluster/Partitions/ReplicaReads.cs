@@ -5,7 +5,7 @@ namespace LogBroker.Cluster;
 
 /// <summary>
 /// Serves consumer requests to one replica (R29), and holds its parked fetches. Requests may come from any thread and use the state that
-/// the log and the replica publish. <see cref="NoteAppended"/>, <see cref="ShowVisible"/> and <see cref="Cut"/> run on the partition's
+/// the log and the replica publish. <see cref="OnAppended"/>, <see cref="ShowVisible"/> and <see cref="Truncate"/> run on the partition's
 /// loop.
 /// </summary>
 internal sealed class ReplicaReads(ReplicaContext replica)
@@ -66,7 +66,7 @@ internal sealed class ReplicaReads(ReplicaContext replica)
     }
 
     /// <summary>Updates the fetch metrics.</summary>
-    public void NoteFetched(in FetchedItem item, Offset from)
+    public void OnFetched(in FetchedItem item, Offset from)
     {
         if (item.Slice.Length > 0)
         {
@@ -109,7 +109,7 @@ internal sealed class ReplicaReads(ReplicaContext replica)
     }
 
     /// <summary>Records bytes appended up to an offset.</summary>
-    public void NoteAppended(Offset next, int bytes) => _invisible.Enqueue((next, bytes));
+    public void OnAppended(Offset next, int bytes) => _invisible.Enqueue((next, bytes));
 
     /// <summary>Reports to parked fetches how many bytes the high watermark passed.</summary>
     public void ShowVisible(Offset highWatermark)
@@ -128,7 +128,7 @@ internal sealed class ReplicaReads(ReplicaContext replica)
     }
 
     /// <summary>Forgets the batches that a truncation to this end removed.</summary>
-    public void Cut(Offset end) => _invisible.Keep(g => g.Next <= end);
+    public void Truncate(Offset end) => _invisible.Keep(g => g.Next <= end);
 
     /// <summary>A consistent leader state and log bounds: no record below the high watermark is from a later epoch.</summary>
     private (ReplicaView View, LogBounds Bounds) OfOneEpoch()
@@ -167,7 +167,7 @@ internal sealed class ReplicaReads(ReplicaContext replica)
         Epoch known = epochs.Has(epoch) ? epoch : epochs.GreatestBelow(epoch);
         return epochs.EndOf(known, logEnd) is { } end
             ? new EpochEnd(known, end)
-            : new EpochEnd(epoch, epochs.Rows.IsEmpty ? logEnd : epochs.Rows[0].Start);
+            : new EpochEnd(epoch, epochs.Markers.IsEmpty ? logEnd : epochs.Markers[0].Start);
     }
 
     private Result<OffsetAnswer> FindOffset(LogQuery query, ReplicaView view)

@@ -23,7 +23,7 @@ internal static class ReplicaRecovery
 
         IStateStore state = env.Logs.State;
         bool isStateLost = HardStateStore.Load(state, log.Id) is null && state.Get(StateKey.Of(log.Id, StateKind.ReplicaIdentity)) is null;
-        if (!isStateLost || (topic.Id != MetadataLog.TopicId && topic.OutcomeOf(log.Id.Index).Change > lists.Change))
+        if (!isStateLost || (topic.Id != MetadataLog.TopicId && topic.AssignmentOf(log.Id.Index).Change > lists.Change))
         {
             return identity;
         }
@@ -46,7 +46,7 @@ internal static class ReplicaRecovery
             bounds.End,
             HardStateStore.LoadHighWatermark(env.Logs.State, log.Id))
         {
-            ItemStart = log.ItemStartOf(bounds.LogStart),
+            ItemStart = log.EntryStartOf(bounds.LogStart),
         };
         var core = new RaftCore(ConfigOf(env, log.Id, identity, voters), recovered);
         core.CountAppended(topic.Config.Durability == TopicDurability.Memory);
@@ -56,7 +56,7 @@ internal static class ReplicaRecovery
     /// <summary>The log's epoch markers in the form that the core needs: the first is the one in effect where the files start.</summary>
     public static IReadOnlyList<EpochRow> RowsOf(PartitionLog log)
     {
-        ImmutableArray<EpochRow> rows = log.Epochs.Rows;
+        ImmutableArray<EpochRow> rows = log.Epochs.Markers;
         if (rows.IsEmpty)
         {
             LogPosition start = log.Bounds.Start;

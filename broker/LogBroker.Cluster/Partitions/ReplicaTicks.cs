@@ -27,7 +27,7 @@ internal sealed class ReplicaTicks(
     {
         _ticks++;
         PartitionReplica[] all = env.Peers.All();
-        IReadOnlyList<NodeId>? heard = env.Peers.Liveness?.HeardPeers;
+        IReadOnlyList<NodeId>? heard = env.Peers.Liveness?.ReachablePeers;
         bool areOthersHeard = !ReferenceEquals(heard, _heard);
         if (areOthersHeard || !ReferenceEquals(all, _all))
         {
@@ -35,7 +35,7 @@ internal sealed class ReplicaTicks(
             _awake.Wake(all);
         }
 
-        bool maySpeak = env.Peers.MaySpeak;
+        bool maySpeak = env.Peers.MayParticipate;
         _awake.Visit(replica => Tick(replica, maySpeak, areOthersHeard));
         if (maySpeak && !env.IsAlone && _ticks % SweepTicks == 0)
         {
@@ -98,7 +98,7 @@ internal sealed class ReplicaTicks(
         bool isProgressDue = !env.IsAlone && view.Leader == env.Node && replica.IsProgressDue;
         if (maySpeak && !env.IsAlone && !HealIfDamaged(replica) && isProgressDue && (_ticks + replica.Number) % ProgressTicks == 0)
         {
-            replica.NoteProgress();
+            replica.UpdateProgress();
         }
 
         return isTickDue || hasPending || isProgressDue || !maySpeak;
@@ -106,9 +106,9 @@ internal sealed class ReplicaTicks(
 
     private bool NeedsTick(PartitionReplica replica, ReplicaView view) => replica.NeedsTick
         || !IsLeaderHeard(view)
-        || (view.Leader == env.Node && env.Peers.CountHeard(replica.Voters) < replica.Voters.Count);
+        || (view.Leader == env.Node && env.Peers.CountReachable(replica.Voters) < replica.Voters.Count);
 
-    private bool IsLeaderHeard(ReplicaView view) => view.Leader != NodeId.None && env.Peers.IsHeard(view.Leader);
+    private bool IsLeaderHeard(ReplicaView view) => view.Leader != NodeId.None && env.Peers.IsReachable(view.Leader);
 
     /// <summary>
     /// Handles events that wake no replica: damage found by a reader, and silently lost messages. All fetches to one leader are resent in

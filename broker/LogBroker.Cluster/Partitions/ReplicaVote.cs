@@ -57,7 +57,7 @@ internal sealed class ReplicaVote(ReplicaContext replica, ReplicaProducers produ
     {
         if (replica.Env.Logs.RaiseFormat is { } raise)
         {
-            replica.Env.Logs.Space.Insist(raise); // R44
+            replica.Env.Logs.Space.RetryWhileFull(raise); // R44
         }
 
         var batch = new StateBatch();

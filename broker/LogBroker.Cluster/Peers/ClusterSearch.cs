@@ -15,12 +15,12 @@ internal sealed class ClusterSearch
 
     private readonly ReplicaEnvironment _env;
     private readonly ClusterView _cluster;
-    private readonly HashSet<ClusterNode> _saidAddresses = [];
+    private readonly HashSet<ClusterNode> _loggedAddresses = [];
     private long _ticks;
     private long _lostTicks;
-    private string? _saidRefusal;
+    private string? _loggedRefusal;
     private bool _hasArrived;
-    private bool _hasHeardController;
+    private bool _hasReachedController;
 
     public ClusterSearch(ReplicaEnvironment env, ClusterView cluster)
     {
@@ -42,10 +42,10 @@ internal sealed class ClusterSearch
         _cluster.Obstacle = Obstacle();
         if (Nodes.Roster is not { } roster)
         {
-            SayRefusal();
+            LogRefusal();
             if (_ticks % JoinTicks == 1)
             {
-                Visit(Settings.Join);
+                Probe(Settings.Join);
             }
 
             return;
@@ -53,26 +53,26 @@ internal sealed class ClusterSearch
 
         if (_ticks % AddressTicks == 0)
         {
-            SayOutdatedAddresses(roster);
+            LogOutdatedAddresses(roster);
         }
 
         NodeId controller = _cluster.MetadataIfFormed?.Replica.View.Leader ?? NodeId.None;
-        if (controller != NodeId.None && _env.Peers.IsHeard(controller))
+        if (controller != NodeId.None && _env.Peers.IsReachable(controller))
         {
             _lostTicks = 0;
-            SayStrangersOnce(roster);
+            LogNonMembersOnce(roster);
         }
         else if (++_lostTicks % LostTicks == 0 && !Nodes.IsRemoved)
         {
-            Visit(Settings.Join.Union(Settings.Nodes.Where(n => !roster.Has(n.Node)).Select(n => n.PeerAddress)));
+            Probe(Settings.Join.Union(Settings.Nodes.Where(n => !roster.Has(n.Node)).Select(n => n.PeerAddress)));
         }
     }
 
-    private void Visit(IEnumerable<string> addresses)
+    private void Probe(IEnumerable<string> addresses)
     {
         foreach (string address in addresses.Where(a => a != Nodes.Peers.OwnAddress))
         {
-            _env.Peers.Visit(address);
+            _env.Peers.Probe(address);
         }
     }
 
@@ -105,22 +105,22 @@ internal sealed class ClusterSearch
 
     private bool IsRegistered => _cluster.Nodes.Any(n => n.Node == _env.Node && n.Directory == _env.Directory);
 
-    private void SayRefusal()
+    private void LogRefusal()
     {
-        if (Nodes.Excluding is { } excluding && excluding.RefusalOf(_env.Node, _env.Directory) is { } refusal && refusal != _saidRefusal)
+        if (Nodes.Excluding is { } excluding && excluding.RefusalOf(_env.Node, _env.Directory) is { } refusal && refusal != _loggedRefusal)
         {
-            _saidRefusal = refusal;
+            _loggedRefusal = refusal;
             MembershipLog.NotAdmitted(_env.Log, excluding.Cluster.ToString(), refusal);
         }
     }
 
     /// <summary>Warns of a node that has moved and has not announced that here.</summary>
-    private void SayOutdatedAddresses(Roster roster)
+    private void LogOutdatedAddresses(Roster roster)
     {
-        foreach (ClusterNode node in Settings.Nodes.Where(n => !_env.Peers.IsHeard(n.Node) && Nodes.Peers.MovedTo(n.Node) is null))
+        foreach (ClusterNode node in Settings.Nodes.Where(n => !_env.Peers.IsReachable(n.Node) && Nodes.Peers.MovedTo(n.Node) is null))
         {
             string logged = roster.AddressOf(node.Node);
-            if (logged.Length > 0 && logged != node.PeerAddress && _saidAddresses.Add(node with { PeerAddress = logged }))
+            if (logged.Length > 0 && logged != node.PeerAddress && _loggedAddresses.Add(node with { PeerAddress = logged }))
             {
                 MembershipLog.OtherAddress(_env.Log, node.Node.Value, node.PeerAddress, logged);
             }
@@ -128,17 +128,17 @@ internal sealed class ClusterSearch
     }
 
     /// <summary>Warns of configured nodes that are not members: the operator may expect that configuring a node adds it.</summary>
-    private void SayStrangersOnce(Roster roster)
+    private void LogNonMembersOnce(Roster roster)
     {
-        if (_hasHeardController)
+        if (_hasReachedController)
         {
             return;
         }
 
-        _hasHeardController = true;
+        _hasReachedController = true;
         foreach (ClusterNode node in Settings.Nodes.Where(n => !roster.Has(n.Node) && !roster.IsRemoved(n.Node, default)))
         {
-            MembershipLog.ConfiguredStranger(_env.Log, node.Node.Value, node.Node.Value, node.PeerAddress);
+            MembershipLog.ConfiguredNonMember(_env.Log, node.Node.Value, node.Node.Value, node.PeerAddress);
         }
     }
 }

@@ -17,18 +17,21 @@ public interface IPeerTransport : IAsyncDisposable
 
     /// <summary>
     /// Sets the peers: new ones are dialed and accepted, and links to all others are closed. A changed address applies from the next
-    /// attempt to dial. Called before <see cref="Start"/> too, and from within <see cref="IPeerReceiver.Meet"/>; one caller at a time.
+    /// attempt to dial. Called before <see cref="Start"/> too, and from within <see cref="IPeerReceiver.OnHandshake"/>; one caller at a
+    /// time.
     /// </summary>
     void Follow(PeerList peers);
 
-    /// <summary>Handshakes with an address, without a link: both ends get <see cref="IPeerReceiver.Meet"/>. Fails silently.</summary>
-    void Visit(string address);
+    /// <summary>
+    /// Handshakes with an address, without a link: both ends get <see cref="IPeerReceiver.OnHandshake"/>. Fails silently.
+    /// </summary>
+    void Probe(string address);
 
     /// <summary>The node belongs to a cluster from now on.</summary>
     void Joined(ClusterId cluster);
 
     /// <summary>Requires a feature from now on: peers that lack it are rejected, with the reason.</summary>
-    void Demand(ClusterFeature feature);
+    void Require(ClusterFeature feature);
 
     /// <summary>Queues a message for at-most-once delivery. The transport owns any slice in it, even if it drops the message.</summary>
     void Send(NodeId to, PeerMessage message);
@@ -49,7 +52,7 @@ public interface IPeerReceiver
     /// the other's peer list by then.
     /// </summary>
     /// <returns>Why the node is refused, or null.</returns>
-    string? Meet(PeerIdentity peer, PeerCard card) => null;
+    string? OnHandshake(PeerIdentity peer, PeerCard card) => null;
 
     /// <summary>Handles a message from an authenticated peer. Buffers in it belong to the receiver.</summary>
     void Received(PeerIdentity from, PeerMessage message);

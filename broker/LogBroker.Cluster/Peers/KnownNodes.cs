@@ -14,7 +14,7 @@ internal sealed class KnownNodes
     private readonly NodeId _self;
     private readonly DirectoryId _directory;
     private readonly Lock _lock = new();
-    private readonly Dictionary<NodeId, string> _said = [];
+    private readonly Dictionary<NodeId, string> _announced = [];
     private Action<PeerList>? _watcher;
     private Roster? _ofFounders; // received by a bootstrap node that has not joined yet
     private volatile Roster? _roster;
@@ -69,7 +69,7 @@ internal sealed class KnownNodes
     }
 
     /// <summary>The member list of a cluster whose membership has not changed since bootstrap.</summary>
-    public static Roster OfForming(ClusterId cluster, IReadOnlyList<FormedVoter> formedWith) =>
+    public static Roster OfBootstrap(ClusterId cluster, IReadOnlyList<FormedVoter> formedWith) =>
         new(cluster, formedWith, [.. formedWith.Select(v => new ClusterNode(v.Node, ""))], [], 0);
 
     /// <summary>HOST:PORT at which a node is dialed, also this one; "" when that is not known.</summary>
@@ -86,8 +86,8 @@ internal sealed class KnownNodes
         }
     }
 
-    /// <summary>See <see cref="IPeerReceiver.Meet"/>.</summary>
-    public string? Meet(PeerIdentity peer, PeerCard card)
+    /// <summary>See <see cref="IPeerReceiver.OnHandshake"/>.</summary>
+    public string? OnHandshake(PeerIdentity peer, PeerCard card)
     {
         lock (_lock)
         {
@@ -112,9 +112,9 @@ internal sealed class KnownNodes
             }
 
             string? refusal = _roster?.RefusalOf(peer.Node, peer.Directory);
-            if (refusal is null && _roster is not null && card.Address != _said.GetValueOrDefault(peer.Node, ""))
+            if (refusal is null && _roster is not null && card.Address != _announced.GetValueOrDefault(peer.Node, ""))
             {
-                _said[peer.Node] = card.Address;
+                _announced[peer.Node] = card.Address;
                 Publish();
             }
 
@@ -245,9 +245,9 @@ internal sealed class KnownNodes
     private void Set(Roster roster)
     {
         roster = WithAddresses(roster);
-        foreach (NodeId node in _said.Keys.Where(n => Configured(n) == "" && roster.AddressOf(n) != _roster?.AddressOf(n)).ToArray())
+        foreach (NodeId node in _announced.Keys.Where(n => Configured(n) == "" && roster.AddressOf(n) != _roster?.AddressOf(n)).ToArray())
         {
-            _said.Remove(node);
+            _announced.Remove(node);
         }
 
         _roster = roster;
@@ -281,12 +281,12 @@ internal sealed class KnownNodes
             First(Configured(_self), _roster?.AddressOf(_self), _peers?.OwnAddress),
             [
                 .. nodes.Where(n => n.Node != _self).OrderBy(n => n.Node.Value)
-                    .Select(n => n with { PeerAddress = First(Configured(n.Node), _said.GetValueOrDefault(n.Node), n.PeerAddress) }),
+                    .Select(n => n with { PeerAddress = First(Configured(n.Node), _announced.GetValueOrDefault(n.Node), n.PeerAddress) }),
             ])
         {
             Moved =
             [
-                .. nodes.Select(n => n with { PeerAddress = _said.GetValueOrDefault(n.Node, "") })
+                .. nodes.Select(n => n with { PeerAddress = _announced.GetValueOrDefault(n.Node, "") })
                     .Where(n => n.PeerAddress != "" && Configured(n.Node) is { Length: > 0 } configured && configured != n.PeerAddress),
             ],
         };

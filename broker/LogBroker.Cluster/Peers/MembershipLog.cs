@@ -19,7 +19,7 @@ internal static partial class MembershipLog
 
     [LoggerMessage(3094, LogLevel.Warning,
         "--cluster names node {Node}, which is not a member of the cluster: add it with `logbroker cluster add-node {Id} {Address}`")]
-    public static partial void ConfiguredStranger(ILogger log, int node, int id, string address);
+    public static partial void ConfiguredNonMember(ILogger log, int node, int id, string address);
 
     [LoggerMessage(3095, LogLevel.Warning,
         "Node {Node} is unreachable at {Configured}, its address in --cluster, and the cluster knows it at {Logged}: if it has moved, start it "

@@ -13,7 +13,7 @@ internal sealed class NoPeers : IPeerTransport
     {
     }
 
-    public void Visit(string address)
+    public void Probe(string address)
     {
     }
 
@@ -21,7 +21,7 @@ internal sealed class NoPeers : IPeerTransport
     {
     }
 
-    public void Demand(ClusterFeature feature)
+    public void Require(ClusterFeature feature)
     {
     }
 

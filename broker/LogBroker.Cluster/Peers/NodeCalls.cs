@@ -10,35 +10,35 @@ namespace LogBroker.Cluster;
 internal sealed class NodeCalls(ReplicaEnvironment env, ChangeLock changes) : INodeCalls
 {
     private const int WaitMsMax = 15_000;
-    private const int AnsweringMax = 64;
+    private const int InFlightMax = 64;
 
     private readonly ConcurrentDictionary<Guid, TaskCompletionSource<ReadOnlyMemory<byte>>> _waiting = [];
-    private Func<ReadOnlyMemory<byte>, CancellationToken, Task<ReadOnlyMemory<byte>>>? _answer;
-    private int _answering;
+    private Func<ReadOnlyMemory<byte>, CancellationToken, Task<ReadOnlyMemory<byte>>>? _handler;
+    private int _inFlight;
 
     /// <inheritdoc/>
-    public async ValueTask<Result<ReadOnlyMemory<byte>>> Ask(NodeId node, ReadOnlyMemory<byte> question, CancellationToken cancellation)
+    public async ValueTask<Result<ReadOnlyMemory<byte>>> Forward(NodeId node, ReadOnlyMemory<byte> request, CancellationToken cancellation)
     {
-        if (question.Length > INodeCalls.QuestionBytesMax)
+        if (request.Length > INodeCalls.RequestBytesMax)
         {
             return new BrokerError(
                 ErrorCode.LimitExceeded,
-                $"a request of {question.Length} bytes is too large to be forwarded to node {node}, which must handle it: "
-                    + $"at most {INodeCalls.QuestionBytesMax}; split the request, or send it to that node");
+                $"a request of {request.Length} bytes is too large to be forwarded to node {node}, which must handle it: "
+                    + $"at most {INodeCalls.RequestBytesMax}; split the request, or send it to that node");
         }
 
-        if (env.IsAlone || !env.Peers.IsHeard(node))
+        if (env.IsAlone || !env.Peers.IsReachable(node))
         {
             return new BrokerError(ErrorCode.NotLeader, $"node {node} must handle this request, but is unreachable");
         }
 
         Guid id = env.Settings.NewId();
-        var answer = new TaskCompletionSource<ReadOnlyMemory<byte>>(TaskCreationOptions.RunContinuationsAsynchronously);
-        _waiting[id] = answer;
+        var response = new TaskCompletionSource<ReadOnlyMemory<byte>>(TaskCreationOptions.RunContinuationsAsynchronously);
+        _waiting[id] = response;
         try
         {
-            env.Peers.Send(node, new DoorAsked(id, question));
-            return await answer.Task.WaitAsync(TimeSpan.FromMilliseconds(WaitMsMax), env.Time, cancellation);
+            env.Peers.Send(node, new DoorAsked(id, request));
+            return await response.Task.WaitAsync(TimeSpan.FromMilliseconds(WaitMsMax), env.Time, cancellation);
         }
         catch (TimeoutException)
         {
@@ -53,15 +53,15 @@ internal sealed class NodeCalls(ReplicaEnvironment env, ChangeLock changes) : IN
     }
 
     /// <inheritdoc/>
-    public void AnswerWith(Func<ReadOnlyMemory<byte>, CancellationToken, Task<ReadOnlyMemory<byte>>> answer) =>
-        Volatile.Write(ref _answer, answer);
+    public void SetHandler(Func<ReadOnlyMemory<byte>, CancellationToken, Task<ReadOnlyMemory<byte>>> response) =>
+        Volatile.Write(ref _handler, response);
 
     /// <summary>Handles another node's request in the background, because it may take a while.</summary>
     public void Take(NodeId from, DoorAsked asked)
     {
-        if (Volatile.Read(ref _answer) is { } answer)
+        if (Volatile.Read(ref _handler) is { } response)
         {
-            _ = Task.Run(() => Answer(from, asked, answer));
+            _ = Task.Run(() => Respond(from, asked, response));
         }
         else
         {
@@ -78,16 +78,16 @@ internal sealed class NodeCalls(ReplicaEnvironment env, ChangeLock changes) : IN
         }
     }
 
-    private async Task Answer(
-        NodeId from, DoorAsked asked, Func<ReadOnlyMemory<byte>, CancellationToken, Task<ReadOnlyMemory<byte>>> answer)
+    private async Task Respond(
+        NodeId from, DoorAsked asked, Func<ReadOnlyMemory<byte>, CancellationToken, Task<ReadOnlyMemory<byte>>> response)
     {
         // Requests over the limit are dropped: the sender retries or reports an unknown outcome.
-        if (Interlocked.Increment(ref _answering) <= AnsweringMax)
+        if (Interlocked.Increment(ref _inFlight) <= InFlightMax)
         {
             using var timeout = new CancellationTokenSource(TimeSpan.FromMilliseconds(WaitMsMax), env.Time);
             try
             {
-                ReadOnlyMemory<byte> bytes = await answer(asked.Question, timeout.Token);
+                ReadOnlyMemory<byte> bytes = await response(asked.Question, timeout.Token);
                 if (!changes.IsStopping)
                 {
                     env.Peers.Send(from, new DoorAnswered(asked.Id, bytes));
@@ -99,6 +99,6 @@ internal sealed class NodeCalls(ReplicaEnvironment env, ChangeLock changes) : IN
             }
         }
 
-        _ = Interlocked.Decrement(ref _answering);
+        _ = Interlocked.Decrement(ref _inFlight);
     }
 }

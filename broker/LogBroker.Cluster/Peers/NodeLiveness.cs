@@ -23,7 +23,7 @@ internal sealed class NodeLiveness
     private volatile NodeCondition _condition;
 
     /// <summary>Caches the reachable peers, because every partition reads them at every tick.</summary>
-    private volatile NodeId[] _heard = [];
+    private volatile NodeId[] _reachable = [];
 
     public NodeLiveness(ClusterSettings settings, NodeId self)
     {
@@ -32,13 +32,13 @@ internal sealed class NodeLiveness
     }
 
     /// <summary>The reachable peers; a new object whenever the set changes.</summary>
-    public IReadOnlyList<NodeId> HeardPeers => _heard;
+    public IReadOnlyList<NodeId> ReachablePeers => _reachable;
 
     /// <summary>The condition of this node, which its heartbeats report.</summary>
     public NodeCondition Condition { get => _condition; set => _condition = value; }
 
     /// <summary>True when a reachable peer reports that it is sick.</summary>
-    public bool HasSickPeer => Array.Exists(_heard, node => ConditionOf(node) == NodeCondition.Sick);
+    public bool HasSickPeer => Array.Exists(_reachable, node => ConditionOf(node) == NodeCondition.Sick);
 
     /// <summary>The condition that a peer reported last.</summary>
     public NodeCondition ConditionOf(NodeId node)
@@ -63,7 +63,7 @@ internal sealed class NodeLiveness
                 _peers.TryAdd(node.Value, new Peer(node) { Sequence = _sent });
             }
 
-            NoteHeard();
+            UpdateReachable();
             return dropped;
         }
     }
@@ -86,10 +86,10 @@ internal sealed class NodeLiveness
             _tick++;
             foreach (Peer peer in _peers.Values)
             {
-                peer.HeardSinceTick = !IsHeard(peer) ? null : peer.HeardSinceTick ?? _tick;
+                peer.HeardSinceTick = !IsReachable(peer) ? null : peer.HeardSinceTick ?? _tick;
             }
 
-            NoteHeard();
+            UpdateReachable();
 
             if (_tick % _settings.HeartbeatTicks != 0)
             {
@@ -110,7 +110,7 @@ internal sealed class NodeLiveness
         }
     }
 
-    public HeardHeartbeat Heard(PeerIdentity from, BootId self, Heartbeat heartbeat)
+    public HeartbeatResult OnHeartbeat(PeerIdentity from, BootId self, Heartbeat heartbeat)
     {
         lock (_lock)
         {
@@ -146,7 +146,7 @@ internal sealed class NodeLiveness
                 peer.AnsweredMs = Math.Max(peer.AnsweredMs, ms);
             }
 
-            NoteHeard();
+            UpdateReachable();
             bool isKnown = heartbeat.LedDigest == peer.LedDigest
                 && heartbeat.LedCount == peer.Led.Count
                 && heartbeat.LaggingDigest == peer.LaggingDigest;
@@ -156,7 +156,7 @@ internal sealed class NodeLiveness
                 peer.AskedTick = _tick;
             }
 
-            return new HeardHeartbeat(isRestarted, isListDue);
+            return new HeartbeatResult(isRestarted, isListDue);
         }
     }
 
@@ -168,7 +168,7 @@ internal sealed class NodeLiveness
             if (_peers.TryGetValue(node.Value, out Peer? peer))
             {
                 peer.IsGone = true;
-                NoteHeard();
+                UpdateReachable();
             }
         }
     }
@@ -218,14 +218,14 @@ internal sealed class NodeLiveness
     }
 
     /// <summary>True for this node, and for peers that are reachable in both directions.</summary>
-    public bool IsHeard(NodeId node)
+    public bool IsReachable(NodeId node)
     {
         if (node == _self)
         {
             return true;
         }
 
-        foreach (NodeId heard in _heard)
+        foreach (NodeId heard in _reachable)
         {
             if (heard == node)
             {
@@ -245,12 +245,12 @@ internal sealed class NodeLiveness
         }
     }
 
-    public int CountHeard(IReadOnlyList<NodeId> nodes)
+    public int CountReachable(IReadOnlyList<NodeId> nodes)
     {
         int heard = 0;
         for (int i = 0; i < nodes.Count; i++)
         {
-            heard += IsHeard(nodes[i]) ? 1 : 0;
+            heard += IsReachable(nodes[i]) ? 1 : 0;
         }
 
         return heard;
@@ -291,7 +291,7 @@ internal sealed class NodeLiveness
         lock (_lock)
         {
             Peer? peer = _peers.GetValueOrDefault(node.Value);
-            if (node == _self || (peer is not null && IsHeard(peer)))
+            if (node == _self || (peer is not null && IsReachable(peer)))
             {
                 return 0;
             }
@@ -301,7 +301,7 @@ internal sealed class NodeLiveness
     }
 
     /// <summary>Milliseconds for which a node has been continuously reachable.</summary>
-    public long HeardForMs(NodeId node)
+    public long ReachableForMs(NodeId node)
     {
         lock (_lock)
         {
@@ -330,26 +330,26 @@ internal sealed class NodeLiveness
         return due;
     }
 
-    private void NoteHeard()
+    private void UpdateReachable()
     {
         int count = 0;
         bool isSame = true;
         foreach (Peer peer in _peers.Values)
         {
-            if (IsHeard(peer))
+            if (IsReachable(peer))
             {
-                isSame &= count < _heard.Length && _heard[count] == peer.Node;
+                isSame &= count < _reachable.Length && _reachable[count] == peer.Node;
                 count++;
             }
         }
 
-        if (!isSame || count != _heard.Length)
+        if (!isSame || count != _reachable.Length)
         {
-            _heard = [.. _peers.Values.Where(IsHeard).Select(p => p.Node)];
+            _reachable = [.. _peers.Values.Where(IsReachable).Select(p => p.Node)];
         }
     }
 
-    private bool IsHeard(Peer peer) => !peer.IsGone
+    private bool IsReachable(Peer peer) => !peer.IsGone
         && peer.HeardTick >= 0
         && _tick - peer.HeardTick <= _settings.SilenceTicks
         && peer.EchoTick is { } echo
@@ -395,7 +395,7 @@ internal sealed class NodeLiveness
 /// <summary>The result of processing a heartbeat.</summary>
 /// <param name="IsRestarted">The sender has restarted, so it has lost all its leaderships.</param>
 /// <param name="IsListDue">Its leadership digest does not match the known list, so request the list.</param>
-internal readonly record struct HeardHeartbeat(bool IsRestarted, bool IsListDue);
+internal readonly record struct HeartbeatResult(bool IsRestarted, bool IsListDue);
 
 /// <summary>A leader and its epoch; none when there is no leader.</summary>
 internal readonly record struct LedBy(NodeId Node, Epoch Epoch)

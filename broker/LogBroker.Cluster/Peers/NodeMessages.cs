@@ -10,7 +10,7 @@ internal sealed class NodeMessages(
     GroupLags lags,
     NodeCalls calls,
     LeaderLoads loads,
-    MoveEndings endings,
+    MoveCompletions endings,
     SurvivorRecovery recovery) : INodeMessages
 {
     public void LinkUp(PeerIdentity peer)
@@ -43,10 +43,10 @@ internal sealed class NodeMessages(
                 threads.Start(() => features.Commit(asked.Feature, CancellationToken.None)); // as above
                 break;
             case PartitionEndsAsked asked:
-                lags.Tell(from.Node, asked);
+                lags.OnEndsRequest(from.Node, asked);
                 break;
             case PartitionEndsTold told:
-                lags.Take(from.Node, told);
+                lags.OnEndsResponse(from.Node, told);
                 break;
             case DoorAsked asked:
                 calls.Take(from.Node, asked);
@@ -55,10 +55,10 @@ internal sealed class NodeMessages(
                 calls.Take(answered);
                 break;
             case LoadsAsked asked:
-                loads.Tell(from.Node, asked);
+                loads.Respond(from.Node, asked);
                 break;
             case LoadsTold told:
-                loads.Take(from.Node, told);
+                loads.OnResponse(from.Node, told);
                 break;
             case VotersTold told:
                 endings.Take(told.Outcomes);

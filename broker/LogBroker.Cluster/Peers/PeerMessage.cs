@@ -45,7 +45,7 @@ public sealed record Heartbeat(
     long Sequence, BootId EchoBoot, long EchoSequence, ulong LedDigest, int LedCount, bool IsLeaving) : PeerMessage
 {
     /// <summary>The sender's data directory and its generation. Older versions send no generation.</summary>
-    public DiskAge Disk { get; init; }
+    public DiskGeneration Disk { get; init; }
 
     /// <summary>The sender's stored record of the data directory of the run <see cref="EchoBoot"/>.</summary>
     public DiskNote Noted { get; init; }

@@ -16,13 +16,13 @@ internal sealed class PeerRouter : IPeerReceiver
     /// <summary>Ticks between checks for leaders that no longer report their leadership.</summary>
     private const int SuspectTicks = 8;
 
-    private const int SuspectLooks = 2;
+    private const int SuspectChecks = 2;
 
     private readonly ClusterSettings? _settings;
     private readonly IPeerTransport _transport;
     private readonly ConcurrentDictionary<PartitionId, PartitionReplica> _replicas = new();
     private readonly ConcurrentDictionary<PartitionId, (PeerIdentity From, PartitionMessage Message)> _early = new();
-    private readonly Dictionary<NodeId, List<ReplicaTurns>> _waitingForRoom = [];
+    private readonly Dictionary<NodeId, List<ReplicaScheduler>> _waitingToSend = [];
     private readonly Dictionary<PartitionId, (LedBy Leader, int Looks)> _suspects = [];
     private INodeMessages? _node;
     private PartitionReplica[]? _all;
@@ -56,7 +56,7 @@ internal sealed class PeerRouter : IPeerReceiver
     public NodeDisks? Disks { get; }
 
     /// <summary>False until the data directory is known not to be stale. Until then all partition messages are dropped.</summary>
-    public bool MaySpeak => Disks is null || Disks.Own.MaySpeak;
+    public bool MayParticipate => Disks is null || Disks.Own.MayParticipate;
 
     public PeerCard Card => Nodes?.Card ?? PeerCard.Blank;
 
@@ -68,25 +68,25 @@ internal sealed class PeerRouter : IPeerReceiver
         _transport.Start(self, cluster, this);
         if (Nodes?.Roster is { IsChangeable: true })
         {
-            Demand(ClusterFeature.Membership);
+            Require(ClusterFeature.Membership);
         }
     }
 
-    public string? Meet(PeerIdentity peer, PeerCard card) => Nodes?.Meet(peer, card);
+    public string? OnHandshake(PeerIdentity peer, PeerCard card) => Nodes?.OnHandshake(peer, card);
 
     /// <summary>Exchanges member lists with whichever node is at an address.</summary>
-    public void Visit(string address) => _transport.Visit(address);
+    public void Probe(string address) => _transport.Probe(address);
 
     public void Joined(ClusterId cluster) => _transport.Joined(cluster);
 
     /// <summary>Rejects peers that do not support a feature.</summary>
-    public void Demand(ClusterFeature feature) => _transport.Demand(feature);
+    public void Require(ClusterFeature feature) => _transport.Require(feature);
 
     public ValueTask StopAsync() => _transport.DisposeAsync();
 
-    public bool IsHeard(NodeId node) => Liveness is null ? node == Self : Liveness.IsHeard(node);
+    public bool IsReachable(NodeId node) => Liveness is null ? node == Self : Liveness.IsReachable(node);
 
-    public int CountHeard(IReadOnlyList<NodeId> nodes) => Liveness is null ? nodes.Count : Liveness.CountHeard(nodes);
+    public int CountReachable(IReadOnlyList<NodeId> nodes) => Liveness is null ? nodes.Count : Liveness.CountReachable(nodes);
 
     /// <summary>Milliseconds since a majority was last known to be in contact with this node; 0 in a single-node cluster.</summary>
     public long MajoritySilentMs(IReadOnlyList<NodeId> voters, long nowMs) => Liveness?.MajoritySilentMs(voters, nowMs) ?? 0;
@@ -100,13 +100,13 @@ internal sealed class PeerRouter : IPeerReceiver
             _all = null;
         }
 
-        NoteView();
+        OnLeaderStateChanged();
         if (_early.TryRemove(replica.Id, out (PeerIdentity From, PartitionMessage Message) early))
         {
             replica.Inbox.Deliver(early.From, early.Message);
         }
 
-        TellLeader(replica, replica.View);
+        NotifyOfLeader(replica, replica.View);
     }
 
     public void Remove(PartitionReplica replica)
@@ -117,15 +117,15 @@ internal sealed class PeerRouter : IPeerReceiver
             _all = null;
         }
 
-        NoteView();
+        OnLeaderStateChanged();
     }
 
     /// <summary>Call when a replica gains or loses leadership, or when its partition's in-sync replicas change.</summary>
-    public void NoteView() => Interlocked.Increment(ref _viewVersion);
+    public void OnLeaderStateChanged() => Interlocked.Increment(ref _viewVersion);
 
     public void Send(NodeId to, PeerMessage message)
     {
-        if (message is PartitionMessage { Items: var items } && !MaySpeak)
+        if (message is PartitionMessage { Items: var items } && !MayParticipate)
         {
             items?.Dispose();
             return;
@@ -135,7 +135,7 @@ internal sealed class PeerRouter : IPeerReceiver
     }
 
     /// <summary>Called when the node starts to take part in partitions. Makes up for the messages dropped until now.</summary>
-    public void BeginToSpeak()
+    public void StartParticipating()
     {
         foreach (PartitionReplica replica in All())
         {
@@ -144,25 +144,25 @@ internal sealed class PeerRouter : IPeerReceiver
                 replica.Inbox.LinkUp(peer.Node);
             }
 
-            TellLeader(replica, replica.View);
+            NotifyOfLeader(replica, replica.View);
         }
     }
 
     /// <summary>True if the send queue to a peer has capacity. Catch-up traffic gets an eighth, to favor up-to-date replicas.</summary>
-    public bool HasRoom(NodeId to, bool isCatchUp)
+    public bool HasCapacity(NodeId to, bool isCatchUp)
     {
         long bytesMax = _settings!.PeerBytesMax;
         return _transport.QueuedBytes(to) < (isCatchUp ? bytesMax / 8 : bytesMax);
     }
 
     /// <summary>Schedules the replica when the send queue has capacity again.</summary>
-    public void WaitForRoom(NodeId to, ReplicaTurns replica)
+    public void WaitForCapacity(NodeId to, ReplicaScheduler replica)
     {
-        lock (_waitingForRoom)
+        lock (_waitingToSend)
         {
-            if (!_waitingForRoom.TryGetValue(to, out List<ReplicaTurns>? waiting))
+            if (!_waitingToSend.TryGetValue(to, out List<ReplicaScheduler>? waiting))
             {
-                _waitingForRoom.Add(to, waiting = []);
+                _waitingToSend.Add(to, waiting = []);
             }
 
             if (!waiting.Contains(replica))
@@ -187,7 +187,7 @@ internal sealed class PeerRouter : IPeerReceiver
 
         if (Liveness is not null && ++_tick % SuspectTicks == 0)
         {
-            LookAtLeaders(Liveness);
+            CheckLeaders(Liveness);
         }
     }
 
@@ -241,10 +241,10 @@ internal sealed class PeerRouter : IPeerReceiver
 
     public void Drained(NodeId to)
     {
-        ReplicaTurns[] waiting;
-        lock (_waitingForRoom)
+        ReplicaScheduler[] waiting;
+        lock (_waitingToSend)
         {
-            if (!_waitingForRoom.TryGetValue(to, out List<ReplicaTurns>? list) || list.Count == 0)
+            if (!_waitingToSend.TryGetValue(to, out List<ReplicaScheduler>? list) || list.Count == 0)
             {
                 return;
             }
@@ -253,7 +253,7 @@ internal sealed class PeerRouter : IPeerReceiver
             list.Clear();
         }
 
-        foreach (ReplicaTurns replica in waiting)
+        foreach (ReplicaScheduler replica in waiting)
         {
             replica.Schedule();
         }
@@ -303,7 +303,7 @@ internal sealed class PeerRouter : IPeerReceiver
 
     private void Received(PeerIdentity from, PartitionMessage message)
     {
-        if (!MaySpeak)
+        if (!MayParticipate)
         {
             message.Received?.Return();
             return;
@@ -334,8 +334,8 @@ internal sealed class PeerRouter : IPeerReceiver
             return;
         }
 
-        Disks?.Heard(from, heartbeat);
-        HeardHeartbeat heard = Liveness.Heard(from, Boot, heartbeat);
+        Disks?.OnHeartbeat(from, heartbeat);
+        HeartbeatResult heard = Liveness.OnHeartbeat(from, Boot, heartbeat);
         if (heard.IsRestarted)
         {
             LeaderGone(from.Node);
@@ -382,27 +382,27 @@ internal sealed class PeerRouter : IPeerReceiver
     /// Passes the known leader to a replica that may have missed its announcement: a leader does not repeat it to replicas that have
     /// fetched, and a replica without a vote does not ask. A learner in a higher epoch than its leader responds with that epoch (R41).
     /// </summary>
-    private void TellLeader(PartitionReplica replica, ReplicaView view)
+    private void NotifyOfLeader(PartitionReplica replica, ReplicaView view)
     {
         if (view.Leader == NodeId.None
             && Liveness?.LeaderOf(replica.Id) is { } led
             && led.Node != NodeId.None
-            && IsHeard(led.Node))
+            && IsReachable(led.Node))
         {
             replica.Inbox.LeaderHeard(led.Node, led.Epoch);
         }
     }
 
     /// <summary>Treats a reachable leader as gone if it has not reported its leadership of the known epoch for a while (R28).</summary>
-    private void LookAtLeaders(NodeLiveness liveness)
+    private void CheckLeaders(NodeLiveness liveness)
     {
         foreach (PartitionReplica replica in All())
         {
             ReplicaView view = replica.View;
-            TellLeader(replica, view);
+            NotifyOfLeader(replica, view);
             bool isSuspect = view.Leader != NodeId.None
                 && view.Leader != Self
-                && liveness.IsHeard(view.Leader)
+                && liveness.IsReachable(view.Leader)
                 && !liveness.IsLedBy(replica.Id, view.Leader, view.Epoch);
             if (!isSuspect)
             {
@@ -418,7 +418,7 @@ internal sealed class PeerRouter : IPeerReceiver
             bool isKnown = _suspects.TryGetValue(replica.Id, out (LedBy Leader, int Looks) before) && before.Leader == leader;
             int looks = isKnown ? before.Looks + 1 : 1;
             _suspects[replica.Id] = (leader, looks);
-            if (looks > SuspectLooks)
+            if (looks > SuspectChecks)
             {
                 _ = _suspects.Remove(replica.Id);
                 replica.Inbox.LeaderGone(view.Leader);

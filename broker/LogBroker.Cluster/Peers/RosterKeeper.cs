@@ -17,7 +17,7 @@ internal sealed class RosterKeeper(
     // Written while _isBusy is set, and read by the ticks while it is not.
     private (object? Members, object? Removed, bool IsInUse) _followed;
     private Roster? _seen;
-    private Roster? _told = env.Peers.Nodes?.Roster;
+    private Roster? _sent = env.Peers.Nodes?.Roster;
     private bool _isUnstored;
     private bool _hasEnded;
     private volatile bool _isBusy;
@@ -41,7 +41,7 @@ internal sealed class RosterKeeper(
             return null;
         }
 
-        roster = RosterFile.Read(disk, directory, out bool isDamaged) ?? KnownNodes.OfForming(meta.ClusterId, meta.FormedWith);
+        roster = RosterFile.Read(disk, directory, out bool isDamaged) ?? KnownNodes.OfBootstrap(meta.ClusterId, meta.FormedWith);
         if (isDamaged)
         {
             MembershipLog.RosterDamaged(log, RosterFile.PathOf(directory));
@@ -86,16 +86,16 @@ internal sealed class RosterKeeper(
         }
 
         Roster roster = _seen = Nodes.Roster!;
-        bool isChanged = _told is null || !roster.HasSameNodes(_told);
+        bool isChanged = _sent is null || !roster.HasSameNodes(_sent);
         if (isChanged || _isUnstored)
         {
             TryStore(roster);
         }
 
-        _told = roster;
+        _sent = roster;
         if (isChanged && roster.IsChangeable && !Nodes.IsRemoved)
         {
-            Tell(roster);
+            Broadcast(roster);
         }
 
         if (Nodes.IsRemoved && ReferenceEquals(Nodes.Roster, roster) && !_hasEnded)
@@ -141,10 +141,10 @@ internal sealed class RosterKeeper(
     }
 
     /// <summary>Most peers also read it from the metadata log, but not one that is waiting for its directory to be confirmed.</summary>
-    private void Tell(Roster roster)
+    private void Broadcast(Roster roster)
     {
         MembershipLog.Members(env.Log, string.Join(", ", roster.Members.Select(m => $"{m.Node} at {m.PeerAddress}")));
-        env.Peers.Demand(ClusterFeature.Membership);
+        env.Peers.Require(ClusterFeature.Membership);
         foreach (ClusterNode peer in Nodes.Peers.Others)
         {
             env.Peers.Send(peer.Node, new RosterTold(roster));

@@ -13,14 +13,14 @@ internal sealed class EarlierRefusals
 {
     internal const int RefusalsPerStreamMax = 1024;
 
-    private readonly ConditionalWeakTable<IProduceSink, RefusedOfStream> _streams = new();
+    private readonly ConditionalWeakTable<IProduceCallback, RefusedOfStream> _streams = new();
     private volatile bool _isUsed;
 
     /// <summary>
     /// Adds a rejection to those of the same producer epoch. Drops those of another epoch, and those before this batch if the producer has
     /// restarted sending from it: the producer has settled the batches that it does not resend.
     /// </summary>
-    public void Note(IProduceSink sink, TopicPartition partition, in ProducerBatch batch)
+    public void Add(IProduceCallback sink, TopicPartition partition, in ProducerBatch batch)
     {
         RefusedOfStream stream = _streams.GetOrCreateValue(sink);
         lock (stream.Lock)
@@ -30,9 +30,9 @@ internal sealed class EarlierRefusals
             int last = first;
             if (stream.Refused.TryGetValue(key, out Refusals noted) && noted.Epoch == batch.Epoch)
             {
-                bool isSentAgain = !IsInFrontOf(noted.Newest, first);
-                first = isSentAgain || IsInFrontOf(first, noted.First) ? first : noted.First;
-                last = IsInFrontOf(noted.Last, last) ? last : noted.Last;
+                bool isSentAgain = !IsBefore(noted.Newest, first);
+                first = isSentAgain || IsBefore(first, noted.First) ? first : noted.First;
+                last = IsBefore(noted.Last, last) ? last : noted.Last;
             }
 
             if (!stream.Refused.Remove(key) && stream.Refused.Count == RefusalsPerStreamMax)
@@ -47,7 +47,7 @@ internal sealed class EarlierRefusals
     }
 
     /// <summary>Finds the sequence of the producer's earliest rejected batch on the stream; false unless it precedes this batch.</summary>
-    public bool TryFind(IProduceSink sink, TopicPartition partition, in ProducerBatch batch, out int sequence)
+    public bool TryFind(IProduceCallback sink, TopicPartition partition, in ProducerBatch batch, out int sequence)
     {
         sequence = -1;
         if (!_isUsed || !_streams.TryGetValue(sink, out RefusedOfStream? stream))
@@ -59,7 +59,7 @@ internal sealed class EarlierRefusals
         {
             if (!stream.Refused.TryGetValue(new Key(partition, batch.Id.Value), out Refusals noted)
                 || noted.Epoch != batch.Epoch
-                || !IsInFrontOf(noted.First, batch.BaseSequence))
+                || !IsBefore(noted.First, batch.BaseSequence))
             {
                 return false;
             }
@@ -73,7 +73,7 @@ internal sealed class EarlierRefusals
     /// Clears the rejections up to an accepted batch. Later rejections remain: those batches have not been resent yet, or were rejected
     /// while this one was in the partition's queue.
     /// </summary>
-    public void Clear(IProduceSink sink, TopicPartition partition, in ProducerBatch batch)
+    public void Clear(IProduceCallback sink, TopicPartition partition, in ProducerBatch batch)
     {
         if (!_isUsed || !_streams.TryGetValue(sink, out RefusedOfStream? stream))
         {
@@ -88,11 +88,11 @@ internal sealed class EarlierRefusals
                 return;
             }
 
-            if (noted.Epoch < batch.Epoch || !IsInFrontOf(batch.LastSequence, noted.Last))
+            if (noted.Epoch < batch.Epoch || !IsBefore(batch.LastSequence, noted.Last))
             {
                 stream.Refused.Remove(key);
             }
-            else if (!IsInFrontOf(batch.LastSequence, noted.First))
+            else if (!IsBefore(batch.LastSequence, noted.First))
             {
                 stream.Refused[key] = noted with { First = (int)((batch.LastSequence + 1L) & int.MaxValue) };
             }
@@ -100,7 +100,7 @@ internal sealed class EarlierRefusals
     }
 
     /// <summary>Whether a sequence comes before another; they wrap at 2^31.</summary>
-    private static bool IsInFrontOf(int sequence, int other) => ((other - sequence) & int.MaxValue) is > 0 and < 1 << 30;
+    private static bool IsBefore(int sequence, int other) => ((other - sequence) & int.MaxValue) is > 0 and < 1 << 30;
 
     private readonly record struct Key(TopicPartition Partition, long ProducerId);
 

@@ -63,7 +63,7 @@ public sealed class ProducerTable(int producersMax, long expiryMs)
         bool isNew = !_producers.TryGetValue(batch.Id.Value, out ProducerState? state);
         if (isNew)
         {
-            MakeRoom();
+            EvictIfFull();
             state = new ProducerState(batch.Id);
             _producers.Add(batch.Id.Value, state);
         }
@@ -122,7 +122,7 @@ public sealed class ProducerTable(int producersMax, long expiryMs)
     /// The batches that compaction before an offset must keep, so that a replay finds each producer's last write. If all of a producer's
     /// remembered batches are after the offset, all its batches are kept, because its last earlier one is unknown.
     /// </summary>
-    internal KeptBatches KeptInFrontOf(Offset end)
+    internal KeptBatches KeptBefore(Offset end)
     {
         var offsets = new HashSet<Offset>();
         var producers = new HashSet<ProducerId>();
@@ -152,7 +152,7 @@ public sealed class ProducerTable(int producersMax, long expiryMs)
             Remove(known);
         }
 
-        MakeRoom();
+        EvictIfFull();
         _producers.Add(state.Id.Value, state);
         LinkNewest(state);
     }
@@ -191,7 +191,7 @@ public sealed class ProducerTable(int producersMax, long expiryMs)
 
     private static SequenceVerdict Refuse(BrokerError error) => new(error, false, Offset.None, Offset.None, Epoch.None, -1);
 
-    private void MakeRoom()
+    private void EvictIfFull()
     {
         if (_producers.Count >= producersMax && _oldest is { } oldest)
         {

@@ -33,10 +33,10 @@ internal sealed class ReplicaProducers(ReplicaContext replica)
     public ProducerTable Table => _table;
 
     /// <summary>Counts bytes that the leader appended; their producers are already in the table.</summary>
-    public void NoteAppended(int bytes) => _bytesSinceSnapshot += bytes;
+    public void OnAppended(int bytes) => _bytesSinceSnapshot += bytes;
 
     /// <summary>Queues the producer batches among the entries that a follower appended up to an end; returns the bytes appended.</summary>
-    public int NoteReplicated(ReadOnlySpan<byte> items, Offset end)
+    public int OnReplicated(ReadOnlySpan<byte> items, Offset end)
     {
         int bytes = 0;
         while (items.Length >= BatchHeader.Bytes)
@@ -91,21 +91,21 @@ internal sealed class ReplicaProducers(ReplicaContext replica)
         {
             _upTo = Offset.Max(_upTo.Value, highWatermark);
         }
-        else if (_bytesSinceSnapshot > 0 && !replica.Core.IsInOffice && replica.Log.Bounds.HighWatermark == replica.Core.HighWatermark)
+        else if (_bytesSinceSnapshot > 0 && !replica.Core.HoldsLeadership && replica.Log.Bounds.HighWatermark == replica.Core.HighWatermark)
         {
             _ = Recover(storesWhatItRead: false); // a log that cannot be read now is read when the table is needed
         }
     }
 
     /// <summary>Forgets the batches that a truncation to this end removed.</summary>
-    public void Cut(Offset end)
+    public void Truncate(Offset end)
     {
         _replicated.Keep(b => b.NextOffset <= end);
         _replicatedFrom = Offset.Min(_replicatedFrom, end);
     }
 
     /// <summary>Called on loss of leadership: another leader may truncate batches that are in the table and the last snapshot.</summary>
-    public void NoteLeadershipLost()
+    public void OnLeadershipLost()
     {
         Offset end = replica.Core.End;
         if (replica.HasServed && end > replica.Core.HighWatermark)

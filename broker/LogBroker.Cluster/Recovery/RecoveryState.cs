@@ -44,7 +44,7 @@ internal sealed record RecoveryState(RecoveryRequest? Request, RecoveryDecision?
 
         if (loaded.Request is not null)
         {
-            StateBatch batch = new StateBatch().Put(DiskAge.Key, DiskAge.Load(state, out _).ToValue(directory.Birth));
+            StateBatch batch = new StateBatch().Put(DiskGeneration.Key, DiskGeneration.Load(state, out _).ToValue(directory.Birth));
             KnownDisks.Forget(state, batch);
             state.Write(batch, sync: true);
         }

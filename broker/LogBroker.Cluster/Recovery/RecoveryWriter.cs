@@ -94,7 +94,7 @@ internal sealed class RecoveryWriter(ReplicaEnvironment env, DataDirectory direc
 
         if (!hasRow)
         {
-            SurvivingLogs.Require(log.AppendRow(_mark.Epoch, env.WallClockMs, VoterLists.Of(partition.VoterIds(), decision.Change())));
+            SurvivingLogs.Require(log.AppendMarker(_mark.Epoch, env.WallClockMs, VoterLists.Of(partition.VoterIds(), decision.Change())));
         }
 
         if (log.Id == MetadataLog.PartitionId)

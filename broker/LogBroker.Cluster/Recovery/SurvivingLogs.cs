@@ -97,7 +97,7 @@ internal sealed class SurvivingLogs
 
     public TopicPartition NameOf(PartitionId id) => new(Metadata.Topic(id.Topic)?.Name ?? id.Topic.ToString(), id.Index);
 
-    private static string RefusalOf(LogDamage damage, string path) => damage.IsForRoom
+    private static string RefusalOf(LogDamage damage, string path) => damage.IsTransient
         ? damage.ToString()
         : $"{damage}. This may be the last copy, so it was not changed. Stop the node, repair {path} or move it out of the data "
             + "directory (docs/operations/recovery.md), and start the node again";

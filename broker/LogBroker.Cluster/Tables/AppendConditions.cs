@@ -11,10 +11,10 @@ namespace LogBroker.Cluster;
 internal sealed class AppendConditions(ReplicaContext replica, ReplicaTable table)
 {
     private TailKeys? _tail; // of this leadership, since the first condition on a key
-    private bool _judgesKeys;
+    private bool _checksKeys;
 
     /// <summary>Returns an error if the batch may not be appended at this offset, else null.</summary>
-    public BrokerError? Judge(in ProduceEntry entry, Offset next)
+    public BrokerError? Validate(in ProduceEntry entry, Offset next)
     {
         if (entry.ExpectedOffset is { } expected && expected != next.Value)
         {
@@ -25,7 +25,7 @@ internal sealed class AppendConditions(ReplicaContext replica, ReplicaTable tabl
     }
 
     /// <summary>Tracks an accepted batch, so that later conditions in the same append group see it.</summary>
-    public void NoteAccepted(in ProduceEntry entry, in PendingAck ack)
+    public void OnAccepted(in ProduceEntry entry, in PendingAck ack)
     {
         if (_tail is not { } tail)
         {
@@ -37,12 +37,12 @@ internal sealed class AppendConditions(ReplicaContext replica, ReplicaTable tabl
             tail.Forget(view.Applied);
         }
 
-        tail.Note(entry.Buffer.Memory, ack.BaseOffset, ack.AppendTimeMs);
+        tail.Add(entry.Buffer.Memory, ack.BaseOffset, ack.AppendTimeMs);
         _tail = tail.IsFull ? null : tail; // the next condition starts a new tail
     }
 
     /// <summary>Called when a leader starts serving. Tracks keys right away if key conditions were used before.</summary>
-    public void Begin() => _tail = _judgesKeys ? new TailKeys(replica.Core.End) : null;
+    public void Begin() => _tail = _checksKeys ? new TailKeys(replica.Core.End) : null;
 
     /// <summary>Drops the tail, because its records may not be in the log.</summary>
     public void Forget() => _tail = null;
@@ -69,7 +69,7 @@ internal sealed class AppendConditions(ReplicaContext replica, ReplicaTable tabl
         }
 
         TableView view = table.View;
-        _judgesKeys = true;
+        _checksKeys = true;
         _tail ??= new TailKeys(next);
         if (!view.IsReady || view.Applied < _tail.From)
         {
@@ -95,10 +95,10 @@ internal sealed class AppendConditions(ReplicaContext replica, ReplicaTable tabl
         tail.Forget(view.Applied);
         if (tail.TryFind(key, out TailKey newest))
         {
-            return !newest.IsTombstone && view.IsThere(newest.Offset, newest.TimestampMs, nowMs) ? newest.Offset : -1;
+            return !newest.IsTombstone && view.IsVisible(newest.Offset, newest.TimestampMs, nowMs) ? newest.Offset : -1;
         }
 
-        ITableStore store = replica.Env.Tables.Store ?? throw new ObjectDisposedException(nameof(TableHome));
+        ITableStore store = replica.Env.Tables.Store ?? throw new ObjectDisposedException(nameof(TableHost));
         return view.Find(store, key, nowMs).Offset;
     }
 }

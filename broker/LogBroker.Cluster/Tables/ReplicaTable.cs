@@ -5,13 +5,13 @@ namespace LogBroker.Cluster;
 /// <summary>
 /// Serves one compacted partition as a table: creates its materialized view on the first read by key, and decides whether this replica may
 /// serve reads from it. A compacted log may lack a key's older record before the newer one has arrived; that cannot happen from
-/// <see cref="WholeFrom"/> on.
-/// Any thread, except <see cref="NoteItems"/> and <see cref="NoteWhole"/>, which belong to the partition's loop.
+/// <see cref="ConsistentFrom"/> on.
+/// Any thread, except <see cref="OnEntries"/> and <see cref="OnCaughtUp"/>, which belong to the partition's loop.
 /// </summary>
-internal sealed class ReplicaTable(ReplicaContext replica, LeaderDistance distance, LeadershipProofs proofs)
+internal sealed class ReplicaTable(ReplicaContext replica, FollowerLag distance, LeadershipChecks checks)
 {
     private TableView? _view;
-    private long _wholeFrom = long.MaxValue;
+    private long _consistentFrom = long.MaxValue;
 
     /// <summary>The view, if the partition was read by key since it was opened; else null.</summary>
     public TableView? ViewIfUsed => Volatile.Read(ref _view);
@@ -41,8 +41,8 @@ internal sealed class ReplicaTable(ReplicaContext replica, LeaderDistance distan
     /// The offset from which a view is consistent. Before it, compaction may have removed records in favor of a newer one that this replica
     /// lacks or does not know to be committed. Greater than any offset until the replica has all committed records.
     /// </summary>
-    public Offset WholeFrom => Offset.Max(
-        new Offset(Volatile.Read(ref _wholeFrom)), Offset.Min(replica.Log.SupersededUpto, replica.Log.Bounds.End));
+    public Offset ConsistentFrom => Offset.Max(
+        new Offset(Volatile.Read(ref _consistentFrom)), Offset.Min(replica.Log.SupersededUpto, replica.Log.Bounds.End));
 
     /// <summary>Returns an error if this replica cannot serve table reads now, else null.</summary>
     public BrokerError? Refusal(bool allowsFollower)
@@ -59,7 +59,7 @@ internal sealed class ReplicaTable(ReplicaContext replica, LeaderDistance distan
             return error;
         }
 
-        AskForWhole();
+        RequestWatermark();
         return replica.NotLeader(view with { Detail = "this replica has not reached the end of its leader's log yet" });
     }
 
@@ -70,7 +70,7 @@ internal sealed class ReplicaTable(ReplicaContext replica, LeaderDistance distan
     /// <param name="timeMax">The timeout for the leadership check, and again for the view.</param>
     public async Task<BrokerError?> CatchUp(TimeSpan timeMax)
     {
-        Task<bool> confirmed = proofs.Ask();
+        Task<bool> confirmed = checks.Request();
         if (!await Waiting.InTime(confirmed, timeMax, replica.Env.Time) || !confirmed.Result)
         {
             return replica.NotLeader(replica.View with { Detail = "its leader could not confirm its leadership" });
@@ -89,50 +89,50 @@ internal sealed class ReplicaTable(ReplicaContext replica, LeaderDistance distan
     }
 
     /// <summary>Requests the leader's high watermark if this follower does not know that it has all committed records.</summary>
-    public void AskForWhole() => replica.Turns.Post(() =>
+    public void RequestWatermark() => replica.Turns.Post(() =>
     {
-        if (replica.Life == ReplicaLife.Running && !replica.Core.IsLeader && _wholeFrom == long.MaxValue)
+        if (replica.Life == ReplicaLife.Running && !replica.Core.IsLeader && _consistentFrom == long.MaxValue)
         {
             replica.Core.AskForWatermark();
         }
     });
 
     /// <summary>Handles entries from the leader (none if caught up). Compacted entries may lack earlier records.</summary>
-    public void NoteItems(ReadOnlySpan<byte> items)
+    public void OnEntries(ReadOnlySpan<byte> entries)
     {
         if (!replica.Topic.Config.IsCompacted)
         {
             return;
         }
 
-        if (HasCompacted(items))
+        if (HasCompacted(entries))
         {
-            Volatile.Write(ref _wholeFrom, long.MaxValue);
+            Volatile.Write(ref _consistentFrom, long.MaxValue);
         }
 
-        if (replica.Core.HasAllCommitted && _wholeFrom == long.MaxValue)
+        if (replica.Core.HasAllCommitted && _consistentFrom == long.MaxValue)
         {
-            NoteWhole();
+            OnCaughtUp();
         }
     }
 
     /// <summary>Records that this replica has all committed records, up to its known high watermark.</summary>
-    public void NoteWhole()
+    public void OnCaughtUp()
     {
-        Volatile.Write(ref _wholeFrom, replica.Core.HighWatermark.Value);
+        Volatile.Write(ref _consistentFrom, replica.Core.HighWatermark.Value);
         ViewIfUsed?.Advance();
     }
 
-    private static bool HasCompacted(ReadOnlySpan<byte> items)
+    private static bool HasCompacted(ReadOnlySpan<byte> entries)
     {
-        while (!items.IsEmpty && RecordBatch.TryParse(items, Limits.BatchBytesMax, out RecordBatch batch) == BatchFault.None)
+        while (!entries.IsEmpty && RecordBatch.TryParse(entries, Limits.BatchBytesMax, out RecordBatch batch) == BatchFault.None)
         {
             if (batch.IsCompacted)
             {
                 return true;
             }
 
-            items = items[batch.TotalBytes..];
+            entries = entries[batch.TotalBytes..];
         }
 
         return false;

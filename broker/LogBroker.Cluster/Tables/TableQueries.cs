@@ -50,7 +50,7 @@ public readonly record struct TableRecord(
 public readonly record struct TableFreshness(Offset Applied, Offset HighWatermark, long BehindMs);
 
 /// <summary>The response to a <see cref="TableGet"/>, in the order of its keys.</summary>
-public sealed record TableAnswer(IReadOnlyList<TableRecord> Entries, TableFreshness Freshness);
+public sealed record TableGetResult(IReadOnlyList<TableRecord> Entries, TableFreshness Freshness);
 
 /// <summary>One page of the response to a <see cref="TableScan"/>.</summary>
 /// <param name="Entries">Found keys only; may be empty even if more pages follow.</param>

@@ -13,33 +13,34 @@ internal sealed class TableReader(ReplicaEnvironment env, ChangeLock changes, Cl
     private static readonly TimeSpan CatchUpMax = TimeSpan.FromSeconds(2);
 
     /// <summary>See <see cref="IBroker.GetTable"/>.</summary>
-    public ValueTask<Result<TableAnswer>> Get(TableGet ask, CancellationToken cancellation)
+    public ValueTask<Result<TableGetResult>> Get(TableGet query, CancellationToken cancellation)
     {
-        if (ask.Keys.Count > Limits.TableKeysMax)
+        if (query.Keys.Count > Limits.TableKeysMax)
         {
-            return ValueTask.FromResult<Result<TableAnswer>>(new BrokerError(
-                ErrorCode.LimitExceeded, $"keys: {ask.Keys.Count} in one call, at most {Limits.TableKeysMax}"));
+            return ValueTask.FromResult<Result<TableGetResult>>(new BrokerError(
+                ErrorCode.LimitExceeded, $"keys: {query.Keys.Count} in one call, at most {Limits.TableKeysMax}"));
         }
 
-        BrokerError? error = Find(ask.Partition, ask.AllowsFollower && !ask.Linearizable, out PartitionReplica replica);
-        return error is not null ? ValueTask.FromResult<Result<TableAnswer>>(error)
-            : ask.Linearizable || !replica.Table.View.IsReady ? new ValueTask<Result<TableAnswer>>(GetLater(replica, ask, cancellation))
-            : ValueTask.FromResult(GetNow(replica, ask));
+        BrokerError? error = Find(query.Partition, query.AllowsFollower && !query.Linearizable, out PartitionReplica replica);
+        return error is not null ? ValueTask.FromResult<Result<TableGetResult>>(error)
+            : query.Linearizable || !replica.Table.View.IsReady
+                ? new ValueTask<Result<TableGetResult>>(GetLater(replica, query, cancellation))
+            : ValueTask.FromResult(GetNow(replica, query));
     }
 
     /// <summary>See <see cref="IBroker.ScanTable"/>.</summary>
-    public ValueTask<Result<TablePage>> Scan(TableScan ask, CancellationToken cancellation)
+    public ValueTask<Result<TablePage>> Scan(TableScan query, CancellationToken cancellation)
     {
-        if (ask.EntriesMax < 1)
+        if (query.EntriesMax < 1)
         {
             return ValueTask.FromResult<Result<TablePage>>(new BrokerError(
-                ErrorCode.InvalidArgument, $"entries_max {ask.EntriesMax} must be at least 1"));
+                ErrorCode.InvalidArgument, $"entries_max {query.EntriesMax} must be at least 1"));
         }
 
-        BrokerError? error = Find(ask.Partition, ask.AllowsFollower && !ask.Linearizable, out PartitionReplica replica);
+        BrokerError? error = Find(query.Partition, query.AllowsFollower && !query.Linearizable, out PartitionReplica replica);
         return error is not null ? ValueTask.FromResult<Result<TablePage>>(error)
-            : ask.Linearizable || !replica.Table.View.IsReady ? new ValueTask<Result<TablePage>>(ScanLater(replica, ask, cancellation))
-            : ValueTask.FromResult(ScanNow(replica, ask));
+            : query.Linearizable || !replica.Table.View.IsReady ? new ValueTask<Result<TablePage>>(ScanLater(replica, query, cancellation))
+            : ValueTask.FromResult(ScanNow(replica, query));
     }
 
     private BrokerError? Find(TopicPartition name, bool allowsFollower, out PartitionReplica replica)
@@ -64,11 +65,11 @@ internal sealed class TableReader(ReplicaEnvironment env, ChangeLock changes, Cl
         return replica.Table.Refusal(allowsFollower);
     }
 
-    private async Task<Result<TableAnswer>> GetLater(PartitionReplica replica, TableGet ask, CancellationToken cancellation) =>
-        await WaitFor(replica, ask.Linearizable, cancellation) is { } error ? error : GetNow(replica, ask);
+    private async Task<Result<TableGetResult>> GetLater(PartitionReplica replica, TableGet query, CancellationToken cancellation) =>
+        await WaitFor(replica, query.Linearizable, cancellation) is { } error ? error : GetNow(replica, query);
 
-    private async Task<Result<TablePage>> ScanLater(PartitionReplica replica, TableScan ask, CancellationToken cancellation) =>
-        await WaitFor(replica, ask.Linearizable, cancellation) is { } error ? error : ScanNow(replica, ask);
+    private async Task<Result<TablePage>> ScanLater(PartitionReplica replica, TableScan query, CancellationToken cancellation) =>
+        await WaitFor(replica, query.Linearizable, cancellation) is { } error ? error : ScanNow(replica, query);
 
     private async Task<BrokerError?> WaitFor(PartitionReplica replica, bool isLinearizable, CancellationToken cancellation)
     {
@@ -81,7 +82,7 @@ internal sealed class TableReader(ReplicaEnvironment env, ChangeLock changes, Cl
         Task<bool> ready = replica.Table.View.Reached(Offset.Zero);
         if (!ready.IsCompleted)
         {
-            replica.Table.AskForWhole();
+            replica.Table.RequestWatermark();
         }
 
         return await Waiting.InTime(ready, CatchUpMax, env.Time) && ready.Result
@@ -89,22 +90,22 @@ internal sealed class TableReader(ReplicaEnvironment env, ChangeLock changes, Cl
             : PartitionErrors.TableBehind(replica.Name, replica.Table.View);
     }
 
-    private Result<TableAnswer> GetNow(PartitionReplica replica, TableGet ask)
+    private Result<TableGetResult> GetNow(PartitionReplica replica, TableGet query)
     {
         try
         {
             if (env.Tables.Store is not { } store)
             {
-                return PartitionErrors.ShuttingDown(ask.Partition);
+                return PartitionErrors.ShuttingDown(query.Partition);
             }
 
             TableView table = replica.Table.View;
             TableFreshness freshness = table.Freshness;
-            var entries = new TableRecord[ask.Keys.Count];
+            var entries = new TableRecord[query.Keys.Count];
             long bytes = 0;
             for (int i = 0; i < entries.Length; i++)
             {
-                entries[i] = table.Find(store, ask.Keys[i]);
+                entries[i] = table.Find(store, query.Keys[i]);
                 bytes += entries[i].Value.Length + entries[i].Key.Length;
                 if (bytes > Limits.TableGetBytesMax && i > 0)
                 {
@@ -116,36 +117,36 @@ internal sealed class TableReader(ReplicaEnvironment env, ChangeLock changes, Cl
 
             if (!table.IsReady)
             {
-                return PartitionErrors.TableBehind(ask.Partition, table); // the log was reset during the read
+                return PartitionErrors.TableBehind(query.Partition, table); // the log was reset during the read
             }
 
             env.Metrics.TableGets.Add(entries.Length, replica.TopicTag);
-            return new TableAnswer(entries, freshness);
+            return new TableGetResult(entries, freshness);
         }
         catch (ObjectDisposedException)
         {
-            return PartitionErrors.ShuttingDown(ask.Partition);
+            return PartitionErrors.ShuttingDown(query.Partition);
         }
         catch (DiskException e)
         {
-            return Unreadable(ask.Partition, e);
+            return Unreadable(query.Partition, e);
         }
     }
 
-    private Result<TablePage> ScanNow(PartitionReplica replica, TableScan ask)
+    private Result<TablePage> ScanNow(PartitionReplica replica, TableScan query)
     {
         try
         {
             if (env.Tables.Store is not { } store)
             {
-                return PartitionErrors.ShuttingDown(ask.Partition);
+                return PartitionErrors.ShuttingDown(query.Partition);
             }
 
             TableView table = replica.Table.View;
-            TablePage page = table.Scan(store, ask.Prefix.Span, ask.After, ask.EntriesMax);
+            TablePage page = table.Scan(store, query.Prefix.Span, query.After, query.EntriesMax);
             if (!table.IsReady)
             {
-                return PartitionErrors.TableBehind(ask.Partition, table);
+                return PartitionErrors.TableBehind(query.Partition, table);
             }
 
             env.Metrics.TableScans.Add(1, replica.TopicTag);
@@ -153,11 +154,11 @@ internal sealed class TableReader(ReplicaEnvironment env, ChangeLock changes, Cl
         }
         catch (ObjectDisposedException)
         {
-            return PartitionErrors.ShuttingDown(ask.Partition);
+            return PartitionErrors.ShuttingDown(query.Partition);
         }
         catch (DiskException e)
         {
-            return Unreadable(ask.Partition, e);
+            return Unreadable(query.Partition, e);
         }
     }
 

@@ -61,7 +61,7 @@ internal sealed partial class TableView
         {
             TableRecord record = TableKeys.RecordOf(default, value);
             bool isExpired = IsExpired(record.TimestampMs, nowMs, ttlMs);
-            if (isExpired || IsInFront(record.Offset))
+            if (isExpired || IsBeforeStart(record.Offset))
             {
                 changes.Delete(entryKey);
                 clearedBelowMs = isExpired ? Math.Max(clearedBelowMs, record.TimestampMs + 1) : clearedBelowMs;
@@ -107,5 +107,5 @@ internal sealed partial class TableView
 
     private static bool IsExpired(long timestampMs, long nowMs, long ttlMs) => ttlMs >= 0 && nowMs - timestampMs > ttlMs;
 
-    private bool IsInFront(long offset) => offset < replica.Log.Bounds.LogStart.Value;
+    private bool IsBeforeStart(long offset) => offset < replica.Log.Bounds.LogStart.Value;
 }

@@ -14,7 +14,7 @@ namespace LogBroker.Cluster;
 /// Failure policy: after a disk error the view stays where it is, and the next trigger retries.
 /// </summary>
 internal sealed partial class TableView(
-    ReplicaEnvironment env, ReplicaContext replica, ReplicaTable table, LeaderDistance distance)
+    ReplicaEnvironment env, ReplicaContext replica, ReplicaTable table, FollowerLag distance)
 {
     private const int SliceBytesMax = 1024 * 1024;
     private const int ScanBytesMax = 256 * 1024;
@@ -30,7 +30,7 @@ internal sealed partial class TableView(
     private Offset _tombstonesDropped = Offset.Zero; // no tombstone before this offset was missed
     private int _wanted;
     private volatile bool _isReady;
-    private volatile bool _mustBeginAnew;
+    private volatile bool _mustRebuild;
     private volatile bool _isSuspended;
     private volatile string? _fault;
 
@@ -40,11 +40,11 @@ internal sealed partial class TableView(
     /// <summary>
     /// False until the view has first caught up with the committed records. Also false while it may lack a key whose older record was
     /// compacted away before the newer one arrived, or a record that a changed TTL revives. Reads the flags in the opposite order to the
-    /// writes in <see cref="BeginAnew"/>.
+    /// writes in <see cref="Rebuild"/>.
     /// </summary>
-    public bool IsReady => !_isSuspended && _isReady && IsWhole && Volatile.Read(ref _ttlMs) == replica.Topic.Config.TableTtlMs;
+    public bool IsReady => !_isSuspended && _isReady && IsConsistent && Volatile.Read(ref _ttlMs) == replica.Topic.Config.TableTtlMs;
 
-    private bool IsWhole => Applied >= table.WholeFrom || IsLogEmpty;
+    private bool IsConsistent => Applied >= table.ConsistentFrom || IsLogEmpty;
 
     private bool IsLogEmpty => replica.Log.Bounds is var bounds && bounds.End <= bounds.LogStart;
 
@@ -68,7 +68,7 @@ internal sealed partial class TableView(
     /// <summary>Schedules an update, for example because more records are committed. Any thread.</summary>
     public void Advance()
     {
-        NoteBehind();
+        TrackLag();
         if (Interlocked.Increment(ref _wanted) == 1)
         {
             env.Tables.Start(Run);
@@ -79,11 +79,11 @@ internal sealed partial class TableView(
     public void Suspend() => _isSuspended = true;
 
     /// <summary>Rebuilds the view after the log was reset to a new start offset. Any thread.</summary>
-    public void BeginAnew()
+    public void Rebuild()
     {
         lock (_waiters)
         {
-            _mustBeginAnew = true;
+            _mustRebuild = true;
             _isReady = false;
             _isSuspended = false;
         }
@@ -128,7 +128,7 @@ internal sealed partial class TableView(
         }
 
         TableRecord record = TableKeys.RecordOf(key, value);
-        return IsThere(record.Offset, record.TimestampMs, nowMs) ? record : TableRecord.None(key);
+        return IsVisible(record.Offset, record.TimestampMs, nowMs) ? record : TableRecord.None(key);
     }
 
     /// <summary>A page of keys in order. Any thread.</summary>
@@ -147,7 +147,7 @@ internal sealed partial class TableView(
         {
             bytes += entryKey.Length + value.Length;
             TableRecord record = TableKeys.RecordOf(TableKeys.RecordKeyOf(entryKey), value);
-            if (IsThere(record.Offset, record.TimestampMs, nowMs))
+            if (IsVisible(record.Offset, record.TimestampMs, nowMs))
             {
                 entries.Add(record);
             }
@@ -161,8 +161,8 @@ internal sealed partial class TableView(
     }
 
     /// <summary>False for a record before the log start or older than <c>table.ttl.ms</c>.</summary>
-    public bool IsThere(long offset, long timestampMs, long nowMs) =>
-        !IsExpired(timestampMs, nowMs, replica.Topic.Config.TableTtlMs) && !IsInFront(offset);
+    public bool IsVisible(long offset, long timestampMs, long nowMs) =>
+        !IsExpired(timestampMs, nowMs, replica.Topic.Config.TableTtlMs) && !IsBeforeStart(offset);
 
     /// <summary>Runs one step, and reschedules itself if there is more work or another update was requested meanwhile.</summary>
     private void Run()
@@ -187,7 +187,7 @@ internal sealed partial class TableView(
 
             Load(store);
             bool hasMore = ApplySlice(store, out string? fault);
-            NoteFault(fault);
+            SetFault(fault);
             return Sweep(store) || hasMore;
         }
         catch (ObjectDisposedException)
@@ -196,13 +196,13 @@ internal sealed partial class TableView(
         }
         catch (IOException e)
         {
-            NoteFault(e.Message);
+            SetFault(e.Message);
             return false;
         }
     }
 
     /// <summary>Records a fault and fails all waiters, because the next retry may be far off. Later callers wait again.</summary>
-    private void NoteFault(string? fault)
+    private void SetFault(string? fault)
     {
         if (fault is not null && _fault is null)
         {
@@ -232,10 +232,10 @@ internal sealed partial class TableView(
         long ttlMs = replica.Topic.Config.TableTtlMs;
         if (_isLoaded && _ttlMs != ttlMs && HasClearedWhatIsShown(ttlMs, _clearedBelowMs))
         {
-            _mustBeginAnew = true;
+            _mustRebuild = true;
         }
 
-        if (!_isLoaded || _mustBeginAnew)
+        if (!_isLoaded || _mustRebuild)
         {
             LoadNow(store, ttlMs);
         }
@@ -247,7 +247,7 @@ internal sealed partial class TableView(
     {
         _tombstonesDropped = replica.Log.TombstonesDroppedUpTo;
         LogBounds bounds = replica.Log.Bounds;
-        TableMark? stored = _mustBeginAnew ? null : TableKeys.MarkOf(store.Get(TableKeys.Mark(replica.Id)));
+        TableMark? stored = _mustRebuild ? null : TableKeys.MarkOf(store.Get(TableKeys.Mark(replica.Id)));
         if (stored is { } mark && mark.Replica == MarkedReplica && IsOf(mark.Applied, bounds) && HasMissedNoDeletion(mark, bounds)
             && !HasClearedWhatIsShown(ttlMs, mark.ClearedBelowMs))
         {
@@ -258,7 +258,7 @@ internal sealed partial class TableView(
         }
         else
         {
-            _mustBeginAnew = false;
+            _mustRebuild = false;
             _isReady = false;
             _sweepAfter = null;
             _clearedBelowMs = long.MinValue;
@@ -321,7 +321,7 @@ internal sealed partial class TableView(
 
         if (applied >= bounds.HighWatermark)
         {
-            NoteReached();
+            CompleteWaiters();
             return false;
         }
 
@@ -343,7 +343,7 @@ internal sealed partial class TableView(
         {
             lock (_waiters)
             {
-                (_mustBeginAnew, _isReady) = (true, false);
+                (_mustRebuild, _isReady) = (true, false);
             }
 
             return true;
@@ -395,7 +395,7 @@ internal sealed partial class TableView(
         Volatile.Write(ref _applied, next.Value);
         if (next >= replica.Log.Bounds.HighWatermark || _isReady)
         {
-            NoteReached();
+            CompleteWaiters();
         }
     }
 
@@ -405,11 +405,11 @@ internal sealed partial class TableView(
             TableKeys.MarkValue(new TableMark(applied, entries, env.WallClockMs, clearedBelowMs, MarkedReplica)));
 
     /// <summary>Completes the waiters whose offset the view has reached.</summary>
-    private void NoteReached()
+    private void CompleteWaiters()
     {
         lock (_waiters)
         {
-            _isReady = !_mustBeginAnew;
+            _isReady = !_mustRebuild;
             for (int i = _waiters.Count - 1; i >= 0 && IsReady; i--)
             {
                 if (Applied >= _waiters[i].At)
@@ -423,12 +423,12 @@ internal sealed partial class TableView(
         if (Applied >= replica.Log.Bounds.HighWatermark)
         {
             Volatile.Write(ref _behindSinceMs, 0);
-            NoteBehind();
+            TrackLag();
         }
     }
 
     /// <summary>Records when the view started lagging.</summary>
-    private void NoteBehind()
+    private void TrackLag()
     {
         if (Applied < replica.Log.Bounds.HighWatermark)
         {

@@ -24,7 +24,7 @@ internal sealed class TailKeys(Offset from)
     public bool IsFull => _bytes >= BytesMax;
 
     /// <summary>Adds a batch with its base offset, and its append time unless that is -1.</summary>
-    public void Note(ReadOnlyMemory<byte> batch, Offset baseOffset, long appendTimeMs)
+    public void Add(ReadOnlyMemory<byte> batch, Offset baseOffset, long appendTimeMs)
     {
         using var memory = new RecordMemory();
         if (RecordReader.TryOpen(batch, InflationBounds.BytesMax, memory, out RecordReader reader) is not null || reader.IsControl)

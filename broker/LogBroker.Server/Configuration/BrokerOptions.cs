@@ -48,11 +48,11 @@ internal sealed record BrokerOptions
     /// <summary>One sentence for each port that other machines can reach without encryption or authentication.</summary>
     public IReadOnlyList<string> OpenPorts =>
     [
-        .. from port in ((IEnumerable<(Door Door, Listener Listener, IReadOnlyList<IPEndPoint> At)>)
+        .. from port in ((IEnumerable<(ListenerKind Door, Listener Listener, IReadOnlyList<IPEndPoint> At)>)
                [
-                   (Door.Grpc, Security.DefaultListener, GrpcEndPoints),
-                   (Door.Kafka, Security.DefaultListener, KafkaEndPoints),
-                   (Door.Http, Security.DefaultListener, HttpEndPoints),
+                   (ListenerKind.Grpc, Security.DefaultListener, GrpcEndPoints),
+                   (ListenerKind.Kafka, Security.DefaultListener, KafkaEndPoints),
+                   (ListenerKind.Http, Security.DefaultListener, HttpEndPoints),
                    .. ListenerPorts.Select(named => (named.Door, named.Listener, named.EndPoints)),
                ])
            from at in port.At

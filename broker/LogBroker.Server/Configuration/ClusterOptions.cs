@@ -83,7 +83,7 @@ internal sealed record ClusterOptions
             : null;
         if (secret is null && tls != PeerTlsMode.Require)
         {
-            DemandLoopback(config, nodes, join, endPointsKey, endPoints, faults);
+            RequireLoopback(config, nodes, join, endPointsKey, endPoints, faults);
         }
 
         return faults.Count > before ? null : new ClusterOptions
@@ -227,7 +227,7 @@ internal sealed record ClusterOptions
         return endPoints;
     }
 
-    private static void DemandLoopback(
+    private static void RequireLoopback(
         EffectiveConfig config,
         List<ClusterNode> nodes,
         List<string> join,

@@ -10,14 +10,14 @@ internal sealed class EffectiveConfig
 {
     private readonly Dictionary<ConfigKey, ConfigValue> _values;
 
-    internal EffectiveConfig(Dictionary<ConfigKey, ConfigValue> values, IEnumerable<ConfigValue> beaten)
+    internal EffectiveConfig(Dictionary<ConfigKey, ConfigValue> values, IEnumerable<ConfigValue> overridden)
     {
         _values = values;
-        Beaten = [.. beaten.Where(value => value.Text != values[value.Key].Text)];
+        Overridden = [.. overridden.Where(value => value.Text != values[value.Key].Text)];
     }
 
     /// <summary>Values that were set but are overridden by a source of higher precedence.</summary>
-    public IReadOnlyList<ConfigValue> Beaten { get; }
+    public IReadOnlyList<ConfigValue> Overridden { get; }
 
     /// <summary>All values in the order of <see cref="ConfigTable.All"/>.</summary>
     public IEnumerable<ConfigValue> Values => ConfigTable.All.Select(key => _values[key]);
@@ -52,7 +52,7 @@ internal static class ConfigLoader
         var found = new List<ConfigFault>();
         faults = found;
         var values = new Dictionary<ConfigKey, ConfigValue>();
-        var beaten = new List<ConfigValue>();
+        var overridden = new List<ConfigValue>();
         foreach (var key in ConfigTable.All)
         {
             ConfigValue.TryParse(key, key.Default, ConfigOrigin.Default, "default", out var value);
@@ -76,7 +76,7 @@ internal static class ConfigLoader
             {
                 if (values[key].Origin is not ConfigOrigin.Default)
                 {
-                    beaten.Add(values[key]);
+                    overridden.Add(values[key]);
                 }
 
                 values[key] = value!;
@@ -85,7 +85,7 @@ internal static class ConfigLoader
 
         ListenAtHost(values, found);
         FitToMemory(values);
-        return found.Count == 0 ? new EffectiveConfig(values, beaten) : null;
+        return found.Count == 0 ? new EffectiveConfig(values, overridden) : null;
     }
 
     /// <summary>Scales the memory budgets left at their default to the memory limit of the process.</summary>

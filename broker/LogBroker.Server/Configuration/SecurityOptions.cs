@@ -126,8 +126,9 @@ internal sealed record SecurityOptions
 
         string authority = FileOf(SecurityKeys.TlsAuthority, PemFiles.AuthorityName);
         bool hasAuthority = config.Text(SecurityKeys.TlsAuthority).Length > 0 || cluster is not null || File.Exists(authority);
-        string[] told = [config.Text(ConfigTable.NodeAdvertisedGrpc), config.Text(ConfigTable.NodeAdvertisedKafka)];
-        string[] hosts = [.. told.Select(address => address.Length > 0 ? HostPort.HostOf(address) : config.Text(ConfigTable.NodeHost))];
+        string[] advertised = [config.Text(ConfigTable.NodeAdvertisedGrpc), config.Text(ConfigTable.NodeAdvertisedKafka)];
+        string[] hosts =
+            [.. advertised.Select(address => address.Length > 0 ? HostPort.HostOf(address) : config.Text(ConfigTable.NodeHost))];
         return new TlsFiles(
             FileOf(SecurityKeys.TlsCertificate, PemFiles.CertificateName),
             FileOf(SecurityKeys.TlsKey, PemFiles.KeyName),
@@ -186,13 +187,13 @@ internal sealed record SecurityOptions
             _ => "is not an authentication method",
         };
 
-        string[] asked = [.. ListOf(config, SecurityKeys.Methods).Select(method => method.ToLowerInvariant())];
-        faults.AddRange(asked.Where(method => ProblemOf(method) is not null).Select(method => config.Fault(
+        string[] requested = [.. ListOf(config, SecurityKeys.Methods).Select(method => method.ToLowerInvariant())];
+        faults.AddRange(requested.Where(method => ProblemOf(method) is not null).Select(method => config.Fault(
             SecurityKeys.Methods,
             $"has {ShownValue.Of(method)}, which {ProblemOf(method)}",
             "give certificate, password, token; or none")));
         string[] all = [Identity.ByCertificate, Identity.ByPassword, Identity.ByToken];
-        return [.. all.Where(method => ProblemOf(method) is null && (asked.Length == 0 || asked.Contains(method)))];
+        return [.. all.Where(method => ProblemOf(method) is null && (requested.Length == 0 || requested.Contains(method)))];
     }
 
     private static IEnumerable<string> WarningsOf((TlsFiles Files, TlsMaterial First)? tls, bool lacksSuperUser)

@@ -10,7 +10,7 @@ using Microsoft.Extensions.Logging;
 namespace LogBroker.Server;
 
 /// <summary>The node as the web console sees it. Thread-safe.</summary>
-internal sealed class ConsoleHost(BrokerOptions options, Gatekeeper gate, Func<Tuple<string, IPEndPoint>?> grpc) : IConsoleHost
+internal sealed class ConsoleHost(BrokerOptions options, Authenticator gate, Func<Tuple<string, IPEndPoint>?> grpc) : IConsoleHost
 {
     public int NodeId => (int)options.Config.Number(ConfigTable.NodeId);
 
@@ -22,7 +22,7 @@ internal sealed class ConsoleHost(BrokerOptions options, Gatekeeper gate, Func<T
     /// <summary>Loads the console. Not inlined, because compiling the caller would then load the console assembly.</summary>
     [MethodImpl(MethodImplOptions.NoInlining)]
     public static (RequestDelegate Serve, IAsyncDisposable End) Start(
-        BrokerOptions options, Gatekeeper gate, Func<Tuple<string, IPEndPoint>?> grpc, ILoggerFactory loggers)
+        BrokerOptions options, Authenticator gate, Func<Tuple<string, IPEndPoint>?> grpc, ILoggerFactory loggers)
     {
         var console = new ConsoleApplication(new ConsoleHost(options, gate, grpc), gate.Time, loggers.CreateLogger("LogBroker.Console"));
         return (console.ServeAsync, console);
@@ -47,8 +47,8 @@ internal sealed class ConsoleHost(BrokerOptions options, Gatekeeper gate, Func<T
 
     public async Task<Result<IConsoleUser>> SignInAsync(HttpContext request, string authorization)
     {
-        Result<Caller> caller = await HeaderSignIn.SignInAsync(
-            request.Features, request.Features.GetRequiredFeature<Visit>(), authorization);
+        Result<Caller> caller = await HeaderAuth.AuthenticateAsync(
+            request.Features, request.Features.GetRequiredFeature<ClientConnection>(), authorization);
         if (!caller.IsOk)
         {
             return caller.Error;
@@ -65,7 +65,7 @@ internal sealed class ConsoleHost(BrokerOptions options, Gatekeeper gate, Func<T
         return material.Path.IsTrusted ? files.Authority : files.Certificate;
     }
 
-    private sealed class User(Caller caller, Gatekeeper gate) : IConsoleUser
+    private sealed class User(Caller caller, Authenticator gate) : IConsoleUser
     {
         private volatile AccessRules? _passed;
 
@@ -85,7 +85,7 @@ internal sealed class ConsoleHost(BrokerOptions options, Gatekeeper gate, Func<T
             }
 
             string principal = caller.Identity.Principal;
-            if (ConsoleDoor.DependOnHost(rules, principal))
+            if (ConsoleRouter.DependOnHost(rules, principal))
             {
                 return new BrokerError(
                     ErrorCode.Unauthenticated,

@@ -16,7 +16,7 @@ internal readonly record struct HttpPage(int Status, string ContentType, string 
 
 /// <summary>
 /// Serves health and metrics over HTTP/1.1, on a separate port because one cleartext port cannot speak both HTTP/1.1 and gRPC. GET and HEAD
-/// only. Browser requests go to <see cref="ConsoleDoor"/>. Every Kestrel limit is set explicitly.
+/// only. Browser requests go to <see cref="ConsoleRouter"/>. Every Kestrel limit is set explicitly.
 /// </summary>
 internal sealed class HttpServer : IHttpApplication<IFeatureCollection>, IAsyncDisposable
 {
@@ -32,10 +32,10 @@ internal sealed class HttpServer : IHttpApplication<IFeatureCollection>, IAsyncD
     private readonly HttpConnectionLimit _limit;
 
     /// <summary>Prepares a server; nothing listens yet.</summary>
-    public HttpServer(BrokerOptions options, Gatekeeper gate, ILoggerFactory loggers)
+    public HttpServer(BrokerOptions options, Authenticator gate, ILoggerFactory loggers)
     {
         _logger = loggers.CreateLogger<HttpServer>();
-        ConsoleDoor = new ConsoleDoor(options, gate, loggers);
+        ConsoleRouter = new ConsoleRouter(options, gate, loggers);
         _limit = new HttpConnectionLimit(options.Config.Number(ConfigTable.MaxHttpConnections));
         var kestrel = new KestrelServerOptions { AddServerHeader = false, AllowSynchronousIO = false };
         kestrel.Limits.MaxConcurrentUpgradedConnections = 0;
@@ -51,10 +51,10 @@ internal sealed class HttpServer : IHttpApplication<IFeatureCollection>, IAsyncD
             {
                 listen.Protocols = HttpProtocols.Http1;
                 listen.Use(next => connection => _limit.ServeAsync(connection, next));
-                gate.Guard(listen, Door.Http);
+                gate.Guard(listen, ListenerKind.Http);
                 if (!options.Security.EncryptsClients)
                 {
-                    TlsPort.RefuseTls(listen, Door.Http, options.Security.HandshakeTime, _logger);
+                    TlsPort.RefuseTls(listen, ListenerKind.Http, options.Security.HandshakeTime, _logger);
                 }
 
                 _listens.Add(listen);
@@ -69,20 +69,20 @@ internal sealed class HttpServer : IHttpApplication<IFeatureCollection>, IAsyncD
     public IReadOnlyList<IPEndPoint> BoundEndPoints { get; private set; } = [];
 
     /// <summary>Routes requests to the web console.</summary>
-    public ConsoleDoor ConsoleDoor { get; }
+    public ConsoleRouter ConsoleRouter { get; }
 
     /// <summary>Adds a page that requires Describe on the cluster. Call before the start.</summary>
     public void Add(string path, Func<Caller, HttpPage> page) => _pages.Add(path, async request =>
     {
-        Result<Caller> caller = await HeaderSignIn.CallerOfAsync(request);
+        Result<Caller> caller = await HeaderAuth.CallerOfAsync(request);
         return (caller.Error ?? caller.Value.CheckCluster(AccessOperation.Describe)) is { } error ? Refusal(error) : page(caller.Value);
     });
 
     /// <summary>Adds a probe, which needs no authentication: 200 when healthy, else 503.</summary>
-    public void AddProbe(string path, Func<ProbeAnswer> probe) => _pages.Add(path, _ =>
+    public void AddProbe(string path, Func<ProbeResult> probe) => _pages.Add(path, _ =>
     {
-        var answer = probe();
-        return new(new HttpPage(answer.IsOk ? 200 : 503, PlainText, answer.Text + "\n"));
+        var response = probe();
+        return new(new HttpPage(response.IsOk ? 200 : 503, PlainText, response.Text + "\n"));
     });
 
     /// <summary>Binds and serves.</summary>
@@ -97,9 +97,9 @@ internal sealed class HttpServer : IHttpApplication<IFeatureCollection>, IAsyncD
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
-        await ConsoleDoor.DisposeAsync();
-        using var cut = new CancellationTokenSource(StopTime);
-        await _kestrel.StopAsync(cut.Token);
+        await ConsoleRouter.DisposeAsync();
+        using var timeout = new CancellationTokenSource(StopTime);
+        await _kestrel.StopAsync(timeout.Token);
         _kestrel.Dispose();
     }
 
@@ -125,17 +125,17 @@ internal sealed class HttpServer : IHttpApplication<IFeatureCollection>, IAsyncD
                 : new HttpPage(StatusCodes.Status503ServiceUnavailable, PlainText, _limit.Refusal);
             await WriteAsync(page, request, context);
         }
-        else if (!ConsoleDoor.Takes(request))
+        else if (!ConsoleRouter.Handles(request))
         {
             await WriteAsync(await FindAsync(request, context), request, context);
         }
-        else if (ConsoleDoor.RefusalOf(request) is { } refusal)
+        else if (ConsoleRouter.RefusalOf(request) is { } refusal)
         {
             await WriteAsync(new HttpPage(StatusCodes.Status403Forbidden, PlainText, refusal + "\n"), request, context);
         }
         else
         {
-            await ConsoleDoor.ServeAsync(context);
+            await ConsoleRouter.ServeAsync(context);
         }
     }
 

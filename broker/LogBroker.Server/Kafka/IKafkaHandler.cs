@@ -46,12 +46,12 @@ internal abstract class KafkaHandler<TRequest, TResponse>(KafkaApi api, short ve
     public ValueTask<IKafkaMessage?> HandleAsync(in ReadOnlySequence<byte> body, KafkaCall call)
     {
         var reader = new KafkaReader(body, call.Client.Names);
-        ValueTask<TResponse?> answer = AnswerAsync(TRequest.Read(ref reader, call.Version), call);
-        return answer.IsCompletedSuccessfully ? new ValueTask<IKafkaMessage?>(answer.Result) : Wait(answer);
+        ValueTask<TResponse?> response = RespondAsync(TRequest.Read(ref reader, call.Version), call);
+        return response.IsCompletedSuccessfully ? new ValueTask<IKafkaMessage?>(response.Result) : Wait(response);
     }
 
     /// <summary>Returns the response, or null to send none.</summary>
-    protected abstract ValueTask<TResponse?> AnswerAsync(TRequest request, KafkaCall call);
+    protected abstract ValueTask<TResponse?> RespondAsync(TRequest request, KafkaCall call);
 
-    private static async ValueTask<IKafkaMessage?> Wait(ValueTask<TResponse?> answer) => await answer;
+    private static async ValueTask<IKafkaMessage?> Wait(ValueTask<TResponse?> response) => await response;
 }

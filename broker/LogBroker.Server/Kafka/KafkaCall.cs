@@ -24,7 +24,7 @@ internal sealed class KafkaCall(KafkaHeader header, KafkaClient client, Cancella
     public KafkaClient Client => client;
 
     /// <summary>The authenticated caller and its permissions. Only ApiVersions and SASL are served without one.</summary>
-    public Caller Caller => client.SignIn.Caller ?? throw new InvalidOperationException("the request was not admitted");
+    public Caller Caller => client.Auth.Caller ?? throw new InvalidOperationException("the request was not admitted");
 
     /// <summary>The caller's quotas.</summary>
     public Throttle Throttle => Caller.ThrottleOf(header.ClientId ?? "");

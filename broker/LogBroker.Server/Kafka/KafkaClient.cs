@@ -6,13 +6,13 @@ namespace LogBroker.Server;
 /// <param name="visit">The connection.</param>
 /// <param name="tls">The TLS peer, or null.</param>
 /// <param name="names">Cache of strings that recur in requests.</param>
-internal sealed class KafkaClient(Visit visit, TlsPeer? tls, NameCache names)
+internal sealed class KafkaClient(ClientConnection visit, TlsPeer? tls, NameCache names)
 {
     /// <summary>The client's address in Kafka's format, with a leading slash.</summary>
     public string Host { get; } = "/" + visit.Host;
 
     /// <summary>The authentication state.</summary>
-    public KafkaSignIn SignIn { get; } = new(visit, tls);
+    public KafkaAuthentication Auth { get; } = new(visit, tls);
 
     /// <summary>Cache of strings that recur in requests.</summary>
     public NameCache Names => names;

@@ -16,11 +16,11 @@ internal readonly struct GrpcAddresses(IBroker broker, Listener? listener)
     private readonly string? _name = listener is { IsDefault: false } ? listener.Name : null;
 
     /// <summary>The address of a registered node.</summary>
-    public string Of(NodeRecord? node) => (_name is null ? node?.ClientAddress : node?.Listeners.Find(Door.Grpc.Name, _name)) ?? "";
+    public string Of(NodeRecord? node) => (_name is null ? node?.ClientAddress : node?.Listeners.Find(ListenerKind.Grpc.Name, _name)) ?? "";
 
     /// <summary>The address of this node or a reachable one.</summary>
     public string Of(NodeId node, string ofDefault) =>
-        _name is null ? ofDefault : broker.Nodes.FirstOrDefault(n => n.Node == node)?.Listeners.Find(Door.Grpc.Name, _name) ?? "";
+        _name is null ? ofDefault : broker.Nodes.FirstOrDefault(n => n.Node == node)?.Listeners.Find(ListenerKind.Grpc.Name, _name) ?? "";
 
     /// <summary>The status of an error that may redirect the client to a leader or a coordinator.</summary>
     public Google.Rpc.Status ToStatus(BrokerError error)

@@ -8,9 +8,9 @@ namespace LogBroker.Server;
 /// The ports of a node's gRPC server, and the listener of each. One server has them all, so they share its limits. A server that is
 /// started again gets the same ports. Used by one caller at a time, except for <see cref="Named"/>.
 /// </summary>
-internal sealed class GrpcPorts(BrokerOptions options, Gatekeeper gate)
+internal sealed class GrpcPorts(BrokerOptions options, Authenticator gate)
 {
-    private volatile ListenerPort[] _named = [.. options.ListenerPorts.Where(port => port.Door == Door.Grpc)];
+    private volatile ListenerPort[] _named = [.. options.ListenerPorts.Where(port => port.Door == ListenerKind.Grpc)];
 
     /// <summary>Where the default listener listens.</summary>
     public IReadOnlyList<IPEndPoint> Default { get; private set; } = options.GrpcEndPoints;
@@ -25,7 +25,7 @@ internal sealed class GrpcPorts(BrokerOptions options, Gatekeeper gate)
     public void Guard(ListenOptions listen)
     {
         bool IsIn(IReadOnlyList<IPEndPoint> endPoints) => endPoints.Any(at => ReferenceEquals(at, listen.EndPoint));
-        gate.Guard(listen, Door.Grpc, IsIn(Default) ? null : _named.Single(port => IsIn(port.EndPoints)).Listener);
+        gate.Guard(listen, ListenerKind.Grpc, IsIn(Default) ? null : _named.Single(port => IsIn(port.EndPoints)).Listener);
     }
 
     /// <summary>Starts a server that was made with <see cref="EndPoints"/>, and records the addresses that it has bound.</summary>

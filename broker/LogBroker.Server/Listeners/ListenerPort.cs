@@ -9,12 +9,12 @@ namespace LogBroker.Server;
 /// <param name="Listener">Its name and security.</param>
 /// <param name="EndPoints">Where it listens.</param>
 /// <param name="Advertised">The address for clients. Port 0 stands for the port that will be bound.</param>
-internal sealed record ListenerPort(Door Door, Listener Listener, IReadOnlyList<IPEndPoint> EndPoints, HostPort Advertised)
+internal sealed record ListenerPort(ListenerKind Door, Listener Listener, IReadOnlyList<IPEndPoint> EndPoints, HostPort Advertised)
 {
     private const int NameCharsMax = 32;
 
     /// <summary>The key that configures it.</summary>
-    public ConfigKey Key => Door == Door.Grpc ? ListenerKeys.Grpc : ListenerKeys.Kafka;
+    public ConfigKey Key => Door == ListenerKind.Grpc ? ListenerKeys.Grpc : ListenerKeys.Kafka;
 
     /// <summary>The same port after it was bound.</summary>
     public ListenerPort BoundTo(IReadOnlyList<IPEndPoint> bound) =>
@@ -29,8 +29,8 @@ internal sealed record ListenerPort(Door Door, Listener Listener, IReadOnlyList<
     {
         ListenerPort[] ports =
         [
-            .. Read(config, Door.Grpc, ListenerKeys.Grpc, ListenerKeys.AdvertisedGrpc, faults),
-            .. Read(config, Door.Kafka, ListenerKeys.Kafka, ListenerKeys.AdvertisedKafka, faults),
+            .. Read(config, ListenerKind.Grpc, ListenerKeys.Grpc, ListenerKeys.AdvertisedGrpc, faults),
+            .. Read(config, ListenerKind.Kafka, ListenerKeys.Kafka, ListenerKeys.AdvertisedKafka, faults),
         ];
         List<IPEndPoint> used = [.. taken];
         foreach (ListenerPort port in ports)
@@ -66,7 +66,7 @@ internal sealed record ListenerPort(Door Door, Listener Listener, IReadOnlyList<
         a.Port != 0 && a.Port == b.Port && (a.Equals(b) || HostPort.IsEveryInterface(a.Address) || HostPort.IsEveryInterface(b.Address));
 
     private static IEnumerable<ListenerPort> Read(
-        EffectiveConfig config, Door door, ConfigKey key, ConfigKey advertisedKey, List<ConfigFault> faults)
+        EffectiveConfig config, ListenerKind listener, ConfigKey key, ConfigKey advertisedKey, List<ConfigFault> faults)
     {
         string[] names = [.. ListenerKeys.EntriesOf(config, key).Select(entry => entry.Name)];
         faults.AddRange([.. ListenerKeys.CheckNames(config, key, names), .. ListenerKeys.CheckNames(config, advertisedKey, names)]);
@@ -86,7 +86,7 @@ internal sealed record ListenerPort(Door Door, Listener Listener, IReadOnlyList<
             else
             {
                 yield return new ListenerPort(
-                    door,
+                    listener,
                     ListenerSecurity.Of(config, name),
                     BrokerOptions.Listen(config, key, name, at, faults),
                     AdvertisedOf(config, advertisedKey, name, at, faults));

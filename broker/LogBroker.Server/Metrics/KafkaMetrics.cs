@@ -45,7 +45,7 @@ internal sealed class KafkaMetrics
     }
 
     /// <summary>A response is about to be sent.</summary>
-    public void Answered(short api, long bytes, List<short> errors)
+    public void Responded(short api, long bytes, List<short> errors)
     {
         var tag = TagOf(api);
         _sent.Add(bytes, tag);
@@ -65,10 +65,10 @@ internal sealed class KafkaMetrics
     /// <summary>Moves a connection to the label of the software name that its client reported, if any. Returns the label.</summary>
     public string Named(string before, KafkaClient client)
     {
-        string said = client.Software;
-        string name = said.Length == 0 ? NoSoftware
-            : _software.TryGetValue(said, out string? known) ? known
-            : _software.Count < SoftwareMax && said.Length <= SoftwareCharsMax ? _software.GetOrAdd(said, said)
+        string reported = client.Software;
+        string name = reported.Length == 0 ? NoSoftware
+            : _software.TryGetValue(reported, out string? known) ? known
+            : _software.Count < SoftwareMax && reported.Length <= SoftwareCharsMax ? _software.GetOrAdd(reported, reported)
             : "other";
         if (name != before)
         {

@@ -23,7 +23,7 @@ internal sealed class SecurityMetrics : IDisposable
         }
     }
 
-    public void Audited(string name, Door door) => _events.Add(1, new("event", name), new("door", door.Name));
+    public void Audited(string name, ListenerKind listener) => _events.Add(1, new("event", name), new("door", listener.Name));
 
     public void Throttled(string quota, TimeSpan wait) => _throttled.Add(wait.TotalSeconds, tag: new("quota", quota));
 

@@ -32,9 +32,9 @@ internal sealed class GrpcPeerTransport : IPeerTransport
     private readonly List<Task> _running = [];
     private PeerList _peers;
     private PeerDialer? _dialer;
-    private PeerVisits? _visits;
+    private PeerDiscovery? _discovery;
     private bool _isStopped;
-    private volatile PeerSwitchboard? _board;
+    private volatile PeerConnections? _connections;
 
     /// <summary>Prepares a transport; nothing listens yet.</summary>
     public GrpcPeerTransport(PeerTransportSettings settings, ILoggerFactory loggers)
@@ -43,7 +43,7 @@ internal sealed class GrpcPeerTransport : IPeerTransport
         _loggers = loggers;
         _log = loggers.CreateLogger("LogBroker.Peers");
         _peers = new PeerList("", [.. settings.Nodes.Where(n => n.Node != settings.Self)]);
-        _marshaller = new PeerFrameMarshaller { ItemsUnreadable = SayUnreadable };
+        _marshaller = new PeerFrameMarshaller { EntriesUnreadable = LogUnreadable };
         _service = new PeerService(settings, _marshaller, _log);
         _port = new PeerPort(settings, ServerAt, _log);
     }
@@ -60,11 +60,11 @@ internal sealed class GrpcPeerTransport : IPeerTransport
     {
         lock (_lock)
         {
-            Invariant.Require(_board is null && self.Node == _settings.Self);
-            var board = new PeerSwitchboard(_settings, self, cluster, receiver, _log, _stop.Token);
-            _board = board;
-            _dialer = new PeerDialer(_settings, board.Handshake, PeerMethods.Link(_marshaller));
-            _visits = new PeerVisits(_dialer, _settings, _log);
+            Invariant.Require(_connections is null && self.Node == _settings.Self);
+            var connections = new PeerConnections(_settings, self, cluster, receiver, _log, _stop.Token);
+            _connections = connections;
+            _dialer = new PeerDialer(_settings, connections.Handshake, PeerMethods.Link(_marshaller));
+            _discovery = new PeerDiscovery(_dialer, _settings, _log);
             if (BoundEndPoints.Count > 0)
             {
                 string peers = string.Join(", ", _peers.Others.Select(n => $"node {n.Node} at {n.PeerAddress}").DefaultIfEmpty("no peers"));
@@ -72,8 +72,8 @@ internal sealed class GrpcPeerTransport : IPeerTransport
             }
 
             Run(() => _port.RunAsync(_stop.Token));
-            DialNewPeers(board);
-            _service.Open(board);
+            DialNewPeers(connections);
+            _service.Open(connections);
         }
     }
 
@@ -84,36 +84,36 @@ internal sealed class GrpcPeerTransport : IPeerTransport
         {
             _peers = peers;
             _port.MoveTo(peers.OwnAddress);
-            if (_board is { } board && !_isStopped)
+            if (_connections is { } connections && !_isStopped)
             {
-                DialNewPeers(board);
+                DialNewPeers(connections);
             }
         }
     }
 
     /// <inheritdoc/>
-    public void Visit(string address)
+    public void Probe(string address)
     {
         lock (_lock)
         {
-            if (_visits is { } visits && visits.TryBegin(address))
+            if (_discovery is { } discovery && discovery.TryBegin(address))
             {
-                Run(() => visits.RunAsync(address, _stop.Token));
+                Run(() => discovery.RunAsync(address, _stop.Token));
             }
         }
     }
 
     /// <inheritdoc/>
-    public void Joined(ClusterId cluster) => _board?.Joined(cluster);
+    public void Joined(ClusterId cluster) => _connections?.Joined(cluster);
 
     /// <inheritdoc/>
-    public void Demand(ClusterFeature feature) => _board?.Demand(feature);
+    public void Require(ClusterFeature feature) => _connections?.Demand(feature);
 
     /// <inheritdoc/>
     public void Send(NodeId to, PeerMessage message)
     {
         var frame = PeerFrame.Of(message);
-        if (_board?.NodeOf(to)?.LinkOf(frame.IsAnswer ? LinkSide.Accepted : LinkSide.Dialed) is { } link)
+        if (_connections?.NodeOf(to)?.LinkOf(frame.IsResponse ? LinkSide.Accepted : LinkSide.Dialed) is { } link)
         {
             link.Post(frame);
         }
@@ -124,7 +124,7 @@ internal sealed class GrpcPeerTransport : IPeerTransport
     }
 
     /// <inheritdoc/>
-    public long QueuedBytes(NodeId to) => _board?.NodeOf(to)?.LinkOf(LinkSide.Accepted)?.ItemsBytes ?? 0;
+    public long QueuedBytes(NodeId to) => _connections?.NodeOf(to)?.LinkOf(LinkSide.Accepted)?.EntryBytes ?? 0;
 
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
@@ -137,7 +137,7 @@ internal sealed class GrpcPeerTransport : IPeerTransport
         }
 
         await _stop.CancelAsync();
-        foreach (var node in _board?.Nodes ?? [])
+        foreach (var node in _connections?.Nodes ?? [])
         {
             node.Stop(PeerRefusals.NotReady("the node is stopping"));
         }
@@ -147,11 +147,11 @@ internal sealed class GrpcPeerTransport : IPeerTransport
         await _port.StopAsync();
     }
 
-    private void DialNewPeers(PeerSwitchboard board)
+    private void DialNewPeers(PeerConnections connections)
     {
-        foreach (var node in board.Follow(_peers))
+        foreach (var node in connections.Follow(_peers))
         {
-            var client = new PeerClient(node, board, _dialer!, _settings, _log);
+            var client = new PeerClient(node, connections, _dialer!, _settings, _log);
             Run(async () =>
             {
                 using var stop = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token, node.Stopped);
@@ -180,13 +180,13 @@ internal sealed class GrpcPeerTransport : IPeerTransport
     private GrpcServerOptions ServerOptions(PeerTransportSettings settings, IReadOnlyList<IPEndPoint> endPoints) => new()
     {
         EndPoints = endPoints,
-        Guard = settings.Tls is not { } tls ? null : new TlsPort(Door.Peer, tls.Certificates, settings.HandshakeTime, _log)
+        Guard = settings.Tls is not { } tls ? null : new TlsPort(ListenerKind.Peer, tls.Certificates, settings.HandshakeTime, _log)
         {
             AsksForCertificate = true,
             AllowsPlaintext = tls.Mode != PeerTlsMode.Require,
         }.AddTo,
         ReceiveBytesMax = settings.RequestBytesMax,
-        SendBytesMax = settings.AnswerBytesMax,
+        SendBytesMax = settings.ResponseBytesMax,
         CallsMax = LinksMax,
         ConnectionsMax = LinksMax,
         Descriptors = DescriptorBudget.Preferred,
@@ -198,6 +198,6 @@ internal sealed class GrpcPeerTransport : IPeerTransport
         MessageWriteTimeout = TimeSpan.FromSeconds(30),
     };
 
-    private void SayUnreadable(PartitionMessage message, Exception cause) =>
-        _board?.SayUnreadable(message.Partition, cause);
+    private void LogUnreadable(PartitionMessage message, Exception cause) =>
+        _connections?.LogUnreadable(message.Partition, cause);
 }

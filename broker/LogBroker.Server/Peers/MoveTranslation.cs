@@ -25,9 +25,9 @@ internal static class MoveTranslation
 
     public static VotersTold ToMessage(Wire.VotersTold told) => new(
     [
-        .. PeerChecks.AtMost(told.Outcomes, "outcomes", VotersTold.OutcomesMax).Select(o => new ToldVoters(
+        .. PeerChecks.AtMost(told.Outcomes, "outcomes", VotersTold.OutcomesMax).Select(o => new ReportedVoters(
             PeerTranslation.Partition(o.TopicId, o.Partition),
-            new SettledVoters(PeerChecks.Epoch(o.Epoch), new VoterWish(ListOf(o.Nodes), PeerChecks.Change(o.Change))))),
+            new SettledVoters(PeerChecks.Epoch(o.Epoch), new ReplicaAssignment(ListOf(o.Nodes), PeerChecks.Change(o.Change))))),
     ]);
 
     public static Wire.LoadsTold ToWire(LoadsTold told) => new()
@@ -57,7 +57,7 @@ internal static class MoveTranslation
 
     private static NodeId[] ListOf(IReadOnlyCollection<int> nodes) => nodes.Count > 0 && nodes.Distinct().Count() == nodes.Count
         ? [.. PeerChecks.AtMost(nodes, "nodes", VoterLists.NodesMax).Select(PeerChecks.SomeNode)]
-        : throw PeerNonsense.Because("a voter set that is empty or has a node twice");
+        : throw PeerViolation.Because("a voter set that is empty or has a node twice");
 
     private static WireMove ToWire(MoveProgress move) => new()
     {

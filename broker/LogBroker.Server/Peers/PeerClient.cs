@@ -8,7 +8,7 @@ namespace LogBroker.Server;
 /// Keeps an outbound link to one peer while it is a member. After a loss it redials immediately, then with exponential backoff; an inbound
 /// link from the peer ends the wait. Failure policy: only its token ends the loop. Shares no state with other threads.
 /// </summary>
-internal sealed class PeerClient(PeerNode node, PeerSwitchboard board, PeerDialer dialer, PeerTransportSettings settings, ILogger log)
+internal sealed class PeerClient(PeerNode node, PeerConnections connections, PeerDialer dialer, PeerTransportSettings settings, ILogger log)
 {
     private TimeSpan _backoff = TimeSpan.Zero;
 
@@ -55,7 +55,7 @@ internal sealed class PeerClient(PeerNode node, PeerSwitchboard board, PeerDiale
         }
 
         var doubled = _backoff * 2;
-        var longest = board.IsChangeable ? settings.BackoffMaxChangeable : settings.BackoffMax;
+        var longest = connections.IsChangeable ? settings.BackoffMaxChangeable : settings.BackoffMax;
         _backoff = doubled < settings.BackoffMin ? settings.BackoffMin : doubled < longest ? doubled : longest;
     }
 
@@ -72,16 +72,16 @@ internal sealed class PeerClient(PeerNode node, PeerSwitchboard board, PeerDiale
         PeerLink link;
         try
         {
-            link = board.Up(node, LinkSide.Dialed, await dialer.HandshakeAsync(node.Node, call, stop));
+            link = connections.Up(node, LinkSide.Dialed, await dialer.HandshakeAsync(node.Node, call, stop));
         }
         catch (Exception e) when (e is RpcException or OperationCanceledException && !stop.IsCancellationRequested)
         {
-            SayWhyNot(address, e);
+            LogFailure(address, e);
             return false;
         }
 
         node.OnReachedAt(address);
-        SayUp();
+        LogUp();
         long upAt = settings.Time.GetTimestamp();
         var end = await link.RunAsync(call.ResponseStream, call.RequestStream);
         if (stop.IsCancellationRequested)
@@ -94,7 +94,7 @@ internal sealed class PeerClient(PeerNode node, PeerSwitchboard board, PeerDiale
             _backoff = TimeSpan.Zero;
         }
 
-        await board.LostAsync(node, link, end);
+        await connections.LostAsync(node, link, end);
         return true;
     }
 
@@ -109,7 +109,7 @@ internal sealed class PeerClient(PeerNode node, PeerSwitchboard board, PeerDiale
         return refusal is null;
     }
 
-    private void SayUp()
+    private void LogUp()
     {
         PeerLog.Dialed(log, node.Node.Value, node.Address);
         if (_unreachableAt is { } since)
@@ -119,13 +119,13 @@ internal sealed class PeerClient(PeerNode node, PeerSwitchboard board, PeerDiale
         }
     }
 
-    private void SayWhyNot(string address, Exception e)
+    private void LogFailure(string address, Exception e)
     {
-        if (PeerNonsense.In(e) is { } what)
+        if (PeerViolation.In(e) is { } what)
         {
-            if (node.Nonsense.TryTake(out long more))
+            if (node.Violations.TryTake(out long more))
             {
-                PeerLog.Nonsense(log, node.Node.Value, address, PeerLog.Plain(what), more);
+                PeerLog.Violation(log, node.Node.Value, address, PeerLog.Plain(what), more);
             }
         }
         else if (e is RpcException { StatusCode: not (StatusCode.Unavailable or StatusCode.Cancelled) } refused)

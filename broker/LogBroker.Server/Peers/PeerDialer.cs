@@ -22,7 +22,7 @@ internal sealed class PeerDialer(PeerTransportSettings settings, PeerHandshake h
             ConnectTimeout = settings.DialsWithTls ? settings.HandshakeTime : settings.ConnectTime,
             KeepAlivePingDelay = settings.PingDelay,
             KeepAlivePingTimeout = settings.PingTimeout,
-            ReceiveBytesMax = settings.AnswerBytesMax,
+            ReceiveBytesMax = settings.ResponseBytesMax,
         });
 
     public AsyncDuplexStreamingCall<PeerFrame, PeerFrame> Call(GrpcChannel channel, CancellationToken stop) =>
@@ -37,7 +37,7 @@ internal sealed class PeerDialer(PeerTransportSettings settings, PeerHandshake h
         using var both = CancellationTokenSource.CreateLinkedTokenSource(time.Token, stop);
         call.ReceiveBytesMax = settings.HandshakeFrameBytesMax;
         return await handshake.DialAsync(
-            expected, call.RequestStream, call.ResponseStream, () => call.ReceiveBytesMax = settings.AnswerBytesMax, both.Token);
+            expected, call.RequestStream, call.ResponseStream, () => call.ReceiveBytesMax = settings.ResponseBytesMax, both.Token);
     }
 
     /// <summary>Describes a failed attempt for the log.</summary>

@@ -25,20 +25,20 @@ internal sealed record PeerFacts(int FormatVersion, ClusterId? Cluster, PeerIden
     public IReadOnlyCollection<string> Reads { get; init; } = [];
 
     /// <summary>True for a dialer that expects no particular node: it wants only a discovery handshake, not a link.</summary>
-    public bool IsVisitor { get; init; }
+    public bool IsDiscovery { get; init; }
 
     /// <summary>This node's handshake data, with a new nonce.</summary>
     public static PeerFacts Of(PeerIdentity self, ClusterId? cluster) =>
         new(CurrentFormatVersion, cluster, self, RandomNumberGenerator.GetBytes(NonceBytes));
 
     /// <summary>Reads the dialer's handshake data.</summary>
-    /// <exception cref="Rpc.RpcException">A <see cref="PeerNonsense"/>.</exception>
+    /// <exception cref="Rpc.RpcException">A <see cref="PeerViolation"/>.</exception>
     public static PeerFacts Of(Wire.Hello hello) => new(
         hello.FormatVersion, PeerTranslation.OptionalCluster(hello.ClusterId),
         IdentityOf(hello.NodeId, hello.DirectoryId, hello.BootId), CheckNonce(hello.Nonce.Memory))
     {
         Reads = hello.Reads,
-        IsVisitor = hello.DialedNodeId == 0,
+        IsDiscovery = hello.DialedNodeId == 0,
     };
 
     /// <summary>Reads the accepting side's handshake data.</summary>
@@ -84,7 +84,7 @@ internal sealed record PeerFacts(int FormatVersion, ClusterId? Cluster, PeerIden
     {
         if (node < 1)
         {
-            throw PeerNonsense.Because($"node id {node}");
+            throw PeerViolation.Because($"node id {node}");
         }
 
         return new PeerIdentity(
@@ -94,7 +94,7 @@ internal sealed record PeerFacts(int FormatVersion, ClusterId? Cluster, PeerIden
     }
 
     private static ReadOnlyMemory<byte> CheckNonce(ReadOnlyMemory<byte> nonce) =>
-        nonce.Length == NonceBytes ? nonce : throw PeerNonsense.Because($"a nonce of {nonce.Length} bytes");
+        nonce.Length == NonceBytes ? nonce : throw PeerViolation.Because($"a nonce of {nonce.Length} bytes");
 
     private void WriteTo(Span<byte> text)
     {

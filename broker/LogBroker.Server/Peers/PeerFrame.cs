@@ -15,10 +15,10 @@ namespace LogBroker.Server;
 internal sealed record PeerFrame(PeerFrameKind Kind, PeerMessage? Message, IMessage? Body)
 {
     /// <summary>Bytes of log entries to send.</summary>
-    public int ItemsBytes => (Message as PartitionMessage)?.Items?.Length ?? 0;
+    public int EntryBytes => (Message as PartitionMessage)?.Items?.Length ?? 0;
 
     /// <summary>True for responses, which travel on the accepted stream; everything else uses the dialed one.</summary>
-    public bool IsAnswer =>
+    public bool IsResponse =>
         Kind is PeerFrameKind.FetchAnswer or PeerFrameKind.DoorAnswered || Message is PartitionMessage { Message: VoteResult };
 
     /// <summary>A message to send.</summary>

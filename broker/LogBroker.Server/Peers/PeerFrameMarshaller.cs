@@ -11,18 +11,18 @@ namespace LogBroker.Server;
 
 /// <summary>
 /// Serializes and parses peer frames. Log entries are copied once on each side: from the slice into the response, and from the received
-/// response into the append buffer. Malformed bytes only ever cause a <see cref="PeerNonsense"/>. Thread-safe.
+/// response into the append buffer. Malformed bytes only ever cause a <see cref="PeerViolation"/>. Thread-safe.
 /// </summary>
 internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
 {
     /// <summary>Called when a message's slice cannot be read to its end. The frame is then flagged and counts as lost.</summary>
-    public Action<PartitionMessage, Exception>? ItemsUnreadable { get; init; }
+    public Action<PartitionMessage, Exception>? EntriesUnreadable { get; init; }
 
     /// <inheritdoc/>
     public override int GetSize(PeerFrame frame) => frame.Kind switch
     {
         PeerFrameKind.Fetch => PeerFetchCodec.SizeOf(FetchOf(frame)),
-        PeerFrameKind.FetchAnswer => PeerFetchAnswerCodec.SizeOf(AnswerOf(frame), frame.ItemsBytes),
+        PeerFrameKind.FetchAnswer => PeerFetchAnswerCodec.SizeOf(ResponseOf(frame), frame.EntryBytes),
         PeerFrameKind.Heartbeat => PeerHeartbeatCodec.SizeOf(HeartbeatOf(frame)),
         _ => PeerFrameCodec.SizeOf(frame.Kind, frame.Body!.CalculateSize()),
     };
@@ -30,28 +30,28 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
     /// <inheritdoc/>
     public override void Serialize(PeerFrame frame, IBufferWriter<byte> output)
     {
-        if (frame.ItemsBytes == 0)
+        if (frame.EntryBytes == 0)
         {
-            WriteWithoutItems(frame, output);
+            WriteWithoutEntries(frame, output);
             return;
         }
 
         // Only the dialing side writes synchronously, and it sends no log entries.
         var message = (PartitionMessage)frame.Message!;
-        WriteAnswerHead(frame, output);
-        LeaseWriting.Write(message.Items!, output);
-        WriteAnswerTail(frame, isIntact: true, output);
+        WriteResponseHead(frame, output);
+        SliceWriting.Write(message.Items!, output);
+        WriteResponseTail(frame, isIntact: true, output);
     }
 
     /// <inheritdoc/>
     public override ValueTask SerializeAsync(PeerFrame frame, PipeWriter output, CancellationToken cancellationToken)
     {
-        if (frame.ItemsBytes > 0)
+        if (frame.EntryBytes > 0)
         {
-            return WriteWithItemsAsync(frame, output, cancellationToken);
+            return WriteWithEntriesAsync(frame, output, cancellationToken);
         }
 
-        WriteWithoutItems(frame, output);
+        WriteWithoutEntries(frame, output);
         return ValueTask.CompletedTask;
     }
 
@@ -60,13 +60,13 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
     {
         if (!PeerFrameCodec.TryOpen(body, out var kind, out var member))
         {
-            throw PeerNonsense.Because($"{body.Length} bytes that are not a frame, or a frame of an unknown kind");
+            throw PeerViolation.Because($"{body.Length} bytes that are not a frame, or a frame of an unknown kind");
         }
 
         return kind switch
         {
             PeerFrameKind.Fetch => new PeerFrame(kind, ReadFetch(member), null),
-            PeerFrameKind.FetchAnswer => new PeerFrame(kind, ReadAnswer(member), null),
+            PeerFrameKind.FetchAnswer => new PeerFrame(kind, ReadResponse(member), null),
             PeerFrameKind.Heartbeat => new PeerFrame(kind, ReadHeartbeat(member), null),
             PeerFrameKind.Hello => new PeerFrame(kind, null, Parse(Wire.Hello.Parser, member)),
             PeerFrameKind.Challenge => new PeerFrame(kind, null, Parse(Wire.Challenge.Parser, member)),
@@ -97,7 +97,7 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
     /// <inheritdoc/>
     public override void Release(PeerFrame frame) => frame.Release();
 
-    private static void WriteWithoutItems(PeerFrame frame, IBufferWriter<byte> output)
+    private static void WriteWithoutEntries(PeerFrame frame, IBufferWriter<byte> output)
     {
         switch (frame.Kind)
         {
@@ -108,8 +108,8 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
                 output.Advance(fetchBytes);
                 break;
             case PeerFrameKind.FetchAnswer:
-                WriteAnswerHead(frame, output);
-                WriteAnswerLists(frame, output);
+                WriteResponseHead(frame, output);
+                WriteResponseVoters(frame, output);
                 break;
             case PeerFrameKind.Heartbeat:
                 var heartbeat = HeartbeatOf(frame);
@@ -131,59 +131,59 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
     /// The frame's size is sent before its entries are read. If the read fails, the rest is padded with zeros and the tail flags that, so a
     /// bad sector costs one response instead of the link that all partitions share.
     /// </summary>
-    private async ValueTask WriteWithItemsAsync(PeerFrame frame, PipeWriter output, CancellationToken cancellationToken)
+    private async ValueTask WriteWithEntriesAsync(PeerFrame frame, PipeWriter output, CancellationToken cancellationToken)
     {
         var message = (PartitionMessage)frame.Message!;
-        WriteAnswerHead(frame, output);
+        WriteResponseHead(frame, output);
         bool isIntact = true;
         for (int at = 0; at < message.Items!.Length;)
         {
-            await LeaseWriting.MakeRoomAsync(output, cancellationToken);
+            await SliceWriting.FlushIfFullAsync(output, cancellationToken);
             try
             {
-                at += isIntact ? LeaseWriting.WritePiece(message.Items, at, output) : WriteZeros(message.Items.Length - at, output);
+                at += isIntact ? SliceWriting.WritePiece(message.Items, at, output) : WriteZeros(message.Items.Length - at, output);
             }
             catch (IOException e)
             {
                 isIntact = false;
-                ItemsUnreadable?.Invoke(message, e);
+                EntriesUnreadable?.Invoke(message, e);
             }
         }
 
-        WriteAnswerTail(frame, isIntact, output);
+        WriteResponseTail(frame, isIntact, output);
     }
 
     private static int WriteZeros(int bytes, IBufferWriter<byte> output)
     {
-        int count = Math.Min(LeaseWriting.PieceBytesMax, bytes);
+        int count = Math.Min(SliceWriting.PieceBytesMax, bytes);
         output.GetSpan(count)[..count].Clear();
         output.Advance(count);
         return count;
     }
 
-    private static void WriteAnswerHead(PeerFrame frame, IBufferWriter<byte> output)
+    private static void WriteResponseHead(PeerFrame frame, IBufferWriter<byte> output)
     {
-        var answer = AnswerOf(frame);
-        int bytes = PeerFetchAnswerCodec.HeadBytes(answer, frame.ItemsBytes);
-        PeerFetchAnswerCodec.WriteHead(answer, frame.ItemsBytes, output.GetSpan(bytes)[..bytes]);
+        var response = ResponseOf(frame);
+        int bytes = PeerFetchAnswerCodec.HeadBytes(response, frame.EntryBytes);
+        PeerFetchAnswerCodec.WriteHead(response, frame.EntryBytes, output.GetSpan(bytes)[..bytes]);
         output.Advance(bytes);
     }
 
-    private static void WriteAnswerTail(PeerFrame frame, bool isIntact, IBufferWriter<byte> output)
+    private static void WriteResponseTail(PeerFrame frame, bool isIntact, IBufferWriter<byte> output)
     {
-        int bytes = PeerFetchAnswerCodec.TailBytes(frame.ItemsBytes);
+        int bytes = PeerFetchAnswerCodec.TailBytes(frame.EntryBytes);
         PeerFetchAnswerCodec.WriteTail(isIntact, output.GetSpan(bytes)[..bytes]);
         output.Advance(bytes);
-        WriteAnswerLists(frame, output);
+        WriteResponseVoters(frame, output);
     }
 
-    private static void WriteAnswerLists(PeerFrame frame, IBufferWriter<byte> output)
+    private static void WriteResponseVoters(PeerFrame frame, IBufferWriter<byte> output)
     {
         if (frame.Message is PartitionMessage { Message: FetchResult { TargetLists: not null } })
         {
-            var answer = AnswerOf(frame);
-            int bytes = PeerFetchAnswerCodec.ListsBytes(answer);
-            PeerFetchAnswerCodec.WriteLists(answer, output.GetSpan(bytes)[..bytes]);
+            var response = ResponseOf(frame);
+            int bytes = PeerFetchAnswerCodec.ListsBytes(response);
+            PeerFetchAnswerCodec.WriteLists(response, output.GetSpan(bytes)[..bytes]);
             output.Advance(bytes);
         }
     }
@@ -199,7 +199,7 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
         }
         catch (InvalidProtocolBufferException)
         {
-            throw PeerNonsense.Because($"{body.Length} bytes that are not a valid {typeof(T).Name}");
+            throw PeerViolation.Because($"{body.Length} bytes that are not a valid {typeof(T).Name}");
         }
     }
 
@@ -216,7 +216,7 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
         };
     }
 
-    private static PeerFetchAnswer AnswerOf(PeerFrame frame)
+    private static PeerFetchAnswer ResponseOf(PeerFrame frame)
     {
         var message = (PartitionMessage)frame.Message!;
         var result = (FetchResult)message.Message;
@@ -249,10 +249,10 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
             heartbeat.IsLeaving)
         {
             Disk = heartbeat.Disk.Directory.Value,
-            DiskAge = heartbeat.Disk.Age,
+            DiskAge = heartbeat.Disk.Generation,
             NotedDisk = heartbeat.Noted.Disk.Directory.Value,
-            NotedAge = heartbeat.Noted.Disk.Age,
-            IsOldCopy = heartbeat.Noted.IsOldCopy,
+            NotedAge = heartbeat.Noted.Disk.Generation,
+            IsOldCopy = heartbeat.Noted.IsStale,
             Condition = (int)heartbeat.Condition,
             LaggingDigest = heartbeat.LaggingDigest,
         };
@@ -262,7 +262,7 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
     {
         if (!PeerFetchCodec.TryParse(body, out var fetch))
         {
-            throw PeerNonsense.Because($"{body.Length} bytes that are not a valid Fetch");
+            throw PeerViolation.Because($"{body.Length} bytes that are not a valid Fetch");
         }
 
         return new PartitionMessage(PeerChecks.Partition(fetch.Partition), fetch.Directory, new FetchRequest(
@@ -280,35 +280,35 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
         });
     }
 
-    private static PartitionMessage? ReadAnswer(in ReadOnlySequence<byte> body)
+    private static PartitionMessage? ReadResponse(in ReadOnlySequence<byte> body)
     {
-        if (!PeerFetchAnswerCodec.TryParse(body, out var answer, out var items, out bool isIntact))
+        if (!PeerFetchAnswerCodec.TryParse(body, out var response, out var items, out bool isIntact))
         {
-            throw PeerNonsense.Because($"{body.Length} bytes that are not a valid FetchAnswer");
+            throw PeerViolation.Because($"{body.Length} bytes that are not a valid FetchAnswer");
         }
 
-        bool mayHaveItems = (FetchOutcome)answer.Outcome is FetchOutcome.Items or FetchOutcome.Reset;
-        if (!Enum.IsDefined((FetchOutcome)answer.Outcome) || (!items.IsEmpty && !mayHaveItems))
+        bool mayHaveItems = (FetchOutcome)response.Outcome is FetchOutcome.Items or FetchOutcome.Reset;
+        if (!Enum.IsDefined((FetchOutcome)response.Outcome) || (!items.IsEmpty && !mayHaveItems))
         {
-            throw PeerNonsense.Because($"a FetchAnswer of outcome {answer.Outcome} with {items.Length} bytes of log entries");
+            throw PeerViolation.Because($"a FetchAnswer of outcome {response.Outcome} with {items.Length} bytes of log entries");
         }
 
-        if (!VoterLists.TryReadOptional(answer.TargetLists.Span, out var lists))
+        if (!VoterLists.TryReadOptional(response.TargetLists.Span, out var lists))
         {
-            throw PeerNonsense.Because($"target_lists of {answer.TargetLists.Length} bytes that are not valid voter sets");
+            throw PeerViolation.Because($"target_lists of {response.TargetLists.Length} bytes that are not valid voter sets");
         }
 
-        var message = new PartitionMessage(PeerChecks.Partition(answer.Partition), answer.Directory, new FetchResult(
-            PeerChecks.Epoch(answer.Epoch.Value),
-            (FetchOutcome)answer.Outcome,
-            PeerChecks.Position(answer.Echoed),
-            answer.RequesterDirectory,
-            PeerChecks.Position(answer.Target),
-            PeerChecks.Count(answer.Round, "round"),
-            PeerChecks.Offset(answer.HighWatermark),
-            PeerChecks.Offset(answer.LogStart),
-            answer.Readmit,
-            PeerChecks.Node(answer.Leader.Value))
+        var message = new PartitionMessage(PeerChecks.Partition(response.Partition), response.Directory, new FetchResult(
+            PeerChecks.Epoch(response.Epoch.Value),
+            (FetchOutcome)response.Outcome,
+            PeerChecks.Position(response.Echoed),
+            response.RequesterDirectory,
+            PeerChecks.Position(response.Target),
+            PeerChecks.Count(response.Round, "round"),
+            PeerChecks.Offset(response.HighWatermark),
+            PeerChecks.Offset(response.LogStart),
+            response.Readmit,
+            PeerChecks.Node(response.Leader.Value))
         {
             TargetLists = lists,
         });
@@ -317,14 +317,14 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
             return message;
         }
 
-        return isIntact ? message with { Received = BatchBuffer.CopyOf(items), AppendedMs = Math.Max(0, answer.AppendedMs) } : null;
+        return isIntact ? message with { Received = BatchBuffer.CopyOf(items), AppendedMs = Math.Max(0, response.AppendedMs) } : null;
     }
 
     private static Heartbeat ReadHeartbeat(in ReadOnlySequence<byte> body)
     {
         if (!PeerHeartbeatCodec.TryParse(body, out var heartbeat))
         {
-            throw PeerNonsense.Because($"{body.Length} bytes that are not a valid Heartbeat");
+            throw PeerViolation.Because($"{body.Length} bytes that are not a valid Heartbeat");
         }
 
         return new Heartbeat(
@@ -335,9 +335,9 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
             (int)PeerChecks.Count(heartbeat.LedCount, "led_count"),
             heartbeat.IsLeaving)
         {
-            Disk = new DiskAge(new DirectoryId(heartbeat.Disk), PeerChecks.Count(heartbeat.DiskAge, "disk_age")),
+            Disk = new DiskGeneration(new DirectoryId(heartbeat.Disk), PeerChecks.Count(heartbeat.DiskAge, "disk_age")),
             Noted = new DiskNote(
-                new DiskAge(new DirectoryId(heartbeat.NotedDisk), PeerChecks.Count(heartbeat.NotedAge, "noted_age")),
+                new DiskGeneration(new DirectoryId(heartbeat.NotedDisk), PeerChecks.Count(heartbeat.NotedAge, "noted_age")),
                 heartbeat.IsOldCopy),
             Condition = (NodeCondition)Math.Clamp(heartbeat.Condition, 0, (int)NodeCondition.Sick),
             LaggingDigest = heartbeat.LaggingDigest,

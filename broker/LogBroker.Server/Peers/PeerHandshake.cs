@@ -34,7 +34,7 @@ internal sealed class PeerHandshake(
         string? address = NodeOf(claimed) is { Address.Length: > 0 } known ? known.Address : null;
         if (tls is not null && PeerTls.ProblemOf(tls, claimed, address) is { } problem)
         {
-            throw PeerRefusals.Unproven(problem);
+            throw PeerRefusals.Unauthenticated(problem);
         }
 
         var secret = SecretFor(claimed, hello.Reads, tls is not null);
@@ -65,15 +65,15 @@ internal sealed class PeerHandshake(
             allowCards();
             var own = isProven ? receiver.Card : new PeerCard("", receiver.Card.Roster?.ForStranger(claimed));
             await WriteAsync(responses, own, cancellationToken);
-            card = RosterTranslation.ToCard(await NextAsync<Wire.Card>(requests, cancellationToken), there.Cluster);
+            card = MemberListTranslation.ToCard(await NextAsync<Wire.Card>(requests, cancellationToken), there.Cluster);
         }
 
-        if (receiver.Meet(there.Identity, isProven ? card : PeerCard.Blank) is { } refusal)
+        if (receiver.OnHandshake(there.Identity, isProven ? card : PeerCard.Blank) is { } refusal)
         {
             throw PeerRefusals.NoMember(refusal);
         }
 
-        return isProven ? there : throw PeerRefusals.Unproven(
+        return isProven ? there : throw PeerRefusals.Unauthenticated(
             $"node {self.Node} does not know the address of node {claimed} yet, and its certificate names only a host");
     }
 
@@ -121,9 +121,9 @@ internal sealed class PeerHandshake(
         await requests.WriteAsync(new PeerFrame(PeerFrameKind.Proof, null, proof), WriteHint.Flush, cancellationToken);
         bool tradesCards = TradesCards(there.Reads);
         var card = tradesCards
-            ? RosterTranslation.ToCard(await NextAsync<Wire.Card>(responses, cancellationToken), there.Cluster)
+            ? MemberListTranslation.ToCard(await NextAsync<Wire.Card>(responses, cancellationToken), there.Cluster)
             : PeerCard.Blank;
-        string? refusal = receiver.Meet(there.Identity, card);
+        string? refusal = receiver.OnHandshake(there.Identity, card);
         if (tradesCards)
         {
             // Also to one that is refused: that is how a removed node learns it.
@@ -138,14 +138,14 @@ internal sealed class PeerHandshake(
     public RpcException Unknown(NodeId node) => PeerRefusals.Unknown(node, self.Node, peers().Select(n => n.Node).Append(self.Node));
 
     private static ValueTask WriteAsync(IAsyncStreamWriter<PeerFrame> frames, PeerCard card, CancellationToken cancellationToken) =>
-        frames.WriteAsync(new PeerFrame(PeerFrameKind.Card, null, RosterTranslation.ToWire(card)), WriteHint.Flush, cancellationToken);
+        frames.WriteAsync(new PeerFrame(PeerFrameKind.Card, null, MemberListTranslation.ToWire(card)), WriteHint.Flush, cancellationToken);
 
     private static async ValueTask<T> NextAsync<T>(IAsyncStreamReader<PeerFrame> frames, CancellationToken cancellationToken)
         where T : class, IMessage
     {
         if (!await frames.MoveNext(cancellationToken))
         {
-            throw PeerRefusals.Unproven($"the stream ended where a {typeof(T).Name} was due");
+            throw PeerRefusals.Unauthenticated($"the stream ended where a {typeof(T).Name} was due");
         }
 
         var frame = frames.Current;
@@ -155,7 +155,8 @@ internal sealed class PeerHandshake(
         }
 
         frame.Release();
-        throw PeerRefusals.Unproven($"a {frame.Kind} frame came where a {typeof(T).Name} was due: nothing is accepted before a proof");
+        throw PeerRefusals.Unauthenticated(
+            $"a {frame.Kind} frame came where a {typeof(T).Name} was due: nothing is accepted before a proof");
     }
 
     private static ByteString OptionalId(ClusterId? id) => id is { } some ? PeerTranslation.ToWire(some.Value) : ByteString.Empty;
@@ -168,7 +169,7 @@ internal sealed class PeerHandshake(
         }
 
         var there = PeerFacts.Of(hello);
-        if (hello.DialedNodeId != self.Node.Value && !(there.IsVisitor && TradesCards(there.Reads)))
+        if (hello.DialedNodeId != self.Node.Value && !(there.IsDiscovery && TradesCards(there.Reads)))
         {
             throw PeerRefusals.OtherNode(new NodeId(hello.DialedNodeId), self.Node);
         }
@@ -186,7 +187,7 @@ internal sealed class PeerHandshake(
     /// <summary>An empty directory must not join under the id of a node that lives.</summary>
     private void CheckVisitor(PeerFacts there)
     {
-        if (there.IsVisitor && NodeOf(there.Identity.Node)?.OtherDirectory(there.Identity.Directory) is { } other)
+        if (there.IsDiscovery && NodeOf(there.Identity.Node)?.OtherDirectory(there.Identity.Directory) is { } other)
         {
             throw PeerRefusals.Duplicate(there.Identity.Node, other, there.Identity.Directory);
         }
@@ -202,7 +203,8 @@ internal sealed class PeerHandshake(
     /// <summary>The secret of a handshake, or null. Older versions neither send nor accept its proof over TLS.</summary>
     private PeerSecret? SecretFor(NodeId node, IReadOnlyCollection<string> reads, bool hasTls) =>
         !hasTls || BothRead(ClusterFeature.PeerSecretOverTls, reads) ? settings.Secret?.Newest()
-        : settings is { Secret: not null, Tls: { Mode: PeerTlsMode.Require } tls } && tls.AllProveSecret() ? throw PeerRefusals.Unproven(
+        : settings is { Secret: not null, Tls: { Mode: PeerTlsMode.Require } tls } && tls.AllProveSecret()
+            ? throw PeerRefusals.Unauthenticated(
             $"node {node} is too old to prove the peer secret over TLS: upgrade it, or start node {self.Node} with --peer-tls prefer")
         : null;
 
@@ -229,17 +231,19 @@ internal sealed class PeerHandshake(
 
         if (due.IsEmpty && !given.IsEmpty)
         {
-            throw PeerRefusals.Unproven($"node {node} proves a peer secret, and node {self.Node} has none: give it --peer-secret-file");
+            throw PeerRefusals.Unauthenticated(
+                $"node {node} proves a peer secret, and node {self.Node} has none: give it --peer-secret-file");
         }
 
         if (!due.IsEmpty && given.IsEmpty)
         {
-            throw PeerRefusals.Unproven($"node {node} proves no peer secret, and node {self.Node} has one: give it --peer-secret-file");
+            throw PeerRefusals.Unauthenticated(
+                $"node {node} proves no peer secret, and node {self.Node} has one: give it --peer-secret-file");
         }
 
         if (!CryptographicOperations.FixedTimeEquals(given.Span, due.Span))
         {
-            throw PeerRefusals.Unproven($"node {node} has another peer secret than node {self.Node}");
+            throw PeerRefusals.Unauthenticated($"node {node} has another peer secret than node {self.Node}");
         }
     }
 }

@@ -17,7 +17,7 @@ internal enum LinkSide
 
 /// <summary>
 /// An authenticated stream to one peer, with its outbox, writer and reader. Failure policy: any failure ends only this link; queued frames
-/// are released and lost. The reader task delivers messages; <see cref="Post"/> and <see cref="Cut"/> are thread-safe.
+/// are released and lost. The reader task delivers messages; <see cref="Post"/> and <see cref="Close"/> are thread-safe.
 /// </summary>
 internal sealed class PeerLink
 {
@@ -32,7 +32,7 @@ internal sealed class PeerLink
     /// </summary>
     private readonly CancellationTokenSource _unread;
     private readonly Action<PeerLink, ClusterId> _joined;
-    private RpcException? _cut;
+    private RpcException? _closeReason;
 
     public PeerLink(
         LinkSide side, PeerFacts peer, PeerTransportSettings settings, IPeerReceiver receiver, Action<PeerLink, ClusterId> joined)
@@ -61,27 +61,27 @@ internal sealed class PeerLink
     public IReadOnlyCollection<string> Reads { get; }
 
     /// <summary>Bytes of log entries queued for writing.</summary>
-    public long ItemsBytes => _outbox.ItemsBytes;
+    public long EntryBytes => _outbox.EntryBytes;
 
     /// <summary>True until the link is closed or lost.</summary>
     public bool IsOpen => !_ended.IsCancellationRequested;
 
     /// <summary>Why this end closed the link, or null if it did not.</summary>
-    public RpcException? CutBecause => Volatile.Read(ref _cut);
+    public RpcException? CloseReason => Volatile.Read(ref _closeReason);
 
     /// <summary>Queues a frame; the link takes ownership.</summary>
     public void Post(PeerFrame frame)
     {
         if (!_outbox.TryAdd(frame))
         {
-            Cut(PeerRefusals.Overflow(Peer.Node, _settings.MessagesMax));
+            Close(PeerRefusals.Overflow(Peer.Node, _settings.MessagesMax));
         }
     }
 
     /// <summary>Closes the link; the first reason is kept.</summary>
-    public void Cut(RpcException because)
+    public void Close(RpcException because)
     {
-        if (Interlocked.CompareExchange(ref _cut, because, null) is null)
+        if (Interlocked.CompareExchange(ref _closeReason, because, null) is null)
         {
             End();
         }
@@ -148,10 +148,10 @@ internal sealed class PeerLink
     {
         if (frame.Message is { } message)
         {
-            if (frame.IsAnswer != (Side is LinkSide.Dialed))
+            if (frame.IsResponse != (Side is LinkSide.Dialed))
             {
                 frame.Release();
-                throw PeerNonsense.Because($"a {frame.Kind} frame in the wrong direction");
+                throw PeerViolation.Because($"a {frame.Kind} frame in the wrong direction");
             }
 
             _receiver.Received(Peer, message);
@@ -163,7 +163,7 @@ internal sealed class PeerLink
         }
         else if (frame.Kind is not PeerFrameKind.FetchAnswer)
         {
-            throw PeerNonsense.Because($"a {frame.Kind} frame after the handshake");
+            throw PeerViolation.Because($"a {frame.Kind} frame after the handshake");
         }
     }
 
@@ -174,9 +174,9 @@ internal sealed class PeerLink
         {
             while (_outbox.TryTake(out var frame))
             {
-                int itemsBytes = frame.ItemsBytes;
+                int entryBytes = frame.EntryBytes;
                 await output.WriteAsync(frame, WriteHint.Buffer, token);
-                if (_outbox.Written(itemsBytes, _settings.ItemsBytesMax))
+                if (_outbox.Written(entryBytes, _settings.EntryBytesMax))
                 {
                     _receiver.Drained(Peer.Node);
                 }

@@ -10,14 +10,14 @@ internal static partial class PeerLog
     /// <summary>Sanitizes text from a peer for the log: printable ASCII, bounded length.</summary>
     public static string Plain(string text)
     {
-        bool isCut = text.Length > TextCharsMax;
-        return string.Create(isCut ? TextCharsMax : text.Length, text, static (plain, given) =>
+        bool isTruncated = text.Length > TextCharsMax;
+        return string.Create(isTruncated ? TextCharsMax : text.Length, text, static (plain, given) =>
         {
             for (int i = 0; i < plain.Length; i++)
             {
                 plain[i] = given[i] is >= ' ' and <= '~' ? given[i] : '?';
             }
-        }) + (isCut ? "…" : "");
+        }) + (isTruncated ? "…" : "");
     }
 
     [LoggerMessage(1050, LogLevel.Information, "Accepting peers on {Address}; dialing {Peers}")]
@@ -33,7 +33,7 @@ internal static partial class PeerLog
 
     [LoggerMessage(1066, LogLevel.Warning,
         "Cluster discovery at {Address} failed: {Why} ({Suppressed} more attempts since the last such line)")]
-    public static partial void VisitFailed(ILogger logger, string address, string why, long suppressed);
+    public static partial void DiscoveryFailed(ILogger logger, string address, string why, long suppressed);
 
     [LoggerMessage(1051, LogLevel.Information, "Link to node {Node} at {Address} is up")]
     public static partial void Dialed(ILogger logger, int node, string address);
@@ -66,7 +66,7 @@ internal static partial class PeerLog
 
     [LoggerMessage(1058, LogLevel.Warning,
         "Node {Node} at {Address} violated the protocol and was disconnected: {What} ({Suppressed} more times since the last such line)")]
-    public static partial void Nonsense(ILogger logger, int node, string address, string what, long suppressed);
+    public static partial void Violation(ILogger logger, int node, string address, string what, long suppressed);
 
     [LoggerMessage(1059, LogLevel.Warning,
         "Could not read log entries of partition {Partition} for a follower ({Suppressed} more since the last such line)")]

@@ -41,7 +41,7 @@ internal sealed class PeerNode(ClusterNode node, PeerTransportSettings settings)
     public PeriodicLine Refused { get; } = new(settings.LogPeriod, settings.Time);
 
     /// <summary>Rate-limits log lines about protocol violations.</summary>
-    public PeriodicLine Nonsense { get; } = new(settings.LogPeriod, settings.Time);
+    public PeriodicLine Violations { get; } = new(settings.LogPeriod, settings.Time);
 
     /// <summary>Completes when the peer dials this node. That proves it is up, so the dial backoff can end.</summary>
     public Task NextAccepted => Volatile.Read(ref _nextAccepted).Task;
@@ -83,7 +83,7 @@ internal sealed class PeerNode(ClusterNode node, PeerTransportSettings settings)
 
             if (_stoppedBecause is not null)
             {
-                link.Cut(_stoppedBecause);
+                link.Close(_stoppedBecause);
                 return null;
             }
 
@@ -91,7 +91,7 @@ internal sealed class PeerNode(ClusterNode node, PeerTransportSettings settings)
             if (older is not null)
             {
                 receiver.LinkDown(Node, isGone: false);
-                older.Cut(PeerRefusals.Replaced());
+                older.Close(PeerRefusals.Replaced());
             }
 
             receiver.LinkUp(link.Peer);
@@ -133,7 +133,7 @@ internal sealed class PeerNode(ClusterNode node, PeerTransportSettings settings)
 
         foreach (var link in links)
         {
-            link.Cut(because);
+            link.Close(because);
         }
 
         _ = _stopped.CancelAsync(); // not on this thread, which may be the broker's

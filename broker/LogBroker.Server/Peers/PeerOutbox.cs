@@ -16,15 +16,15 @@ internal sealed class PeerOutbox(int messagesMax)
     private readonly Queue<PeerFrame> _heavy = new();
     private TaskCompletionSource? _wanted;
     private bool _isClosed;
-    private long _itemsBytes;
+    private long _entryBytes;
 
     /// <summary>Bytes of log entries queued and not yet written.</summary>
-    public long ItemsBytes => Interlocked.Read(ref _itemsBytes);
+    public long EntryBytes => Interlocked.Read(ref _entryBytes);
 
     /// <summary>Adds a frame and takes ownership of it. False when the queue is full: the link must be closed.</summary>
     public bool TryAdd(PeerFrame frame)
     {
-        int bytes = frame.ItemsBytes;
+        int bytes = frame.EntryBytes;
         TaskCompletionSource? wanted = null;
         bool isAdded = false;
         bool isClosed;
@@ -34,7 +34,7 @@ internal sealed class PeerOutbox(int messagesMax)
             if (!isClosed && _light.Count + _heavy.Count < messagesMax)
             {
                 isAdded = true;
-                _itemsBytes += bytes;
+                _entryBytes += bytes;
                 (bytes > 0 ? _heavy : _light).Enqueue(frame);
                 (wanted, _wanted) = (_wanted, null);
             }
@@ -85,11 +85,11 @@ internal sealed class PeerOutbox(int messagesMax)
 
     /// <summary>
     /// Records written bytes of log entries. True when senders may resume: the backlog is empty, or has just dropped below half of
-    /// <paramref name="itemsBytesMax"/> or below an eighth of it, the limit for replicas that are catching up.
+    /// <paramref name="entryBytesMax"/> or below an eighth of it, the limit for replicas that are catching up.
     /// </summary>
-    public bool Written(int itemsBytes, long itemsBytesMax)
+    public bool Written(int entryBytes, long entryBytesMax)
     {
-        if (itemsBytes == 0)
+        if (entryBytes == 0)
         {
             return false;
         }
@@ -101,10 +101,10 @@ internal sealed class PeerOutbox(int messagesMax)
                 return false;
             }
 
-            long before = _itemsBytes;
-            _itemsBytes -= itemsBytes;
-            Invariant.Require(_itemsBytes >= 0);
-            return _itemsBytes == 0 || IsPassed(itemsBytesMax / 2, before, _itemsBytes) || IsPassed(itemsBytesMax / 8, before, _itemsBytes);
+            long before = _entryBytes;
+            _entryBytes -= entryBytes;
+            Invariant.Require(_entryBytes >= 0);
+            return _entryBytes == 0 || IsPassed(entryBytesMax / 2, before, _entryBytes) || IsPassed(entryBytesMax / 8, before, _entryBytes);
         }
     }
 
@@ -112,7 +112,7 @@ internal sealed class PeerOutbox(int messagesMax)
     public bool Close()
     {
         PeerFrame[] dropped;
-        bool hadItems;
+        bool hadEntries;
         TaskCompletionSource? wanted;
         lock (_lock)
         {
@@ -125,8 +125,8 @@ internal sealed class PeerOutbox(int messagesMax)
             dropped = [.. _light, .. _heavy];
             _light.Clear();
             _heavy.Clear();
-            hadItems = _itemsBytes > 0;
-            _itemsBytes = 0;
+            hadEntries = _entryBytes > 0;
+            _entryBytes = 0;
             (wanted, _wanted) = (_wanted, null);
         }
 
@@ -136,7 +136,7 @@ internal sealed class PeerOutbox(int messagesMax)
             frame.Release();
         }
 
-        return hadItems;
+        return hadEntries;
     }
 
     private static bool IsPassed(long mark, long before, long after) => before >= mark && after < mark;

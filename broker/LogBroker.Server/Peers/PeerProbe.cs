@@ -32,10 +32,10 @@ internal static class PeerProbe
         {
             for (var pause = PauseMin; ; pause *= 2)
             {
-                var answer = await AskAsync(new DnsEndPoint(at.Host, at.Port), timeout.Token);
-                if (answer is not Answer.Unclear)
+                var response = await ProbeAsync(new DnsEndPoint(at.Host, at.Port), timeout.Token);
+                if (response is not Answer.Unclear)
                 {
-                    return answer is Answer.Refused;
+                    return response is Answer.Refused;
                 }
 
                 await Task.Delay(pause, timeout.Token);
@@ -47,7 +47,7 @@ internal static class PeerProbe
         }
     }
 
-    private static async Task<Answer> AskAsync(DnsEndPoint at, CancellationToken cancellationToken)
+    private static async Task<Answer> ProbeAsync(DnsEndPoint at, CancellationToken cancellationToken)
     {
         try
         {

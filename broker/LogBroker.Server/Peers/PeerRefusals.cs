@@ -26,7 +26,7 @@ internal static class PeerRefusals
     public static RpcException NoMember(string why) => Precondition(why);
 
     /// <summary>The cluster uses a feature that a node does not support.</summary>
-    public static RpcException Unread(NodeId node, string feature) => Precondition(
+    public static RpcException Unsupported(NodeId node, string feature) => Precondition(
         $"node {node} runs a version that does not support the feature {feature}, which the cluster uses: "
         + "start the version that the other nodes run");
 
@@ -35,7 +35,7 @@ internal static class PeerRefusals
         $"node id {node} is used twice: by data directory {there}, which has a link, and by data directory {here}");
 
     /// <summary>Authentication is missing or has failed.</summary>
-    public static RpcException Unproven(string what) => new(new Status(StatusCode.PermissionDenied, what));
+    public static RpcException Unauthenticated(string what) => new(new Status(StatusCode.PermissionDenied, what));
 
     /// <summary>The node is not ready for links.</summary>
     public static RpcException NotReady(string why) => new(new Status(StatusCode.Unavailable, why));

@@ -12,13 +12,13 @@ namespace LogBroker.Server;
 internal sealed class PeerService(PeerTransportSettings settings, PeerFrameMarshaller marshaller, ILogger log)
 {
     private readonly PeriodicLine _refused = new(settings.LogPeriod, settings.Time);
-    private volatile PeerSwitchboard? _board;
+    private volatile PeerConnections? _connections;
 
     /// <summary>Registers the method.</summary>
     public void AddTo(GrpcServices services) => services.Duplex(PeerMethods.Link(marshaller), LinkAsync);
 
     /// <summary>Starts accepting links.</summary>
-    public void Open(PeerSwitchboard board) => _board = board;
+    public void Open(PeerConnections connections) => _connections = connections;
 
     private async Task LinkAsync(
         Grpc.Core.IAsyncStreamReader<PeerFrame> requests,
@@ -26,32 +26,32 @@ internal sealed class PeerService(PeerTransportSettings settings, PeerFrameMarsh
         ServerCallContext context)
     {
         var stream = new AcceptedStream(requests, responses, context);
-        if (_board is not { } board)
+        if (_connections is not { } connections)
         {
             throw PeerRefusals.NotReady($"node {settings.Self} is starting");
         }
 
-        if (await HandshakeAsync(board, stream, context) is not var (node, link))
+        if (await HandshakeAsync(connections, stream, context) is not var (node, link))
         {
             return; // a discovery handshake
         }
 
         PeerLog.Accepted(log, link.Peer.Node.Value, context.Peer);
         var end = await link.RunAsync(stream, stream);
-        board.LostInBackground(node, link, end);
-        if (link.CutBecause is { } because)
+        connections.LostInBackground(node, link, end);
+        if (link.CloseReason is { } because)
         {
             throw because;
         }
 
-        if (end is RpcException nonsense)
+        if (end is RpcException violation)
         {
-            throw nonsense;
+            throw violation;
         }
     }
 
     private async ValueTask<(PeerNode Node, PeerLink Link)?> HandshakeAsync(
-        PeerSwitchboard board, AcceptedStream stream, ServerCallContext context)
+        PeerConnections connections, AcceptedStream stream, ServerCallContext context)
     {
         using var time = new CancellationTokenSource(settings.HandshakeTime, settings.Time);
         using var any = CancellationTokenSource.CreateLinkedTokenSource(time.Token, context.CancellationToken, context.Stopping);
@@ -61,42 +61,42 @@ internal sealed class PeerService(PeerTransportSettings settings, PeerFrameMarsh
             context.ReceiveBytesMax = settings.HandshakeFrameBytesMax;
             var tls = Grpc.Core.ServerCallContextExtensions.GetHttpContext(context).Features.Get<TlsPeer>();
             void AllowAll() => context.ReceiveBytesMax = settings.RequestBytesMax;
-            var facts = await board.Handshake.AcceptAsync(stream, stream, tls, AllowAll, any.Token);
+            var facts = await connections.Handshake.AcceptAsync(stream, stream, tls, AllowAll, any.Token);
             AllowAll();
-            if (!facts.IsVisitor)
+            if (!facts.IsDiscovery)
             {
-                var node = board.NodeOf(facts.Identity.Node) ?? throw board.Handshake.Unknown(facts.Identity.Node);
-                made = (node, board.Up(node, LinkSide.Accepted, facts));
+                var node = connections.NodeOf(facts.Identity.Node) ?? throw connections.Handshake.Unknown(facts.Identity.Node);
+                made = (node, connections.Up(node, LinkSide.Accepted, facts));
             }
 
-            await stream.WriteAsync(PeerSwitchboard.Accepted, WriteHint.Flush, any.Token);
+            await stream.WriteAsync(PeerConnections.Accepted, WriteHint.Flush, any.Token);
             return made;
         }
         catch (Exception e)
         {
             if (made is { } lost)
             {
-                board.LostInBackground(lost.Node, lost.Link, e);
+                connections.LostInBackground(lost.Node, lost.Link, e);
             }
 
-            var told = e switch
+            var status = e switch
             {
                 RpcException rpc => rpc.Status,
                 OperationCanceledException when time.IsCancellationRequested => new Status(
                     StatusCode.DeadlineExceeded, $"no handshake within {settings.HandshakeTime.TotalSeconds} s"),
                 _ => (Status?)null,
             };
-            if (told is null)
+            if (status is null)
             {
                 throw;
             }
 
             if (_refused.TryTake(out long more))
             {
-                PeerLog.Refused(log, context.Peer, PeerLog.Plain(told.Value.Detail), more);
+                PeerLog.Refused(log, context.Peer, PeerLog.Plain(status.Value.Detail), more);
             }
 
-            throw new RpcException(told.Value);
+            throw new RpcException(status.Value);
         }
     }
 }

@@ -46,7 +46,7 @@ internal sealed record PeerTls(TlsCertificates Certificates, PeerTlsMode Mode)
                 // The node id is checked below instead of the standard host name check.
                 var peer = new TlsPeer();
                 errors &= ~SslPolicyErrors.RemoteCertificateNameMismatch;
-                peer.Shows(certificate as X509Certificate2, chain, errors, Certificates.Revocations);
+                peer.OnHandshake(certificate as X509Certificate2, chain, errors, Certificates.Revocations);
                 NodeId meant = node == NodeId.None && peer.Certificate is { } shown ? CertificateChecks.NodeOf(shown) ?? node : node;
                 return ProblemOf(peer, meant, address) is { } problem ? throw new AuthenticationException(problem) : true;
             },

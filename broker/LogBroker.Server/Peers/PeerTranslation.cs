@@ -41,7 +41,7 @@ internal static class PeerTranslation
         }),
         ClusterOffered offered => new PeerFrame(PeerFrameKind.ClusterOffered, message, ToWire(offered)),
         NodeRegistration registration => new PeerFrame(PeerFrameKind.Registration, message, ToWire(registration.Node)),
-        RosterTold told => new PeerFrame(PeerFrameKind.Roster, message, RosterTranslation.ToWire(told.Roster)),
+        RosterTold told => new PeerFrame(PeerFrameKind.Roster, message, MemberListTranslation.ToWire(told.Roster)),
         VotersTold told => new PeerFrame(PeerFrameKind.VotersTold, message, MoveTranslation.ToWire(told)),
         LoadsAsked asked => new PeerFrame(
             PeerFrameKind.LoadsAsked, message, new Wire.LoadsAsked { Round = asked.Round, OnlyMoving = asked.OnlyMoving }),
@@ -52,7 +52,7 @@ internal static class PeerTranslation
     };
 
     /// <summary>The message of a rare frame.</summary>
-    /// <exception cref="Rpc.RpcException">A <see cref="PeerNonsense"/>.</exception>
+    /// <exception cref="Rpc.RpcException">A <see cref="PeerViolation"/>.</exception>
     public static PeerMessage ToMessage(IMessage body) => body switch
     {
         Wire.Replica replica => new PartitionMessage(
@@ -73,17 +73,17 @@ internal static class PeerTranslation
         Wire.OffsetsTopicAsked => new OffsetsTopicAsked(),
         Wire.FeatureAsked asked => new FeatureAsked(
             ClusterFeatureName.Find(asked.Feature)
-                ?? throw PeerNonsense.Because($"the feature {PeerChecks.Text(asked.Feature, "feature")}")),
+                ?? throw PeerViolation.Because($"the feature {PeerChecks.Text(asked.Feature, "feature")}")),
         Wire.FormingAnswered answered => new FormingAnswered(answered.Empty, OptionalCluster(answered.ClusterId)),
         Wire.ClusterOffered offered => ToMessage(offered),
         Wire.Registration registration => new NodeRegistration(ToMessage(registration)),
-        Wire.Roster roster => new RosterTold(RosterTranslation.ToRoster(roster)),
+        Wire.Roster roster => new RosterTold(MemberListTranslation.ToRoster(roster)),
         Wire.VotersTold told => MoveTranslation.ToMessage(told),
         Wire.LoadsAsked asked => new LoadsAsked(asked.Round, asked.OnlyMoving),
         Wire.RecoveryReport report when RecoveryMessages.IsValid(report) => new RecoveryReported(report),
         Wire.RecoveryDecision decision when RecoveryMessages.IsValid(decision) => new RecoveryDecided(decision),
         Wire.LoadsTold told => MoveTranslation.ToMessage(told),
-        _ => throw PeerNonsense.Because($"a {body.Descriptor.Name}, which is not a valid peer message"),
+        _ => throw PeerViolation.Because($"a {body.Descriptor.Name}, which is not a valid peer message"),
     };
 
     /// <summary>An id as bytes.</summary>
@@ -95,18 +95,18 @@ internal static class PeerTranslation
     }
 
     /// <summary>Reads a required id.</summary>
-    /// <exception cref="Rpc.RpcException">A <see cref="PeerNonsense"/>.</exception>
+    /// <exception cref="Rpc.RpcException">A <see cref="PeerViolation"/>.</exception>
     public static Guid Id(ByteString bytes, string field) => bytes.Length == IdBytes
         ? new Guid(bytes.Span, bigEndian: true)
-        : throw PeerNonsense.Because($"{field} of {bytes.Length} bytes");
+        : throw PeerViolation.Because($"{field} of {bytes.Length} bytes");
 
     /// <summary>A cluster id, or null when there is none.</summary>
-    /// <exception cref="Rpc.RpcException">A <see cref="PeerNonsense"/>.</exception>
+    /// <exception cref="Rpc.RpcException">A <see cref="PeerViolation"/>.</exception>
     public static ClusterId? OptionalCluster(ByteString bytes) =>
         bytes.IsEmpty ? null : new ClusterId(Id(bytes, "cluster_id"));
 
     /// <summary>A partition by id.</summary>
-    /// <exception cref="Rpc.RpcException">A <see cref="PeerNonsense"/>.</exception>
+    /// <exception cref="Rpc.RpcException">A <see cref="PeerViolation"/>.</exception>
     public static PartitionId Partition(ByteString topic, int index) =>
         PeerChecks.Partition(new PartitionId(new TopicId(Id(topic, "topic_id")), index));
 
@@ -180,7 +180,7 @@ internal static class PeerTranslation
         {
             HighWatermark = PeerChecks.Offset(new Offset(replica.EndEpoch.HighWatermark)),
         },
-        _ => throw PeerNonsense.Because("a Replica frame without a message"),
+        _ => throw PeerViolation.Because("a Replica frame without a message"),
     };
 
     private static Wire.Led ToWire(LedPartitions led)
@@ -247,11 +247,11 @@ internal static class PeerTranslation
     private static Wire.ClusterOffered ToWire(ClusterOffered offered) => new()
     {
         ClusterId = ToWire(offered.Cluster.Value),
-        FormedWith = { offered.FormedWith.Select(v => RosterTranslation.ToWire(v.Node, v.Directory)) },
+        FormedWith = { offered.FormedWith.Select(v => MemberListTranslation.ToWire(v.Node, v.Directory)) },
     };
 
     private static ClusterOffered ToMessage(Wire.ClusterOffered offered) => new(
-        new ClusterId(Id(offered.ClusterId, "cluster_id")), RosterTranslation.ToVoters(offered.FormedWith));
+        new ClusterId(Id(offered.ClusterId, "cluster_id")), MemberListTranslation.ToVoters(offered.FormedWith));
 
     private static Wire.Registration ToWire(NodeRecord node) => new()
     {

@@ -32,7 +32,7 @@ internal sealed record PeerTransportSettings
     public IReadOnlyList<ClusterFeature> Reads { get; init; } = ClusterFeatureName.All;
 
     /// <summary>The limit that senders observe for bytes of log entries in flight to one peer; decides when they may resume.</summary>
-    public long ItemsBytesMax { get; init; } = 16L * 1024 * 1024;
+    public long EntryBytesMax { get; init; } = 16L * 1024 * 1024;
 
     /// <summary>The maximum number of queued messages on one link; one more closes it.</summary>
     public int MessagesMax { get; init; } = 100_000;
@@ -44,7 +44,7 @@ internal sealed record PeerTransportSettings
     public int RequestBytesMax { get; init; } = 16 * 1024 * 1024;
 
     /// <summary>The largest response, in bytes: a batch of maximum size and its envelope.</summary>
-    public int AnswerBytesMax { get; init; } = Limits.RequestBytesMax;
+    public int ResponseBytesMax { get; init; } = Limits.RequestBytesMax;
 
     /// <summary>The connect timeout.</summary>
     public TimeSpan ConnectTime { get; init; } = TimeSpan.FromSeconds(1);

@@ -8,10 +8,10 @@ namespace LogBroker.Server;
 internal static class PeerWiring
 {
     /// <summary>Three times the redial backoff of added nodes, at 50 ms per tick.</summary>
-    private const int FormingWaitTicks = 15;
+    private const int BootstrapWaitTicks = 15;
 
     /// <summary>Three seconds: a one-node cluster is meant to grow, and losing one data directory would bootstrap it again.</summary>
-    private const int FormingWaitTicksOfOne = 60;
+    private const int SingleBootstrapWaitTicks = 60;
 
     /// <summary>How the broker takes part in the cluster, or null for a single node.</summary>
     /// <param name="options">The configuration.</param>
@@ -24,7 +24,7 @@ internal static class PeerWiring
             Join = cluster.Join,
             MetadataVoters = (int)options.Config.Number(ClusterKeys.MetadataVoters),
             AutoBalance = options.Config.Number(ClusterKeys.AutoBalance) != 0,
-            FormingWaitTicks = cluster.Nodes.Count == 1 ? FormingWaitTicksOfOne : FormingWaitTicks,
+            FormingWaitTicks = cluster.Nodes.Count == 1 ? SingleBootstrapWaitTicks : BootstrapWaitTicks,
             Removed = removed,
             ClientAddress = clientAddress,
             Rack = options.Config.Text(ConfigTable.NodeRack),
@@ -33,7 +33,7 @@ internal static class PeerWiring
 
     /// <summary>Creates the transport and binds its port, or returns the bind error. Both are null for a single node.</summary>
     public static async Task<(GrpcPeerTransport? Transport, ConfigFault? Fault)> ListenAsync(
-        BrokerOptions options, ClusterSettings? settings, Gatekeeper gate, ILoggerFactory loggers, ILogger log)
+        BrokerOptions options, ClusterSettings? settings, Authenticator gate, ILoggerFactory loggers, ILogger log)
     {
         if (options.Cluster is not { } cluster || settings is null)
         {
@@ -42,7 +42,7 @@ internal static class PeerWiring
 
         foreach (string warning in cluster.Warnings)
         {
-            Log.Unwise(log, warning);
+            Log.ConfigWarning(log, warning);
         }
 
         var transport = new GrpcPeerTransport(
@@ -56,7 +56,7 @@ internal static class PeerWiring
                     ? new PeerTls(gate.PeerCertificates!, mode) { AllProveSecret = () => gate.PeersProveSecretOverTls }
                     : null,
                 IsLoopbackOnly = cluster.IsLoopbackOnly,
-                ItemsBytesMax = settings.PeerBytesMax,
+                EntryBytesMax = settings.PeerBytesMax,
                 Reads = settings.Reads,
             },
             loggers);

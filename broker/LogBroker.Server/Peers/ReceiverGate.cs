@@ -10,7 +10,7 @@ internal sealed class ReceiverGate(IPeerReceiver receiver, CancellationToken sto
     public PeerCard Card => receiver.Card;
 
     /// <inheritdoc/>
-    public string? Meet(PeerIdentity peer, PeerCard card) => stop.IsCancellationRequested ? null : receiver.Meet(peer, card);
+    public string? OnHandshake(PeerIdentity peer, PeerCard card) => stop.IsCancellationRequested ? null : receiver.OnHandshake(peer, card);
 
     /// <inheritdoc/>
     public void Received(PeerIdentity from, PeerMessage message)

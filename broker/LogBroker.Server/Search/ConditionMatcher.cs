@@ -13,10 +13,10 @@ internal sealed class ConditionMatcher : IRecordMatcher
     private readonly byte[] _headerName;
     private readonly JsonStep[] _path;
     private readonly byte[] _operand;
-    private readonly SoughtText _text;
+    private readonly TextPattern _text;
 
     /// <summary>Set when a JSON field is to equal a number, which can be written in many ways.</summary>
-    private readonly SoughtDigits? _digits;
+    private readonly DigitPattern? _digits;
 
     public ConditionMatcher(SearchCondition condition, bool ignoresCase)
     {
@@ -25,13 +25,13 @@ internal sealed class ConditionMatcher : IRecordMatcher
         _isNegated = condition.IsNegated;
         _headerName = Encoding.UTF8.GetBytes(condition.HeaderName);
         _path = [.. condition.Path.Select(static step => new JsonStep(
-            step.Name is null ? null : new SoughtText(Encoding.UTF8.GetBytes(step.Name), ignoresCase: false),
+            step.Name is null ? null : new TextPattern(Encoding.UTF8.GetBytes(step.Name), ignoresCase: false),
             step.Index ?? (int.TryParse(step.Name, NumberStyles.None, CultureInfo.InvariantCulture, out int index) ? index : -1)))];
         _operand = condition.Operand.ToArray();
-        _text = new SoughtText(_operand, ignoresCase, condition.IsBinary);
+        _text = new TextPattern(_operand, ignoresCase, condition.IsBinary);
         if (_operator == SearchOperator.Equal && _path.Length > 0 && NumberText.TryParse(_operand, out NumberText number))
         {
-            _digits = new SoughtDigits(number);
+            _digits = new DigitPattern(number);
         }
     }
 

@@ -5,7 +5,7 @@ using System.Runtime.Intrinsics;
 namespace LogBroker.Server;
 
 /// <summary>One step of a path: a member's name, or else an index; -1 is any element. A name such as 0 is both.</summary>
-internal readonly record struct JsonStep(SoughtText? Name, int Index);
+internal readonly record struct JsonStep(TextPattern? Name, int Index);
 
 /// <summary>
 /// Follows a path through JSON and tests the fields at its end against a condition. It validates as little as possible and stops at
@@ -59,7 +59,7 @@ internal ref struct JsonWalk
             return VisitElements(step, index: -1, opensArray: false);
         }
 
-        (SoughtText? name, int index) = _path[step];
+        (TextPattern? name, int index) = _path[step];
         switch (first)
         {
             case '{' when name is not null:
@@ -108,7 +108,7 @@ internal ref struct JsonWalk
         return probe.VisitMembers(NameOnly, _path[step].Name!);
     }
 
-    private bool VisitMembers(int step, SoughtText name)
+    private bool VisitMembers(int step, TextPattern name)
     {
         do
         {

@@ -10,15 +10,15 @@ namespace LogBroker.Server;
 /// Searches one partition in steps. Between steps it holds only an offset, so retention, compaction and leader changes need not wait for
 /// it. Used by one caller at a time.
 /// </summary>
-internal sealed class PartitionSearch(IBroker broker, SearchRequest request, SearchPartition asked, GrpcAddresses addresses = default)
+internal sealed class PartitionSearch(IBroker broker, SearchRequest request, SearchPartition requested, GrpcAddresses addresses = default)
 {
-    private readonly TopicPartition _partition = new(request.Topic, asked.Partition);
-    private Offset _next = new(asked.FromOffset);
-    private Offset _until = new(asked.HasUntilOffset ? asked.UntilOffset : long.MaxValue);
+    private readonly TopicPartition _partition = new(request.Topic, requested.Partition);
+    private Offset _next = new(requested.FromOffset);
+    private Offset _until = new(requested.HasUntilOffset ? requested.UntilOffset : long.MaxValue);
     private bool _isEndKnown;
 
     /// <summary>The results and progress not yet sent.</summary>
-    public SearchResponse News { get; private set; } = new();
+    public SearchResponse Pending { get; private set; } = new();
 
     /// <summary>When it last sent something, as a timestamp of the clock.</summary>
     public long SentAt { get; set; }
@@ -31,9 +31,9 @@ internal sealed class PartitionSearch(IBroker broker, SearchRequest request, Sea
         request.HasUntilTimestampMs ? Math.Max(request.UntilTimestampMs, long.MinValue + 1) - 1 : long.MaxValue);
 
     /// <summary>True at its end, and after an error.</summary>
-    public bool IsOver => News.Done || News.Error is not null;
+    public bool IsOver => Pending.Done || Pending.Error is not null;
 
-    /// <summary>Fetches the next batches. Null when there are none now; <see cref="News"/> has the reason.</summary>
+    /// <summary>Fetches the next batches. Null when there are none now; <see cref="Pending"/> has the reason.</summary>
     public async ValueTask<LogSlice?> ReadAsync(int bytesMax, CancellationToken cancellation)
     {
         if (!_isEndKnown && !await FindEndAsync(cancellation))
@@ -42,15 +42,15 @@ internal sealed class PartitionSearch(IBroker broker, SearchRequest request, Sea
         }
 
         var command = new FetchCommand([new FetchItem(_partition, _next, bytesMax, Epoch.None)], 1, bytesMax, WaitMsMax: 0);
-        Result<FetchAnswer> answer = await broker.Fetch(command, cancellation);
-        if (!answer.IsOk)
+        Result<FetchAnswer> response = await broker.Fetch(command, cancellation);
+        if (!response.IsOk)
         {
-            Fail(answer.Error);
+            Fail(response.Error);
             return null;
         }
 
-        FetchedItem item = answer.Value.Items[0];
-        if (MayLook(item))
+        FetchedItem item = response.Value.Items[0];
+        if (MayScan(item))
         {
             return item.Slice;
         }
@@ -59,14 +59,14 @@ internal sealed class PartitionSearch(IBroker broker, SearchRequest request, Sea
         return null;
     }
 
-    /// <summary>Scans fetched batches. The matches in <see cref="News"/> point into the filter's memory.</summary>
-    public void Look(LogSlice slice, BatchFilter filter)
+    /// <summary>Scans fetched batches. The matches in <see cref="Pending"/> point into the filter's memory.</summary>
+    public void Scan(LogSlice slice, BatchFilter filter)
     {
         using SliceMemory batches = slice.Open();
         BrokerError? error = filter.Look(batches.Bytes.Span);
-        News.Batches = UnsafeByteOperations.UnsafeWrap(filter.Kept);
-        News.RecordsSearched += filter.Records;
-        News.BytesSearched += filter.Bytes;
+        Pending.Batches = UnsafeByteOperations.UnsafeWrap(filter.Kept);
+        Pending.RecordsSearched += filter.Records;
+        Pending.BytesSearched += filter.Bytes;
         MoveTo(filter.Next);
         if (error is not null)
         {
@@ -75,17 +75,17 @@ internal sealed class PartitionSearch(IBroker broker, SearchRequest request, Sea
     }
 
     /// <summary>Ends the search with a retriable error: another replica may soon lead, or the disk may recover.</summary>
-    public void FailForNow(string why) =>
+    public void FailRetriable(string why) =>
         Fail(new BrokerError(ErrorCode.OffsetNotAvailable, $"offset {_next} of partition {_partition} cannot be read now: {why}"));
 
     /// <summary>Returns the pending response and starts a new one.</summary>
-    public SearchResponse TakeNews()
+    public SearchResponse TakePending()
     {
-        SearchResponse news = News;
-        News = new SearchResponse();
-        news.Partition = asked.Partition;
-        news.NextOffset = _next.Value;
-        return news;
+        SearchResponse pending = Pending;
+        Pending = new SearchResponse();
+        pending.Partition = requested.Partition;
+        pending.NextOffset = _next.Value;
+        return pending;
     }
 
     /// <summary>
@@ -105,7 +105,7 @@ internal sealed class PartitionSearch(IBroker broker, SearchRequest request, Sea
         return _isEndKnown = true;
     }
 
-    private bool MayLook(in FetchedItem item)
+    private bool MayScan(in FetchedItem item)
     {
         if (request.TopicId.Length > 0 && broker.Topics.Find(request.Topic) is { } topic && topic.Id.ToString() != request.TopicId)
         {
@@ -117,7 +117,7 @@ internal sealed class PartitionSearch(IBroker broker, SearchRequest request, Sea
         if (item.Error is { Code: ErrorCode.OffsetOutOfRange } && _next < item.LogStart)
         {
             Offset start = Offset.Max(_next, Offset.Min(item.LogStart, _until));
-            News.OffsetsDeleted += start - _next;
+            Pending.OffsetsDeleted += start - _next;
             MoveTo(start);
             return false;
         }
@@ -131,7 +131,7 @@ internal sealed class PartitionSearch(IBroker broker, SearchRequest request, Sea
         MoveTo(_next);
         if (!IsOver && item.Slice.Length == 0)
         {
-            FailForNow("its log is being closed");
+            FailRetriable("its log is being closed");
         }
 
         return !IsOver;
@@ -140,12 +140,12 @@ internal sealed class PartitionSearch(IBroker broker, SearchRequest request, Sea
     private void MoveTo(Offset next)
     {
         _next = next;
-        News.Done = next >= _until;
+        Pending.Done = next >= _until;
     }
 
     private void Fail(BrokerError error)
     {
-        News.Done = false;
-        News.Error = addresses.ToStatus(error);
+        Pending.Done = false;
+        Pending.Error = addresses.ToStatus(error);
     }
 }

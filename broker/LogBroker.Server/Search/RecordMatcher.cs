@@ -5,7 +5,7 @@ using LogBroker.Protocol.V1;
 namespace LogBroker.Server;
 
 /// <summary>The text and the conditions of a search: a record matches when all of them hold. Immutable.</summary>
-internal sealed class RecordMatcher(SoughtText? text, ConditionMatcher[] conditions) : IRecordMatcher
+internal sealed class RecordMatcher(TextPattern? text, ConditionMatcher[] conditions) : IRecordMatcher
 {
     /// <summary>The matcher of a request, or what is wrong with its text or conditions.</summary>
     public static Result<RecordMatcher> Of(SearchRequest request)
@@ -35,7 +35,7 @@ internal sealed class RecordMatcher(SoughtText? text, ConditionMatcher[] conditi
         }
 
         return new RecordMatcher(
-            request.Text.Length == 0 ? null : new SoughtText(Encoding.UTF8.GetBytes(request.Text), request.IgnoreCase),
+            request.Text.Length == 0 ? null : new TextPattern(Encoding.UTF8.GetBytes(request.Text), request.IgnoreCase),
             [.. conditions.Select(condition => new ConditionMatcher(condition, request.IgnoreCase))]);
     }
 
@@ -65,7 +65,7 @@ internal sealed class RecordMatcher(SoughtText? text, ConditionMatcher[] conditi
         return text is null || text.OccursIn(record.Key.Span) || text.OccursIn(record.Value.Span) || OccursIn(record.Headers, text);
     }
 
-    private static bool OccursIn(HeaderCursor headers, SoughtText text)
+    private static bool OccursIn(HeaderCursor headers, TextPattern text)
     {
         while (headers.MoveNext())
         {

@@ -21,7 +21,7 @@ internal sealed class SearchStream : IDisposable
 
     private readonly SemaphoreSlim _sending = new(1);
     private readonly ConcurrentQueue<PartitionSearch> _waiting;
-    private readonly SearchTurns _turns;
+    private readonly SearchLimiter _limiter;
     private readonly TimeProvider _time;
     private readonly RecordMatcher _matcher;
     private readonly IServerStreamWriter<SearchResponse> _responses;
@@ -31,7 +31,7 @@ internal sealed class SearchStream : IDisposable
 
     private SearchStream(
         IBroker broker,
-        SearchTurns turns,
+        SearchLimiter limiter,
         TimeProvider time,
         SearchRequest request,
         RecordMatcher matcher,
@@ -39,12 +39,12 @@ internal sealed class SearchStream : IDisposable
         ServerCallContext context)
     {
         _waiting = new(request.Partitions.Select(
-            asked => new PartitionSearch(broker, request, asked, context.Addresses) { SentAt = time.GetTimestamp() }));
-        _turns = turns;
+            requested => new PartitionSearch(broker, request, requested, context.Addresses) { SentAt = time.GetTimestamp() }));
+        _limiter = limiter;
         _time = time;
         _matcher = matcher;
         _responses = responses;
-        _throttle = CallPass.Of(context).Throttle;
+        _throttle = AuthorizedCall.Of(context).Throttle;
         _ends = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, context.Stopping);
         _matchesLeft = request.Limit == 0 ? long.MaxValue : request.Limit;
     }
@@ -52,14 +52,14 @@ internal sealed class SearchStream : IDisposable
     /// <summary>Runs until all partitions are done, the limit is reached, the client disconnects or the node stops.</summary>
     public static async Task RunAsync(
         IBroker broker,
-        SearchTurns turns,
+        SearchLimiter limiter,
         TimeProvider time,
         SearchRequest request,
         IServerStreamWriter<SearchResponse> responses,
         ServerCallContext context)
     {
         Result<RecordMatcher> matcher = RecordMatcher.Of(request);
-        if ((matcher.Error ?? Check(request) ?? turns.Enter()) is { } error)
+        if ((matcher.Error ?? Check(request) ?? limiter.Enter()) is { } error)
         {
             ErrorMap.Refuse(context, error);
             return;
@@ -67,8 +67,8 @@ internal sealed class SearchStream : IDisposable
 
         try
         {
-            using var search = new SearchStream(broker, turns, time, request, matcher.Value, responses, context);
-            int lanes = Math.Min(SearchTurns.AtOnce, request.Partitions.Count);
+            using var search = new SearchStream(broker, limiter, time, request, matcher.Value, responses, context);
+            int lanes = Math.Min(SearchLimiter.Concurrency, request.Partitions.Count);
             await Task.WhenAll(Enumerable.Range(0, lanes).Select(_ => Task.Run(search.RunLaneAsync)));
         }
         catch (OperationCanceledException) when (context.Stopping.IsCancellationRequested)
@@ -77,7 +77,7 @@ internal sealed class SearchStream : IDisposable
         }
         finally
         {
-            turns.Leave();
+            limiter.Leave();
         }
     }
 
@@ -113,7 +113,7 @@ internal sealed class SearchStream : IDisposable
             {
                 using BatchFilter? filter = await StepAsync(partition, _ends.Token);
                 bool isOver = partition.IsOver;
-                if (isOver || !partition.News.Batches.IsEmpty || _time.GetElapsedTime(partition.SentAt) >= ProgressInterval)
+                if (isOver || !partition.Pending.Batches.IsEmpty || _time.GetElapsedTime(partition.SentAt) >= ProgressInterval)
                 {
                     await SendAsync(partition);
                 }
@@ -139,7 +139,7 @@ internal sealed class SearchStream : IDisposable
     {
         await _throttle.WaitAsync(QuotaKeys.ConsumerByteRate, cancellation);
         await _throttle.WaitAsync(QuotaKeys.RequestPercentage, cancellation);
-        await _turns.WaitAsync(cancellation);
+        await _limiter.WaitAsync(cancellation);
         try
         {
             using LogSlice? slice = await partition.ReadAsync(_throttle.FetchBytesOf(StepBytes), cancellation);
@@ -150,18 +150,18 @@ internal sealed class SearchStream : IDisposable
 
             using Throttle.RequestTimer timed = _throttle.TimeRequest();
             var filter = new BatchFilter(_matcher, partition.Range, () => Interlocked.Decrement(ref _matchesLeft) >= 0);
-            partition.Look(slice, filter);
+            partition.Scan(slice, filter);
             _throttle.Charge(QuotaKeys.ConsumerByteRate, filter.Bytes);
             return filter;
         }
         catch (DiskException e)
         {
-            partition.FailForNow(e.Message);
+            partition.FailRetriable(e.Message);
             return null;
         }
         finally
         {
-            _turns.Release();
+            _limiter.Release();
         }
     }
 
@@ -170,7 +170,7 @@ internal sealed class SearchStream : IDisposable
         await _sending.WaitAsync(_ends.Token);
         try
         {
-            await _responses.WriteAsync(partition.TakeNews());
+            await _responses.WriteAsync(partition.TakePending());
             partition.SentAt = _time.GetTimestamp();
         }
         finally

@@ -30,40 +30,40 @@ internal sealed class Audit(string path, SecurityMetrics metrics, TimeProvider t
     /// <summary>Opens the audit file. Returns the error, or null.</summary>
     public string? Open() => path.Length == 0 ? null : (_file = new AuditFile(path, time, log)).Check();
 
-    public void SignedIn(Caller caller) => NoteOnce("signed-in", caller.Visit, caller.Identity, null);
+    public void Authenticated(Caller caller) => RecordOnce("signed-in", caller.Connection, caller.Identity, null);
 
-    public void Changed(Caller caller, string what) => Note("changed", caller.Visit, caller.Identity, what);
+    public void Changed(Caller caller, string what) => Record("changed", caller.Connection, caller.Identity, what);
 
-    public void Refused(Visit visit, string why) => NoteOnce("refused", visit, null, why);
+    public void Refused(ClientConnection client, string why) => RecordOnce("refused", client, null, why);
 
-    public void Denied(Caller caller, BrokerError error) => NoteOnce("denied", caller.Visit, caller.Identity, error.Message, error);
+    public void Denied(Caller caller, BrokerError error) => RecordOnce("denied", caller.Connection, caller.Identity, error.Message, error);
 
     public void Ended(Caller caller, string why) =>
-        NoteOnce("ended", caller.Visit, caller.Identity, $"{caller.Identity.Principal} is disconnected: {why}");
+        RecordOnce("ended", caller.Connection, caller.Identity, $"{caller.Identity.Principal} is disconnected: {why}");
 
-    private void Note(string name, Visit visit, Identity? identity, string? detail, BrokerError? error = null)
+    private void Record(string name, ClientConnection client, Identity? identity, string? detail, BrokerError? error = null)
     {
-        metrics.Audited(name, visit.Door);
-        _file?.Append(LineOf(name, visit, identity, detail, error));
+        metrics.Audited(name, client.Door);
+        _file?.Append(LineOf(name, client, identity, detail, error));
     }
 
-    private void NoteOnce(string name, Visit visit, Identity? identity, string? why, BrokerError? error = null)
+    private void RecordOnce(string name, ClientConnection client, Identity? identity, string? why, BrokerError? error = null)
     {
-        if (!IsNews(name, $"{visit.Door.Name} {visit.Host} {identity?.User} {identity?.Method} {why}"))
+        if (!IsNew(name, $"{client.Door.Name} {client.Host} {identity?.User} {identity?.Method} {why}"))
         {
-            metrics.Audited(name, visit.Door);
+            metrics.Audited(name, client.Door);
             return;
         }
 
         if (why is not null)
         {
-            SecurityLog.Refused(log, visit.Door.Name, visit.Host.ToString(), why);
+            SecurityLog.Refused(log, client.Door.Name, client.Host.ToString(), why);
         }
 
-        Note(name, visit, identity, why, error);
+        Record(name, client, identity, why, error);
     }
 
-    private bool IsNews(string kind, string what)
+    private bool IsNew(string kind, string what)
     {
         lock (_lock)
         {
@@ -75,19 +75,19 @@ internal sealed class Audit(string path, SecurityMetrics metrics, TimeProvider t
             }
 
             int count = _ofKind.GetValueOrDefault(kind);
-            bool isNews = count < OfKindInPeriodMax && _written.Add(what);
-            _ofKind[kind] = isNews ? count + 1 : count;
-            return isNews;
+            bool isNew = count < OfKindInPeriodMax && _written.Add(what);
+            _ofKind[kind] = isNew ? count + 1 : count;
+            return isNew;
         }
     }
 
-    private ReadOnlySpan<byte> LineOf(string name, Visit visit, Identity? identity, string? detail, BrokerError? error)
+    private ReadOnlySpan<byte> LineOf(string name, ClientConnection client, Identity? identity, string? detail, BrokerError? error)
     {
         (string Key, string? Value)[] fields =
         [
             ("event", name),
-            ("door", visit.Door.Name),
-            ("host", visit.Host.ToString()),
+            ("door", client.Door.Name),
+            ("host", client.Host.ToString()),
             ("principal", identity?.Principal),
             ("method", identity?.Method),
             ("operation", error?.Metadata["operation"]),

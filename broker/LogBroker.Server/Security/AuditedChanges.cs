@@ -54,7 +54,7 @@ internal readonly struct AuditedChanges(IBroker broker, Caller caller, Cancellat
     public async Task<Result<AccessChange[]>> ChangeAccess(Func<AccessState, IEnumerable<AccessChange>> plan)
     {
         AccessChange[] planned = [];
-        PrincipalChecks principals = caller.Visit.Gate.Principals;
+        PrincipalChecks principals = caller.Connection.Gate.Principals;
         BrokerError? refusal = null;
         AccessChange[] CheckedPlan(AccessState state)
         {

@@ -8,19 +8,20 @@ namespace LogBroker.Server;
 /// An authenticated client and its permissions. Decisions are cached until the next check finds that the ACLs have changed. A denial never
 /// depends on whether the resource exists. Thread-safe.
 /// </summary>
-internal sealed class Caller(Visit visit, Identity identity)
+internal sealed class Caller(ClientConnection connection, Identity identity)
 {
     private const int DecisionsMax = 4_096;
 
-    private readonly Gatekeeper _gate = visit.Gate;
+    private readonly Authenticator _gate = connection.Gate;
     private volatile Decisions? _decisions;
 
-    public Visit Visit => visit;
+    public ClientConnection Connection => connection;
 
     public Identity Identity => identity;
 
     /// <summary>True for a super user, and for every client of a node without authentication.</summary>
-    public bool IsUnrestricted { get; } = !visit.Gate.Options.Authenticates || visit.Gate.Options.SuperUsers.Contains(identity.User);
+    public bool IsUnrestricted { get; } = !connection.Gate.Options.Authenticates
+        || connection.Gate.Options.SuperUsers.Contains(identity.User);
 
     /// <summary>Why the identity is no longer valid, or null.</summary>
     public string? WhyEnded =>
@@ -107,7 +108,7 @@ internal sealed class Caller(Visit visit, Identity identity)
     /// <summary>Write on some topic, or IdempotentWrite on the cluster.</summary>
     public BrokerError? CheckProducerId() =>
         May(AccessOperation.IdempotentWrite, AccessResource.Cluster, AccessRule.ClusterName)
-        || _gate.State.Rules.AllowsSomeWrite(identity.Principal, visit.Host)
+        || _gate.State.Rules.AllowsSomeWrite(identity.Principal, connection.Host)
             ? null
             : Deny(AccessOperation.Write, AccessResource.Topic, AccessRule.Any, "any topic");
 
@@ -130,7 +131,7 @@ internal sealed class Caller(Visit visit, Identity identity)
 
         if (!decisions.Operations.TryGetValue((resource, name), out int operations))
         {
-            operations = rules.OperationsOn(identity.Principal, visit.Host, resource, name);
+            operations = rules.OperationsOn(identity.Principal, connection.Host, resource, name);
             if (name.Length <= AccessChecks.NameBytesMax && decisions.Operations.TryAdd((resource, name), operations))
             {
                 decisions.Count++;

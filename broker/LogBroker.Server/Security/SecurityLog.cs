@@ -19,7 +19,7 @@ internal static partial class SecurityLog
     public static partial void Refused(ILogger logger, string door, string client, string why);
 
     [LoggerMessage(1074, LogLevel.Warning, "The identity provider is unreachable at {Address}: {Why}. The {Keys} known keys stay in use")]
-    public static partial void ProviderAway(ILogger logger, string address, string why, int keys);
+    public static partial void ProviderUnreachable(ILogger logger, string address, string why, int keys);
 
     [LoggerMessage(1075, LogLevel.Error, "The audit log {File} cannot be written: {Why} ({Suppressed} more events are lost)")]
     public static partial void AuditFailed(ILogger logger, string file, string why, long suppressed);

@@ -93,7 +93,7 @@ internal sealed class AccessService(IBroker broker)
         }
         else
         {
-            context.Status = new Status(StatusCode.Unavailable, Visit.TooEarly.Problem);
+            context.Status = new Status(StatusCode.Unavailable, ClientConnection.NotReady.Problem);
         }
 
         return Task.FromResult(response);

@@ -76,7 +76,7 @@ internal static class ClusterMessages
     }
 
     /// <summary>True when <paramref name="name"/> comes after <paramref name="last"/> in the order of a description.</summary>
-    public static bool IsBehind(TopicPartition name, TopicPartition last)
+    public static bool IsAfter(TopicPartition name, TopicPartition last)
     {
         int topics = string.CompareOrdinal(name.Topic, last.Topic);
         return topics != 0 ? topics > 0 : name.Partition > last.Partition;

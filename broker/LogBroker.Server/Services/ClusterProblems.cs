@@ -66,12 +66,12 @@ internal static class ClusterProblems
     private static void AddCluster(List<Problem> problems, BrokerStatus status, ClusterDescription cluster)
     {
         const Problem.Types.Scope Scope = Problem.Types.Scope.Cluster;
-        NodeId[] unheard = [.. cluster.Nodes.Where(node => !node.IsHeard).Select(node => node.Node)];
+        NodeId[] unreachable = [.. cluster.Nodes.Where(node => !node.IsHeard).Select(node => node.Node)];
         if (cluster.Cluster is null)
         {
-            Add(problems, Scope, true, NodesCommand, unheard.Length == 0
+            Add(problems, Scope, true, NodesCommand, unreachable.Length == 0
                 ? (FormattableString)$"the cluster is not formed yet"
-                : $"the cluster is not formed: cannot reach node {string.Join(", ", unheard)}");
+                : $"the cluster is not formed: cannot reach node {string.Join(", ", unreachable)}");
             return;
         }
 
@@ -86,10 +86,11 @@ internal static class ClusterProblems
                 $"{status.PartitionsLeaderless} partitions have no leader");
         }
 
-        if (unheard.Length > 0)
+        if (unreachable.Length > 0)
         {
             Add(problems, Scope, false, NodesCommand,
-                $"{(unheard.Length == 1 ? "node" : "nodes")} {string.Join(", ", unheard)} cannot be reached from node {cluster.Self}");
+                $"{(unreachable.Length == 1 ? "node" : "nodes")} {string.Join(", ", unreachable)} "
+                + $"cannot be reached from node {cluster.Self}");
         }
 
         int lagging = cluster.Partitions.Count(ClusterMessages.IsUnderReplicated);

@@ -103,7 +103,7 @@ internal sealed class ClusterService(IBroker broker, NodeFacts facts)
     {
         var status = broker.Status;
         var cluster = broker.DescribeCluster();
-        var problems = ClusterProblems.Of(status, cluster, facts.DiskLowPercent, context.Caller.Visit.Gate.CertificateProblem);
+        var problems = ClusterProblems.Of(status, cluster, facts.DiskLowPercent, context.Caller.Connection.Gate.CertificateProblem);
         problems.InsertRange(0, ClusterProblems.OfNode(broker)); // these may explain the others
         var response = new GetStatusResponse
         {
@@ -166,9 +166,9 @@ internal sealed class ClusterService(IBroker broker, NodeFacts facts)
         int size = request.PageSize == 0 ? PageSizeDefault : Math.Min(request.PageSize, PageSizeMax);
         var response = new ListClusterPartitionsResponse { NodeId = broker.NodeId.Value };
         Caller caller = context.Caller;
-        foreach (var partition in broker.DescribeCluster().Partitions.Where(p => IsAsked(request, p) && caller.KnowsOf(p.Name.Topic)))
+        foreach (var partition in broker.DescribeCluster().Partitions.Where(p => IsRequested(request, p) && caller.KnowsOf(p.Name.Topic)))
         {
-            if (last is { } before && !ClusterMessages.IsBehind(partition.Name, before))
+            if (last is { } before && !ClusterMessages.IsAfter(partition.Name, before))
             {
                 continue;
             }
@@ -186,7 +186,7 @@ internal sealed class ClusterService(IBroker broker, NodeFacts facts)
         return Task.FromResult(response);
     }
 
-    private static bool IsAsked(ListClusterPartitionsRequest request, ClusterPartition partition) =>
+    private static bool IsRequested(ListClusterPartitionsRequest request, ClusterPartition partition) =>
         (request.Topic.Length == 0 || partition.Name.Topic == request.Topic)
         && ((!request.Leaderless && !request.UnderReplicated)
             || (request.Leaderless && ClusterMessages.IsLeaderless(partition))

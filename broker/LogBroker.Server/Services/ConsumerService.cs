@@ -22,9 +22,9 @@ internal sealed class ConsumerService(IBroker broker, StreamLimits limits)
         table.ServerStreaming<ReadRequest, ReadOut>("Read", new ReadOutMarshaller(), (request, responses, context) =>
             new ReadStream(broker, limits, request, responses, context).RunAsync());
         table.Unary<ListOffsetsRequest, ListOffsetsResponse>(nameof(ListOffsets), ListOffsets);
-        var turns = new SearchTurns();
+        var limiter = new SearchLimiter();
         table.ServerStreaming<SearchRequest, SearchResponse>("Search", (request, responses, context) =>
-            SearchStream.RunAsync(broker, turns, limits.Time, request, responses, context));
+            SearchStream.RunAsync(broker, limiter, limits.Time, request, responses, context));
     }
 
     /// <summary>Converts a requested position to the broker's query.</summary>
@@ -61,7 +61,7 @@ internal sealed class ConsumerService(IBroker broker, StreamLimits limits)
         using var ends = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, context.Stopping);
         try
         {
-            Throttle throttle = CallPass.Of(context).Throttle;
+            Throttle throttle = AuthorizedCall.Of(context).Throttle;
             await throttle.WaitAsync(QuotaKeys.ConsumerByteRate, ends.Token);
             var result = await broker.Fetch(CommandOf(request, throttle), ends.Token);
             if (!result.IsOk)
@@ -71,7 +71,7 @@ internal sealed class ConsumerService(IBroker broker, StreamLimits limits)
 
             context.DisposeAtEnd(result.Value);
             throttle.Charge(QuotaKeys.ConsumerByteRate, result.Value.Bytes);
-            return Answer(request, result.Value, context.Addresses);
+            return ResponseOf(request, result.Value, context.Addresses);
         }
         catch (OperationCanceledException) when (context.Stopping.IsCancellationRequested)
         {
@@ -79,7 +79,7 @@ internal sealed class ConsumerService(IBroker broker, StreamLimits limits)
         }
     }
 
-    private static FetchOut Answer(FetchRequest request, FetchAnswer answer, GrpcAddresses addresses)
+    private static FetchOut ResponseOf(FetchRequest request, FetchAnswer answer, GrpcAddresses addresses)
     {
         var response = new FetchOut { Addresses = addresses };
         for (int i = 0; i < request.Partitions.Count; i++)
@@ -113,8 +113,8 @@ internal sealed class ConsumerService(IBroker broker, StreamLimits limits)
         var error = query.Error;
         if (error is null)
         {
-            var asked = query.Value with { WithAge = one.WithAge };
-            var found = await broker.FindOffset(new TopicPartition(one.Topic, one.Partition), asked, context.CancellationToken);
+            var requested = query.Value with { WithAge = one.WithAge };
+            var found = await broker.FindOffset(new TopicPartition(one.Topic, one.Partition), requested, context.CancellationToken);
             error = found.Error;
             if (error is null)
             {

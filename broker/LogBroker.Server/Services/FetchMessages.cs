@@ -48,7 +48,7 @@ internal sealed class FetchOutMarshaller : Marshaller<FetchOut>
         foreach ((FetchedHead head, LogSlice slice) in message.Partitions)
         {
             WriteHead(head, slice.Length, output);
-            LeaseWriting.Write(slice, output);
+            SliceWriting.Write(slice, output);
         }
     }
 
@@ -57,7 +57,7 @@ internal sealed class FetchOutMarshaller : Marshaller<FetchOut>
         foreach ((FetchedHead head, LogSlice slice) in message.Partitions)
         {
             WriteHead(head, slice.Length, output);
-            await LeaseWriting.WriteAsync(slice, output, cancellationToken);
+            await SliceWriting.WriteAsync(slice, output, cancellationToken);
         }
     }
 
@@ -77,11 +77,11 @@ internal sealed class ReadOut
 {
     public ReadFrameHead Head { get; init; }
 
-    public FetchAnswer? Answer { get; init; }
+    public FetchAnswer? Fetched { get; init; }
 
     public ReadEvent? Other { get; init; }
 
-    public LogSlice Slice => Answer!.Items[0].Slice;
+    public LogSlice Slice => Fetched!.Items[0].Slice;
 }
 
 /// <summary>Writes frames from their slices, other events by the generated codec. Thread-safe.</summary>
@@ -99,7 +99,7 @@ internal sealed class ReadOutMarshaller : Marshaller<ReadOut>
         }
 
         WriteHead(message, output);
-        LeaseWriting.Write(message.Slice, output);
+        SliceWriting.Write(message.Slice, output);
     }
 
     public override ValueTask SerializeAsync(ReadOut message, PipeWriter output, CancellationToken cancellationToken)
@@ -111,7 +111,7 @@ internal sealed class ReadOutMarshaller : Marshaller<ReadOut>
         }
 
         WriteHead(message, output);
-        return LeaseWriting.WriteAsync(message.Slice, output, cancellationToken);
+        return SliceWriting.WriteAsync(message.Slice, output, cancellationToken);
     }
 
     public override ReadOut Deserialize(in ReadOnlySequence<byte> body) =>

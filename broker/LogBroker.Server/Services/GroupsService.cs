@@ -9,7 +9,7 @@ namespace LogBroker.Server;
 /// <summary>logbroker.v1.Groups: translates only.</summary>
 internal sealed class GroupsService(IBroker broker, NodeFacts facts)
 {
-    private const int DescribedAtOnce = 64;
+    private const int DescribeConcurrency = 64;
     private const int PageBytes = 1024 * 1024;
 
     /// <summary>Registers the methods.</summary>
@@ -61,7 +61,7 @@ internal sealed class GroupsService(IBroker broker, NodeFacts facts)
         }
 
         var opening = GroupMessages.OpeningOf(open, HostAndPort(context.Peer));
-        if ((CallPass.Of(context).Check(open) ?? opening.Error) is { } refusal)
+        if ((AuthorizedCall.Of(context).Check(open) ?? opening.Error) is { } refusal)
         {
             ErrorMap.Refuse(context, refusal);
             return;
@@ -110,11 +110,11 @@ internal sealed class GroupsService(IBroker broker, NodeFacts facts)
 
     private async Task<Wire.FetchCommittedResponse> FetchCommitted(Wire.FetchCommittedRequest request, ServerCallContext context)
     {
-        TopicPartition[]? asked = request.Partitions.Count == 0
+        TopicPartition[]? requested = request.Partitions.Count == 0
             ? null
             : [.. request.Partitions.SelectMany(t => t.Partitions.Select(p => new TopicPartition(t.Topic, p)))];
         var stored = GroupChecks.GroupId(request.Group)
-            ?? await broker.Groups.FetchCommitted(request.Group, asked, context.CancellationToken);
+            ?? await broker.Groups.FetchCommitted(request.Group, requested, context.CancellationToken);
         if (!stored.IsOk)
         {
             return ErrorMap.Refuse<Wire.FetchCommittedResponse>(context, stored.Error);
@@ -139,7 +139,7 @@ internal sealed class GroupsService(IBroker broker, NodeFacts facts)
         // Leaves out the group with the empty id too, which only Kafka's protocol can name.
         var groups = (await broker.Groups.List(context.CancellationToken))
             .Where(g => string.CompareOrdinal(g.Group, request.PageToken) > 0 && caller.SeesGroup(g.Group));
-        foreach (var some in groups.Select(GroupMessages.ToMessage).Chunk(DescribedAtOnce))
+        foreach (var some in groups.Select(GroupMessages.ToMessage).Chunk(DescribeConcurrency))
         {
             Result<DescribedGroup>[] described = !request.WithDescriptions ? []
                 : await Task.WhenAll(some.Select(g => broker.Groups.DescribeFor(caller, g.Group, context.CancellationToken).AsTask()));

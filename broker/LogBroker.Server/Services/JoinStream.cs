@@ -17,8 +17,8 @@ internal sealed class JoinStream(
     CancellationToken stopping) : IMemberSink
 {
     private readonly Lock _lock = new();
-    private readonly Channel<bool> _said = Signal();
-    private readonly Channel<bool> _answered = Signal();
+    private readonly Channel<bool> _pending = Signal();
+    private readonly Channel<bool> _responded = Signal();
     private MemberMessage.Assigned? _assignment;
     private int? _alive;
     private BrokerError? _error;
@@ -59,8 +59,8 @@ internal sealed class JoinStream(
             _alive = null; // the assignment supersedes it
         }
 
-        _said.Writer.TryWrite(true);
-        _answered.Writer.TryWrite(true);
+        _pending.Writer.TryWrite(true);
+        _responded.Writer.TryWrite(true);
     }
 
     /// <inheritdoc/>
@@ -71,8 +71,8 @@ internal sealed class JoinStream(
             _alive = memberEpoch;
         }
 
-        _said.Writer.TryWrite(true);
-        _answered.Writer.TryWrite(true);
+        _pending.Writer.TryWrite(true);
+        _responded.Writer.TryWrite(true);
     }
 
     /// <inheritdoc/>
@@ -84,7 +84,7 @@ internal sealed class JoinStream(
             _hasEnded = true;
         }
 
-        _said.Writer.TryWrite(true);
+        _pending.Writer.TryWrite(true);
     }
 
     /// <summary>A one-slot signal that coalesces notifications. Setting it never throws, even after the call has ended.</summary>
@@ -111,7 +111,7 @@ internal sealed class JoinStream(
                 }
 
                 membership.Heartbeat(heartbeat.MemberEpoch, heartbeat.Seen, heartbeat.HasHeld ? held.Value : null);
-                await _answered.Reader.ReadAsync(cancellationToken);
+                await _responded.Reader.ReadAsync(cancellationToken);
             }
 
             Ended(null); // the client has closed its side
@@ -134,7 +134,7 @@ internal sealed class JoinStream(
     {
         while (true)
         {
-            await _said.Reader.ReadAsync(ends);
+            await _pending.Reader.ReadAsync(ends);
             MemberMessage.Assigned? assignment;
             int? alive;
             bool hasEnded;

@@ -21,7 +21,7 @@ internal sealed class MoveMethods(IBroker broker, RecentDescription recent)
         table.Unary<ListMovesRequest, ListMovesResponse>(nameof(ListMoves), ListMoves);
     }
 
-    private static MovePlanInfo Answer(ServerCallContext context, Result<MovePlan> plan) =>
+    private static MovePlanInfo Respond(ServerCallContext context, Result<MovePlan> plan) =>
         plan.IsOk ? MoveMessages.ToInfo(plan.Value, context.Caller) : ErrorMap.Refuse<MovePlanInfo>(context, plan.Error);
 
     private static BrokerError? NoNode(string field, int id) => ErrorMap.OutOfRange(field, id, 1, int.MaxValue);
@@ -36,13 +36,13 @@ internal sealed class MoveMethods(IBroker broker, RecentDescription recent)
 
     private async Task<MovePlanInfo> RemoveNode(RemoveNodeRequest request, ServerCallContext context) =>
         NoNode("node_id", request.NodeId) is { } error
-            ? Answer(context, error)
-            : Answer(context, await MovesOf(context).RemoveNode(new NodeId(request.NodeId), request.MoveReplicas, request.ValidateOnly));
+            ? Respond(context, error)
+            : Respond(context, await MovesOf(context).RemoveNode(new NodeId(request.NodeId), request.MoveReplicas, request.ValidateOnly));
 
     private async Task<MovePlanInfo> ReplaceNode(ReplaceNodeRequest request, ServerCallContext context) =>
         (NoNode("node_id", request.NodeId) ?? NoNode("by_node_id", request.ByNodeId)) is { } error
-            ? Answer(context, error)
-            : Answer(
+            ? Respond(context, error)
+            : Respond(
                 context,
                 await MovesOf(context).ReplaceNode(new NodeId(request.NodeId), new NodeId(request.ByNodeId), request.ValidateOnly));
 
@@ -52,22 +52,22 @@ internal sealed class MoveMethods(IBroker broker, RecentDescription recent)
         var error = ErrorMap.OutOfRange("replicas", request.Replicas, 0, int.MaxValue)
             ?? (request.Topics.Count > 0 ? null : context.Caller.CheckAllTopics(broker.Topics));
         return error is not null
-            ? Answer(context, error)
-            : Answer(context, await broker.Moves.Plan(new PlanRequest([.. request.Topics], request.Replicas), context.CancellationToken));
+            ? Respond(context, error)
+            : Respond(context, await broker.Moves.Plan(new PlanRequest([.. request.Topics], request.Replicas), context.CancellationToken));
     }
 
     private async Task<MovePlanInfo> Reassign(ReassignRequest request, ServerCallContext context) =>
-        Answer(context, await MovesOf(context).Reassign([.. request.Partitions.Select(MoveMessages.ToWanted)], request.ValidateOnly));
+        Respond(context, await MovesOf(context).Reassign([.. request.Partitions.Select(MoveMessages.ToWanted)], request.ValidateOnly));
 
     private async Task<MovePlanInfo> CancelMoves(CancelMovesRequest request, ServerCallContext context)
     {
         if (request.All && request.Partitions.Count > 0)
         {
-            return Answer(context, ErrorMap.Invalid("all", "true", "contradicts the partitions that are named; leave one of them out"));
+            return Respond(context, ErrorMap.Invalid("all", "true", "contradicts the partitions that are named; leave one of them out"));
         }
 
         TopicPartition[]? named = request.All ? null : [.. request.Partitions.Select(p => new TopicPartition(p.Topic, p.Partition))];
-        return Answer(context, await MovesOf(context).Cancel(named));
+        return Respond(context, await MovesOf(context).Cancel(named));
     }
 
     private async Task<ThrottleMovesResponse> ThrottleMoves(ThrottleMovesRequest request, ServerCallContext context)

@@ -12,7 +12,7 @@ namespace LogBroker.Server;
 /// writer, which drains the queue before each flush. A result that is ready during submission is sent on the reader's thread. Owned by one
 /// call.
 /// </summary>
-internal sealed class ProduceStream : IProduceSink, IDisposable
+internal sealed class ProduceStream : IProduceCallback, IDisposable
 {
     private const int NoSlot = -1;
 
@@ -22,9 +22,9 @@ internal sealed class ProduceStream : IProduceSink, IDisposable
     private static readonly ProduceResponse Heartbeat = new() { Heartbeat = new Protocol.V1.Heartbeat() };
 
     private readonly IBroker _broker;
-    private readonly CallPass _pass;
+    private readonly AuthorizedCall _pass;
     private readonly InFlightBatches _inFlight;
-    private readonly ConcurrentQueue<QueuedAnswer> _answers = new();
+    private readonly ConcurrentQueue<QueuedResponse> _responses = new();
     private readonly AsyncSignal _queued = new();
     private readonly ITimer _heartbeats;
     private readonly Action<TimeSpan> _reportThrottle;
@@ -32,9 +32,9 @@ internal sealed class ProduceStream : IProduceSink, IDisposable
     private volatile bool _isComplete;
 
     /// <summary>The reader's thread while it submits a batch to the broker; else 0.</summary>
-    private volatile int _handingThread;
+    private volatile int _submittingThread;
 
-    public ProduceStream(IBroker broker, StreamLimits limits, CallPass pass)
+    public ProduceStream(IBroker broker, StreamLimits limits, AuthorizedCall pass)
     {
         _broker = broker;
         _pass = pass;
@@ -45,10 +45,10 @@ internal sealed class ProduceStream : IProduceSink, IDisposable
     }
 
     /// <summary>Queues a response that is not an ack.</summary>
-    public void Say(ProduceResponse response) => Queue(new QueuedAnswer(default, response, NoSlot));
+    public void Send(ProduceResponse response) => Queue(new QueuedResponse(default, response, NoSlot));
 
     /// <summary>Submits one batch to the broker; completes when the next may follow.</summary>
-    public async ValueTask HandAsync(ProduceIn message, CancellationToken cancellationToken)
+    public async ValueTask SubmitAsync(ProduceIn message, CancellationToken cancellationToken)
     {
         var head = message.Head;
         int slot;
@@ -90,11 +90,11 @@ internal sealed class ProduceStream : IProduceSink, IDisposable
     public void Completed(ulong correlationId, in ProduceOutcome outcome)
     {
         int slot = (int)correlationId;
-        Queue(new QueuedAnswer(AckOf(_inFlight[slot], outcome), null, slot));
+        Queue(new QueuedResponse(AckOf(_inFlight[slot], outcome), null, slot));
     }
 
     /// <summary>Waits until every batch is acknowledged.</summary>
-    public Task WhenAnsweredAsync(CancellationToken cancellationToken) => _inFlight.WhenEmptyAsync(cancellationToken);
+    public Task WhenAcknowledgedAsync(CancellationToken cancellationToken) => _inFlight.WhenEmptyAsync(cancellationToken);
 
     /// <summary>No more responses will come: the writer ends when it has sent what is queued.</summary>
     public void Complete()
@@ -108,24 +108,24 @@ internal sealed class ProduceStream : IProduceSink, IDisposable
     {
         // Reused for all responses: WriteAsync has serialized it when it returns.
         var message = new ProduceOut();
-        while (!_isComplete || !_answers.IsEmpty)
+        while (!_isComplete || !_responses.IsEmpty)
         {
-            if (_answers.IsEmpty)
+            if (_responses.IsEmpty)
             {
                 await _queued.WaitAsync();
                 continue;
             }
 
             _isQuiet = false;
-            while (_answers.TryDequeue(out var answer))
+            while (_responses.TryDequeue(out var response))
             {
-                (message.Ack, message.Other) = (answer.Ack, answer.Other);
+                (message.Ack, message.Other) = (response.Ack, response.Other);
                 await responses.WriteAsync(message, WriteHint.Buffer, cancellationToken);
 
                 // Free the slot only now, so that a client that does not read its acks gets backpressure instead of filling memory.
-                if (answer.Slot != NoSlot)
+                if (response.Slot != NoSlot)
                 {
-                    _inFlight.Remove(answer.Slot);
+                    _inFlight.Remove(response.Slot);
                 }
             }
 
@@ -142,7 +142,7 @@ internal sealed class ProduceStream : IProduceSink, IDisposable
 
     private ValueTask Produce(in ProduceCommand command, BatchBuffer batch)
     {
-        _handingThread = Environment.CurrentManagedThreadId;
+        _submittingThread = Environment.CurrentManagedThreadId;
         try
         {
             using var timed = _pass.Throttle.TimeRequest();
@@ -150,18 +150,18 @@ internal sealed class ProduceStream : IProduceSink, IDisposable
         }
         finally
         {
-            _handingThread = 0;
-            if (!_answers.IsEmpty)
+            _submittingThread = 0;
+            if (!_responses.IsEmpty)
             {
                 _queued.Set(inline: true);
             }
         }
     }
 
-    private void Queue(in QueuedAnswer answer)
+    private void Queue(in QueuedResponse response)
     {
-        _answers.Enqueue(answer);
-        if (_handingThread != Environment.CurrentManagedThreadId)
+        _responses.Enqueue(response);
+        if (_submittingThread != Environment.CurrentManagedThreadId)
         {
             _queued.Set();
         }
@@ -169,9 +169,9 @@ internal sealed class ProduceStream : IProduceSink, IDisposable
 
     private void ReportThrottle(TimeSpan wait)
     {
-        if (_answers.Count < UnreadResponsesMax)
+        if (_responses.Count < UnreadResponsesMax)
         {
-            Say(new ProduceResponse { Heartbeat = new() { ThrottleMs = (int)Math.Ceiling(wait.TotalMilliseconds) } });
+            Send(new ProduceResponse { Heartbeat = new() { ThrottleMs = (int)Math.Ceiling(wait.TotalMilliseconds) } });
         }
     }
 
@@ -179,7 +179,7 @@ internal sealed class ProduceStream : IProduceSink, IDisposable
     {
         if (_isQuiet)
         {
-            Say(Heartbeat);
+            Send(Heartbeat);
         }
 
         _isQuiet = true;
@@ -216,7 +216,7 @@ internal sealed class ProduceStream : IProduceSink, IDisposable
 }
 
 /// <summary>An ack or a control message, and the slot to free once it is written.</summary>
-internal readonly record struct QueuedAnswer(ProduceAckView Ack, ProduceResponse? Other, int Slot);
+internal readonly record struct QueuedResponse(ProduceAckView Ack, ProduceResponse? Other, int Slot);
 
 /// <summary>The limits of one stream, and its clock.</summary>
 internal sealed record StreamLimits(

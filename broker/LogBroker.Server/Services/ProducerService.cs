@@ -20,11 +20,11 @@ internal sealed class ProducerService(IBroker broker, StreamLimits limits)
     private async Task Produce(
         IAsyncStreamReader<ProduceIn> requests, IServerStreamWriter<ProduceOut> responses, ServerCallContext context)
     {
-        using var stream = new ProduceStream(broker, limits, CallPass.Of(context));
+        using var stream = new ProduceStream(broker, limits, AuthorizedCall.Of(context));
         using var drain = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken);
         using var stopping = context.Stopping.Register(() =>
         {
-            stream.Say(new ProduceResponse { GoAway = new GoAway { Reason = "the node is stopping", RetryAfterMs = 1000 } });
+            stream.Send(new ProduceResponse { GoAway = new GoAway { Reason = "the node is stopping", RetryAfterMs = 1000 } });
             drain.CancelAfter(limits.DrainTime);
         });
         var sending = stream.SendAsync(new BufferedResponses<ProduceOut>(responses, context), context.CancellationToken);
@@ -40,7 +40,7 @@ internal sealed class ProducerService(IBroker broker, StreamLimits limits)
         {
             try
             {
-                await stream.WhenAnsweredAsync(context.CancellationToken);
+                await stream.WhenAcknowledgedAsync(context.CancellationToken);
             }
             finally
             {
@@ -58,7 +58,7 @@ internal sealed class ProducerService(IBroker broker, StreamLimits limits)
             var message = requests.Current;
             if (message.Kind is ProduceRequestKind.Batch && isOpen)
             {
-                await stream.HandAsync(message, cancellationToken);
+                await stream.SubmitAsync(message, cancellationToken);
             }
             else if (message.Kind is not ProduceRequestKind.Heartbeat || !isOpen)
             {
@@ -84,7 +84,7 @@ internal sealed class ProducerService(IBroker broker, StreamLimits limits)
         }
 
         isOpen = true;
-        stream.Say(new ProduceResponse
+        stream.Send(new ProduceResponse
         {
             Opened = new ProduceOpened
             {

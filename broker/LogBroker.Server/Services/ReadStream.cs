@@ -20,7 +20,7 @@ internal sealed class ReadStream(
     private readonly int _frameBytes = request.FrameBytesMax == 0
         ? FrameBytesDefault : Math.Min(request.FrameBytesMax, Limits.FetchBytesMax);
 
-    private readonly Throttle _throttle = CallPass.Of(context).Throttle;
+    private readonly Throttle _throttle = AuthorizedCall.Of(context).Throttle;
     private Offset _next;
     private Offset? _until;
     private bool _isCaughtUp;
@@ -49,7 +49,7 @@ internal sealed class ReadStream(
             }
             catch (OperationCanceledException) when (context.Stopping.IsCancellationRequested)
             {
-                await Say(new ReadEvent
+                await SendEvent(new ReadEvent
                 {
                     GoAway = new ReadEvent.Types.GoAway { Reason = "the node is stopping", RetryAfterMs = 1000 },
                 });
@@ -57,7 +57,7 @@ internal sealed class ReadStream(
             }
         }
 
-        await Say(new ReadEvent { End = new ReadEvent.Types.ReadEnd { NextOffset = _next.Value } });
+        await SendEvent(new ReadEvent { End = new ReadEvent.Types.ReadEnd { NextOffset = _next.Value } });
     }
 
     private async ValueTask<BrokerError?> OpenAsync()
@@ -85,7 +85,7 @@ internal sealed class ReadStream(
             _until = until.Value.Offset;
         }
 
-        await Say(new ReadEvent
+        await SendEvent(new ReadEvent
         {
             Opened = new ReadEvent.Types.ReadOpened
             {
@@ -120,8 +120,8 @@ internal sealed class ReadStream(
             return result.Error;
         }
 
-        using var answer = result.Value;
-        var item = answer.Items[0];
+        using var response = result.Value;
+        var item = response.Items[0];
         // A query relative to the start or end does not care that offset 0 was deleted.
         if (item.Error is not null && (isOffset || item.Error.Code != ErrorCode.OffsetOutOfRange))
         {
@@ -157,41 +157,41 @@ internal sealed class ReadStream(
             return result.Error;
         }
 
-        var answer = result.Value;
-        var item = answer.Items[0];
+        var response = result.Value;
+        var item = response.Items[0];
         if (item.Error is null && item.Slice.Length > 0)
         {
-            await SendFrame(answer, item);
+            await SendFrame(response, item);
             return null;
         }
 
-        answer.Dispose();
-        return item.Error is null ? await SayNothingNew(item) : await GoOnAfter(item);
+        response.Dispose();
+        return item.Error is null ? await SendIdleEvent(item) : await ResumeAfter(item);
     }
 
-    private async ValueTask SendFrame(FetchAnswer answer, FetchedItem item)
+    private async ValueTask SendFrame(FetchAnswer response, FetchedItem item)
     {
         _throttle.Charge(QuotaKeys.ConsumerByteRate, item.Slice.Length);
         _next = item.Slice.NextOffset;
         _isCaughtUp = false;
         var head = new ReadFrameHead(item.HighWatermark.Value, item.LeaderEpoch.Value);
-        using (answer)
+        using (response)
         {
-            await responses.WriteAsync(new ReadOut { Head = head, Answer = answer });
+            await responses.WriteAsync(new ReadOut { Head = head, Fetched = response });
         }
     }
 
-    private async ValueTask<BrokerError?> SayNothingNew(FetchedItem item)
+    private async ValueTask<BrokerError?> SendIdleEvent(FetchedItem item)
     {
-        var said = _isCaughtUp
+        var readEvent = _isCaughtUp
             ? new ReadEvent { Heartbeat = new ReadEvent.Types.Heartbeat() }
             : new ReadEvent { CaughtUp = new ReadEvent.Types.CaughtUp { HighWatermark = item.HighWatermark.Value } };
         _isCaughtUp = true;
-        await Say(said);
+        await SendEvent(readEvent);
         return null;
     }
 
-    private async ValueTask<BrokerError?> GoOnAfter(FetchedItem item)
+    private async ValueTask<BrokerError?> ResumeAfter(FetchedItem item)
     {
         bool isTruncated = item.Error!.Code is ErrorCode.OffsetOutOfRange && _next < item.LogStart;
         if (!isTruncated)
@@ -200,9 +200,9 @@ internal sealed class ReadStream(
         }
 
         _next = item.LogStart;
-        await Say(new ReadEvent { Truncated = new ReadEvent.Types.Truncated { LogStartOffset = _next.Value } });
+        await SendEvent(new ReadEvent { Truncated = new ReadEvent.Types.Truncated { LogStartOffset = _next.Value } });
         return null;
     }
 
-    private Task Say(ReadEvent said) => responses.WriteAsync(new ReadOut { Other = said });
+    private Task SendEvent(ReadEvent readEvent) => responses.WriteAsync(new ReadOut { Other = readEvent });
 }

@@ -8,8 +8,8 @@ using MethodType = LogBroker.Rpc.MethodType;
 namespace LogBroker.Server;
 
 /// <summary>
-/// Registers the methods of one service by their proto names, each guarded by <see cref="CallRights"/>. Methods with a request stream check
-/// each request themselves. Used at startup.
+/// Registers the methods of one service by their proto names, each guarded by <see cref="CallPermissions"/>. Methods with a request stream
+/// check each request themselves. Used at startup.
 /// </summary>
 internal sealed class ServiceTable(GrpcServices services, string service)
 {
@@ -38,7 +38,7 @@ internal sealed class ServiceTable(GrpcServices services, string service)
         where TResponse : class, new() =>
         services.Unary(New(MethodType.Unary, name, Codec<TRequest>(), responses), (request, context) =>
         {
-            CallPass pass = CallPass.Of(context);
+            AuthorizedCall pass = AuthorizedCall.Of(context);
             using var timed = pass.Throttle.TimeRequest();
             return pass.Check(request) is { } denied
                 ? Task.FromResult(ErrorMap.Refuse<TResponse>(context, denied))
@@ -58,7 +58,7 @@ internal sealed class ServiceTable(GrpcServices services, string service)
         where TResponse : class =>
         services.ServerStreaming(New(MethodType.ServerStreaming, name, Codec<TRequest>(), responses), (request, stream, context) =>
         {
-            CallPass pass = CallPass.Of(context);
+            AuthorizedCall pass = AuthorizedCall.Of(context);
             using var timed = pass.Throttle.TimeRequest();
             return pass.Check(request) is { } denied ? throw ErrorMap.Exception(denied) : handler(request, stream, context);
         });

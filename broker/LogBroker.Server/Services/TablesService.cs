@@ -22,14 +22,14 @@ internal sealed class TablesService(IBroker broker)
 
     private async Task<TableGetResponse> Get(TableGetRequest request, ServerCallContext context)
     {
-        Result<TableGetResponse> found = await FindAsync(request, CallPass.Of(context).Throttle, context.CancellationToken);
+        Result<TableGetResponse> found = await FindAsync(request, AuthorizedCall.Of(context).Throttle, context.CancellationToken);
         return found.IsOk ? found.Value : ErrorMap.Refuse<TableGetResponse>(context, found.Error);
     }
 
     private async Task StreamGet(
         IAsyncStreamReader<TableGetRequest> requests, IServerStreamWriter<TableStreamGetResponse> responses, ServerCallContext context)
     {
-        CallPass pass = CallPass.Of(context);
+        AuthorizedCall pass = AuthorizedCall.Of(context);
         var output = new BufferedResponses<TableStreamGetResponse>(responses, context);
         using var end = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, context.Stopping);
         while (await requests.MoveNext(end.Token))
@@ -39,7 +39,7 @@ internal sealed class TablesService(IBroker broker)
             ValueTask<Result<TableGetResponse>> finding;
             using (pass.Throttle.TimeRequest())
             {
-                finding = CallRights.Check(pass.Caller, requests.Current) is { } denied
+                finding = CallPermissions.Check(pass.Caller, requests.Current) is { } denied
                     ? new(denied)
                     : FindAsync(requests.Current, pass.Throttle, end.Token);
             }
@@ -62,13 +62,13 @@ internal sealed class TablesService(IBroker broker)
             keys[i] = request.Keys[i].Memory;
         }
 
-        var ask = new TableGet(new TopicPartition(request.Topic, request.Partition), keys)
+        var query = new TableGet(new TopicPartition(request.Topic, request.Partition), keys)
         {
             Linearizable = request.Linearizable,
             AllowsFollower = request.AllowFollower,
         };
         await throttle.WaitAsync(QuotaKeys.ConsumerByteRate, cancellation);
-        var answer = await broker.GetTable(ask, cancellation);
+        var answer = await broker.GetTable(query, cancellation);
         if (!answer.IsOk)
         {
             return answer.Error;
@@ -96,17 +96,17 @@ internal sealed class TablesService(IBroker broker)
         long left = request.EntriesMax == 0 ? long.MaxValue : request.EntriesMax;
         // A bare `null` would become empty memory.
         ReadOnlyMemory<byte>? after = request.After.IsEmpty ? default(ReadOnlyMemory<byte>?) : request.After.Memory;
-        var ask = new TableScan(new TopicPartition(request.Topic, request.Partition), request.Prefix.Memory, after)
+        var query = new TableScan(new TopicPartition(request.Topic, request.Partition), request.Prefix.Memory, after)
         {
             EntriesMax = left,
             Linearizable = request.Linearizable,
             AllowsFollower = request.AllowFollower,
         };
-        Throttle throttle = CallPass.Of(context).Throttle;
+        Throttle throttle = AuthorizedCall.Of(context).Throttle;
         for (bool isFirst = true; ; isFirst = false)
         {
             await throttle.WaitAsync(QuotaKeys.ConsumerByteRate, context.CancellationToken);
-            var page = await broker.ScanTable(ask, context.CancellationToken);
+            var page = await broker.ScanTable(query, context.CancellationToken);
             if (!page.IsOk)
             {
                 throw context.Addresses.ToStatus(page.Error).ToException();
@@ -133,7 +133,7 @@ internal sealed class TablesService(IBroker broker)
             }
 
             // The materialized table only advances, so later pages are at least as fresh as the first.
-            ask = ask with { After = next, EntriesMax = left, Linearizable = false };
+            query = query with { After = next, EntriesMax = left, Linearizable = false };
         }
     }
 

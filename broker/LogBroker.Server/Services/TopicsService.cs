@@ -43,11 +43,11 @@ internal sealed class TopicsService(IBroker broker)
 
         var command = new CreateTopicCommand(
             request.Name, request.Partitions, request.ReplicationFactor, request.Config, request.RequestId, request.ValidateOnly);
-        return Answer(await context.ChangesOf(broker).CreateTopic(command), context);
+        return Respond(await context.ChangesOf(broker).CreateTopic(command), context);
     }
 
     private Task<Topic> GetTopic(GetTopicRequest request, ServerCallContext context) =>
-        Task.FromResult(Answer(broker.DescribeTopic(request.Name), context));
+        Task.FromResult(Respond(broker.DescribeTopic(request.Name), context));
 
     private Task<ListTopicsResponse> ListTopics(ListTopicsRequest request, ServerCallContext context)
     {
@@ -92,7 +92,7 @@ internal sealed class TopicsService(IBroker broker)
         }
 
         var command = new AlterTopicCommand(request.Name, request.Set, request.Unset, request.ValidateOnly);
-        return Answer(await context.ChangesOf(broker).AlterTopic(command), context);
+        return Respond(await context.ChangesOf(broker).AlterTopic(command), context);
     }
 
     private async Task<DeleteTopicResponse> DeleteTopic(DeleteTopicRequest request, ServerCallContext context)
@@ -116,7 +116,7 @@ internal sealed class TopicsService(IBroker broker)
     }
 
     private async Task<Topic> AddPartitions(AddPartitionsRequest request, ServerCallContext context) =>
-        Answer(
+        Respond(
             await context.ChangesOf(broker).AddPartitions(new AddPartitionsCommand(request.Name, request.Partitions, request.ValidateOnly)),
             context);
 
@@ -155,7 +155,7 @@ internal sealed class TopicsService(IBroker broker)
         return ErrorMap.Refuse<DeleteRecordsResponse>(context, error!);
     }
 
-    private Topic Answer(Result<TopicDescription> result, ServerCallContext context) =>
+    private Topic Respond(Result<TopicDescription> result, ServerCallContext context) =>
         result.IsOk ? ToMessage(result.Value, context.Caller) : ErrorMap.Refuse<Topic>(context, result.Error);
 
     private Topic ToMessage(TopicDescription topic, Caller caller)

@@ -35,7 +35,7 @@ internal static class PreStopCommand
         string shown = "";
         for (int failures = 0, unresolved = 0; failures < FailuresMax; await Task.Delay(Interval))
         {
-            var (isSafe, text) = await ProbeCommand.AskAsync(config, SafeToStop.Name);
+            var (isSafe, text) = await ProbeCommand.RequestAsync(config, SafeToStop.Name);
             if (text != shown)
             {
                 Console.Out.WriteLine(shown = text);

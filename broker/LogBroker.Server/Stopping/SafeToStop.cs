@@ -11,7 +11,7 @@ internal static class SafeToStop
 
     /// <summary>Applies <see cref="StopRisk"/> to every partition, with what the leaders have last reported to this node.</summary>
     /// <param name="broker">Null while the node starts.</param>
-    public static ProbeAnswer Check(IBroker? broker) => broker is not null && RisksOf(broker).FirstOrDefault() is { } risk
+    public static ProbeResult Check(IBroker? broker) => broker is not null && RisksOf(broker).FirstOrDefault() is { } risk
         ? new(false, $"not safe to stop: a partition {risk}; `logbroker cluster safe-to-stop {broker.NodeId}` names it")
         : new(true, "safe to stop");
 
@@ -23,7 +23,7 @@ internal static class SafeToStop
             foreach (var (index, place) in places.Partitions.Index())
             {
                 int[]? inSync = place.Leader == NodeId.None ? null : Ids(place.InSync);
-                var risk = new StopRisk(Ids(place.Replicas), inSync, Ids(places.Topic.WishOf(index)?.Nodes ?? []));
+                var risk = new StopRisk(Ids(place.Replicas), inSync, Ids(places.Topic.TargetOf(index)?.Nodes ?? []));
                 if (risk.Of(broker.NodeId.Value, running) is { } reason)
                 {
                     yield return reason;

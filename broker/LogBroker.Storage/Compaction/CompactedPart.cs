@@ -39,7 +39,7 @@ internal sealed class CompactedPart
     public bool MayDropTombstones(long nowMs) => _tombstonesEndMs > 0 && nowMs >= _tombstonesEndMs;
 
     /// <summary>Records what a compaction removes. The batch must be synced before the new files replace the segments.</summary>
-    public void NoteRemoved(CompactionResult result, StateBatch batch)
+    public void OnRemoved(CompactionResult result, StateBatch batch)
     {
         if (result.TombstonesDroppedUpTo > TombstonesDroppedUpTo)
         {
@@ -64,7 +64,7 @@ internal sealed class CompactedPart
     }
 
     /// <summary>Shortens the compacted part after a truncation: later appends are not compacted.</summary>
-    public void CutTo(Offset end, StateBatch batch)
+    public void TruncateTo(Offset end, StateBatch batch)
     {
         if (CleanedUpto > end)
         {

@@ -43,7 +43,7 @@ public sealed class LogCleaner(LogEnvironment env, long mapBytes)
     /// Carries out a plan up to the temporary files, and releases its segments. Null when there is no result. Otherwise call
     /// <see cref="PartitionLog.FinishCompaction"/> next, on the log's thread.
     /// </summary>
-    public CompactionResult? Run(CompactionPlan plan, CleanerPace pace)
+    public CompactionResult? Run(CompactionPlan plan, CleanerThrottle pace)
     {
         var replacements = new List<Replacement>();
         try
@@ -99,7 +99,7 @@ public sealed class LogCleaner(LogEnvironment env, long mapBytes)
         }
     }
 
-    private CompactionResult? Compact(CompactionPlan plan, CleanerPace pace, List<Replacement> replacements)
+    private CompactionResult? Compact(CompactionPlan plan, CleanerThrottle pace, List<Replacement> replacements)
     {
         _bytesRead = 0;
         _map = new KeyOffsets(Math.Min(mapBytes, MapBytesFor(plan)), _hash);
@@ -162,7 +162,7 @@ public sealed class LogCleaner(LogEnvironment env, long mapBytes)
         + (16 * KeyOffsets.EntryBytes);
 
     /// <summary>Fills the map from the dirty part. Returns the offset after the last mapped record, or null if stopped.</summary>
-    private Offset? Read(CompactionPlan plan, CleanerPace pace)
+    private Offset? Read(CompactionPlan plan, CleanerThrottle pace)
     {
         foreach (Segment segment in plan.Segments)
         {
@@ -188,7 +188,7 @@ public sealed class LogCleaner(LogEnvironment env, long mapBytes)
                 order.Take(scanner.Current, scanner.Position);
                 int bytes = (int)(scanner.NextPosition - scanner.Position);
                 _bytesRead += bytes;
-                if (Note(scanner.CurrentMemory, plan.FirstDirty) is { } full)
+                if (MapKeys(scanner.CurrentMemory, plan.FirstDirty) is { } full)
                 {
                     return full;
                 }
@@ -201,7 +201,7 @@ public sealed class LogCleaner(LogEnvironment env, long mapBytes)
     }
 
     /// <summary>Adds a batch's keys to the map. Returns the offset of the first record that does not fit, or null.</summary>
-    private Offset? Note(ReadOnlyMemory<byte> bytes, Offset from)
+    private Offset? MapKeys(ReadOnlyMemory<byte> bytes, Offset from)
     {
         using var memory = new RecordMemory();
         var batch = new RecordBatch(bytes.Span);

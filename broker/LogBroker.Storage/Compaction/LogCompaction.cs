@@ -20,7 +20,7 @@ internal sealed class LogCompaction(
     /// <summary>How often segments were replaced. Any thread.</summary>
     public int Compactions => Volatile.Read(ref _compactions);
 
-    public LogDirt LookAt(long nowMs)
+    public LogDirt Measure(long nowMs)
     {
         log.RequireUsable();
         if (log.Damage is not null || !log.Config.IsCompacted || log.Map.Tail is null)
@@ -111,7 +111,7 @@ internal sealed class LogCompaction(
                 {
                     ForgetOld(valid, result);
                     Swap(valid);
-                    checkpoint.NoteSegments();
+                    checkpoint.OnSegmentsChanged();
                     Volatile.Write(ref _compactions, _compactions + 1);
                 }
 
@@ -174,7 +174,7 @@ internal sealed class LogCompaction(
         HashSet<Offset> old = [.. replacements.SelectMany(r => r.Old).Select(s => s.Base)];
         var batch = new StateBatch();
         checkpoint.AddWithout(old, batch, flush.LastMark);
-        compacted.NoteRemoved(result, batch);
+        compacted.OnRemoved(result, batch);
         log.Env.State.Write(batch, sync: true);
     }
 
@@ -188,7 +188,7 @@ internal sealed class LogCompaction(
             }
 
             string path = replacement.Old[0].Path;
-            log.Env.Space.Insist(() => log.Env.Disk.Rename(replacement.Path, path));
+            log.Env.Space.RetryWhileFull(() => log.Env.Disk.Rename(replacement.Path, path));
             replacement.New.File.TakeName(path);
             replacement.New.Index.AdoptAside(log.Env.Disk);
         }

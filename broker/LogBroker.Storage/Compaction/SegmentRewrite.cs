@@ -19,7 +19,7 @@ internal sealed class SegmentRewrite : IDisposable
     private readonly CompactionPlan _plan;
     private readonly CompactionFilter _filter;
     private readonly BatchRewriter _rewriter;
-    private readonly CleanerPace _pace;
+    private readonly CleanerThrottle _pace;
     private readonly ImmutableArray<Segment> _group;
     private readonly SegmentFile _file;
     private readonly byte[] _small = new byte[EmptyBatch.Bytes];
@@ -42,7 +42,7 @@ internal sealed class SegmentRewrite : IDisposable
         ImmutableArray<Segment> group,
         CompactionFilter filter,
         BatchRewriter rewriter,
-        CleanerPace pace)
+        CleanerThrottle pace)
     {
         _disk = disk;
         _plan = plan;
@@ -294,7 +294,7 @@ internal sealed class SegmentRewrite : IDisposable
 internal sealed class CompactionFilter(KeyOffsets map, Offset tombstonesStayFrom, Offset end, long nowMs, long newHorizonMs) : IRecordFilter
 {
     /// <summary>Delay before an expired tombstone that is still needed is checked again.</summary>
-    private const long LookAgainMs = 60_000;
+    private const long RecheckMs = 60_000;
 
     /// <summary>After the last tombstone that expired; 0 without one.</summary>
     public Offset TombstonesDroppedUpTo { get; private set; } = Offset.Zero;
@@ -324,7 +324,7 @@ internal sealed class CompactionFilter(KeyOffsets map, Offset tombstonesStayFrom
         bool isKept = !hasExpired && offset >= map.Find(key);
         if (isKept && isTombstone)
         {
-            TombstonesEndMs = Math.Max(TombstonesEndMs, Math.Max(BatchHorizonMs ?? newHorizonMs, nowMs + LookAgainMs));
+            TombstonesEndMs = Math.Max(TombstonesEndMs, Math.Max(BatchHorizonMs ?? newHorizonMs, nowMs + RecheckMs));
         }
 
         return isKept;

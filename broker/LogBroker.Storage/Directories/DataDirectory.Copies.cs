@@ -24,7 +24,7 @@ public sealed partial class DataDirectory
     /// Assigns a new directory id, because the directory has lost data that it acknowledged to other nodes. Its data stays, as after a lost
     /// state store (R23). Durable on return; after a crash the next <see cref="Attach"/> sees the whole change or none.
     /// </summary>
-    public void BecomeAnother(IStateStore state)
+    public void RenewIdentity(IStateStore state)
     {
         Invariant.Require(!IsNew && !Meta.IsLoneVoter);
         state.Write(new StateBatch().Delete(DirectoryIdKey), sync: true);

@@ -28,10 +28,10 @@ public sealed partial class DataDirectory
         SyncAncestors(disk, path);
         var fresh = new MetaFile(
             MetaFile.FirstFormatVersion,
-            options.ClusterId ?? (options.IsAlone ? new ClusterId(options.NewId()) : default),
+            options.ClusterId ?? (options.IsStandalone ? new ClusterId(options.NewId()) : default),
             options.NodeId,
             new DirectoryId(options.NewId()),
-            IsLoneVoter: options.IsAlone);
+            IsLoneVoter: options.IsStandalone);
         return new DataDirectory(disk, path, fileLock, fresh, options, isNew: true, wasClean: true);
     }
 
@@ -86,13 +86,13 @@ public sealed partial class DataDirectory
         if (meta.IsLoneVoter)
         {
             string wanted = options.Joins ? "join a cluster" : $"be started as one of the nodes {string.Join(", ", options.Voters)}";
-            return options.IsAlone || options.IsClusterOfOne ? null : MetaFile.Refusal(
+            return options.IsStandalone || options.IsClusterOfOne ? null : MetaFile.Refusal(
                 $"{file}: the directory belongs to a node alone and cannot {wanted}; to grow a cluster from it, start with "
                 + $"--cluster {meta.NodeId}@HOST:PORT and add the others with 'logbroker cluster add-node'; to be a node of another "
                 + "cluster, give an empty data directory");
         }
 
-        if (!options.IsAlone)
+        if (!options.IsStandalone)
         {
             return null;
         }

@@ -16,7 +16,7 @@ public sealed record DataDirectoryOptions(NodeId NodeId, ClusterId? ClusterId = 
     /// <summary>True for a node that is to join a running cluster, or has done so: it never forms one.</summary>
     public bool Joins { get; init; }
 
-    internal bool IsAlone => Voters.Count == 0 && !Joins;
+    internal bool IsStandalone => Voters.Count == 0 && !Joins;
 
     internal bool IsClusterOfOne => Voters.SequenceEqual([NodeId]) && !Joins;
 }

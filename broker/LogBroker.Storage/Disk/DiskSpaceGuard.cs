@@ -10,7 +10,7 @@ public sealed class DiskSpaceGuard
     /// <summary>
     /// How much free space must grow after a refused write before the disk counts as not full. This is the only way to detect a quota.
     /// </summary>
-    private const long RoomAgainBytes = 1 << 20;
+    private const long ResumeBytes = 1 << 20;
 
     private const int PauseMs = 100;
 
@@ -77,19 +77,19 @@ public sealed class DiskSpaceGuard
     }
 
     /// <summary>Records that the file system refused a write.</summary>
-    public void NoteFull()
+    public void OnFull()
     {
         Interlocked.Exchange(ref _budgetBytes, 0);
         if (!IsFull)
         {
             DiskSpace space = Space;
-            Volatile.Write(ref _neededBytes, space.FreeBytes + Math.Min(RoomAgainBytes, (space.TotalBytes / 16) + 1));
+            Volatile.Write(ref _neededBytes, space.FreeBytes + Math.Min(ResumeBytes, (space.TotalBytes / 16) + 1));
         }
     }
 
     /// <summary>Runs a mandatory change, retrying for as long as the disk is full.</summary>
     /// <param name="change">When it throws <see cref="DiskFullException"/> it has changed nothing, or can be repeated.</param>
-    public void Insist(Action change)
+    public void RetryWhileFull(Action change)
     {
         while (true)
         {
@@ -100,7 +100,7 @@ public sealed class DiskSpaceGuard
             }
             catch (DiskFullException)
             {
-                NoteFull();
+                OnFull();
                 Thread.Sleep(PauseMs);
             }
         }

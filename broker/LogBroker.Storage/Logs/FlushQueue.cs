@@ -6,7 +6,7 @@ namespace LogBroker.Storage;
 /// </summary>
 /// <remarks>
 /// Owner: any thread may call <see cref="Request"/>. Group commits run on the queue's thread or, without one (simulation), on the caller of
-/// <see cref="RunTurn"/>. Failure policy: a failed sync or state write ends the process and is never retried. No listener is notified of
+/// <see cref="RunFlush"/>. Failure policy: a failed sync or state write ends the process and is never retried. No listener is notified of
 /// that group commit or a later one.
 /// </remarks>
 public sealed class FlushQueue : IWorker, IDisposable
@@ -25,7 +25,7 @@ public sealed class FlushQueue : IWorker, IDisposable
     private readonly AutoResetEvent _wake = new(false);
     private readonly ManualResetEvent _pause = new(false);
     private readonly Thread? _thread;
-    private readonly SyncCrew _crew;
+    private readonly FsyncPool _crew;
 
     // Guarded by _gate.
     private List<PartitionLog> _wanting = [];
@@ -43,7 +43,7 @@ public sealed class FlushQueue : IWorker, IDisposable
     private long _syncs;
 
     /// <summary>The number of group commits that synced something.</summary>
-    public long Turns => Volatile.Read(ref _turns);
+    public long FlushCount => Volatile.Read(ref _turns);
 
     /// <inheritdoc/>
     public bool HasWork
@@ -58,7 +58,7 @@ public sealed class FlushQueue : IWorker, IDisposable
     }
 
     /// <inheritdoc/>
-    public long StepsDone => Turns + Volatile.Read(ref _syncs);
+    public long StepsDone => FlushCount + Volatile.Read(ref _syncs);
 
     /// <summary>Creates a disk's queue. With a thread, it starts immediately.</summary>
     public FlushQueue(LogEnvironment env, bool withThread)
@@ -66,7 +66,7 @@ public sealed class FlushQueue : IWorker, IDisposable
         _env = env;
         _checkpointSyncedAt = env.Time.GetTimestamp();
         _syncOne = SyncOne;
-        _crew = new SyncCrew(withThread ? SyncThreads : 0);
+        _crew = new FsyncPool(withThread ? SyncThreads : 0);
         if (withThread)
         {
             _thread = new Thread(Serve) { IsBackground = true, Name = "flush" };
@@ -96,7 +96,7 @@ public sealed class FlushQueue : IWorker, IDisposable
     }
 
     /// <summary>Runs one group commit and returns the number of logs synced. If the queue has a thread, only that may call it.</summary>
-    public int RunTurn()
+    public int RunFlush()
     {
         if (_failed)
         {
@@ -263,7 +263,7 @@ public sealed class FlushQueue : IWorker, IDisposable
 
             try
             {
-                while (RunTurn() > 0)
+                while (RunFlush() > 0)
                 {
                 }
             }

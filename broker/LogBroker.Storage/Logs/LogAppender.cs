@@ -44,7 +44,7 @@ internal sealed class LogAppender(PublishedLog log, LogEnd end, SegmentRoller ro
         return outcome;
     }
 
-    public BrokerError? AppendRow(Epoch epoch, VoterLists? lists)
+    public BrokerError? AppendMarker(Epoch epoch, VoterLists? lists)
     {
         log.RequireUsable();
         Invariant.Require(epoch > log.Epochs.Last);
@@ -57,15 +57,15 @@ internal sealed class LogAppender(PublishedLog log, LogEnd end, SegmentRoller ro
         Invariant.Require(!log.Epochs.LacksLists(row));
         var bytes = new byte[row.Length];
         row.WriteTo(bytes);
-        return AppendRow(row, bytes);
+        return AppendMarker(row, bytes);
     }
 
     /// <summary>Appends an epoch marker unchanged.</summary>
-    public BrokerError? AppendRow(EpochRow row, ReadOnlySpan<byte> bytes)
+    public BrokerError? AppendMarker(EpochRow row, ReadOnlySpan<byte> bytes)
     {
         if (!end.TryClean())
         {
-            return RefuseForRoom();
+            return RefuseDiskFull();
         }
 
         Segment tail;
@@ -81,7 +81,7 @@ internal sealed class LogAppender(PublishedLog log, LogEnd end, SegmentRoller ro
         }
         catch (DiskFullException)
         {
-            return RefuseForRoom();
+            return RefuseDiskFull();
         }
         catch (DiskBusyException e)
         {
@@ -101,7 +101,7 @@ internal sealed class LogAppender(PublishedLog log, LogEnd end, SegmentRoller ro
         Offset first = log.Bounds.End;
         if ((!log.MayUseHeadroom && !log.Env.Space.TryTake(totalBytes)) || !end.TryClean())
         {
-            return new AppendOutcome(0, first, RefuseForRoom());
+            return new AppendOutcome(0, first, RefuseDiskFull());
         }
 
         int done = 0;
@@ -112,13 +112,13 @@ internal sealed class LogAppender(PublishedLog log, LogEnd end, SegmentRoller ro
                 Segment tail = SegmentFor(batches[done].Span, nowMs);
                 int run = RunThatFits(tail, batches[done..]);
                 end.Write(tail, AsReadOnly(batches.Slice(done, run)), isBacklog);
-                NoteAppended(tail, batches.Slice(done, run), nowMs);
+                OnAppended(tail, batches.Slice(done, run), nowMs);
                 done += run;
             }
         }
         catch (DiskFullException)
         {
-            BrokerError refusal = RefuseForRoom();
+            BrokerError refusal = RefuseDiskFull();
             return new AppendOutcome(done, first, end.HasLeftover && !log.MayUseHeadroom ? LogErrors.NotErased(log.Directory) : refusal);
         }
         catch (DiskBusyException e)
@@ -129,7 +129,7 @@ internal sealed class LogAppender(PublishedLog log, LogEnd end, SegmentRoller ro
         {
             if (done > 0)
             {
-                appendTimes.Note(first, sinceMs, nowMs);
+                appendTimes.OnAppended(first, sinceMs, nowMs);
                 log.PublishAppended(log.Map.Tail!, log.Map.Tail!.Next);
             }
         }
@@ -176,7 +176,7 @@ internal sealed class LogAppender(PublishedLog log, LogEnd end, SegmentRoller ro
         return run;
     }
 
-    private void NoteAppended(Segment tail, ReadOnlySpan<Memory<byte>> batches, long nowMs)
+    private void OnAppended(Segment tail, ReadOnlySpan<Memory<byte>> batches, long nowMs)
     {
         long position = tail.Bytes;
         Offset next = tail.Next;
@@ -192,7 +192,7 @@ internal sealed class LogAppender(PublishedLog log, LogEnd end, SegmentRoller ro
         if (tail.FirstAppendMs < 0)
         {
             tail.FirstAppendMs = nowMs;
-            checkpoint.NoteSegments();
+            checkpoint.OnSegmentsChanged();
         }
 
         tail.LastAppendMs = Math.Max(tail.LastAppendMs, nowMs);
@@ -200,7 +200,7 @@ internal sealed class LogAppender(PublishedLog log, LogEnd end, SegmentRoller ro
         tail.Appended(position, next);
     }
 
-    private BrokerError RefuseForRoom()
+    private BrokerError RefuseDiskFull()
     {
         if (!_isRefusing)
         {
@@ -208,7 +208,7 @@ internal sealed class LogAppender(PublishedLog log, LogEnd end, SegmentRoller ro
             StorageLog.DiskFull(log.Env.Log, log.Directory);
         }
 
-        log.Env.Space.NoteFull();
+        log.Env.Space.OnFull();
         log.Env.Metrics.DiskFullRefusals.Add(1);
         return LogErrors.DiskFull(log.Directory);
     }

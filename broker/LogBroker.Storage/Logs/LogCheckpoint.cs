@@ -14,7 +14,7 @@ internal sealed class LogCheckpoint(PublishedLog log, AppendTimes appendTimes)
     private int _storedSegmentsVersion;
 
     /// <summary>Marks the segment list as changed, so the next flush stores it. Writer only; does not need the gate.</summary>
-    public void NoteSegments() => _segmentsVersion++;
+    public void OnSegmentsChanged() => _segmentsVersion++;
 
     /// <summary>Adds the checkpoint of a flush, and other state of the log that has changed.</summary>
     public void Add(StateBatch batch, FlushMark mark)
@@ -26,10 +26,10 @@ internal sealed class LogCheckpoint(PublishedLog log, AppendTimes appendTimes)
 
         AddMark(batch, mark);
         _storedMark = mark.Position;
-        LogEpochs epochs = log.Epochs.CutTo(mark.Position);
-        if (epochs != _storedEpochs && _storedEpochs?.Rows.SequenceEqual(epochs.Rows) != true)
+        LogEpochs epochs = log.Epochs.TruncateTo(mark.Position);
+        if (epochs != _storedEpochs && _storedEpochs?.Markers.SequenceEqual(epochs.Markers) != true)
         {
-            StoredRows.Put(batch, log.Id, epochs);
+            StoredEpochs.Put(batch, log.Id, epochs);
         }
 
         _storedEpochs = epochs;
@@ -55,8 +55,8 @@ internal sealed class LogCheckpoint(PublishedLog log, AppendTimes appendTimes)
     public void AddWithout(HashSet<Offset> forgotten, StateBatch batch, FlushMark mark)
     {
         AddMark(batch, mark);
-        _storedEpochs = log.Epochs.CutTo(mark.Position); // an unreported flush may have stored more epoch markers
-        StoredRows.Put(batch, log.Id, _storedEpochs);
+        _storedEpochs = log.Epochs.TruncateTo(mark.Position); // an unreported flush may have stored more epoch markers
+        StoredEpochs.Put(batch, log.Id, _storedEpochs);
         RecoveryCheckpoint.StoreSegments(batch, log.Id, [.. Facts(mark.TailBase).Where(f => !forgotten.Contains(f.Base))]);
     }
 
@@ -70,7 +70,7 @@ internal sealed class LogCheckpoint(PublishedLog log, AppendTimes appendTimes)
         if (isAbove)
         {
             RecoveryCheckpoint.StoreMark(batch, log.Id, new RecoveryCheckpoint(cut, fileBase, fileBytes));
-            StoredRows.Put(batch, log.Id, epochs);
+            StoredEpochs.Put(batch, log.Id, epochs);
             RecoveryCheckpoint.StoreSegments(batch, log.Id, [.. Facts(fileBase).Where(f => f.Base < fileBase)]);
         }
 

@@ -9,21 +9,21 @@ namespace LogBroker.Storage;
 /// </summary>
 public sealed class LogEpochs
 {
-    private readonly ImmutableArray<EpochRow> _rows;
+    private readonly ImmutableArray<EpochRow> _markers;
 
-    private LogEpochs(ImmutableArray<EpochRow> rows) => _rows = rows;
+    private LogEpochs(ImmutableArray<EpochRow> rows) => _markers = rows;
 
     /// <summary>No markers: epoch 0 everywhere.</summary>
     public static LogEpochs None { get; } = new([]);
 
     /// <summary>The markers, epochs ascending, starts never decreasing.</summary>
-    public ImmutableArray<EpochRow> Rows => _rows;
+    public ImmutableArray<EpochRow> Markers => _markers;
 
     /// <summary>Epoch of the last marker, with or without records after it.</summary>
-    public Epoch Last => _rows.IsEmpty ? Epoch.None : _rows[^1].Epoch;
+    public Epoch Last => _markers.IsEmpty ? Epoch.None : _markers[^1].Epoch;
 
     /// <summary>The voter sets of the last marker; null while the voters are still those of cluster bootstrap (R31).</summary>
-    public VoterLists? LastLists => _rows.IsEmpty ? null : _rows[^1].Lists;
+    public VoterLists? LastLists => _markers.IsEmpty ? null : _markers[^1].Lists;
 
     /// <summary>Builds the index from markers in log order.</summary>
     public static LogEpochs Of(IEnumerable<EpochRow> rows)
@@ -40,24 +40,24 @@ public sealed class LogEpochs
     /// <summary>Returns a copy with one more marker. Once a marker has voter sets, all later ones must too (R31).</summary>
     public LogEpochs Add(EpochRow row)
     {
-        Invariant.Require(_rows.IsEmpty || (row.Epoch > _rows[^1].Epoch && row.Start >= _rows[^1].Start));
+        Invariant.Require(_markers.IsEmpty || (row.Epoch > _markers[^1].Epoch && row.Start >= _markers[^1].Start));
         Invariant.Require(!LacksLists(row));
-        return new LogEpochs(_rows.Add(row.Lists == LastLists ? row with { Lists = LastLists } : row)); // equal lists are kept once
+        return new LogEpochs(_markers.Add(row.Lists == LastLists ? row with { Lists = LastLists } : row)); // equal lists are kept once
     }
 
     /// <summary>The restated marker for an offset that follows a record: that record's epoch and voter sets (R9, R31).</summary>
-    public EpochRow RestatedAt(Offset offset) => RowAt(offset - 1) with { Start = offset };
+    public EpochRow RestatedAt(Offset offset) => MarkerAt(offset - 1) with { Start = offset };
 
     /// <summary>Epoch of the record at an offset: that of the last marker that starts there or before.</summary>
-    public Epoch At(Offset offset) => RowAt(offset).Epoch;
+    public Epoch At(Offset offset) => MarkerAt(offset).Epoch;
 
     /// <summary>The start of the first marker after an offset. A read from that offset ends there.</summary>
-    public Offset NextStartBehind(Offset offset)
+    public Offset NextStartAfter(Offset offset)
     {
         Offset next = new(long.MaxValue);
-        for (int i = _rows.Length - 1; i >= 0 && _rows[i].Start > offset; i--)
+        for (int i = _markers.Length - 1; i >= 0 && _markers[i].Start > offset; i--)
         {
-            next = _rows[i].Start;
+            next = _markers[i].Start;
         }
 
         return next;
@@ -67,17 +67,17 @@ public sealed class LogEpochs
     public Offset? EndOf(Epoch epoch, Offset logEnd)
     {
         int at = IndexOf(epoch);
-        return at < 0 ? null : at == _rows.Length - 1 ? logEnd : _rows[at + 1].Start;
+        return at < 0 ? null : at == _markers.Length - 1 ? logEnd : _markers[at + 1].Start;
     }
 
     /// <summary>The greatest known epoch below the given one, which need not be known; else <see cref="Epoch.None"/>.</summary>
     public Epoch GreatestBelow(Epoch epoch)
     {
-        for (int i = _rows.Length - 1; i >= 0; i--)
+        for (int i = _markers.Length - 1; i >= 0; i--)
         {
-            if (_rows[i].Epoch < epoch)
+            if (_markers[i].Epoch < epoch)
             {
-                return _rows[i].Epoch;
+                return _markers[i].Epoch;
             }
         }
 
@@ -94,28 +94,28 @@ public sealed class LogEpochs
     /// The markers that remain after truncating at a position: drops higher epochs and later starts. Returns this instance when all remain,
     /// because every flush calls it.
     /// </summary>
-    internal LogEpochs CutTo(LogPosition position)
+    internal LogEpochs TruncateTo(LogPosition position)
     {
-        int kept = _rows.Length;
-        while (kept > 0 && (_rows[kept - 1].Epoch > position.Epoch || _rows[kept - 1].Start > position.Offset))
+        int kept = _markers.Length;
+        while (kept > 0 && (_markers[kept - 1].Epoch > position.Epoch || _markers[kept - 1].Start > position.Offset))
         {
             kept--;
         }
 
-        return kept == _rows.Length ? this : new LogEpochs(_rows[..kept]);
+        return kept == _markers.Length ? this : new LogEpochs(_markers[..kept]);
     }
 
     /// <summary>Replaces earlier markers with the restated marker of the first remaining file.</summary>
     internal LogEpochs StartingWith(EpochRow restated) =>
-        new([restated, .. _rows.Where(r => r.Epoch > restated.Epoch)]);
+        new([restated, .. _markers.Where(r => r.Epoch > restated.Epoch)]);
 
-    private EpochRow RowAt(Offset offset)
+    private EpochRow MarkerAt(Offset offset)
     {
-        for (int i = _rows.Length - 1; i >= 0; i--)
+        for (int i = _markers.Length - 1; i >= 0; i--)
         {
-            if (_rows[i].Start <= offset)
+            if (_markers[i].Start <= offset)
             {
-                return _rows[i];
+                return _markers[i];
             }
         }
 
@@ -124,9 +124,9 @@ public sealed class LogEpochs
 
     private int IndexOf(Epoch epoch)
     {
-        for (int i = _rows.Length - 1; i >= 0; i--)
+        for (int i = _markers.Length - 1; i >= 0; i--)
         {
-            if (_rows[i].Epoch == epoch)
+            if (_markers[i].Epoch == epoch)
             {
                 return i;
             }

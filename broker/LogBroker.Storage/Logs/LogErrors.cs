@@ -54,7 +54,7 @@ internal static class LogErrors
 public sealed record LogDamage(string File, long Position, string Reason)
 {
     /// <summary>True when no damage is known: recovery ran out of disk space or file descriptors, and a retry may succeed.</summary>
-    public bool IsForRoom { get; init; }
+    public bool IsTransient { get; init; }
 
     /// <summary>True when nothing is damaged, but this log was abandoned: see <see cref="PartitionLog.GiveUp"/>.</summary>
     public bool IsGivenUp { get; init; }

@@ -82,10 +82,10 @@ internal sealed class LogFlush(PublishedLog log)
     }
 
     /// <summary>Starts a truncation, which voids the marks of earlier flushes. Call under the flush gate.</summary>
-    public void BeginCut() => _cuts++;
+    public void BeginTruncation() => _cuts++;
 
     /// <summary>Sets the mark after a truncation, which does its own sync.</summary>
-    public void MarkCut(LogPosition position, Offset tailBase, long tailBytes) =>
+    public void MarkTruncated(LogPosition position, Offset tailBase, long tailBytes) =>
         LastMark = new FlushMark(position, _cuts, tailBase, tailBytes);
 
     private void SyncNames(SegmentMap map)

@@ -31,7 +31,7 @@ internal sealed class LogReader(PublishedLog log, LogIndexes indexes)
 
             SegmentMap map = log.Map;
             int at = map.IndexOf(from);
-            if (at >= 0 && TryLease(map.Segments[at], new LogPosition(Epoch.None, from), limit, bytesMax) is { } result)
+            if (at >= 0 && TrySlice(map.Segments[at], new LogPosition(Epoch.None, from), limit, bytesMax) is { } result)
             {
                 return result;
             }
@@ -59,7 +59,7 @@ internal sealed class LogReader(PublishedLog log, LogIndexes indexes)
         return read;
     }
 
-    public Result<LogSlice> ReadItems(LogPosition position, int bytesMax)
+    public Result<LogSlice> ReadEntries(LogPosition position, int bytesMax)
     {
         while (true)
         {
@@ -86,7 +86,7 @@ internal sealed class LogReader(PublishedLog log, LogIndexes indexes)
                 return LogErrors.OutOfRange(log.Id, position.Offset, bounds); // the batch that the log start lies in is still there
             }
 
-            if (at >= 0 && TryLease(map.Segments[at], position, limit: null, bytesMax) is { } result)
+            if (at >= 0 && TrySlice(map.Segments[at], position, limit: null, bytesMax) is { } result)
             {
                 return result;
             }
@@ -95,8 +95,8 @@ internal sealed class LogReader(PublishedLog log, LogIndexes indexes)
         }
     }
 
-    /// <summary>As <see cref="PartitionLog.ItemStartOf"/>; only for the writer.</summary>
-    public Offset ItemStartOf(Offset offset)
+    /// <summary>As <see cref="PartitionLog.EntryStartOf"/>; only for the writer.</summary>
+    public Offset EntryStartOf(Offset offset)
     {
         int at = log.Map.IndexOf(offset);
         if (at < 0 || offset >= log.Bounds.End || log.Damage is not null)
@@ -106,7 +106,7 @@ internal sealed class LogReader(PublishedLog log, LogIndexes indexes)
 
         // Committed or not: at a start the high watermark is not known yet.
         var position = new LogPosition(Epoch.None, offset);
-        if (TryLease(log.Map.Segments[at], position, log.Bounds.End, bytesMax: 1) is not { IsOk: true } read)
+        if (TrySlice(log.Map.Segments[at], position, log.Bounds.End, bytesMax: 1) is not { IsOk: true } read)
         {
             return offset;
         }
@@ -153,10 +153,10 @@ internal sealed class LogReader(PublishedLog log, LogIndexes indexes)
     }
 
     /// <summary>Slices batches below a limit or, without one, entries after a position. Null if the segment was removed: retry.</summary>
-    private Result<LogSlice>? TryLease(Segment segment, LogPosition from, Offset? limit, int bytesMax)
+    private Result<LogSlice>? TrySlice(Segment segment, LogPosition from, Offset? limit, int bytesMax)
     {
         var slice = new SegmentSlice(segment, log.Env.Time.GetTimestamp());
-        if (!segment.TryLease(slice))
+        if (!segment.TryAddSlice(slice))
         {
             return null;
         }
@@ -167,7 +167,7 @@ internal sealed class LogReader(PublishedLog log, LogIndexes indexes)
             var reader = new SegmentReader(indexes, segment);
             isLeased = limit is { } end
                 ? reader.TryFill(slice, from.Offset, end, bytesMax)
-                : reader.TryFillItems(slice, from, bytesMax);
+                : reader.TryFillEntries(slice, from, bytesMax);
             return isLeased ? (Result<LogSlice>)(LogSlice)slice : LogSlice.Empty(from.Offset);
         }
         catch (LogDamageException e)

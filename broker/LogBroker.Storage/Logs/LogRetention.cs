@@ -133,6 +133,6 @@ internal sealed class LogRetention(PublishedLog log, SegmentRoller roller, LogFl
             log.Delete(old.Segments[i]);
         }
 
-        checkpoint.NoteSegments();
+        checkpoint.OnSegmentsChanged();
     }
 }

@@ -23,7 +23,7 @@ public sealed class PartitionLog : IDisposable
     private readonly ReplicatedAppender _replicated;
     private readonly LogReader _reader;
     private readonly TimestampSearch _times;
-    private readonly LogCutter _cutter;
+    private readonly LogTruncator _cutter;
     private readonly LogRetention _retention;
     private readonly CompactedPart _compacted;
     private readonly LogCompaction _compaction;
@@ -45,7 +45,7 @@ public sealed class PartitionLog : IDisposable
         _reader = new LogReader(_log, indexes);
         _times = new TimestampSearch(_log, indexes);
 
-        _cutter = new LogCutter(_log, indexes, Flush, Checkpoint, _compacted, _appendTimes);
+        _cutter = new LogTruncator(_log, indexes, Flush, Checkpoint, _compacted, _appendTimes);
         _retention = new LogRetention(_log, roller, Flush, Checkpoint);
         _compaction = new LogCompaction(_log, roller, Flush, Checkpoint, _compacted);
     }
@@ -171,7 +171,7 @@ public sealed class PartitionLog : IDisposable
     /// <param name="nowMs">The broker's clock.</param>
     /// <param name="lists">The epoch's voter sets. Null only while no marker has any (R31).</param>
     /// <returns>Null, or why nothing was written.</returns>
-    public BrokerError? AppendRow(Epoch epoch, long nowMs, VoterLists? lists = null) => _appender.AppendRow(epoch, lists);
+    public BrokerError? AppendMarker(Epoch epoch, long nowMs, VoterLists? lists = null) => _appender.AppendMarker(epoch, lists);
 
     /// <summary>
     /// Appends entries from the leader byte for byte: record batches and epoch markers in log order (R10). A batch must start at the log
@@ -225,13 +225,13 @@ public sealed class PartitionLog : IDisposable
     /// entry and at most <paramref name="bytesMax"/> bytes, from one segment. Empty at the end and when closed. Any thread.
     /// </summary>
     /// <returns>A slice to dispose; or OffsetOutOfRange, or PartitionQuarantined.</returns>
-    public Result<LogSlice> ReadItems(LogPosition position, int bytesMax) => _reader.ReadItems(position, bytesMax);
+    public Result<LogSlice> ReadEntries(LogPosition position, int bytesMax) => _reader.ReadEntries(position, bytesMax);
 
     /// <summary>
     /// The base offset of the batch that holds an offset, where a replica without that batch can begin. At the end of the log, and where it
     /// cannot be read, the offset itself. Only for the writer.
     /// </summary>
-    public Offset ItemStartOf(Offset offset) => _reader.ItemStartOf(offset);
+    public Offset EntryStartOf(Offset offset) => _reader.EntryStartOf(offset);
 
     /// <summary>
     /// True when a read from here would probably wait for the disk, so that it should not run on a thread that others need. A cheap guess:
@@ -306,7 +306,7 @@ public sealed class PartitionLog : IDisposable
 
     /// <summary>Measures the bytes awaiting compaction. First rolls the active segment if it is too old or the log is idle.</summary>
     /// <param name="nowMs">The broker's clock.</param>
-    public LogDirt LookAtDirt(long nowMs) => _compaction.LookAt(nowMs);
+    public LogDirt MeasureDirt(long nowMs) => _compaction.Measure(nowMs);
 
     /// <summary>
     /// Plans a compaction of everything that may be compacted: closed segments that are committed, durable and older than
@@ -372,7 +372,7 @@ public sealed class PartitionLog : IDisposable
         if (_log.Map.Tail is { IsClosed: false } tail)
         {
             tail.Close();
-            Checkpoint.NoteSegments();
+            Checkpoint.OnSegmentsChanged();
         }
 
         FlushMark mark = Flush.SyncFiles();

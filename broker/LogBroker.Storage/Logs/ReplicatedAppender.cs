@@ -53,7 +53,7 @@ internal sealed class ReplicatedAppender(PublishedLog log, LogAppender appender)
             }
             else if (batch.LeaderEpoch != log.Epochs.Last)
             {
-                error = AppendRun(run, nowMs, sinceMs ?? nowMs, committed) ?? AppendRow(batch, epochMax);
+                error = AppendRun(run, nowMs, sinceMs ?? nowMs, committed) ?? AppendMarker(batch, epochMax);
             }
 
             if (error is null)
@@ -78,7 +78,7 @@ internal sealed class ReplicatedAppender(PublishedLog log, LogAppender appender)
             : Refused($"a batch of epoch {batch.LeaderEpoch} where {log.Epochs.Last} is due");
     }
 
-    private BrokerError? AppendRow(RecordBatch row, Epoch epochMax)
+    private BrokerError? AppendMarker(RecordBatch row, Epoch epochMax)
     {
         if (row.BaseOffset != log.Bounds.End)
         {
@@ -93,7 +93,7 @@ internal sealed class ReplicatedAppender(PublishedLog log, LogAppender appender)
         EpochRow taken = EpochRow.Of(row);
         return log.Epochs.LacksLists(taken)
             ? Refused($"a marker of epoch {row.LeaderEpoch} without voter sets after one with {log.Epochs.LastLists}")
-            : appender.AppendRow(taken, row.Bytes);
+            : appender.AppendMarker(taken, row.Bytes);
     }
 
     private BrokerError? AppendRun(List<Memory<byte>> run, long nowMs, long sinceMs, Offset committed)

@@ -32,7 +32,7 @@ internal sealed class SegmentRoller(PublishedLog log, LogEnd end, LogFlush flush
         EpochRow[] rows = baseOffset > Offset.Zero ? [new(log.Epochs.Last, baseOffset) { Lists = log.Epochs.LastLists }] : [];
         Segment segment = CreateSegment(SegmentName.PathOf(log.Directory, baseOffset, SegmentName.Log), baseOffset, rows);
         segment.MarkNameUnsynced();
-        checkpoint.NoteSegments();
+        checkpoint.OnSegmentsChanged();
         log.Publish(log.Map.Add(segment));
         return segment;
     }
@@ -53,7 +53,7 @@ internal sealed class SegmentRoller(PublishedLog log, LogEnd end, LogFlush flush
         {
             if (!tail.EndsWithRecord)
             {
-                return !log.Bounds.IsDirty && TryRollBehindRows(tail);
+                return !log.Bounds.IsDirty && TryRollAfterMarkers(tail);
             }
 
             Segment begun = Roll();
@@ -89,7 +89,7 @@ internal sealed class SegmentRoller(PublishedLog log, LogEnd end, LogFlush flush
     /// A crash at any point is safe. The new file gets its name when it is complete and durable. From then on the bytes after the records
     /// of the old one are no part of the log (R17), whatever a crash leaves of them.
     /// </remarks>
-    private bool TryRollBehindRows(Segment full)
+    private bool TryRollAfterMarkers(Segment full)
     {
         lock (log.FlushGate)
         {
@@ -101,9 +101,9 @@ internal sealed class SegmentRoller(PublishedLog log, LogEnd end, LogFlush flush
             try
             {
                 Offset next = full.Next;
-                EpochRow[] rows = [.. log.Epochs.Rows.Where(r => r.Start == next)];
+                EpochRow[] rows = [.. log.Epochs.Markers.Where(r => r.Start == next)];
                 Segment begun = CreateWhole(next, [log.Epochs.RestatedAt(next), .. rows]);
-                log.GuardedByFatal("roll after epoch markers", () => MoveRows(full, full.Bytes - rows.Sum(r => r.Length), begun));
+                log.GuardedByFatal("roll after epoch markers", () => MoveMarkers(full, full.Bytes - rows.Sum(r => r.Length), begun));
                 return true;
             }
             finally
@@ -129,14 +129,14 @@ internal sealed class SegmentRoller(PublishedLog log, LogEnd end, LogFlush flush
         }
     }
 
-    private void MoveRows(Segment full, long recordsEnd, Segment begun)
+    private void MoveMarkers(Segment full, long recordsEnd, Segment begun)
     {
-        full.EndBehindRecords(recordsEnd);
-        flush.BeginCut(); // a mark that its owner has not taken yet names the old end
-        checkpoint.NoteSegments();
+        full.EndAfterRecords(recordsEnd);
+        flush.BeginTruncation(); // a mark that its owner has not taken yet names the old end
+        checkpoint.OnSegmentsChanged();
         log.Publish(log.Map.Add(begun));
         log.PublishAppended(begun, begun.Base);
-        flush.MarkCut(log.Bounds.Appended, begun.Base, begun.Bytes);
+        flush.MarkTruncated(log.Bounds.Appended, begun.Base, begun.Bytes);
         var batch = new StateBatch();
         checkpoint.Add(batch, flush.LastMark);
         log.Env.State.Write(batch, sync: false);

@@ -137,7 +137,7 @@ public sealed class PortableDisk : IDisk
 
         try
         {
-            _windows?.Mend(Path.GetDirectoryName(Path.GetFullPath(at))!);
+            _windows?.Repair(Path.GetDirectoryName(Path.GetFullPath(at))!);
             return held;
         }
         catch

@@ -51,7 +51,7 @@ internal sealed class WindowsNames(Action<string, string> move)
             }
             else
             {
-                Insist(() => move(from, to));
+                Retry(() => move(from, to));
             }
         }
     }
@@ -60,7 +60,7 @@ internal sealed class WindowsNames(Action<string, string> move)
     public void Delete(string path) => Discard(MoveAside(path, DeletedSuffix));
 
     /// <summary>Completes or rolls back the renames that a crash interrupted, recursively.</summary>
-    public void Mend(string directory)
+    public void Repair(string directory)
     {
         var everywhere = new EnumerationOptions { RecurseSubdirectories = true, AttributesToSkip = FileAttributes.ReparsePoint };
         foreach (string aside in Directory.GetFiles(directory, ".*", everywhere).Where(path => IsAside(Path.GetFileName(path))))
@@ -68,7 +68,7 @@ internal sealed class WindowsNames(Action<string, string> move)
             string original = Path.Join(Path.GetDirectoryName(aside), Path.GetFileNameWithoutExtension(aside)[PrefixChars..]);
             if (aside.EndsWith(ReplacedSuffix, StringComparison.Ordinal) && !File.Exists(original))
             {
-                Insist(() => move(aside, original));
+                Retry(() => move(aside, original));
             }
             else
             {
@@ -80,7 +80,7 @@ internal sealed class WindowsNames(Action<string, string> move)
     private static bool IsHeld(Exception e) =>
         PortableErrors.IsOfDisk(e) && PortableErrors.ErrnoOf(e) is LinuxErrno.Eacces or LinuxErrno.Eagain;
 
-    private static void Insist(Action change)
+    private static void Retry(Action change)
     {
         for (int waitMs = 1; ; waitMs *= 2)
         {
@@ -108,23 +108,23 @@ internal sealed class WindowsNames(Action<string, string> move)
         }
     }
 
-    /// <summary>After a crash between the first two steps the file is missing; <see cref="Mend"/> restores the old one.</summary>
+    /// <summary>After a crash between the first two steps the file is missing; <see cref="Repair"/> restores the old one.</summary>
     private void Replace(string from, string to)
     {
         string aside = MoveAside(to, ReplacedSuffix);
         try
         {
-            Insist(() => move(from, to));
+            Retry(() => move(from, to));
         }
         catch (Exception e) when (PortableErrors.IsOfDisk(e))
         {
-            Insist(() => move(aside, to));
+            Retry(() => move(aside, to));
             throw;
         }
 
         // Change the suffix, so that the old file is not restored when the new one is deleted later.
         string deleted = Path.ChangeExtension(aside, DeletedSuffix);
-        Insist(() => move(aside, deleted));
+        Retry(() => move(aside, deleted));
         Discard(deleted);
     }
 
@@ -150,7 +150,7 @@ internal sealed class WindowsNames(Action<string, string> move)
     private string MoveAside(string path, string suffix)
     {
         string aside = Path.Join(Path.GetDirectoryName(path), $".{Guid.NewGuid():N}.{Path.GetFileName(path)}{suffix}");
-        Insist(() => move(path, aside));
+        Retry(() => move(path, aside));
         return aside;
     }
 }

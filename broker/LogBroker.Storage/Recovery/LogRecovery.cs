@@ -17,7 +17,7 @@ internal sealed class LogRecovery
 {
     private readonly RecoveringLog _log;
     private readonly SegmentTrust _trust;
-    private readonly RecoveryCut _cut;
+    private readonly TailTruncation _cut;
     private readonly LogScan _scan;
     private readonly RecoveredTail _tail;
     private bool _stateWasLost;
@@ -26,7 +26,7 @@ internal sealed class LogRecovery
     {
         _log = new RecoveringLog(env, id, directory, config);
         _trust = new SegmentTrust(_log);
-        _cut = new RecoveryCut(_log);
+        _cut = new TailTruncation(_log);
         _scan = new LogScan(_log, _cut, options);
         _tail = new RecoveredTail(_log);
     }
@@ -49,11 +49,11 @@ internal sealed class LogRecovery
         }
         catch (DiskFullException e)
         {
-            return Quarantined(new LogDamage(e.Path, 0, $"not enough disk space to repair it: {e.Message}") { IsForRoom = true });
+            return Quarantined(new LogDamage(e.Path, 0, $"not enough disk space to repair it: {e.Message}") { IsTransient = true });
         }
         catch (DiskBusyException e)
         {
-            return Quarantined(new LogDamage(e.Path, 0, $"the process is at a limit: {e.Message}") { IsForRoom = true });
+            return Quarantined(new LogDamage(e.Path, 0, $"the process is at a limit: {e.Message}") { IsTransient = true });
         }
         catch (DiskFailedException e)
         {
@@ -96,7 +96,7 @@ internal sealed class LogRecovery
         List<Offset> bases = ListBases();
         FinishReset(bases);
         _stateWasLost = _log.Checkpoint is null && storedStart is null && bases.Count > 0;
-        _log.StartRow = FindStart(storedStart, bases);
+        _log.StartMarker = FindStart(storedStart, bases);
         _log.End = _log.Start.Offset;
         RemoveBelowStart(bases);
         CheckPresence(bases);
@@ -143,7 +143,7 @@ internal sealed class LogRecovery
         }
 
         EpochRow start = again ?? default;
-        return bases.Count > 0 && bases[0] > start.Start ? _log.RestatedRowOf(bases[0]) : start;
+        return bases.Count > 0 && bases[0] > start.Start ? _log.RestatedOf(bases[0]) : start;
     }
 
     /// <summary>Raises the offset up to which older records may have been replaced. Without the state store it may be the end.</summary>
@@ -283,7 +283,7 @@ internal sealed class LogRecovery
     {
         if (_log.Segments.Count == 0 && _log.Start.Offset > Offset.Zero)
         {
-            _log.Epochs = LogEpochs.Of([_log.StartRow]);
+            _log.Epochs = LogEpochs.Of([_log.StartMarker]);
         }
 
         if (_stateWasLost)

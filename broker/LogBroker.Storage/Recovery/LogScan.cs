@@ -6,7 +6,7 @@ namespace LogBroker.Storage;
 /// Verifies every entry of the segments that recovery does not trust, and truncates the log at the first corrupt one above the checkpoint.
 /// Damage below the checkpoint throws, and nothing is changed.
 /// </summary>
-internal sealed class LogScan(RecoveringLog log, RecoveryCut cut, LogOpenOptions options)
+internal sealed class LogScan(RecoveringLog log, TailTruncation cut, LogOpenOptions options)
 {
     private const int ProgressBytes = 1024 * 1024;
 
@@ -58,7 +58,7 @@ internal sealed class LogScan(RecoveringLog log, RecoveryCut cut, LogOpenOptions
         while ((step = scanner.MoveNext()) == ScanStep.Batch)
         {
             RecordBatch batch = scanner.Current;
-            fault = TakeItem(segment, batch, scanner.Position);
+            fault = TakeEntry(segment, batch, scanner.Position);
             if (fault is not null)
             {
                 break;
@@ -67,7 +67,7 @@ internal sealed class LogScan(RecoveringLog log, RecoveryCut cut, LogOpenOptions
             segment.Recovered(scanner.NextPosition, log.End, endsWithRecord: !batch.IsEpochRow);
             records = batch.IsEpochRow ? records : (scanner.NextPosition, log.Epochs);
             CheckAgainstCheckpoint(segment, scanner.NextPosition);
-            TellProgress(segment, scanner.NextPosition, at, bases.Count);
+            ReportProgress(segment, scanner.NextPosition, at, bases.Count);
         }
 
         long end = segment.Bytes;
@@ -81,13 +81,13 @@ internal sealed class LogScan(RecoveringLog log, RecoveryCut cut, LogOpenOptions
         if (fault is null)
         {
             RemoveMerged(bases, at);
-            fault = FaultBehind(segment, at + 1 < bases.Count ? bases[at + 1] : null);
+            fault = FaultAfter(segment, at + 1 < bases.Count ? bases[at + 1] : null);
         }
 
         bool hasMore = fault is not null || !segment.EndsWithRecord;
         if (hasMore && at + 1 < bases.Count && log.End == bases[at + 1] && HasTakenOver(log.End, records.Epochs))
         {
-            EndBehindRecords(segment, records.End, records.Epochs);
+            EndAfterRecords(segment, records.End, records.Epochs);
             fault = null;
         }
 
@@ -96,7 +96,7 @@ internal sealed class LogScan(RecoveringLog log, RecoveryCut cut, LogOpenOptions
     }
 
     /// <summary>Reports the progress of the scan for each mebibyte; files count as equally long.</summary>
-    private void TellProgress(Segment segment, long position, int at, int count)
+    private void ReportProgress(Segment segment, long position, int at, int count)
     {
         if (ScannedBytes + position >= _toldBytes + ProgressBytes)
         {
@@ -109,7 +109,7 @@ internal sealed class LogScan(RecoveringLog log, RecoveryCut cut, LogOpenOptions
     /// Ends a segment after its last record, where the next file begins. The remaining bytes were moved to the next file or are left from
     /// an interrupted truncation. They are not part of the log, flushed or not.
     /// </summary>
-    private void EndBehindRecords(Segment segment, long recordsEnd, LogEpochs epochs)
+    private void EndAfterRecords(Segment segment, long recordsEnd, LogEpochs epochs)
     {
         log.Epochs = epochs;
         segment.Recovered(recordsEnd, log.End, endsWithRecord: true);
@@ -119,7 +119,7 @@ internal sealed class LogScan(RecoveringLog log, RecoveryCut cut, LogOpenOptions
 
     /// <summary>True for a file that begins with the expected restated marker. Such a file was complete before it was renamed.</summary>
     private bool HasTakenOver(Offset baseOffset, LogEpochs before) =>
-        log.FindRestatedRow(baseOffset) is { } row && row.Epoch == before.Last && row.Lists == before.LastLists;
+        log.FindRestated(baseOffset) is { } row && row.Epoch == before.Last && row.Lists == before.LastLists;
 
     /// <summary>
     /// Removes files inside the range of the present one. Compaction merged them into it, and their removal was not durable. It does so
@@ -143,11 +143,11 @@ internal sealed class LogScan(RecoveringLog log, RecoveryCut cut, LogOpenOptions
     }
 
     /// <summary>Adds a batch or epoch marker to the recovered log. Returns why it does not fit, or null.</summary>
-    private string? TakeItem(Segment segment, RecordBatch batch, long position)
+    private string? TakeEntry(Segment segment, RecordBatch batch, long position)
     {
         if (position == 0 && segment.Base > Offset.Zero)
         {
-            return TakeRestatedRow(segment, batch);
+            return TakeRestated(segment, batch);
         }
 
         if (batch.BaseOffset != log.End)
@@ -187,7 +187,7 @@ internal sealed class LogScan(RecoveringLog log, RecoveryCut cut, LogOpenOptions
         return null;
     }
 
-    private string? TakeRestatedRow(Segment segment, RecordBatch batch)
+    private string? TakeRestated(Segment segment, RecordBatch batch)
     {
         if (!batch.IsEpochRow || batch.BaseOffset != segment.Base)
         {
@@ -195,7 +195,7 @@ internal sealed class LogScan(RecoveringLog log, RecoveryCut cut, LogOpenOptions
         }
 
         EpochRow row = EpochRow.Of(batch);
-        if (log.Epochs.Rows.IsEmpty)
+        if (log.Epochs.Markers.IsEmpty)
         {
             log.Epochs = log.Epochs.Add(row);
             return null;
@@ -210,7 +210,7 @@ internal sealed class LogScan(RecoveringLog log, RecoveryCut cut, LogOpenOptions
     }
 
     /// <summary>Checks what follows the entries of a file: nothing, or, in an earlier file, the beginning of the next one.</summary>
-    private string? FaultBehind(Segment segment, Offset? nextBase)
+    private string? FaultAfter(Segment segment, Offset? nextBase)
     {
         if (SegmentTail.HasBytes(segment.File, segment.Bytes))
         {

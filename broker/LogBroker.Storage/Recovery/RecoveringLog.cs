@@ -17,10 +17,10 @@ internal sealed class RecoveringLog(LogEnvironment env, PartitionId id, string d
     public RecoveryCheckpoint? Checkpoint { get; set; }
 
     /// <summary>The log start, with the lists of its epoch.</summary>
-    public EpochRow StartRow { get; set; }
+    public EpochRow StartMarker { get; set; }
 
     /// <summary>The log start.</summary>
-    public LogPosition Start => StartRow.Position;
+    public LogPosition Start => StartMarker.Position;
 
     /// <summary>The segments so far.</summary>
     public List<Segment> Segments { get; } = [];
@@ -32,11 +32,11 @@ internal sealed class RecoveringLog(LogEnvironment env, PartitionId id, string d
     public Offset End { get; set; }
 
     /// <summary>The restated epoch marker of a file that must have one.</summary>
-    public EpochRow RestatedRowOf(Offset baseOffset) =>
-        FindRestatedRow(baseOffset) ?? throw Damaged(PathOf(baseOffset), 0, "the first segment lacks a leading restated epoch marker");
+    public EpochRow RestatedOf(Offset baseOffset) =>
+        FindRestated(baseOffset) ?? throw Damaged(PathOf(baseOffset), 0, "the first segment lacks a leading restated epoch marker");
 
     /// <summary>The restated epoch marker of a file; null when it begins with something else.</summary>
-    public EpochRow? FindRestatedRow(Offset baseOffset)
+    public EpochRow? FindRestated(Offset baseOffset)
     {
         using IDiskFile file = Env.Disk.Open(PathOf(baseOffset), DiskAccess.ReadOnly);
         var bytes = new byte[EpochRow.BytesMax];

@@ -6,7 +6,7 @@ namespace LogBroker.Storage;
 /// <summary>
 /// A past flush of one log. Everything up to it was durable, so corruption below it is damage, not a torn tail. It includes a copy of the
 /// epoch markers and segment metadata. Written unsynced at every group commit, synced at rolls and periodically, lowered and synced before
-/// a truncation. Stored in one batch with <see cref="StoredRows"/>; numbers are big-endian:
+/// a truncation. Stored in one batch with <see cref="StoredEpochs"/>; numbers are big-endian:
 /// <code>
 ///   c  int8 version 1, int32 epoch and int64 offset of the position, int64 base of the file, int64 byte in it
 ///   s  int8 version 1, then per segment int64 base, bytes, largest timestamp, first and last append time (ms, -1 unknown)
@@ -30,7 +30,7 @@ internal sealed record RecoveryCheckpoint(LogPosition Position, Offset FileBase,
         byte[]? mark = state.Get(StateKey.Of(partition, StateKind.Checkpoint));
         byte[]? segments = state.Get(StateKey.Of(partition, StateKind.Segments));
         if (mark is not { Length: MarkBytes } || mark[0] != Version || !IsList(segments, SegmentBytes)
-            || StoredRows.Load(state, partition) is not { } rows)
+            || StoredEpochs.Load(state, partition) is not { } rows)
         {
             return null;
         }
@@ -38,7 +38,7 @@ internal sealed record RecoveryCheckpoint(LogPosition Position, Offset FileBase,
         var position = new LogPosition(new Epoch(ReadInt32(mark, 1)), new Offset(ReadInt64(mark, 5)));
         return new RecoveryCheckpoint(position, new Offset(ReadInt64(mark, 13)), ReadInt64(mark, 21))
         {
-            Epochs = rows.CutTo(position),
+            Epochs = rows.TruncateTo(position),
             Segments = DecodeSegments(segments),
         };
     }

@@ -14,7 +14,7 @@ internal sealed class SegmentTrust(RecoveringLog log)
     /// </summary>
     public int Take(List<Offset> bases)
     {
-        if (log.Checkpoint is null || !CopyOfRowsFits(log.Checkpoint))
+        if (log.Checkpoint is null || !StoredEpochsFit(log.Checkpoint))
         {
             return 0;
         }
@@ -33,7 +33,7 @@ internal sealed class SegmentTrust(RecoveringLog log)
         if (trusted > 0)
         {
             log.End = bases[trusted];
-            log.Epochs = LogEpochs.Of(log.Checkpoint.Epochs.Rows.Where(r => r.Start < log.End));
+            log.Epochs = LogEpochs.Of(log.Checkpoint.Epochs.Markers.Where(r => r.Start < log.End));
         }
 
         return trusted;
@@ -94,7 +94,7 @@ internal sealed class SegmentTrust(RecoveringLog log)
 
         log.Epochs = checkpoint.Epochs;
         log.End = checkpoint.Position.Offset;
-        bool endsWithRecord = log.End > checkpoint.FileBase && log.Epochs.Rows[^1].Start < log.End;
+        bool endsWithRecord = log.End > checkpoint.FileBase && log.Epochs.Markers[^1].Start < log.End;
         segment.Recovered(facts.Bytes, log.End, endsWithRecord);
         segment.FirstAppendMs = facts.FirstAppendMs;
         segment.LastAppendMs = facts.LastAppendMs;
@@ -107,7 +107,7 @@ internal sealed class SegmentTrust(RecoveringLog log)
     /// True when the stored epoch markers are usable for the part before the checkpoint's file: they end with the checkpoint's epoch, and
     /// match the start of that file.
     /// </summary>
-    private bool CopyOfRowsFits(RecoveryCheckpoint checkpoint)
+    private bool StoredEpochsFit(RecoveryCheckpoint checkpoint)
     {
         if (checkpoint.Epochs.Last != checkpoint.Position.Epoch)
         {
@@ -120,11 +120,11 @@ internal sealed class SegmentTrust(RecoveringLog log)
         }
 
         EpochRow due = checkpoint.Epochs.RestatedAt(checkpoint.FileBase);
-        if (due.Epoch == Epoch.None && checkpoint.Epochs.Rows is [{ } first, ..] && first.Start == checkpoint.FileBase)
+        if (due.Epoch == Epoch.None && checkpoint.Epochs.Markers is [{ } first, ..] && first.Start == checkpoint.FileBase)
         {
             due = first;
         }
 
-        return due.Epoch != Epoch.None && due == log.RestatedRowOf(checkpoint.FileBase);
+        return due.Epoch != Epoch.None && due == log.RestatedOf(checkpoint.FileBase);
     }
 }

@@ -15,7 +15,7 @@ namespace LogBroker.Storage;
 /// </remarks>
 public sealed class RocksStateStore : IStateStore
 {
-    private const int RoomPauseMs = 100;
+    private const int FullPauseMs = 100;
 
     private static readonly byte[] BatchKey = StateKey.OfNode("synced"u8);
 
@@ -73,7 +73,7 @@ public sealed class RocksStateStore : IStateStore
                 numbered = new(BatchKey, value);
             }
 
-            WriteWhenThereIsRoom(batch, numbered);
+            WriteRetryingWhileFull(batch, numbered);
         }
 
         if (!sync)
@@ -125,7 +125,7 @@ public sealed class RocksStateStore : IStateStore
         _inUse.Dispose();
     }
 
-    private void WriteWhenThereIsRoom(StateBatch batch, KeyValuePair<byte[], byte[]>? numbered)
+    private void WriteRetryingWhileFull(StateBatch batch, KeyValuePair<byte[], byte[]>? numbered)
     {
         while (true)
         {
@@ -148,7 +148,7 @@ public sealed class RocksStateStore : IStateStore
         try
         {
             _open.Dispose();
-            _open = OpenWhenThereIsRoom();
+            _open = OpenRetryingWhileFull();
             if (_open.Batch < written)
             {
                 throw new DiskFailedException("open", _directory, 0, $"batch {written} is gone, {_open.Batch} is the last");
@@ -162,7 +162,7 @@ public sealed class RocksStateStore : IStateStore
         }
     }
 
-    private OpenState OpenWhenThereIsRoom()
+    private OpenState OpenRetryingWhileFull()
     {
         while (true)
         {
@@ -172,7 +172,7 @@ public sealed class RocksStateStore : IStateStore
             }
             catch (DiskFullException)
             {
-                Thread.Sleep(RoomPauseMs);
+                Thread.Sleep(FullPauseMs);
             }
             catch (StateStoreDamagedException e)
             {
@@ -186,7 +186,7 @@ public sealed class RocksStateStore : IStateStore
     {
         public static OpenState In(string directory)
         {
-            ulong logBytesMax = StateRoom.Require(directory);
+            ulong logBytesMax = StateSpace.Require(directory);
             SyncedMark.Content? promised = SyncedMark.Load(directory);
             if (promised is { } files && SyncedMark.FaultOfManifest(directory, files) is { } fault)
             {

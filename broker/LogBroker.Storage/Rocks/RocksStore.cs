@@ -132,7 +132,7 @@ internal sealed class RocksStore : IDisposable
     {
         if (e.IsCorruption())
         {
-            NoteDamage();
+            RecordDamage();
         }
 
         return Failure(operation, _directory, e);
@@ -140,7 +140,7 @@ internal sealed class RocksStore : IDisposable
 
     public void Dispose() => Database.Dispose();
 
-    private void NoteDamage()
+    private void RecordDamage()
     {
         IDisk disk = HostSystem.Disk;
         string path = Path.Combine(_directory, DamagedName);

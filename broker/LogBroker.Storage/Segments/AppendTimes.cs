@@ -51,13 +51,13 @@ internal sealed class AppendTimes
 
             if (!isKnown)
             {
-                times.Note(segment.Base, segment.FirstAppendMs, segment.FirstAppendMs);
+                times.OnAppended(segment.Base, segment.FirstAppendMs, segment.FirstAppendMs);
             }
 
             times._lastMs = Math.Max(times._lastMs, segment.LastAppendMs);
         }
 
-        times.CutTo(end);
+        times.TruncateTo(end);
         return times;
     }
 
@@ -65,7 +65,7 @@ internal sealed class AppendTimes
     /// <param name="first">Offset of the first.</param>
     /// <param name="sinceMs">When that was appended first, here or at the leader that it comes from.</param>
     /// <param name="nowMs">The broker's clock.</param>
-    public void Note(Offset first, long sinceMs, long nowMs)
+    public void OnAppended(Offset first, long sinceMs, long nowMs)
     {
         long newestMs = _marks.Count > 0 ? _marks[^1].Ms : long.MinValue;
         if (sinceMs < newestMs || sinceMs - newestMs >= StepMs || newestMs == long.MinValue)
@@ -77,7 +77,7 @@ internal sealed class AppendTimes
     }
 
     /// <summary>Drops the marks after a truncation point. Writer only.</summary>
-    public void CutTo(Offset end)
+    public void TruncateTo(Offset end)
     {
         lock (_lock)
         {

@@ -7,13 +7,13 @@ namespace LogBroker.Storage;
 public sealed class DeletedSegments(TimeProvider time)
 {
     /// <summary>The default of <see cref="SliceAgeMsMax"/>.</summary>
-    public const int LeaseAgeMsMax = 60_000;
+    public const int SliceAgeMsDefault = 60_000;
 
     private readonly Lock _gate = new();
     private readonly List<Segment> _held = [];
 
     /// <summary>Age in milliseconds after which a slice of a deleted segment is revoked.</summary>
-    public int SliceAgeMsMax { get; set; } = LeaseAgeMsMax;
+    public int SliceAgeMsMax { get; set; } = SliceAgeMsDefault;
 
     /// <summary>Bytes of deleted segments that are still held.</summary>
     public long HeldBytes
@@ -35,7 +35,7 @@ public sealed class DeletedSegments(TimeProvider time)
         long oldest = time.GetTimestamp() - (long)(time.TimestampFrequency * (leaseAgeMsMax / 1000.0));
         lock (_gate)
         {
-            _held.RemoveAll(s => !s.RevokeLeases(oldest));
+            _held.RemoveAll(s => !s.RevokeSlices(oldest));
         }
     }
 

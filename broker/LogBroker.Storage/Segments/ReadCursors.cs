@@ -20,7 +20,7 @@ internal sealed class ReadCursors
     }
 
     /// <summary>Remembers it.</summary>
-    public void Note(Segment segment, Offset offset, long position) =>
+    public void Remember(Segment segment, Offset offset, long position) =>
         Volatile.Write(ref _slots[SlotOf(offset)], new Cursor(segment, offset, position));
 
     /// <summary>Call after a truncation.</summary>

@@ -146,7 +146,7 @@ internal sealed class Segment
     }
 
     /// <summary>Ends the segment after its last record: what follows belongs to the next segment now. Only while it is reserved.</summary>
-    public void EndBehindRecords(long bytes)
+    public void EndAfterRecords(long bytes)
     {
         Volatile.Write(ref _bytes, bytes);
         EndsWithRecord = true;
@@ -218,7 +218,7 @@ internal sealed class Segment
     }
 
     /// <summary>Registers a slice. False when the log has released or reserved the segment.</summary>
-    public bool TryLease(SegmentSlice slice)
+    public bool TryAddSlice(SegmentSlice slice)
     {
         lock (_gate)
         {
@@ -228,10 +228,10 @@ internal sealed class Segment
             }
 
             _holders++;
-            slice.NextLease = _leases;
+            slice.NextSlice = _leases;
             if (_leases is not null)
             {
-                _leases.PreviousLease = slice;
+                _leases.PreviousSlice = slice;
             }
 
             _leases = slice;
@@ -244,21 +244,21 @@ internal sealed class Segment
     {
         lock (_gate)
         {
-            if (slice.PreviousLease is null)
+            if (slice.PreviousSlice is null)
             {
-                _leases = slice.NextLease;
+                _leases = slice.NextSlice;
             }
             else
             {
-                slice.PreviousLease.NextLease = slice.NextLease;
+                slice.PreviousSlice.NextSlice = slice.NextSlice;
             }
 
-            if (slice.NextLease is not null)
+            if (slice.NextSlice is not null)
             {
-                slice.NextLease.PreviousLease = slice.PreviousLease;
+                slice.NextSlice.PreviousSlice = slice.PreviousSlice;
             }
 
-            slice.NextLease = slice.PreviousLease = null;
+            slice.NextSlice = slice.PreviousSlice = null;
         }
 
         Release();
@@ -311,14 +311,14 @@ internal sealed class Segment
     }
 
     /// <summary>Revokes the slices of a released segment that are older than allowed. True while some are left.</summary>
-    public bool RevokeLeases(long issuedBefore)
+    public bool RevokeSlices(long issuedBefore)
     {
         List<SegmentSlice>? old = null;
         bool left;
         lock (_gate)
         {
             left = _holders > 0;
-            for (SegmentSlice? slice = _leases; slice is not null; slice = slice.NextLease)
+            for (SegmentSlice? slice = _leases; slice is not null; slice = slice.NextSlice)
             {
                 if (slice.IssuedAt < issuedBefore)
                 {

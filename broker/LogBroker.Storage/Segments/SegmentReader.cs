@@ -16,7 +16,7 @@ internal readonly struct SegmentReader(LogIndexes indexes, Segment segment)
     public bool TryFill(SegmentSlice slice, Offset from, Offset limit, int bytesMax)
     {
         LogEpochs epochs = indexes.Epochs;
-        limit = Offset.Min(limit, epochs.NextStartBehind(from));
+        limit = Offset.Min(limit, epochs.NextStartAfter(from));
         long end = segment.Bytes;
         var window = new SegmentWindow(segment);
         try
@@ -65,7 +65,7 @@ internal readonly struct SegmentReader(LogIndexes indexes, Segment segment)
             }
 
             slice.Fill(window.TakeRange(start, position), start, (int)(position - start), baseOffset, next, hasRecords);
-            indexes.Cursors.Note(segment, next, position);
+            indexes.Cursors.Remember(segment, next, position);
             return true;
         }
         finally
@@ -78,14 +78,14 @@ internal readonly struct SegmentReader(LogIndexes indexes, Segment segment)
     /// Fills a slice with the entries after a position, including epoch markers. False when the segment ends there. The first entry may be
     /// an empty batch that spans the position: a replica that has its beginning appends the rest.
     /// </summary>
-    public bool TryFillItems(SegmentSlice slice, LogPosition from, int bytesMax)
+    public bool TryFillEntries(SegmentSlice slice, LogPosition from, int bytesMax)
     {
         LogEpochs epochs = indexes.Epochs;
         long end = segment.Bytes;
         var window = new SegmentWindow(segment);
         try
         {
-            long start = SkipItems(ref window, from, end);
+            long start = SkipEntries(ref window, from, end);
             if (start >= end)
             {
                 return false;
@@ -126,7 +126,7 @@ internal readonly struct SegmentReader(LogIndexes indexes, Segment segment)
     }
 
     /// <summary>Skips markers up to the position's epoch, and records before its offset.</summary>
-    private long SkipItems(ref SegmentWindow window, LogPosition from, long end)
+    private long SkipEntries(ref SegmentWindow window, LogPosition from, long end)
     {
         OffsetEntry? entry = indexes.EntriesOf(segment).FloorByOffset(from.Offset - segment.Base - 1);
         long position = entry is { } floor && IsTrue(ref window, floor) ? floor.Position : 0;

@@ -34,9 +34,9 @@ internal sealed class SegmentSlice(Segment segment, long issuedAt) : LogSlice
     public long IssuedAt { get; } = issuedAt;
 
     // Links of the segment's list, guarded by its lock.
-    internal SegmentSlice? NextLease { get; set; }
+    internal SegmentSlice? NextSlice { get; set; }
 
-    internal SegmentSlice? PreviousLease { get; set; }
+    internal SegmentSlice? PreviousSlice { get; set; }
 
     /// <summary>Sets the range, before the slice is handed out.</summary>
     public void Fill(MappedRange mapped, long start, int length, Offset baseOffset, Offset next, bool hasRecords)

@@ -16,7 +16,7 @@ internal sealed class VerifiedRanges
     {
         lock (_gate)
         {
-            int at = FirstEndingAtOrBehind(start);
+            int at = FirstEndingAtOrAfter(start);
             return at < _ranges.Count && _ranges[at].Start <= start && _ranges[at].End >= end;
         }
     }
@@ -26,7 +26,7 @@ internal sealed class VerifiedRanges
     {
         lock (_gate)
         {
-            int at = FirstEndingAtOrBehind(start);
+            int at = FirstEndingAtOrAfter(start);
             return at < _ranges.Count && _ranges[at].Start <= start ? Math.Max(start, _ranges[at].End) : start;
         }
     }
@@ -41,7 +41,7 @@ internal sealed class VerifiedRanges
 
         lock (_gate)
         {
-            int at = FirstEndingAtOrBehind(start);
+            int at = FirstEndingAtOrAfter(start);
             int behind = at;
             while (behind < _ranges.Count && _ranges[behind].Start <= end)
             {
@@ -59,7 +59,7 @@ internal sealed class VerifiedRanges
         }
     }
 
-    private int FirstEndingAtOrBehind(long position)
+    private int FirstEndingAtOrAfter(long position)
     {
         int low = 0;
         int high = _ranges.Count;

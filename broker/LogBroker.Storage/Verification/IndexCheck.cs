@@ -27,7 +27,7 @@ internal static class IndexCheck
             int position = BinaryPrimitives.ReadInt32BigEndian(bytes.AsSpan(at + 4));
             if (!lastOffsets.TryGetValue(position, out Offset last) || last != offset)
             {
-                Note(walk, path, at, $"entry ({offset}, byte {position}) names no batch");
+                Report(walk, path, at, $"entry ({offset}, byte {position}) names no batch");
                 return;
             }
         }
@@ -43,7 +43,7 @@ internal static class IndexCheck
             Offset offset = baseOffset + BinaryPrimitives.ReadInt32BigEndian(bytes.AsSpan(at + 8));
             if (!timestamps.TryGetValue(offset, out long found) || found != timestampMs)
             {
-                Note(walk, path, at, $"entry (timestamp {timestampMs}, offset {offset}) names no batch");
+                Report(walk, path, at, $"entry (timestamp {timestampMs}, offset {offset}) names no batch");
                 return;
             }
         }
@@ -59,7 +59,7 @@ internal static class IndexCheck
         using IDiskFile file = disk.Open(path, DiskAccess.ReadOnly);
         if (file.Length % entryBytes != 0 || file.Length > IndexBytesMax)
         {
-            Note(walk, path, file.Length, $"the length {file.Length} is not that of an index");
+            Report(walk, path, file.Length, $"the length {file.Length} is not that of an index");
             return [];
         }
 
@@ -67,6 +67,6 @@ internal static class IndexCheck
         return file.Read(0, bytes) == bytes.Length ? bytes : [];
     }
 
-    private static void Note(SegmentWalk walk, string path, long position, string reason) =>
+    private static void Report(SegmentWalk walk, string path, long position, string reason) =>
         walk.Findings.Add(new VerifyFinding(VerifySeverity.Note, path, position, reason + "; the broker rebuilds it"));
 }

@@ -45,7 +45,7 @@ internal static class SegmentTail
     }
 
     /// <summary>Searches every byte position for a batch or epoch marker with a valid header and checksum.</summary>
-    public static bool HasValidBatchBehind(IDiskFile file, long from, long to)
+    public static bool HasValidBatchAfter(IDiskFile file, long from, long to)
     {
         var buffer = new byte[BufferBytes];
         for (long at = from; at + BatchHeader.Bytes <= to;)

@@ -97,7 +97,7 @@ internal sealed class SegmentWalk
     private void Report(IDiskFile file, string fault, bool isLast)
     {
         long dataEnd = SegmentTail.LastByteRange(file, Bytes, stopAtFirst: false);
-        if (isLast && !SegmentTail.HasValidBatchBehind(file, Bytes, dataEnd))
+        if (isLast && !SegmentTail.HasValidBatchAfter(file, Bytes, dataEnd))
         {
             Findings.Add(new VerifyFinding(
                 VerifySeverity.Note, _path, Bytes, $"torn tail of {dataEnd - Bytes} bytes, truncated at the next start: {fault}"));
@@ -118,7 +118,7 @@ internal sealed class SegmentWalk
         bool isRestated = position == 0 && _base > Offset.Zero;
         if (batch.IsEpochRow)
         {
-            return TakeRow(EpochRow.Of(batch), isRestated);
+            return TakeMarker(EpochRow.Of(batch), isRestated);
         }
 
         if (isRestated)
@@ -140,7 +140,7 @@ internal sealed class SegmentWalk
         return null;
     }
 
-    private string? TakeRow(EpochRow row, bool isRestated)
+    private string? TakeMarker(EpochRow row, bool isRestated)
     {
         if (isRestated && _reached is not null && row.Epoch != LastEpoch)
         {

@@ -38,7 +38,7 @@ internal sealed class Exchange(HttpContext context)
             ?? throw new ArgumentException("the body of the request is null; it must be an object");
     }
 
-    public Task AnswerAsync(object answer) => WriteAsync("application/json", answer, context.RequestAborted);
+    public Task AnswerAsync(object response) => WriteAsync("application/json", response, context.RequestAborted);
 
     /// <summary>Sends one line of a stream at once.</summary>
     public Task SendAsync(object line, CancellationToken cancellation) => WriteAsync(Lines, line, cancellation);

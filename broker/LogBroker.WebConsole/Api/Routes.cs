@@ -34,6 +34,6 @@ internal static class Routes
         ["POST reset"] = Once(GroupsApi.ResetAsync),
     }.ToFrozenDictionary();
 
-    private static Route Once(Func<ApiCall, Task<object>> answer) =>
-        new(async call => await call.Exchange.AnswerAsync(await answer(call)), IsStream: false);
+    private static Route Once(Func<ApiCall, Task<object>> response) =>
+        new(async call => await call.Exchange.AnswerAsync(await response(call)), IsStream: false);
 }

@@ -9,14 +9,14 @@ namespace LogBroker.Cli;
 internal static class ClusterMerge
 {
     /// <summary>Builds the cluster's state from the responses, of which there must be at least one.</summary>
-    public static ClusterView Merge(IReadOnlyList<NodeAnswer> answers, IReadOnlyList<NodeSilence> silences)
+    public static ClusterView Merge(IReadOnlyList<NodeAnswer> responses, IReadOnlyList<NodeSilence> silences)
     {
         // Use the most common cluster id, on a tie that of the first node queried. Responses from other clusters are not merged.
-        string clusterId = answers.Where(a => a.Nodes.ClusterId.Length > 0).GroupBy(a => a.Nodes.ClusterId)
+        string clusterId = responses.Where(a => a.Nodes.ClusterId.Length > 0).GroupBy(a => a.Nodes.ClusterId)
             .OrderByDescending(g => g.Count()).FirstOrDefault()?.Key ?? "";
         NodeAnswer[] own =
         [
-            .. answers.Where(a => a.Nodes.ClusterId.Length == 0 || a.Nodes.ClusterId == clusterId).DistinctBy(a => a.NodeId)
+            .. responses.Where(a => a.Nodes.ClusterId.Length == 0 || a.Nodes.ClusterId == clusterId).DistinctBy(a => a.NodeId)
                 .OrderBy(a => a.NodeId),
         ];
         HashSet<int> removed = Removed(own);
@@ -32,15 +32,15 @@ internal static class ClusterMerge
             ControllerNodeId = controller,
             Nodes = nodes,
             Partitions = partitions,
-            Strangers = [.. answers.Where(a => a.Nodes.ClusterId.Length > 0 && a.Nodes.ClusterId != clusterId)],
+            Strangers = [.. responses.Where(a => a.Nodes.ClusterId.Length > 0 && a.Nodes.ClusterId != clusterId)],
             SilentServers = [.. silences.Where(s => !addresses.Contains(s.Server))],
         };
     }
 
     /// <summary>Removed nodes according to the controller, else to any node. A removed node may still respond or be listed.</summary>
-    private static HashSet<int> Removed(NodeAnswer[] answers) =>
-        [.. Array.Find(answers, a => a.Nodes.ControllerNodeId == a.NodeId)?.Nodes.RemovedNodeIds
-            ?? answers.SelectMany(a => a.Nodes.RemovedNodeIds)];
+    private static HashSet<int> Removed(NodeAnswer[] responses) =>
+        [.. Array.Find(responses, a => a.Nodes.ControllerNodeId == a.NodeId)?.Nodes.RemovedNodeIds
+            ?? responses.SelectMany(a => a.Nodes.RemovedNodeIds)];
 
     /// <summary>The leader of the metadata partition, else the controller that most nodes report.</summary>
     private static int Controller(NodeAnswer[] members, PartitionView[] partitions) =>
@@ -49,13 +49,13 @@ internal static class ClusterMerge
             .OrderByDescending(g => g.Count()).FirstOrDefault()?.Key ?? 0;
 
     private static IEnumerable<NodeView> Nodes(
-        NodeAnswer[] answers, IReadOnlyList<NodeSilence> silences, string clusterId, int controller, PartitionView[] partitions)
+        NodeAnswer[] responses, IReadOnlyList<NodeSilence> silences, string clusterId, int controller, PartitionView[] partitions)
     {
-        int[] ids = [.. answers.SelectMany(a => a.Nodes.Nodes.Select(n => n.NodeId).Append(a.NodeId)).Distinct().Order()];
+        int[] ids = [.. responses.SelectMany(a => a.Nodes.Nodes.Select(n => n.NodeId).Append(a.NodeId)).Distinct().Order()];
         foreach (int id in ids)
         {
-            NodeAnswer? itself = Array.Find(answers, a => a.NodeId == id);
-            NodeAnswer[] others = [.. answers.Where(a => a.NodeId != id && Says(a, id) is not null)];
+            NodeAnswer? itself = Array.Find(responses, a => a.NodeId == id);
+            NodeAnswer[] others = [.. responses.Where(a => a.NodeId != id && Says(a, id) is not null)];
             int[] deaf = [.. others.Where(a => Says(a, id)!.State != NodeState.Heard).Select(a => a.NodeId)];
             bool isHeard = others.Length > deaf.Length;
             NodeDescription described = Described(id, itself, others);
@@ -74,7 +74,7 @@ internal static class ClusterMerge
                 Described = described with
                 {
                     // The controller is the first to know of it.
-                    IsDraining = Says(Array.Find(answers, a => a.NodeId == controller), id)?.IsDraining ?? described.IsDraining,
+                    IsDraining = Says(Array.Find(responses, a => a.NodeId == controller), id)?.IsDraining ?? described.IsDraining,
                     Silence = itself is not null || isHeard ? TimeSpan.Zero
                         : others.Select(a => Says(a, id)!.Silence).Where(s => s is not null).Min(),
                 },
@@ -90,7 +90,7 @@ internal static class ClusterMerge
         }
     }
 
-    private static NodeDescription? Says(NodeAnswer? answer, int id) => answer?.Nodes.Nodes.FirstOrDefault(n => n.NodeId == id);
+    private static NodeDescription? Says(NodeAnswer? response, int id) => response?.Nodes.Nodes.FirstOrDefault(n => n.NodeId == id);
 
     /// <summary>A node's own description, with gaps filled from other nodes: it may not have seen its registration yet.</summary>
     private static NodeDescription Described(int id, NodeAnswer? itself, NodeAnswer[] others)

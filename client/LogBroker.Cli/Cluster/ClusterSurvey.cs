@@ -18,24 +18,24 @@ internal static partial class ClusterSurvey
     public static async Task<ClusterView> TakeAsync(
         LogBrokerClient quick, LogBrokerClient patient, string? topic, CancellationToken ct, ClusterView? before = null)
     {
-        (List<NodeAnswer> answers, List<NodeSilence> silences) =
+        (List<NodeAnswer> responses, List<NodeSilence> silences) =
             await AskAllAsync(quick, topic, before?.Nodes.Select(n => n.Described) ?? [], ct);
-        if (answers.Count == 0)
+        if (responses.Count == 0)
         {
             ClusterNodes known = await patient.Cluster.ListNodesAsync(server: null, ct);
             await patient.Cluster.ListPartitionsAsync(topic, server: null, ct);
-            (answers, silences) = await AskAllAsync(quick, topic, known.Nodes.Where(n => n.NodeId == known.NodeId), ct);
+            (responses, silences) = await AskAllAsync(quick, topic, known.Nodes.Where(n => n.NodeId == known.NodeId), ct);
         }
 
-        return answers.Count > 0
-            ? ClusterMerge.Merge(answers, silences)
+        return responses.Count > 0
+            ? ClusterMerge.Merge(responses, silences)
             : throw new ServerUnreachableException($"cannot reach {silences[0].Server}: {silences[0].Reason}");
     }
 
     private static async Task<(List<NodeAnswer> Answers, List<NodeSilence> Silences)> AskAllAsync(
         LogBrokerClient client, string? topic, IEnumerable<NodeDescription> more, CancellationToken ct)
     {
-        var answers = new List<NodeAnswer>();
+        var responses = new List<NodeAnswer>();
         var silences = new List<NodeSilence>();
         var asked = new HashSet<string>(StringComparer.OrdinalIgnoreCase);
         string[] next = [.. client.Cluster.Servers.Union(more.Select(n => n.Address).Where(a => a.Length > 0))];
@@ -43,11 +43,11 @@ internal static partial class ClusterSurvey
         {
             asked.UnionWith(next);
             (string, NodeAnswer?, string)[] said = await Task.WhenAll(next.Select(s => AskAsync(client, s, topic, ct)));
-            foreach ((string server, NodeAnswer? answer, string reason) in said)
+            foreach ((string server, NodeAnswer? response, string reason) in said)
             {
-                if (answer is not null)
+                if (response is not null)
                 {
-                    answers.Add(answer);
+                    responses.Add(response);
                 }
                 else
                 {
@@ -55,16 +55,16 @@ internal static partial class ClusterSurvey
                 }
             }
 
-            var known = answers.Select(a => a.NodeId).ToHashSet();
+            var known = responses.Select(a => a.NodeId).ToHashSet();
             next =
             [
-                .. answers.SelectMany(a => a.Nodes.Nodes)
+                .. responses.SelectMany(a => a.Nodes.Nodes)
                     .Where(n => n.Address.Length > 0 && !known.Contains(n.NodeId) && !asked.Contains(n.Address))
                     .Select(n => n.Address).Distinct(StringComparer.OrdinalIgnoreCase).Take(ServersMax - asked.Count),
             ];
         }
 
-        return (answers, silences);
+        return (responses, silences);
     }
 
     private static async Task<(string Server, NodeAnswer? Answer, string Reason)> AskAsync(

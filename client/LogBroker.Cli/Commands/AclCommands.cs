@@ -100,8 +100,8 @@ internal static class AclCommands
                     return Report(context, found, "nothing was deleted (dry run)");
                 }
 
-                string question = $"delete {HumanSize.Counted(found.Length, "rule")}?";
-                await context.ConfirmAsync(context.Arguments.GetValue(change.Yes), question, ct);
+                string request = $"delete {HumanSize.Counted(found.Length, "rule")}?";
+                await context.ConfirmAsync(context.Arguments.GetValue(change.Yes), request, ct);
                 IReadOnlyList<AccessRule> deleted = await client.Access.DeleteRulesMatchingAnyAsync(filters, ct);
                 return Report(context, deleted, $"deleted {HumanSize.Counted(deleted.Count, "rule")}");
             },

@@ -112,7 +112,7 @@ internal static class ClusterNodeCommands
         public TopicChange Change { get; } = new();
 
         public async Task<ExitCode> RunAsync(
-            CommandContext context, int node, string question, Func<ClusterAdmin, bool, Task<MovePlan>> change, CancellationToken ct)
+            CommandContext context, int node, string request, Func<ClusterAdmin, bool, Task<MovePlan>> change, CancellationToken ct)
         {
             await using LogBrokerClient client = context.CreateClient();
             MovePlan plan = await change(client.Cluster, true);
@@ -123,7 +123,7 @@ internal static class ClusterNodeCommands
                 return ExitCode.Ok;
             }
 
-            await context.ConfirmAsync(context.Arguments.GetValue(Change.Yes), question, ct);
+            await context.ConfirmAsync(context.Arguments.GetValue(Change.Yes), request, ct);
             plan = await change(client.Cluster, false);
             bool waits = context.Arguments.GetValue(Wait);
             if (waits)

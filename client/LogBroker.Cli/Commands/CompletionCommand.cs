@@ -49,11 +49,11 @@ internal static class CompletionCommand
         string text = words.FirstOrDefault() ?? host.Environment("LOGBROKER_COMPLETE_LINE") ?? "";
         var line = TypedLine.Parse(text, shell == "powershell" ? '`' : '\\', host.Environment("HOME"));
         Offer offer = await new Completer(new CommandTree(), host).CompleteAsync(line, ct);
-        var answer = new StringBuilder(offer.Kind).Append('\n');
+        var response = new StringBuilder(offer.Kind).Append('\n');
         foreach ((string word, string description) in offer.Candidates)
         {
             string shown = description.Split(". ")[0].TrimEnd('.');
-            answer.Append(shell switch
+            response.Append(shell switch
             {
                 "bash" => ForBash(word, line, words.ElementAtOrDefault(1)),
                 "zsh" => word.Replace("\\", "\\\\").Replace(":", "\\:") + (shown.Length > 0 ? ":" + shown : ""),
@@ -62,7 +62,7 @@ internal static class CompletionCommand
             }).Append('\n');
         }
 
-        host.Stdout.Write(Encoding.UTF8.GetBytes(answer.ToString()));
+        host.Stdout.Write(Encoding.UTF8.GetBytes(response.ToString()));
         return ExitCode.Ok;
     }
 

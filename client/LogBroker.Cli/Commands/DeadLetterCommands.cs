@@ -76,8 +76,8 @@ internal static class DeadLetterCommands
                 }
                 else
                 {
-                    string question = $"write the dead letters of group {source.Group} to stdout, so that no later replay takes them?";
-                    await context.ConfirmAsync(context.Arguments.GetValue(change.Yes), question, ct);
+                    string request = $"write the dead letters of group {source.Group} to stdout, so that no later replay takes them?";
+                    await context.ConfirmAsync(context.Arguments.GetValue(change.Yes), request, ct);
                     await ReplayAsync(client, source, sink, ct);
                 }
 

@@ -18,9 +18,11 @@ internal static class DevUpCommand
         Option<string?> directory = DevCommands.DirectoryOption();
         Option<long?> nodes = Options.Number("--nodes", "-n", "N", $"How many nodes; default {NodesDefault}.", 1, NodesMax);
         Option<long?> basePort = Options.Number(
-            "--base-port", null, "PORT", "Node N serves gRPC on PORT + 10 (N - 1), peers, HTTP and Kafka next to it; default: free ones.", 1024, BasePortMax);
+            "--base-port", null, "PORT", "Node N serves gRPC on PORT + 10 (N - 1), peers, HTTP and Kafka next to it; default: free ones.",
+            1024, BasePortMax);
         Option<string?> server = Options.Text(
-            "--server-path", null, "FILE", "The logbrokerd to run; default LOGBROKERD, then beside this program, on the PATH, or of a checkout.");
+            "--server-path", null, "FILE",
+            "The logbrokerd to run; default LOGBROKERD, then beside this program, on the PATH, or of a checkout.");
         return new CliCommand("up", "Start a local cluster, and say how to use it.")
         {
             Options = { nodes, directory, basePort, server },

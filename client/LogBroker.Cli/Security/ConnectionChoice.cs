@@ -32,9 +32,9 @@ internal static class ConnectionChoice
         ClientProfile chosen = Completed(context, given, profile, environment);
         if (chosen is { User: { } user, Password: null, PasswordFile: null, Token: null, TokenFile: null })
         {
-            string question = $"password of {UserNames.Of(user, "LOGBROKER_USER")}";
+            string request = $"password of {UserNames.Of(user, "LOGBROKER_USER")}";
             const string Ways = "set LOGBROKER_PASSWORD_FILE or LOGBROKER_PASSWORD, or keep it in a profile: logbroker profile set --help";
-            chosen = chosen with { Password = PasswordPrompt.Ask(context.Host, question, Ways) };
+            chosen = chosen with { Password = PasswordPrompt.Ask(context.Host, request, Ways) };
         }
 
         return chosen.ToOptions();

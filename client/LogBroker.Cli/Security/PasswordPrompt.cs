@@ -7,18 +7,18 @@ namespace LogBroker.Cli;
 internal static class PasswordPrompt
 {
     /// <exception cref="CliException">There is no terminal, or the person gave up.</exception>
-    public static string Ask(CliHost host, string question, string otherWays) => host.AskHidden is { } ask
-        ? ask(question + ": ") ?? throw new CliException(ExitCode.Interrupted, "no password was given")
-        : throw CliException.Usage($"the {question} is needed, and there is no terminal to ask on", otherWays);
+    public static string Ask(CliHost host, string request, string otherWays) => host.AskHidden is { } ask
+        ? ask(request + ": ") ?? throw new CliException(ExitCode.Interrupted, "no password was given")
+        : throw CliException.Usage($"the {request} is needed, and there is no terminal to ask on", otherWays);
 
     /// <summary>Reads a line from the terminal of the process; null after Ctrl-C or Ctrl-D.</summary>
-    public static string? FromTerminal(string question)
+    public static string? FromTerminal(string request)
     {
         var typed = new StringBuilder();
         Console.TreatControlCAsInput = true;
         try
         {
-            Console.Error.Write(question);
+            Console.Error.Write(request);
             while (true)
             {
                 switch (Console.ReadKey(intercept: true).KeyChar)

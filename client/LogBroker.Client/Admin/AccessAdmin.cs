@@ -11,10 +11,10 @@ namespace LogBroker.Client;
 public sealed class AccessAdmin
 {
     // Reads go to the controller too, because other nodes may not have its latest changes yet.
-    private static readonly CallRules Question =
+    private static readonly CallRules Query =
         new(null, IsRepeatable: true, NeedsController: true, AttemptTimeout: CallRules.WorkTimeout);
 
-    private static readonly CallRules Change = Question with { IsChange = true };
+    private static readonly CallRules Change = Query with { IsChange = true };
 
     // A retry would report that there was nothing to delete.
     private static readonly CallRules Deletion = Change with { IsRepeatable = false };
@@ -26,8 +26,8 @@ public sealed class AccessAdmin
     /// <summary>Returns the principal that the broker sees for this client. Needs no permission.</summary>
     public async Task<CallerDescription> WhoAmIAsync(CancellationToken cancellationToken = default)
     {
-        WhoAmIResponse said = await AskAsync(AccessMethods.WhoAmI, new(), Question, cancellationToken).ConfigureAwait(false);
-        return new CallerDescription(said.Principal, said.Method, said.Unrestricted);
+        WhoAmIResponse response = await CallAsync(AccessMethods.WhoAmI, new(), Query, cancellationToken).ConfigureAwait(false);
+        return new CallerDescription(response.Principal, response.Method, response.Unrestricted);
     }
 
     /// <summary>Creates a user, or replaces the password (8 to 1,024 bytes). A client without TLS sends it unencrypted.</summary>
@@ -35,7 +35,7 @@ public sealed class AccessAdmin
     {
         ArgumentNullException.ThrowIfNull(name);
         ArgumentNullException.ThrowIfNull(password);
-        return AskAsync(AccessMethods.SetUser, new() { Name = name, Password = password }, Change, cancellationToken);
+        return CallAsync(AccessMethods.SetUser, new() { Name = name, Password = password }, Change, cancellationToken);
     }
 
     /// <summary>Deletes a user's password, and ends the calls that authenticated with it. The user's ACLs remain.</summary>
@@ -43,14 +43,14 @@ public sealed class AccessAdmin
     public Task DeleteUserAsync(string name, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(name);
-        return AskAsync(AccessMethods.DeleteUser, new() { Name = name }, Deletion, cancellationToken);
+        return CallAsync(AccessMethods.DeleteUser, new() { Name = name }, Deletion, cancellationToken);
     }
 
     /// <summary>Lists the users who have a password, ordered by name.</summary>
     public async Task<IReadOnlyList<UserDescription>> ListUsersAsync(CancellationToken cancellationToken = default)
     {
-        ListUsersResponse said = await AskAsync(AccessMethods.ListUsers, new(), Question, cancellationToken).ConfigureAwait(false);
-        return [.. said.Users.Select(static u => new UserDescription(u.Name, [.. u.Mechanisms]))];
+        ListUsersResponse response = await CallAsync(AccessMethods.ListUsers, new(), Query, cancellationToken).ConfigureAwait(false);
+        return [.. response.Users.Select(static u => new UserDescription(u.Name, [.. u.Mechanisms]))];
     }
 
     /// <summary>Creates ACLs. An ACL that already exists is not an error.</summary>
@@ -58,7 +58,7 @@ public sealed class AccessAdmin
     public Task CreateRulesAsync(IEnumerable<AccessRule> rules, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(rules);
-        return AskAsync(AccessMethods.CreateAcls, new() { Rules = { rules.Select(MessageOf) } }, Change, cancellationToken);
+        return CallAsync(AccessMethods.CreateAcls, new() { Rules = { rules.Select(MessageOf) } }, Change, cancellationToken);
     }
 
     /// <summary>Deletes the matching ACLs and returns them. A filter with no fields set matches all.</summary>
@@ -72,8 +72,8 @@ public sealed class AccessAdmin
     {
         ArgumentNullException.ThrowIfNull(filters);
         var request = new DeleteAclsRequest { Filters = { filters.Select(MessageOf) } };
-        DeleteAclsResponse said = await AskAsync(AccessMethods.DeleteAcls, request, Deletion, cancellationToken).ConfigureAwait(false);
-        return [.. said.Deleted.Select(AccessMessages.RuleOf)];
+        DeleteAclsResponse response = await CallAsync(AccessMethods.DeleteAcls, request, Deletion, cancellationToken).ConfigureAwait(false);
+        return [.. response.Deleted.Select(AccessMessages.RuleOf)];
     }
 
     /// <summary>Lists the matching ACLs (all if the filter is null), ordered by principal, resource and name.</summary>
@@ -82,8 +82,8 @@ public sealed class AccessAdmin
         AccessRuleFilter? filter = null, CancellationToken cancellationToken = default)
     {
         var request = new ListAclsRequest { Filter = MessageOf(filter ?? new AccessRuleFilter()) };
-        ListAclsResponse said = await AskAsync(AccessMethods.ListAcls, request, Question, cancellationToken).ConfigureAwait(false);
-        return [.. said.Rules.Select(AccessMessages.RuleOf)];
+        ListAclsResponse response = await CallAsync(AccessMethods.ListAcls, request, Query, cancellationToken).ConfigureAwait(false);
+        return [.. response.Rules.Select(AccessMessages.RuleOf)];
     }
 
     /// <summary>Sets one of <see cref="QuotaKeys"/>.</summary>
@@ -104,14 +104,14 @@ public sealed class AccessAdmin
         ArgumentNullException.ThrowIfNull(set);
         ArgumentNullException.ThrowIfNull(unset);
         var request = new AlterQuotaRequest { Subject = AccessMessages.ToMessage(entity), Set = { set.ToDictionary() }, Unset = { unset } };
-        return AskAsync(AccessMethods.AlterQuota, request, Change, cancellationToken);
+        return CallAsync(AccessMethods.AlterQuota, request, Change, cancellationToken);
     }
 
     /// <summary>Lists all quotas.</summary>
     public async Task<IReadOnlyList<QuotaDescription>> ListQuotasAsync(CancellationToken cancellationToken = default)
     {
-        ListQuotasResponse said = await AskAsync(AccessMethods.ListQuotas, new(), Question, cancellationToken).ConfigureAwait(false);
-        return [.. said.Quotas.Select(static q => new QuotaDescription(AccessMessages.EntityOf(q.Subject), q.Values.ToDictionary()))];
+        ListQuotasResponse response = await CallAsync(AccessMethods.ListQuotas, new(), Query, cancellationToken).ConfigureAwait(false);
+        return [.. response.Quotas.Select(static q => new QuotaDescription(AccessMessages.EntityOf(q.Subject), q.Values.ToDictionary()))];
     }
 
     // On the wire an empty string matches everything. A caller whose variable was accidentally empty does not want that.
@@ -128,7 +128,7 @@ public sealed class AccessAdmin
             : throw new ArgumentException($"the {empty} of the filter is empty; give one, or null to match all", nameof(filter));
     }
 
-    private async Task<TResponse> AskAsync<TRequest, TResponse>(
+    private async Task<TResponse> CallAsync<TRequest, TResponse>(
         Method<TRequest, TResponse> method, TRequest request, CallRules rules, CancellationToken cancellation) =>
-        (await _calls.AskAsync(method, request, rules, cancellation).ConfigureAwait(false)).Response;
+        (await _calls.CallAsync(method, request, rules, cancellation).ConfigureAwait(false)).Response;
 }

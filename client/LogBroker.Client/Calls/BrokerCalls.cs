@@ -20,11 +20,11 @@ internal sealed class BrokerCalls : IDisposable
         _options = options;
         _retry = new RetryPolicy(options);
         _log = new GuardedLog(options.LoggerFactory.CreateLogger(Telemetry.Name));
-        Servers = new ServerBook(ServerList.Parse(options.Servers), options.TimeProvider);
+        Servers = new KnownServers(ServerList.Parse(options.Servers), options.TimeProvider);
         Channels = new ChannelPool(options, _log);
     }
 
-    public ServerBook Servers { get; }
+    public KnownServers Servers { get; }
 
     public ChannelPool Channels { get; }
 
@@ -41,25 +41,25 @@ internal sealed class BrokerCalls : IDisposable
     /// </summary>
     /// <exception cref="OutcomeUnknownException">The response was lost and repeating the request may do harm.</exception>
     /// <exception cref="LogBrokerException">The request was rejected, or no server is reachable.</exception>
-    public async Task<(TResponse Response, string Server)> AskAsync<TRequest, TResponse>(
+    public async Task<(TResponse Response, string Server)> CallAsync<TRequest, TResponse>(
         Method<TRequest, TResponse> method, TRequest request, CallRules rules, CancellationToken cancellation)
     {
         long begin = _options.TimeProvider.GetTimestamp();
-        LogBrokerException? said = null;
+        LogBrokerException? lastError = null;
         bool mayBeDone = false;
         for (int attempt = 1; ; attempt++)
         {
             long roundBegin = _options.TimeProvider.GetTimestamp();
-            string? first = rules.NeedsController && _controller is { } known && !Servers.IsTroubled(known) ? known : null;
+            string? first = rules.NeedsController && _controller is { } known && !Servers.IsInBackoff(known) ? known : null;
             var round = new Round(Servers.InOrder(rules.IsElsewhere || attempt > 1), first);
             while (round.TryNext(Servers, out string? server))
             {
-                var story = new CallStory(server, rules.Topic, null, attempt, _options.TimeProvider.GetElapsedTime(begin));
+                var story = new CallInfo(server, rules.Topic, null, attempt, _options.TimeProvider.GetElapsedTime(begin));
                 try
                 {
                     TimeSpan timeout = TimeoutOf(rules, attempt, story.Elapsed);
                     TResponse response = await OnceAsync(server, method, request, timeout, cancellation).ConfigureAwait(false);
-                    Servers.Answered(server);
+                    Servers.OnResponse(server);
                     _controller = rules.NeedsController ? server : _controller;
                     return (response, server);
                 }
@@ -68,7 +68,7 @@ internal sealed class BrokerCalls : IDisposable
                     cancellation.ThrowIfCancellationRequested();
                     story = story with { Elapsed = _options.TimeProvider.GetElapsedTime(begin) };
                     LogBrokerException failure = CallErrors.ToException(e, story);
-                    mayBeDone |= Judge(e, failure, rules);
+                    mayBeDone |= OnFailure(e, failure, rules);
                     round.Add(failure, rules.NeedsController ? AddressOfController(failure) : null);
                 }
             }
@@ -77,13 +77,13 @@ internal sealed class BrokerCalls : IDisposable
             // response, or that no server was reachable.
             bool isRest = _options.TimeProvider.GetElapsedTime(roundBegin) < _options.NodeConnectTimeout;
             LogBrokerException why = round.Failure!;
-            if (why.Reason == ErrorCode.Timeout && said is not null && (said is not ServerUnreachableException || isRest))
+            if (why.Reason == ErrorCode.Timeout && lastError is not null && (lastError is not ServerUnreachableException || isRest))
             {
-                why = said;
+                why = lastError;
             }
 
-            said = why is ServerUnreachableException && said is not (null or ServerUnreachableException) ? said : why;
-            rules.OnRetry?.Invoke(said);
+            lastError = why is ServerUnreachableException && lastError is not (null or ServerUnreachableException) ? lastError : why;
+            rules.OnRetry?.Invoke(lastError);
             try
             {
                 await WaitOrThrow(why, begin, attempt, round.Asked, cancellation).ConfigureAwait(false);
@@ -116,7 +116,7 @@ internal sealed class BrokerCalls : IDisposable
     }
 
     /// <summary>Records a server's failure; throws if a retry is not allowed. True if the server may have applied the request.</summary>
-    private bool Judge(RpcException e, LogBrokerException failure, CallRules rules)
+    private bool OnFailure(RpcException e, LogBrokerException failure, CallRules rules)
     {
         if (CallErrors.IsTlsRefusal(e))
         {
@@ -132,7 +132,7 @@ internal sealed class BrokerCalls : IDisposable
         }
         else if (failure.Reason == ErrorCode.Timeout)
         {
-            Servers.Doubt(failure.Endpoint!);
+            Servers.Suspect(failure.Endpoint!);
         }
 
         // A timeout without details expired on the client, so the server may have continued.
@@ -215,7 +215,7 @@ internal sealed class BrokerCalls : IDisposable
 
         public IReadOnlyCollection<string> Asked => _asked;
 
-        public bool TryNext(ServerBook book, [System.Diagnostics.CodeAnalysis.NotNullWhen(true)] out string? server)
+        public bool TryNext(KnownServers book, [System.Diagnostics.CodeAnalysis.NotNullWhen(true)] out string? server)
         {
             server = _next;
             _next = null;
@@ -227,7 +227,7 @@ internal sealed class BrokerCalls : IDisposable
             while (_place < servers.Count)
             {
                 server = servers[_place++];
-                if (!(_isAnswered && book.IsTroubled(server)) && _asked.Add(server))
+                if (!(_isAnswered && book.IsInBackoff(server)) && _asked.Add(server))
                 {
                     return true;
                 }

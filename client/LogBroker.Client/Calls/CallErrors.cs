@@ -5,7 +5,7 @@ using StatusDetails = LogBroker.Protocol.StatusDetails;
 namespace LogBroker.Client;
 
 /// <summary>The context of a failed call, which is copied into its exception.</summary>
-internal readonly record struct CallStory(
+internal readonly record struct CallInfo(
     string? Endpoint = null, string? Topic = null, int? Partition = null, int Attempts = 1, TimeSpan Elapsed = default);
 
 /// <summary>Turns failures on the wire into exceptions. Thread-safe: no state.</summary>
@@ -16,7 +16,7 @@ internal static class CallErrors
     /// <summary>The reason in the details, or else the closest one for the status code. None if the server was unreachable.</summary>
     public static ErrorCode ReasonOf(Google.Rpc.Status status) => ReasonOf(status, StatusDetails.InfoOf(status));
 
-    public static LogBrokerException ToException(Google.Rpc.Status status, CallStory story, Exception? cause = null)
+    public static LogBrokerException ToException(Google.Rpc.Status status, CallInfo story, Exception? cause = null)
     {
         Google.Rpc.ErrorInfo? info = StatusDetails.InfoOf(status);
         ErrorCode reason = ReasonOf(status, info);
@@ -62,7 +62,7 @@ internal static class CallErrors
         };
     }
 
-    public static LogBrokerException ToException(RpcException e, CallStory story) => ToException(StatusOf(e), story, e);
+    public static LogBrokerException ToException(RpcException e, CallInfo story) => ToException(StatusOf(e), story, e);
 
     /// <summary>The status of a failed call, with the details if there are any.</summary>
     public static Google.Rpc.Status StatusOf(RpcException e) => IsTlsRefusal(e)

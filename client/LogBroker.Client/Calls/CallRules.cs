@@ -18,7 +18,7 @@ internal readonly record struct CallRules(
     public Action<LogBrokerException>? OnRetry { get; init; }
 
     /// <summary>For reads that are served from memory.</summary>
-    public static readonly TimeSpan QuestionTimeout = TimeSpan.FromSeconds(2);
+    public static readonly TimeSpan QueryTimeout = TimeSpan.FromSeconds(2);
 
     /// <summary>For requests that need an fsync or a scan of cold files.</summary>
     public static readonly TimeSpan WorkTimeout = TimeSpan.FromSeconds(5);

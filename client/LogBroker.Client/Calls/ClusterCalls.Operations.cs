@@ -32,7 +32,7 @@ internal sealed partial class ClusterCalls
         do
         {
             ListClusterPartitionsResponse page =
-                await AskAsync(server, ServerMethods.ListClusterPartitions, request, cancellation).ConfigureAwait(false);
+                await CallAsync(server, ServerMethods.ListClusterPartitions, request, cancellation).ConfigureAwait(false);
             found.AddRange(page.Partitions.Select(Describe));
             request.PageToken = page.NextPageToken;
         }
@@ -53,7 +53,7 @@ internal sealed partial class ClusterCalls
         return response.LeaderNodeId;
     }
 
-    public Task SetDrainingAsync(int nodeId, bool isDraining, CancellationToken cancellation) => calls.AskAsync(
+    public Task SetDrainingAsync(int nodeId, bool isDraining, CancellationToken cancellation) => calls.CallAsync(
         ServerMethods.SetNodeDraining,
         new SetNodeDrainingRequest { NodeId = nodeId, Draining = isDraining },
         new CallRules(null, IsRepeatable: true, NeedsController: true, AttemptTimeout: CallRules.WorkTimeout, IsChange: true),
@@ -84,16 +84,16 @@ internal sealed partial class ClusterCalls
         (PartitionState)partition.State,
         partition.Detail);
 
-    private async Task<TResponse> AskAsync<TRequest, TResponse>(
+    private async Task<TResponse> CallAsync<TRequest, TResponse>(
         string? server, Method<TRequest, TResponse> method, TRequest request, CancellationToken cancellation) =>
         server is not null
             ? await _leaders.OneAsync(server, method, request, cancellation).ConfigureAwait(false)
-            : (await calls.AskAsync(method, request, Question(null), cancellation).ConfigureAwait(false)).Response;
+            : (await calls.CallAsync(method, request, Query(null), cancellation).ConfigureAwait(false)).Response;
 
     /// <summary>The address of a partition's leader according to any server; null if that server knows none.</summary>
     private async Task<string?> LeaderAsync(string topic, int partition, CancellationToken cancellation)
     {
-        (ClusterMetadata metadata, string server) = await AskMetadataAsync([topic], cancellation).ConfigureAwait(false);
+        (ClusterMetadata metadata, string server) = await LoadMetadataAsync([topic], cancellation).ConfigureAwait(false);
         if (metadata.Topics.Count == 0)
         {
             throw new LogBrokerException(ErrorCode.UnknownTopicOrPartition, $"topic {ShownValue.Of(topic)} does not exist")
@@ -125,13 +125,13 @@ internal sealed partial class ClusterCalls
     /// <summary>Lists the nodes at any server, which is returned too, and updates the known servers.</summary>
     private async Task<(ListNodesResponse Nodes, string Server)> LearnNodesAsync(CancellationToken cancellation)
     {
-        (ListNodesResponse said, string server) = await calls.AskAsync(
-            ServerMethods.ListNodes, new ListNodesRequest(), Question(null), cancellation).ConfigureAwait(false);
+        (ListNodesResponse response, string server) = await calls.CallAsync(
+            ServerMethods.ListNodes, new ListNodesRequest(), Query(null), cancellation).ConfigureAwait(false);
         BrokerNode[] nodes =
-            [.. said.Nodes.Where(n => n.GrpcAddress.Length > 0).Select(n => new BrokerNode(n.NodeId, n.GrpcAddress, n.Rack))];
-        calls.Servers.Learn(said.NodeId, server, nodes);
-        calls.Servers.Forget(said.RemovedNodeIds);
-        return (said, server);
+            [.. response.Nodes.Where(n => n.GrpcAddress.Length > 0).Select(n => new BrokerNode(n.NodeId, n.GrpcAddress, n.Rack))];
+        calls.Servers.Learn(response.NodeId, server, nodes);
+        calls.Servers.Forget(response.RemovedNodeIds);
+        return (response, server);
     }
 
     private static string? AddressOf(ListNodesResponse nodes, int nodeId) =>

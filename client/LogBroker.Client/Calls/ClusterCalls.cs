@@ -9,22 +9,22 @@ internal sealed partial class ClusterCalls(BrokerCalls calls)
 
     public async Task<ClusterStatus> GetStatusAsync(CancellationToken cancellation)
     {
-        (GetStatusResponse status, _) = await calls.AskAsync(
-            ServerMethods.GetStatus, new GetStatusRequest(), Question(null), cancellation).ConfigureAwait(false);
+        (GetStatusResponse status, _) = await calls.CallAsync(
+            ServerMethods.GetStatus, new GetStatusRequest(), Query(null), cancellation).ConfigureAwait(false);
         return Describe(status);
     }
 
     public async Task<ClusterMetadata> GetMetadataAsync(IReadOnlyCollection<string> topics, CancellationToken cancellation) =>
-        (await AskMetadataAsync(topics, cancellation).ConfigureAwait(false)).Metadata;
+        (await LoadMetadataAsync(topics, cancellation).ConfigureAwait(false)).Metadata;
 
     /// <summary>Returns the metadata and the responding server, and updates the known servers.</summary>
-    public async Task<(ClusterMetadata Metadata, string Server)> AskMetadataAsync(
+    public async Task<(ClusterMetadata Metadata, string Server)> LoadMetadataAsync(
         IReadOnlyCollection<string> topics, CancellationToken cancellation, bool isElsewhere = false)
     {
         var request = new GetMetadataRequest();
         request.Topics.Add(topics);
-        CallRules rules = Question(topics.Count == 1 ? topics.First() : null) with { IsElsewhere = isElsewhere };
-        (GetMetadataResponse m, string server) = await calls.AskAsync(
+        CallRules rules = Query(topics.Count == 1 ? topics.First() : null) with { IsElsewhere = isElsewhere };
+        (GetMetadataResponse m, string server) = await calls.CallAsync(
             ServerMethods.GetMetadata, request, rules, cancellation).ConfigureAwait(false);
         var metadata = new ClusterMetadata(
             m.ClusterId,
@@ -38,8 +38,8 @@ internal sealed partial class ClusterCalls(BrokerCalls calls)
 
     public async Task<IReadOnlyList<NodeConfigEntry>> ListConfigAsync(CancellationToken cancellation)
     {
-        (ListConfigResponse config, _) = await calls.AskAsync(
-            ServerMethods.ListConfig, new ListConfigRequest(), Question(null), cancellation).ConfigureAwait(false);
+        (ListConfigResponse config, _) = await calls.CallAsync(
+            ServerMethods.ListConfig, new ListConfigRequest(), Query(null), cancellation).ConfigureAwait(false);
         return [.. config.Entries.Select(e => new NodeConfigEntry(e.Key, e.Value, e.Origin, e.Documentation, e.Unit))];
     }
 
@@ -76,8 +76,8 @@ internal sealed partial class ClusterCalls(BrokerCalls calls)
 
     private static BrokerNode Describe(Node node) => new(node.NodeId, node.GrpcAddress, node.Rack) { Version = node.Version };
 
-    private static CallRules Question(string? topic) =>
-        new(topic, IsRepeatable: true, AttemptTimeout: CallRules.QuestionTimeout);
+    private static CallRules Query(string? topic) =>
+        new(topic, IsRepeatable: true, AttemptTimeout: CallRules.QueryTimeout);
 
     private static TopicMetadata Describe(Protocol.V1.TopicMetadata topic) => new(
         topic.Name,

@@ -15,7 +15,7 @@ internal sealed class GroupListing(BrokerCalls calls, ClusterCalls cluster)
     {
         for (int attempt = 0; ; attempt++)
         {
-            (ClusterMetadata known, _) = await cluster.AskMetadataAsync([], cancellation, isElsewhere: attempt > 0).ConfigureAwait(false);
+            (ClusterMetadata known, _) = await cluster.LoadMetadataAsync([], cancellation, isElsewhere: attempt > 0).ConfigureAwait(false);
             (List<ListedGroup> Groups, LogBrokerException? Failure)[] responses =
                 await Task.WhenAll(known.Nodes.Select(n => ListAsync(n, withDescriptions, cancellation))).ConfigureAwait(false);
             if (responses.Length == 0 || responses.Any(static r => r.Failure is null))

@@ -40,7 +40,7 @@ internal sealed partial class GroupsCalls
     {
         try
         {
-            return PartitionsOf(group.Description ?? await AskDescriptionAsync(group.Summary.Group, cancellation).ConfigureAwait(false));
+            return PartitionsOf(group.Description ?? await GetDescriptionAsync(group.Summary.Group, cancellation).ConfigureAwait(false));
         }
         catch (LogBrokerException)
         {
@@ -50,7 +50,7 @@ internal sealed partial class GroupsCalls
 
     private async Task<PartitionLag[]> LagsOfAsync(IReadOnlyList<GroupPartition> measured, bool withTime, CancellationToken cancellation)
     {
-        using var places = new SemaphoreSlim(ReadsAtATimeMax);
+        using var slots = new SemaphoreSlim(ReadsAtATimeMax);
         using var deadline = new CancellationTokenSource(calls.Options.RequestTimeout, calls.Options.TimeProvider);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellation);
         Dictionary<(TopicPartition, Position), TimeSpan> ages =
@@ -59,7 +59,7 @@ internal sealed partial class GroupsCalls
         {
             TimeSpan? time = p.Lag == 0 ? TimeSpan.Zero
                 : p.Lag > 0 && ages.TryGetValue((p.Id, FromOf(p)), out TimeSpan age) ? age
-                : withTime && p.Lag > 0 ? await AgeOfAsync(p, places, either.Token).ConfigureAwait(false)
+                : withTime && p.Lag > 0 ? await AgeOfAsync(p, slots, either.Token).ConfigureAwait(false)
                 : null;
             return new PartitionLag(p.Topic, p.Partition, p.Committed, p.HighWatermark, p.Lag, time, p.MemberId);
         })).ConfigureAwait(false);
@@ -74,7 +74,7 @@ internal sealed partial class GroupsCalls
         var after = new Dictionary<TopicPartition, long>();
         foreach (string topic in Topics(group, topics, before))
         {
-            foreach (ListedOffset at in await PlacesAsync(topic, to, cancellation).ConfigureAwait(false))
+            foreach (ListedOffset at in await ResolveAsync(topic, to, cancellation).ConfigureAwait(false))
             {
                 after[new TopicPartition(topic, at.Partition)] = at.Offset;
             }
@@ -137,13 +137,13 @@ internal sealed partial class GroupsCalls
     private async Task<Dictionary<(TopicPartition, Position), TimeSpan>> AgesOfAsync(
         IReadOnlyList<GroupPartition> partitions, CancellationToken cancellation)
     {
-        (TopicPartition, Position)[] questions =
+        (TopicPartition, Position)[] requests =
             [.. partitions.Where(static p => p.Lag > 0).Select(static p => (p.Id, FromOf(p))).Distinct()];
         try
         {
-            IReadOnlyList<ListedOffset?> listed = questions.Length == 0 ? [] :
-                await new OffsetLookup(calls, metadata) { WithAge = true }.ListKnownAsync(questions, cancellation).ConfigureAwait(false);
-            return questions.Zip(listed).Where(static l => l.Second?.Age is not null)
+            IReadOnlyList<ListedOffset?> listed = requests.Length == 0 ? [] :
+                await new OffsetLookup(calls, metadata) { WithAge = true }.ListKnownAsync(requests, cancellation).ConfigureAwait(false);
+            return requests.Zip(listed).Where(static l => l.Second?.Age is not null)
                 .ToDictionary(static l => l.First, static l => l.Second!.Age!.Value);
         }
         catch (OperationCanceledException)
@@ -160,18 +160,18 @@ internal sealed partial class GroupsCalls
     /// The age of the oldest unread record by its own timestamp, for leaders that do not know how long they have had it. Null when it
     /// cannot be read now, or in time.
     /// </summary>
-    private async Task<TimeSpan?> AgeOfAsync(GroupPartition partition, SemaphoreSlim places, CancellationToken cancellation)
+    private async Task<TimeSpan?> AgeOfAsync(GroupPartition partition, SemaphoreSlim slots, CancellationToken cancellation)
     {
         try
         {
-            await places.WaitAsync(cancellation).ConfigureAwait(false);
+            await slots.WaitAsync(cancellation).ConfigureAwait(false);
             try
             {
                 return await AgeOfAsync(partition.Id, FromOf(partition), cancellation).ConfigureAwait(false);
             }
             finally
             {
-                places.Release();
+                slots.Release();
             }
         }
         catch (OperationCanceledException)
@@ -223,7 +223,7 @@ internal sealed partial class GroupsCalls
     }
 
     /// <summary>Resolves a position in every partition, clamping an out-of-range offset.</summary>
-    private async Task<IReadOnlyList<ListedOffset>> PlacesAsync(string topic, Position to, CancellationToken cancellation)
+    private async Task<IReadOnlyList<ListedOffset>> ResolveAsync(string topic, Position to, CancellationToken cancellation)
     {
         if (to.Kind != PositionKind.Offset)
         {

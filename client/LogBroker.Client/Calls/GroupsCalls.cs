@@ -16,24 +16,24 @@ internal sealed partial class GroupsCalls(BrokerCalls calls, MetadataCache metad
 
     public async Task<GroupDescription> DescribeAsync(string group, CancellationToken cancellation)
     {
-        DescribeGroupResponse said = await AskDescriptionAsync(group, cancellation).ConfigureAwait(false);
-        GroupPartition[] partitions = await MeasureAsync(PartitionsOf(said), cancellation).ConfigureAwait(false);
-        var reasons = new WaitReasons(said);
+        DescribeGroupResponse reply = await GetDescriptionAsync(group, cancellation).ConfigureAwait(false);
+        GroupPartition[] partitions = await MeasureAsync(PartitionsOf(reply), cancellation).ConfigureAwait(false);
+        var reasons = new WaitReasons(reply);
         return new GroupDescription
         {
-            Group = said.Group,
-            State = (GroupState)said.State,
-            Epoch = said.GroupEpoch,
-            AssignmentEpoch = said.AssignmentEpoch,
-            Assignor = said.Assignor,
-            CoordinatorNodeId = said.CoordinatorNodeId,
-            Members = [.. said.Members.Select(m => Describe(m, reasons)).OrderBy(static m => m.MemberId, StringComparer.Ordinal)],
+            Group = reply.Group,
+            State = (GroupState)reply.State,
+            Epoch = reply.GroupEpoch,
+            AssignmentEpoch = reply.AssignmentEpoch,
+            Assignor = reply.Assignor,
+            CoordinatorNodeId = reply.CoordinatorNodeId,
+            Members = [.. reply.Members.Select(m => Describe(m, reasons)).OrderBy(static m => m.MemberId, StringComparer.Ordinal)],
             Partitions = partitions,
-            WaitingFor = said.WaitingFor,
-            Waiting = TimeSpan.FromMilliseconds(said.WaitingMs),
-            Rebalances = said.Rebalances,
-            Kind = (GroupKind)said.Kind,
-            ProtocolType = said.ProtocolType,
+            WaitingFor = reply.WaitingFor,
+            Waiting = TimeSpan.FromMilliseconds(reply.WaitingMs),
+            Rebalances = reply.Rebalances,
+            Kind = (GroupKind)reply.Kind,
+            ProtocolType = reply.ProtocolType,
         };
     }
 
@@ -41,10 +41,10 @@ internal sealed partial class GroupsCalls(BrokerCalls calls, MetadataCache metad
     {
         try
         {
-            FetchCommittedResponse said = await AskAsync(
+            FetchCommittedResponse reply = await CallAsync(
                 group, GroupMethods.FetchCommitted, new FetchCommittedRequest { Group = group }, cancellation).ConfigureAwait(false);
             CommittedOffset[] offsets =
-                await CommittedPositions.ResolveAsync(said.Offsets, new OffsetLookup(calls, metadata), cancellation).ConfigureAwait(false);
+                await CommittedPositions.ResolveAsync(reply.Offsets, new OffsetLookup(calls, metadata), cancellation).ConfigureAwait(false);
             return
             [
                 .. offsets
@@ -97,30 +97,30 @@ internal sealed partial class GroupsCalls(BrokerCalls calls, MetadataCache metad
             Partition = c.Partition,
             Offset = c.After,
         }));
-        AlterOffsetsResponse said = await AskAsync(group, GroupMethods.AlterOffsets, request, cancellation).ConfigureAwait(false);
-        return said.Changes.Select(static c => new OffsetChange(c.Topic, c.Partition, c.Before, c.After));
+        AlterOffsetsResponse reply = await CallAsync(group, GroupMethods.AlterOffsets, request, cancellation).ConfigureAwait(false);
+        return reply.Changes.Select(static c => new OffsetChange(c.Topic, c.Partition, c.Before, c.After));
     }
 
-    public Task DeleteAsync(string group, bool validateOnly, CancellationToken cancellation) => AskAsync(
+    public Task DeleteAsync(string group, bool validateOnly, CancellationToken cancellation) => CallAsync(
         group, GroupMethods.DeleteGroup, new DeleteGroupRequest { Group = group, ValidateOnly = validateOnly }, cancellation);
 
-    private Task<DescribeGroupResponse> AskDescriptionAsync(string group, CancellationToken cancellation) =>
-        AskAsync(group, GroupMethods.DescribeGroup, new DescribeGroupRequest { Group = group }, cancellation);
+    private Task<DescribeGroupResponse> GetDescriptionAsync(string group, CancellationToken cancellation) =>
+        CallAsync(group, GroupMethods.DescribeGroup, new DescribeGroupRequest { Group = group }, cancellation);
 
-    private Task<TResponse> AskAsync<TRequest, TResponse>(
+    private Task<TResponse> CallAsync<TRequest, TResponse>(
         string group, Method<TRequest, TResponse> method, TRequest request, CancellationToken cancellation) =>
-        new CoordinatorCalls(calls, group).AskAsync(method, () => request, calls.Options.RequestTimeout, cancellation);
+        new CoordinatorCalls(calls, group).CallAsync(method, () => request, calls.Options.RequestTimeout, cancellation);
 
-    private static GroupPartition[] PartitionsOf(DescribeGroupResponse said) =>
+    private static GroupPartition[] PartitionsOf(DescribeGroupResponse reply) =>
     [
-        .. said.Partitions.Select(Describe).Concat(Waiting(said))
+        .. reply.Partitions.Select(Describe).Concat(Waiting(reply))
             .OrderBy(static p => p.Topic, StringComparer.Ordinal).ThenBy(static p => p.Partition),
     ];
 
     /// <summary>Assigned partitions that have no owner yet and no committed offset. The coordinator does not list them.</summary>
-    private static IEnumerable<GroupPartition> Waiting(DescribeGroupResponse said) => said.Members
+    private static IEnumerable<GroupPartition> Waiting(DescribeGroupResponse reply) => reply.Members
         .SelectMany(static m => Flat(m.Target))
-        .Except(said.Partitions.Select(static p => new TopicPartition(p.Topic, p.Partition)))
+        .Except(reply.Partitions.Select(static p => new TopicPartition(p.Topic, p.Partition)))
         .Select(static p => new GroupPartition(p.Topic, p.Partition, string.Empty, -1, -1, null, string.Empty));
 
     /// <summary>Adds the log start and the end of each partition, if its leader is available.</summary>

@@ -13,7 +13,7 @@ internal sealed class LeaderCalls(BrokerCalls calls)
     /// <exception cref="LogBrokerException">The server rejects it or is unreachable.</exception>
     public Task<TResponse> OneAsync<TRequest, TResponse>(
         string server, Method<TRequest, TResponse> method, TRequest request, CancellationToken cancellation) =>
-        OneAsync(server, method, request, new CallStory(server), calls.Options.RequestTimeout, cancellation);
+        OneAsync(server, method, request, new CallInfo(server), calls.Options.RequestTimeout, cancellation);
 
     /// <summary>Calls a leader, following leader changes, until <see cref="LogBrokerClientOptions.RequestTimeout"/> expires.</summary>
     /// <param name="method">The method; repeating it must be harmless.</param>
@@ -46,7 +46,7 @@ internal sealed class LeaderCalls(BrokerCalls calls)
                     server,
                     method,
                     request,
-                    new CallStory(server, Attempts: attempt, Elapsed: elapsed),
+                    new CallInfo(server, Attempts: attempt, Elapsed: elapsed),
                     calls.Options.RequestTimeout - elapsed,
                     cancellation).ConfigureAwait(false);
             }
@@ -101,7 +101,7 @@ internal sealed class LeaderCalls(BrokerCalls calls)
         string server,
         Method<TRequest, TResponse> method,
         TRequest request,
-        CallStory story,
+        CallInfo story,
         TimeSpan timeout,
         CancellationToken cancellation)
     {

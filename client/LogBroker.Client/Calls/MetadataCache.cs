@@ -4,7 +4,7 @@ using LogBroker.Protocol;
 namespace LogBroker.Client;
 
 /// <summary>The address and node id of a partition's leader or of another replica, with the leader epoch.</summary>
-internal readonly record struct LeaderPlace(string Server, int NodeId, int Epoch);
+internal readonly record struct LeaderLocation(string Server, int NodeId, int Epoch);
 
 /// <summary>
 /// Caches topics and leaders. It fetches metadata on first use and when an entry is expired or wrong; concurrent lookups of a topic share
@@ -14,7 +14,7 @@ internal readonly record struct LeaderPlace(string Server, int NodeId, int Epoch
 internal sealed class MetadataCache(BrokerCalls calls, ClusterCalls cluster)
 {
     private readonly ConcurrentDictionary<string, Entry> _topics = new(StringComparer.Ordinal);
-    private readonly Dictionary<string, Task<Entry>> _asking = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, Task<Entry>> _inFlight = new(StringComparer.Ordinal);
     private readonly Lock _lock = new();
     private readonly int _seed = Random.Shared.Next(1024);
 
@@ -32,24 +32,24 @@ internal sealed class MetadataCache(BrokerCalls calls, ClusterCalls cluster)
     /// <exception cref="LogBrokerException">The topic does not exist, or no broker is reachable.</exception>
     public async Task<TopicMetadata> RefreshAsync(string topic, CancellationToken cancellation, bool isElsewhere = false)
     {
-        Task<Entry>? asking;
+        Task<Entry>? fetch;
         lock (_lock)
         {
-            if (!_asking.TryGetValue(topic, out asking))
+            if (!_inFlight.TryGetValue(topic, out fetch))
             {
-                asking = Task.Run(() => AskAsync(topic, isElsewhere), CancellationToken.None);
-                _asking.Add(topic, asking);
+                fetch = Task.Run(() => FetchAsync(topic, isElsewhere), CancellationToken.None);
+                _inFlight.Add(topic, fetch);
             }
         }
 
-        Entry entry = await asking.WaitAsync(cancellation).ConfigureAwait(false);
+        Entry entry = await fetch.WaitAsync(cancellation).ConfigureAwait(false);
         return entry.Topic;
     }
 
     /// <summary>The cached leader of a partition; null if it has none or the partition is unknown.</summary>
-    public LeaderPlace? LeaderOf(string topic, int partition) =>
+    public LeaderLocation? LeaderOf(string topic, int partition) =>
         Find(topic, partition) is { LeaderNodeId: not 0 } p && calls.Servers.AddressOf(p.LeaderNodeId) is { } server
-            ? new LeaderPlace(server, p.LeaderNodeId, p.LeaderEpoch)
+            ? new LeaderLocation(server, p.LeaderNodeId, p.LeaderEpoch)
             : null;
 
     /// <summary>
@@ -60,7 +60,7 @@ internal sealed class MetadataCache(BrokerCalls calls, ClusterCalls cluster)
     {
         PartitionMetadata? known = Find(partition.Topic, partition.Partition);
         LogBrokerException? refusal = known?.Refusal is { Code: not 0 } status
-            ? CallErrors.ToException(status, new CallStory(null, partition.Topic, partition.Partition))
+            ? CallErrors.ToException(status, new CallInfo(null, partition.Topic, partition.Partition))
             : null;
         return refusal is not null && !calls.Servers.HasSeveral
             ? refusal
@@ -77,7 +77,7 @@ internal sealed class MetadataCache(BrokerCalls calls, ClusterCalls cluster)
     /// Picks a replica for follower fetching: one in the client's rack if possible, and the same one as long as it is reachable. Falls back
     /// to the leader if no other replica is known.
     /// </summary>
-    public LeaderPlace? ReplicaOf(string topic, int partition)
+    public LeaderLocation? ReplicaOf(string topic, int partition)
     {
         if (Find(topic, partition) is not { } p)
         {
@@ -85,12 +85,12 @@ internal sealed class MetadataCache(BrokerCalls calls, ClusterCalls cluster)
         }
 
         string rack = calls.Options.Rack;
-        LeaderPlace[] all = [.. p.ReplicaNodeIds.Append(p.LeaderNodeId).Where(static n => n != 0).Distinct()
+        LeaderLocation[] all = [.. p.ReplicaNodeIds.Append(p.LeaderNodeId).Where(static n => n != 0).Distinct()
             .Select(n => (Node: n, Server: calls.Servers.AddressOf(n)))
-            .Where(r => r.Server is not null && !calls.Servers.IsTroubled(r.Server))
-            .Select(r => new LeaderPlace(r.Server!, r.Node, p.LeaderEpoch))];
-        LeaderPlace[] near = rack.Length == 0 ? [] : [.. all.Where(r => calls.Servers.RackOf(r.NodeId) == rack)];
-        LeaderPlace[] some = near.Length > 0 ? near : all;
+            .Where(r => r.Server is not null && !calls.Servers.IsInBackoff(r.Server))
+            .Select(r => new LeaderLocation(r.Server!, r.Node, p.LeaderEpoch))];
+        LeaderLocation[] near = rack.Length == 0 ? [] : [.. all.Where(r => calls.Servers.RackOf(r.NodeId) == rack)];
+        LeaderLocation[] some = near.Length > 0 ? near : all;
         return some.Length > 0 ? some[(partition + _seed) % some.Length] : LeaderOf(topic, partition);
     }
 
@@ -154,7 +154,7 @@ internal sealed class MetadataCache(BrokerCalls calls, ClusterCalls cluster)
 
     private bool IsOld(Entry entry) => calls.Options.TimeProvider.GetElapsedTime(entry.AskedAt) > calls.Options.MetadataMaxAge;
 
-    private async Task<Entry> AskAsync(string topic, bool isElsewhere)
+    private async Task<Entry> FetchAsync(string topic, bool isElsewhere)
     {
         try
         {
@@ -164,7 +164,7 @@ internal sealed class MetadataCache(BrokerCalls calls, ClusterCalls cluster)
             for (int asked = 0; found is null && asked < nodes; asked++)
             {
                 // A node that has just started or is isolated may not know the topic or the other nodes yet.
-                (ClusterMetadata metadata, server) = await cluster.AskMetadataAsync(
+                (ClusterMetadata metadata, server) = await cluster.LoadMetadataAsync(
                     [topic], CancellationToken.None, isElsewhere || asked > 0).ConfigureAwait(false);
                 found = metadata.Topics.FirstOrDefault(t => t.Name == topic);
                 nodes = Math.Min(Math.Max(metadata.Nodes.Count, calls.Servers.Bootstrap.Count), 5);
@@ -183,7 +183,7 @@ internal sealed class MetadataCache(BrokerCalls calls, ClusterCalls cluster)
         {
             lock (_lock)
             {
-                _asking.Remove(topic);
+                _inFlight.Remove(topic);
             }
         }
     }

@@ -35,15 +35,15 @@ internal sealed class MoveCalls(BrokerCalls calls)
         Method.Create(MethodType.Unary, ServiceNames.Cluster, nameof(ListMoves), ListMovesRequest.Parser, ListMovesResponse.Parser);
 
     public Task AddNodeAsync(int nodeId, string peerAddress, CancellationToken cancellation) =>
-        calls.AskAsync(AddNode, new AddNodeRequest { NodeId = nodeId, PeerAddress = peerAddress }, AtController(true), cancellation);
+        calls.CallAsync(AddNode, new AddNodeRequest { NodeId = nodeId, PeerAddress = peerAddress }, AtController(true), cancellation);
 
-    public Task<MovePlan> RemoveNodeAsync(int nodeId, bool moveReplicas, bool validateOnly, CancellationToken cancellation) => LetGoAsync(
+    public Task<MovePlan> RemoveNodeAsync(int nodeId, bool moveReplicas, bool validateOnly, CancellationToken cancellation) => RetireAsync(
         RemoveNode,
         new RemoveNodeRequest { NodeId = nodeId, MoveReplicas = moveReplicas, ValidateOnly = validateOnly },
         isChange: !validateOnly,
         cancellation);
 
-    public Task<MovePlan> ReplaceNodeAsync(int nodeId, int byNodeId, bool validateOnly, CancellationToken cancellation) => LetGoAsync(
+    public Task<MovePlan> ReplaceNodeAsync(int nodeId, int byNodeId, bool validateOnly, CancellationToken cancellation) => RetireAsync(
         ReplaceNode,
         new ReplaceNodeRequest { NodeId = nodeId, ByNodeId = byNodeId, ValidateOnly = validateOnly },
         isChange: !validateOnly,
@@ -69,50 +69,50 @@ internal sealed class MoveCalls(BrokerCalls calls)
     }
 
     public Task ThrottleAsync(long bytesPerSecond, CancellationToken cancellation) =>
-        calls.AskAsync(ThrottleMoves, new ThrottleMovesRequest { BytesPerSecond = bytesPerSecond }, AtController(true), cancellation);
+        calls.CallAsync(ThrottleMoves, new ThrottleMovesRequest { BytesPerSecond = bytesPerSecond }, AtController(true), cancellation);
 
     public async Task<MovesReport> ListAsync(CancellationToken cancellation)
     {
         var rules = new CallRules(null, IsRepeatable: true, AttemptTimeout: CallRules.WorkTimeout);
-        (ListMovesResponse said, string server) =
-            await calls.AskAsync(ListMoves, new ListMovesRequest(), rules, cancellation).ConfigureAwait(false);
-        if (said.ControllerNodeId == 0)
+        (ListMovesResponse response, string server) =
+            await calls.CallAsync(ListMoves, new ListMovesRequest(), rules, cancellation).ConfigureAwait(false);
+        if (response.ControllerNodeId == 0)
         {
             // The node may be isolated or removed, so the next request goes to another one.
-            calls.Servers.Doubt(server);
+            calls.Servers.Suspect(server);
         }
-        else if (said.ControllerNodeId != said.NodeId)
+        else if (response.ControllerNodeId != response.NodeId)
         {
-            said = await OfControllerAsync(said, cancellation).ConfigureAwait(false) ?? said;
+            response = await OfControllerAsync(response, cancellation).ConfigureAwait(false) ?? response;
         }
 
-        if (said.RemovingNodeIds.Count > 0)
+        if (response.RemovingNodeIds.Count > 0)
         {
             await NodeRefresh.LearnAsync(calls, cancellation).ConfigureAwait(false);
         }
 
         return new MovesReport(
-            [.. said.Moves.Select(Describe)],
-            [.. said.RemovingNodeIds],
-            said.ThrottleBytesPerSecond,
-            IsFromController: said.ControllerNodeId == said.NodeId);
+            [.. response.Moves.Select(Describe)],
+            [.. response.RemovingNodeIds],
+            response.ThrottleBytesPerSecond,
+            IsFromController: response.ControllerNodeId == response.NodeId);
     }
 
     /// <summary>Queries the controller that another node named, once; null if it does not respond.</summary>
     private async Task<ListMovesResponse?> OfControllerAsync(ListMovesResponse other, CancellationToken cancellation)
     {
         calls.Servers.Learn(other.ControllerNodeId, other.ControllerAddress);
-        if (calls.Servers.AddressOf(other.ControllerNodeId) is not { } controller || calls.Servers.IsTroubled(controller))
+        if (calls.Servers.AddressOf(other.ControllerNodeId) is not { } controller || calls.Servers.IsInBackoff(controller))
         {
             return null;
         }
 
         try
         {
-            ListMovesResponse said = await calls.OnceAsync(
+            ListMovesResponse response = await calls.OnceAsync(
                 controller, ListMoves, new ListMovesRequest(), CallRules.WorkTimeout, cancellation).ConfigureAwait(false);
-            calls.Servers.Answered(controller);
-            return said;
+            calls.Servers.OnResponse(controller);
+            return response;
         }
         catch (RpcException)
         {
@@ -123,7 +123,7 @@ internal sealed class MoveCalls(BrokerCalls calls)
     }
 
     /// <summary>The node that leaves may be the only one that this client knows, so the others are discovered first.</summary>
-    private async Task<MovePlan> LetGoAsync<TRequest>(
+    private async Task<MovePlan> RetireAsync<TRequest>(
         Method<TRequest, MovePlanInfo> method, TRequest request, bool isChange, CancellationToken cancellation)
     {
         await new ClusterCalls(calls).GetMetadataAsync([], cancellation).ConfigureAwait(false);
@@ -133,7 +133,7 @@ internal sealed class MoveCalls(BrokerCalls calls)
     private async Task<MovePlan> PlanOfAsync<TRequest>(
         Method<TRequest, MovePlanInfo> method, TRequest request, bool isChange, CancellationToken cancellation)
     {
-        (MovePlanInfo plan, _) = await calls.AskAsync(method, request, AtController(isChange), cancellation).ConfigureAwait(false);
+        (MovePlanInfo plan, _) = await calls.CallAsync(method, request, AtController(isChange), cancellation).ConfigureAwait(false);
         return new MovePlan(
             [.. plan.Moves.Select(m => new PlannedMove(m.Topic, m.Partition, [.. m.FromNodeIds], [.. m.ToNodeIds], m.SizeBytes))],
             [.. plan.Nodes.Select(n => new NodeShare(n.NodeId, n.Rack, Describe(n.Before), Describe(n.After)))]);

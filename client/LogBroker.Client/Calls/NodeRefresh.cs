@@ -10,7 +10,7 @@ internal sealed class NodeRefresh : IDisposable
 
     private readonly BrokerCalls _calls;
     private readonly ITimer _timer;
-    private int _isAsking;
+    private int _isRefreshing;
 
     public NodeRefresh(BrokerCalls calls)
     {
@@ -38,18 +38,18 @@ internal sealed class NodeRefresh : IDisposable
 
     private static void OnTime(object? state)
     {
-        if (((WeakReference<NodeRefresh>)state!).TryGetTarget(out NodeRefresh? refresh) && refresh._calls.Servers.HasAnswered)
+        if (((WeakReference<NodeRefresh>)state!).TryGetTarget(out NodeRefresh? refresh) && refresh._calls.Servers.HasResponded)
         {
-            _ = refresh.AskAsync();
+            _ = refresh.RefreshAsync();
         }
     }
 
-    private async Task AskAsync()
+    private async Task RefreshAsync()
     {
-        if (Interlocked.Exchange(ref _isAsking, 1) == 0)
+        if (Interlocked.Exchange(ref _isRefreshing, 1) == 0)
         {
             await LearnAsync(_calls, CancellationToken.None).ConfigureAwait(false);
-            Volatile.Write(ref _isAsking, 0);
+            Volatile.Write(ref _isRefreshing, 0);
         }
     }
 }

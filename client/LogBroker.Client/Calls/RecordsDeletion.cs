@@ -26,7 +26,7 @@ internal sealed class RecordsDeletion(
 
         for (int attempt = 1; ; attempt++)
         {
-            LogBrokerException? failure = await AskLeadersAsync(attempt, begin, cancellation).ConfigureAwait(false);
+            LogBrokerException? failure = await CallLeadersAsync(attempt, begin, cancellation).ConfigureAwait(false);
             if (failure is null)
             {
                 return _done;
@@ -37,7 +37,7 @@ internal sealed class RecordsDeletion(
         }
     }
 
-    private async Task<LogBrokerException?> AskLeadersAsync(int attempt, long begin, CancellationToken cancellation)
+    private async Task<LogBrokerException?> CallLeadersAsync(int attempt, long begin, CancellationToken cancellation)
     {
         LogBrokerException? failure = null;
         IEnumerable<IGrouping<string?, int>> byLeader = beforeOffsets.Keys
@@ -48,10 +48,10 @@ internal sealed class RecordsDeletion(
         {
             foreach (int[] some in group.Chunk(Limits.PartitionsPerFetchMax))
             {
-                var story = new CallStory(group.Key, topic, null, attempt, calls.Options.TimeProvider.GetElapsedTime(begin));
+                var story = new CallInfo(group.Key, topic, null, attempt, calls.Options.TimeProvider.GetElapsedTime(begin));
                 failure = group.Key is null
                     ? metadata.NoLeader(new TopicPartition(topic, some[0]))
-                    : await AskAsync(group.Key, some, story, cancellation).ConfigureAwait(false) ?? failure;
+                    : await SendAsync(group.Key, some, story, cancellation).ConfigureAwait(false) ?? failure;
             }
         }
 
@@ -59,7 +59,7 @@ internal sealed class RecordsDeletion(
     }
 
     /// <exception cref="LogBrokerException">It failed permanently.</exception>
-    private async Task<LogBrokerException?> AskAsync(string server, int[] some, CallStory story, CancellationToken cancellation)
+    private async Task<LogBrokerException?> SendAsync(string server, int[] some, CallInfo story, CancellationToken cancellation)
     {
         var request = new DeleteRecordsRequest { Topic = topic, ValidateOnly = validateOnly };
         request.Partitions.Add(some.Select(p => new DeleteRecordsPartition { Partition = p, BeforeOffset = beforeOffsets[p] }));

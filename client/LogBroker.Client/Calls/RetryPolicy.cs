@@ -12,11 +12,11 @@ internal sealed class RetryPolicy(TimeSpan min, TimeSpan max, Func<double> rando
     }
 
     /// <summary>The backoff after this many failed attempts (from 1); at least the delay that the server requests.</summary>
-    public TimeSpan Wait(int failedAttempts, TimeSpan? serverAsks = null)
+    public TimeSpan Wait(int failedAttempts, TimeSpan? retryAfter = null)
     {
         int doublings = Math.Clamp(failedAttempts - 1, 0, 30);
         double full = Math.Min(max.Ticks, min.Ticks * (double)(1L << doublings));
         var wait = new TimeSpan((long)(full * (0.5 + (0.5 * random()))));
-        return serverAsks is { } asked && asked > wait ? asked : wait;
+        return retryAfter is { } asked && asked > wait ? asked : wait;
     }
 }

@@ -18,12 +18,12 @@ internal sealed partial class TopicsCalls(BrokerCalls calls, MetadataCache metad
             ValidateOnly = validateOnly,
         };
         request.Config.Add(spec.Config);
-        return Describe(await AskAsync(
+        return Describe(await CallAsync(
             ServerMethods.CreateTopic, request, name, isRepeatable: true, cancellation, isChange: !validateOnly).ConfigureAwait(false));
     }
 
     public async Task<TopicDescription> GetAsync(string name, CancellationToken cancellation) =>
-        Describe(await AskAsync(
+        Describe(await CallAsync(
             ServerMethods.GetTopic, new GetTopicRequest { Name = name }, name, isRepeatable: true, cancellation).ConfigureAwait(false));
 
     public async IAsyncEnumerable<TopicDescription> ListAsync(
@@ -32,7 +32,7 @@ internal sealed partial class TopicsCalls(BrokerCalls calls, MetadataCache metad
         var request = new ListTopicsRequest { IncludeInternal = includeInternal };
         do
         {
-            ListTopicsResponse page = await AskAsync(
+            ListTopicsResponse page = await CallAsync(
                 ServerMethods.ListTopics, request, null, isRepeatable: true, cancellation).ConfigureAwait(false);
             foreach (Topic topic in page.Topics)
             {
@@ -58,21 +58,21 @@ internal sealed partial class TopicsCalls(BrokerCalls calls, MetadataCache metad
         }
 
         request.Unset.Add(unset);
-        return Describe(await AskAsync(
+        return Describe(await CallAsync(
             ServerMethods.UpdateTopic, request, name, isRepeatable: true, cancellation, isChange: !validateOnly).ConfigureAwait(false));
     }
 
     public async Task<TopicDescription> AddPartitionsAsync(string name, int partitions, bool validateOnly, CancellationToken cancellation)
     {
         var request = new AddPartitionsRequest { Name = name, Partitions = partitions, ValidateOnly = validateOnly };
-        return Describe(await AskAsync(
+        return Describe(await CallAsync(
             ServerMethods.AddPartitions, request, name, isRepeatable: false, cancellation).ConfigureAwait(false));
     }
 
     public async Task<string> DeleteAsync(string name, string? topicId, bool validateOnly, CancellationToken cancellation)
     {
         var request = new DeleteTopicRequest { Name = name, TopicId = topicId ?? string.Empty, ValidateOnly = validateOnly };
-        DeleteTopicResponse response = await AskAsync(
+        DeleteTopicResponse response = await CallAsync(
             ServerMethods.DeleteTopic, request, name, isRepeatable: false, cancellation).ConfigureAwait(false);
         return response.TopicId;
     }
@@ -100,13 +100,13 @@ internal sealed partial class TopicsCalls(BrokerCalls calls, MetadataCache metad
         (PartitionState)p.State,
         p.Detail);
 
-    private async Task<TResponse> AskAsync<TRequest, TResponse>(
+    private async Task<TResponse> CallAsync<TRequest, TResponse>(
         Method<TRequest, TResponse> method, TRequest request, string? topic, bool isRepeatable, CancellationToken cancellation,
         bool isChange = false)
     {
         // Reads go to the controller too, because other nodes may not have its latest changes yet.
         var rules = new CallRules(topic, isRepeatable, NeedsController: true, AttemptTimeout: CallRules.WorkTimeout, IsChange: isChange);
-        (TResponse response, _) = await calls.AskAsync(method, request, rules, cancellation).ConfigureAwait(false);
+        (TResponse response, _) = await calls.CallAsync(method, request, rules, cancellation).ConfigureAwait(false);
         return response;
     }
 }

@@ -75,7 +75,7 @@ internal static class Telemetry
         };
         if (server is not null)
         {
-            ServerPlace place = ServerPlace.Of(server);
+            ServerAddress place = ServerAddress.Of(server);
             tags.Add("server.address", place.Address);
             if (place.Port is not null)
             {

@@ -22,7 +22,7 @@ internal sealed class ConsumeSequence(ConsumerCore core, CancellationToken cance
             if (_hasBegun && !_cancellation.IsCancellationRequested && !core.Stopping.IsCancellationRequested
                 && core.Pump.TryNext(gathers: false))
             {
-                core.Answered();
+                core.OnPollEnded();
                 return new ValueTask<bool>(true);
             }
 
@@ -43,7 +43,7 @@ internal sealed class ConsumeSequence(ConsumerCore core, CancellationToken cance
 
         private async ValueTask<bool> MoveOnAsync()
         {
-            await core.AskedAsync(_cancellation.Token).ConfigureAwait(false);
+            await core.OnPollAsync(_cancellation.Token).ConfigureAwait(false);
             try
             {
                 _cancellation.Token.ThrowIfCancellationRequested();
@@ -57,7 +57,7 @@ internal sealed class ConsumeSequence(ConsumerCore core, CancellationToken cance
             }
             finally
             {
-                core.Answered();
+                core.OnPollEnded();
             }
         }
     }
@@ -86,7 +86,7 @@ internal sealed class BatchSequence<T>(
 
         public async ValueTask<bool> MoveNextAsync()
         {
-            await core.AskedAsync(cancellation.Token).ConfigureAwait(false);
+            await core.OnPollAsync(cancellation.Token).ConfigureAwait(false);
             try
             {
                 cancellation.Token.ThrowIfCancellationRequested();
@@ -98,7 +98,7 @@ internal sealed class BatchSequence<T>(
 
                 batch.Add(convert(core.Pump.Current));
                 await FillAsync(batch).ConfigureAwait(false);
-                core.Holdings.Hand.HandOut();
+                core.Partitions.Current.DeliverBatch();
                 Current = batch;
                 return true;
             }
@@ -109,7 +109,7 @@ internal sealed class BatchSequence<T>(
             }
             finally
             {
-                core.Answered();
+                core.OnPollEnded();
             }
         }
 
@@ -158,7 +158,7 @@ internal sealed class BatchSequence<T>(
                         continue;
                     }
 
-                    if (wait <= TimeSpan.Zero || core.Pump.EndsBatch || core.Holdings.Hand.GathersGivenUp)
+                    if (wait <= TimeSpan.Zero || core.Pump.EndsBatch || core.Partitions.Current.GathersRevoked)
                     {
                         return;
                     }

@@ -26,7 +26,7 @@ public sealed class Consumer : IAsyncDisposable
     public ConsumerOptions Options => _core.Options;
 
     /// <summary>The assigned partitions, ordered by topic and number, excluding those that are being revoked.</summary>
-    public IReadOnlyList<AssignedPartition> Assignment => _core.Holdings.Describe();
+    public IReadOnlyList<AssignedPartition> Assignment => _core.Partitions.Describe();
 
     /// <summary>The member id in the group; null before the first request for records.</summary>
     public string? MemberId => _core.Membership?.MemberId;
@@ -77,7 +77,7 @@ public sealed class Consumer : IAsyncDisposable
     public async Task CommitAsync(CancellationToken cancellationToken = default)
     {
         bool provesHand = Options.CommitMode == CommitMode.Manual && !_core.Callbacks.IsInside;
-        List<PendingCommit> inHand = provesHand ? _core.Holdings.Hand.ProveInHand() : [];
+        List<PendingCommit> inHand = provesHand ? _core.Partitions.Current.ProveCurrent() : [];
         var failures = new Dictionary<TopicPartition, LogBrokerException>();
         try
         {
@@ -89,7 +89,7 @@ public sealed class Consumer : IAsyncDisposable
         }
 
         // A partition that was lost while the caller processed its record cannot be committed. Report that as a failure.
-        foreach (PendingCommit gone in _core.Holdings.Gone(inHand))
+        foreach (PendingCommit gone in _core.Partitions.Gone(inHand))
         {
             failures.TryAdd(gone.Held.Id, NotHeld(gone.Held.Id));
         }
@@ -107,7 +107,7 @@ public sealed class Consumer : IAsyncDisposable
     /// <exception cref="CommitFailedException">Some offsets were not stored, for example those of revoked partitions.</exception>
     /// <exception cref="LogBrokerException">Nothing was stored.</exception>
     public Task CommitProvenAsync(CancellationToken cancellationToken = default) => _core.Committer.CommitAsync(
-        () => _core.Holdings.Uncommitted(), _core.Calls.Options.RequestTimeout, cancellationToken);
+        () => _core.Partitions.Uncommitted(), _core.Calls.Options.RequestTimeout, cancellationToken);
 
     /// <summary>Stops returning records of these partitions until <see cref="Resume"/>. Unassigned partitions are ignored.</summary>
     public void Pause(IEnumerable<TopicPartition> partitions)
@@ -115,9 +115,9 @@ public sealed class Consumer : IAsyncDisposable
         ArgumentNullException.ThrowIfNull(partitions);
         foreach (TopicPartition id in partitions)
         {
-            if (_core.Holdings.Find(id) is { } held)
+            if (_core.Partitions.Find(id) is { } held)
             {
-                _core.Holdings.Pause(held);
+                _core.Partitions.Pause(held);
             }
         }
     }
@@ -128,9 +128,9 @@ public sealed class Consumer : IAsyncDisposable
         ArgumentNullException.ThrowIfNull(partitions);
         foreach (TopicPartition id in partitions)
         {
-            if (_core.Holdings.Find(id) is { } held)
+            if (_core.Partitions.Find(id) is { } held)
             {
-                _core.Holdings.Resume(held);
+                _core.Partitions.Resume(held);
             }
         }
     }
@@ -142,7 +142,7 @@ public sealed class Consumer : IAsyncDisposable
     /// <exception cref="LogBrokerException">With <see cref="ErrorCode.NotAssigned"/> if the partition is not assigned.</exception>
     public async Task SeekAsync(TopicPartition partition, Position position, CancellationToken cancellationToken = default)
     {
-        HeldPartition held = _core.Holdings.Find(partition) ?? throw NotHeld(partition);
+        HeldPartition held = _core.Partitions.Find(partition) ?? throw NotHeld(partition);
         long offset = position.Value;
         if (position.Kind != PositionKind.Offset)
         {
@@ -152,7 +152,7 @@ public sealed class Consumer : IAsyncDisposable
             offset = listed[0].Offset;
         }
 
-        _core.Holdings.Seek(held, offset);
+        _core.Partitions.Seek(held, offset);
     }
 
     /// <summary>

@@ -10,7 +10,7 @@ namespace LogBroker.Client;
 internal sealed class ConsumerCore
 {
     /// <summary>The timeout for leaving. With the last callback and commit, it stays well within a host's 30 s shutdown limit.</summary>
-    private static readonly TimeSpan GoodbyeMax = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan LeaveTimeout = TimeSpan.FromSeconds(5);
 
     /// <summary>How long a callback may take during disposal before it is cancelled.</summary>
     private static readonly TimeSpan LastCallbackMax = TimeSpan.FromSeconds(4);
@@ -48,10 +48,10 @@ internal sealed class ConsumerCore
         Metadata = client.Metadata;
         ReadOptions read = options.AutoOffsetReset == AutoOffsetReset.None ? options.Read with { FailOnTruncation = true } : options.Read;
         Fetcher = new Fetcher(Calls, Metadata, read);
-        Holdings = new Holdings(Fetcher);
+        Partitions = new OwnedPartitions(Fetcher);
         Coordinator = new CoordinatorCalls(Calls, options.GroupId);
         Committer = new OffsetCommitter(this);
-        Preparation = new Preparation(this);
+        StartPositions = new StartPositionResolver(this);
         _pump = new RecordPump(this);
     }
 
@@ -65,13 +65,13 @@ internal sealed class ConsumerCore
 
     public Fetcher Fetcher { get; }
 
-    public Holdings Holdings { get; }
+    public OwnedPartitions Partitions { get; }
 
     public CoordinatorCalls Coordinator { get; }
 
     public OffsetCommitter Committer { get; }
 
-    public Preparation Preparation { get; }
+    public StartPositionResolver StartPositions { get; }
 
     public RecordPump Pump => _pump;
 
@@ -117,23 +117,23 @@ internal sealed class ConsumerCore
     /// Called when the caller requests a record: proves the current one and starts a membership if needed. It waits only for the previous
     /// membership to leave.
     /// </summary>
-    public ValueTask AskedAsync(CancellationToken cancellation)
+    public ValueTask OnPollAsync(CancellationToken cancellation)
     {
         ObjectDisposedException.ThrowIf(_stop.IsCancellationRequested, typeof(Consumer));
-        Holdings.Hand.Prove();
-        Answered(); // a request that throws also resets the poll timer
+        Partitions.Current.Prove();
+        OnPollEnded(); // a request that throws also resets the poll timer
         ThrowIfFaulted();
         Task leaving = Volatile.Read(ref _leaving);
         if (!leaving.IsCompleted)
         {
-            return GoOnBehindAsync(leaving, cancellation);
+            return ResumeAfterAsync(leaving, cancellation);
         }
 
-        GoOn();
+        Resume();
         return ValueTask.CompletedTask;
     }
 
-    private async ValueTask GoOnBehindAsync(Task leaving, CancellationToken cancellation)
+    private async ValueTask ResumeAfterAsync(Task leaving, CancellationToken cancellation)
     {
         using (var either = CancellationTokenSource.CreateLinkedTokenSource(cancellation, _stop.Token))
         {
@@ -142,13 +142,13 @@ internal sealed class ConsumerCore
 
         cancellation.ThrowIfCancellationRequested();
         ObjectDisposedException.ThrowIf(_stop.IsCancellationRequested, typeof(Consumer));
-        GoOn();
+        Resume();
     }
 
-    private void GoOn()
+    private void Resume()
     {
-        Holdings.Restart();
-        Preparation.BeginAgain();
+        Partitions.Restart();
+        StartPositions.BeginAgain();
         lock (_lock)
         {
             // A request that is about to throw because the membership ended must not start a new one.
@@ -157,12 +157,12 @@ internal sealed class ConsumerCore
                 Start();
             }
 
-            _watch?.Asked();
+            _watch?.OnPoll();
         }
     }
 
     /// <summary>Restarts the poll interval, because the caller's request has completed.</summary>
-    public void Answered() => Volatile.Read(ref _watch)?.Answered();
+    public void OnPollEnded() => Volatile.Read(ref _watch)?.OnPollEnded();
 
     /// <summary>Fails the caller's pending request, or else its next one.</summary>
     public void Fail(Exception why)
@@ -218,7 +218,7 @@ internal sealed class ConsumerCore
             try
             {
                 await Task.Delay(StallTime, Calls.Options.TimeProvider, _stop.Token).ConfigureAwait(false);
-                Holdings.Restart();
+                Partitions.Restart();
             }
             catch (OperationCanceledException)
             {
@@ -297,14 +297,14 @@ internal sealed class ConsumerCore
         TimeSpan commitMax = Options.RebalanceTimeout - callbackMax;
         try
         {
-            await membership.Rebalancer.ReturnAllAsync(callbackMax, commitMax, _stop.Token).ConfigureAwait(false);
+            await membership.Rebalancer.RevokeAllAsync(callbackMax, commitMax, _stop.Token).ConfigureAwait(false);
         }
         finally
         {
             await stop.CancelAsync().ConfigureAwait(false);
             await ended.ConfigureAwait(false);
             stop.Dispose();
-            await membership.LeaveAsync(GoodbyeMax).ConfigureAwait(false);
+            await membership.LeaveAsync(LeaveTimeout).ConfigureAwait(false);
         }
     }
 
@@ -314,7 +314,7 @@ internal sealed class ConsumerCore
         Membership? membership = _membership;
         if (membership is not null)
         {
-            await membership.Rebalancer.ReturnAllAsync(LastCallbackMax, LastCommitMax, CancellationToken.None).ConfigureAwait(false);
+            await membership.Rebalancer.RevokeAllAsync(LastCallbackMax, LastCommitMax, CancellationToken.None).ConfigureAwait(false);
         }
 
         lock (_lock)
@@ -328,7 +328,7 @@ internal sealed class ConsumerCore
         await _leaving.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (membership is not null)
         {
-            await membership.LeaveAsync(GoodbyeMax).ConfigureAwait(false);
+            await membership.LeaveAsync(LeaveTimeout).ConfigureAwait(false);
         }
 
         ClosePump();

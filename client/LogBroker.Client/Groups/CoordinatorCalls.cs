@@ -26,7 +26,7 @@ internal sealed class CoordinatorCalls(BrokerCalls calls, string group)
         }
 
         var rules = new CallRules(null, IsRepeatable: true, AttemptTimeout: CallRules.WorkTimeout);
-        (FindCoordinatorResponse found, _) = await calls.AskAsync(
+        (FindCoordinatorResponse found, _) = await calls.CallAsync(
             GroupMethods.FindCoordinator, new FindCoordinatorRequest { Group = group }, rules, cancellation).ConfigureAwait(false);
         if (calls.Servers.AddressOf(found.NodeId) is null)
         {
@@ -34,7 +34,7 @@ internal sealed class CoordinatorCalls(BrokerCalls calls, string group)
             await new ClusterCalls(calls).GetMetadataAsync([], cancellation).ConfigureAwait(false);
         }
 
-        string server = PlaceOf(found.NodeId, found.GrpcAddress)
+        string server = AddressOf(found.NodeId, found.GrpcAddress)
             ?? throw new LogBrokerException(
                 ErrorCode.NotCoordinator,
                 $"the coordinator of group {ShownValue.Of(group)} is node {found.NodeId}, whose address is not known");
@@ -52,7 +52,7 @@ internal sealed class CoordinatorCalls(BrokerCalls calls, string group)
         }
         else if (failure.Reason == ErrorCode.Timeout && failed is not null)
         {
-            calls.Servers.Doubt(failed);
+            calls.Servers.Suspect(failed);
         }
 
         if (failure.Reason == ErrorCode.CoordinatorLoading)
@@ -80,7 +80,7 @@ internal sealed class CoordinatorCalls(BrokerCalls calls, string group)
     /// <param name="limit">The timeout; at most <see cref="LogBrokerClientOptions.RequestTimeout"/>.</param>
     /// <param name="cancellation">Cancels the call.</param>
     /// <exception cref="LogBrokerException">The coordinator rejects the request, or was not found in time.</exception>
-    public async Task<TResponse> AskAsync<TRequest, TResponse>(
+    public async Task<TResponse> CallAsync<TRequest, TResponse>(
         Method<TRequest, TResponse> method, Func<TRequest> request, TimeSpan limit, CancellationToken cancellation)
     {
         TimeProvider time = calls.Options.TimeProvider;
@@ -145,7 +145,7 @@ internal sealed class CoordinatorCalls(BrokerCalls calls, string group)
         {
             cancellation.ThrowIfCancellationRequested();
             TimeSpan elapsed = calls.Options.TimeProvider.GetElapsedTime(begin);
-            throw CallErrors.ToException(e, new CallStory(server, Attempts: attempt, Elapsed: elapsed));
+            throw CallErrors.ToException(e, new CallInfo(server, Attempts: attempt, Elapsed: elapsed));
         }
     }
 
@@ -154,14 +154,14 @@ internal sealed class CoordinatorCalls(BrokerCalls calls, string group)
         IReadOnlyDictionary<string, string> details = failure.Details;
         string? text = details.GetValueOrDefault("coordinatorNodeId");
         int node = int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out int number) ? number : 0;
-        return PlaceOf(node, details.GetValueOrDefault("coordinatorAddress") ?? string.Empty);
+        return AddressOf(node, details.GetValueOrDefault("coordinatorAddress") ?? string.Empty);
     }
 
     /// <summary>
     /// Resolves the address of a node that a response named. A new address is trusted, because the node may have restarted with it.
     /// Otherwise the address at which the node last responded is used.
     /// </summary>
-    private string? PlaceOf(int node, string address)
+    private string? AddressOf(int node, string address)
     {
         if (node > 0)
         {

@@ -80,7 +80,7 @@ internal sealed class GroupStream : IAsyncDisposable
         catch (RpcException e)
         {
             _stop.Token.ThrowIfCancellationRequested();
-            throw CallErrors.ToException(e, new CallStory(Server));
+            throw CallErrors.ToException(e, new CallInfo(Server));
         }
         catch (TimeoutException e)
         {

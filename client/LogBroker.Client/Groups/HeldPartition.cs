@@ -7,7 +7,7 @@ namespace LogBroker.Client;
 /// <param name="TopicId">The topic's id, 32 lower-case hex digits; empty when the coordinator did not send it.</param>
 internal readonly record struct PartitionKey(TopicPartition Id, string TopicId);
 
-/// <summary>A partition that a member owns, from assignment to release. Guarded by the lock of <see cref="Holdings"/>.</summary>
+/// <summary>A partition that a member owns, from assignment to release. Guarded by the lock of <see cref="OwnedPartitions"/>.</summary>
 internal sealed class HeldPartition(PartitionKey key)
 {
     public PartitionKey Key => key;
@@ -51,10 +51,10 @@ internal sealed class HeldPartition(PartitionKey key)
     public bool IsPaused { get; set; }
 
     /// <summary>True once the group revokes it: no more records are returned.</summary>
-    public bool IsGivenUp { get; set; }
+    public bool IsRevoked { get; set; }
 
     /// <summary>True once it was passed to the revocation callback.</summary>
-    public bool IsTold { get; set; }
+    public bool IsNotified { get; set; }
 
     /// <summary>True when another member may already own it, so that nothing can be committed for it.</summary>
     public bool IsLost { get; set; }
@@ -63,7 +63,7 @@ internal sealed class HeldPartition(PartitionKey key)
     public bool IsStalled { get; set; }
 
     /// <summary>True when it may be read, once its position is known.</summary>
-    public bool IsReadable => !IsPaused && !IsGivenUp && !IsLost;
+    public bool IsReadable => !IsPaused && !IsRevoked && !IsLost;
 }
 
 /// <summary>An offset that is being committed.</summary>

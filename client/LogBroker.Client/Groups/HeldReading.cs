@@ -1,6 +1,6 @@
 namespace LogBroker.Client;
 
-/// <summary>Starts and stops the cursors of owned partitions. Guarded by the lock of <see cref="Holdings"/>.</summary>
+/// <summary>Starts and stops the cursors of owned partitions. Guarded by the lock of <see cref="OwnedPartitions"/>.</summary>
 internal sealed class HeldReading(Fetcher fetcher)
 {
     /// <summary>Reads a partition from its position on, if it may be read and is not being read.</summary>

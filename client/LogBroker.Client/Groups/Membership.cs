@@ -22,8 +22,8 @@ internal sealed class Membership
     private CancellationTokenSource? _open;
     private int _epoch;
     private int _streams;
-    private long _heardAt;
-    private bool _hearsHeartbeats;
+    private long _respondedAt;
+    private bool _getsHeartbeats;
     private bool _hasLeft;
     private TimeSpan _interval = TimeSpan.FromSeconds(3);
 
@@ -79,7 +79,7 @@ internal sealed class Membership
                 MemberEpoch = Epoch,
                 Temporarily = !string.IsNullOrEmpty(_core.Options.GroupInstanceId),
             };
-            await _core.Coordinator.AskAsync(GroupMethods.LeaveGroup, () => request, limit, late.Token).ConfigureAwait(false);
+            await _core.Coordinator.CallAsync(GroupMethods.LeaveGroup, () => request, limit, late.Token).ConfigureAwait(false);
         }
         catch (LogBrokerException e) when (e.Reason is ErrorCode.UnknownMember or ErrorCode.FencedMemberEpoch)
         {
@@ -97,9 +97,9 @@ internal sealed class Membership
 
     private async Task RunUntilStoppedAsync(CancellationToken stop)
     {
-        Volatile.Write(ref _heardAt, Clock.GetTimestamp());
+        Volatile.Write(ref _respondedAt, Clock.GetTimestamp());
         TimeSpan look = _core.Options.SessionTimeout / 20;
-        await using ITimer watch = Clock.CreateTimer(static self => ((Membership)self!).LookAtSession(), this, look, look);
+        await using ITimer watch = Clock.CreateTimer(static self => ((Membership)self!).CheckSession(), this, look, look);
         int attempt = 0;
         int hops = 0;
         while (!stop.IsCancellationRequested)
@@ -138,13 +138,13 @@ internal sealed class Membership
             {
                 hops = 0;
                 TimeSpan wait = _core.Calls.Retry.Wait(attempt, why.RetryAfter);
-                _outage.GoesOn(Silence, wait, why);
+                _outage.OnRetry(Silence, wait, why);
                 await WaitAsync(wait, stop).ConfigureAwait(false);
             }
         }
     }
 
-    private TimeSpan Silence => Clock.GetElapsedTime(Volatile.Read(ref _heardAt));
+    private TimeSpan Silence => Clock.GetElapsedTime(Volatile.Read(ref _respondedAt));
 
     /// <summary>True when no broker has responded within the unreachable timeout.</summary>
     private bool IsOutTooLong(LogBrokerException why) => Outage.Is(why)
@@ -178,8 +178,8 @@ internal sealed class Membership
             while (await stream.ReadAsync(SilenceMax()).ConfigureAwait(false) is { } message)
             {
                 wasHeard = true;
-                _outage.Ends(server, Silence);
-                Volatile.Write(ref _heardAt, Clock.GetTimestamp());
+                _outage.OnResponse(server, Silence);
+                Volatile.Write(ref _respondedAt, Clock.GetTimestamp());
                 if (message.GoAway is not null)
                 {
                     // The coordinator is about to move. Look for the new one immediately, ignoring any delay that this one requests.
@@ -241,7 +241,7 @@ internal sealed class Membership
         }
         else if (message.Heartbeat is { } heartbeat)
         {
-            _hearsHeartbeats = true;
+            _getsHeartbeats = true;
             if (heartbeat.MemberEpoch > Epoch)
             {
                 Volatile.Write(ref _epoch, heartbeat.MemberEpoch);
@@ -256,7 +256,7 @@ internal sealed class Membership
     {
         TimeSpan session = _core.Options.SessionTimeout * (2.0 / 3);
         TimeSpan beats = _interval * 3;
-        return _hearsHeartbeats && beats < session ? beats : session;
+        return _getsHeartbeats && beats < session ? beats : session;
     }
 
     private JoinOpen Open()
@@ -289,15 +289,15 @@ internal sealed class Membership
 
     /// <summary>Builds a heartbeat. The owned partitions are read after the assignment number, so they are at least as recent.</summary>
     private JoinHeartbeat Heartbeat(int seen) =>
-        new() { MemberEpoch = Epoch, HasHeld = true, Seen = seen, Held = { Wire(_core.Holdings.All) } };
+        new() { MemberEpoch = Epoch, HasHeld = true, Seen = seen, Held = { Wire(_core.Partitions.All) } };
 
     /// <summary>
     /// Drops all partitions and ends the stream if the coordinator sent nothing for a whole session, because other members may own them by
     /// then. If the coordinator still lists this member, the next stream reports that it owns nothing, and it gets a new assignment.
     /// </summary>
-    private void LookAtSession()
+    private void CheckSession()
     {
-        if (Clock.GetElapsedTime(Volatile.Read(ref _heardAt)) > _core.Options.SessionTimeout && _core.Holdings.All.Count > 0)
+        if (Clock.GetElapsedTime(Volatile.Read(ref _respondedAt)) > _core.Options.SessionTimeout && _core.Partitions.All.Count > 0)
         {
             _ = _rebalancer.LoseAllAsync();
             lock (_lock)

@@ -38,7 +38,7 @@ internal sealed class OffsetCommitter(ConsumerCore core)
 
         try
         {
-            await CommitAsync(() => core.Holdings.Uncommitted(some), limit, cancellation).ConfigureAwait(false);
+            await CommitAsync(() => core.Partitions.Uncommitted(some), limit, cancellation).ConfigureAwait(false);
         }
         catch (LogBrokerException e)
         {
@@ -120,7 +120,7 @@ internal sealed class OffsetCommitter(ConsumerCore core)
             {
                 try
                 {
-                    await AskAsync(requests[i], outcome, limit - time.GetElapsedTime(begin), cancellation).ConfigureAwait(false);
+                    await SendAsync(requests[i], outcome, limit - time.GetElapsedTime(begin), cancellation).ConfigureAwait(false);
                 }
                 catch (LogBrokerException e) when (outcome.Stored > 0)
                 {
@@ -150,20 +150,20 @@ internal sealed class OffsetCommitter(ConsumerCore core)
     /// Sends one request. Each attempt includes only partitions that the member has owned continuously: a revoked one may belong to another
     /// member that has advanced further.
     /// </summary>
-    private async Task AskAsync(PendingCommit[] asked, Outcome outcome, TimeSpan limit, CancellationToken cancellation)
+    private async Task SendAsync(PendingCommit[] commits, Outcome outcome, TimeSpan limit, CancellationToken cancellation)
     {
         PendingCommit[] sent = [];
         try
         {
-            CommitOffsetsResponse response = await core.Coordinator.AskAsync(
+            CommitOffsetsResponse response = await core.Coordinator.CallAsync(
                 GroupMethods.CommitOffsets,
                 () =>
                 {
                     // Read the epoch first. An epoch newer than the ownership check would let stale offsets pass.
                     Membership? membership = core.Membership;
                     int epoch = membership?.Epoch ?? 0;
-                    sent = core.Holdings.StillHeld(asked);
-                    return sent.Length > 0 ? Request(membership, epoch, sent) : throw Gone(asked[0].Held.Id);
+                    sent = core.Partitions.StillHeld(commits);
+                    return sent.Length > 0 ? Request(membership, epoch, sent) : throw Gone(commits[0].Held.Id);
                 },
                 limit,
                 cancellation).ConfigureAwait(false);
@@ -174,27 +174,27 @@ internal sealed class OffsetCommitter(ConsumerCore core)
             // All partitions were revoked. Each is reported below.
         }
 
-        if (sent.Length < asked.Length)
+        if (sent.Length < commits.Length)
         {
-            asked.Except(sent).ToList().ForEach(p => outcome.Failures[p.Held.Id] = Gone(p.Held.Id));
+            commits.Except(sent).ToList().ForEach(p => outcome.Failures[p.Held.Id] = Gone(p.Held.Id));
         }
     }
 
     /// <summary>Records which offsets were stored, which failed, and which can be retried.</summary>
-    private void Take(PendingCommit[] asked, CommitOffsetsResponse response, Outcome outcome)
+    private void Take(PendingCommit[] commits, CommitOffsetsResponse response, Outcome outcome)
     {
-        for (int i = 0; i < asked.Length; i++)
+        for (int i = 0; i < commits.Length; i++)
         {
-            PendingCommit commit = asked[i];
+            PendingCommit commit = commits[i];
             if (i >= response.Offsets.Count)
             {
                 outcome.Failures[commit.Held.Id] = new LogBrokerException(
-                    ErrorCode.Internal, $"the broker returned {response.Offsets.Count} of {asked.Length} offsets");
+                    ErrorCode.Internal, $"the broker returned {response.Offsets.Count} of {commits.Length} offsets");
             }
             else if (response.Offsets[i].Error is { Code: not 0 } status)
             {
                 LogBrokerException failure = CallErrors.ToException(
-                    status, new CallStory(Topic: commit.Held.Id.Topic, Partition: commit.Held.Id.Partition));
+                    status, new CallInfo(Topic: commit.Held.Id.Topic, Partition: commit.Held.Id.Partition));
                 outcome.Failures[commit.Held.Id] = failure;
                 if (CoordinatorCalls.MayRepeat(failure))
                 {
@@ -204,7 +204,7 @@ internal sealed class OffsetCommitter(ConsumerCore core)
             else
             {
                 outcome.Stored++;
-                core.Holdings.SetCommitted(commit.Held, commit.Offset);
+                core.Partitions.SetCommitted(commit.Held, commit.Offset);
             }
         }
     }

@@ -8,33 +8,33 @@ namespace LogBroker.Client;
 /// </summary>
 internal sealed class Outage(BrokerCalls calls, string group)
 {
-    private static readonly TimeSpan SayEveryMax = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan LogIntervalMax = TimeSpan.FromMinutes(10);
 
-    private TimeSpan _sayAt;
-    private bool _isSaid;
+    private TimeSpan _logAt;
+    private bool _isLogged;
 
     /// <summary>True for a failure that means no broker responds.</summary>
     public static bool Is(LogBrokerException why) => why is ServerUnreachableException || why.Reason == ErrorCode.Timeout;
 
     /// <summary>Called when an attempt has failed and will be retried.</summary>
-    public void GoesOn(TimeSpan silence, TimeSpan wait, LogBrokerException why)
+    public void OnRetry(TimeSpan silence, TimeSpan wait, LogBrokerException why)
     {
-        if (!Is(why) || silence < _sayAt)
+        if (!Is(why) || silence < _logAt)
         {
             return;
         }
 
-        _isSaid = true;
-        _sayAt = silence + (silence < SayEveryMax ? silence : SayEveryMax);
+        _isLogged = true;
+        _logAt = silence + (silence < LogIntervalMax ? silence : LogIntervalMax);
         LogEvents.GroupOut(calls.Log, group, silence.TotalSeconds, wait.TotalMilliseconds, why.Message);
     }
 
     /// <summary>Called when a message arrives from the coordinator.</summary>
-    public void Ends(string server, TimeSpan silence)
+    public void OnResponse(string server, TimeSpan silence)
     {
-        if (_isSaid)
+        if (_isLogged)
         {
-            (_isSaid, _sayAt) = (false, TimeSpan.Zero);
+            (_isLogged, _logAt) = (false, TimeSpan.Zero);
             LogEvents.GroupBack(calls.Log, group, server, silence.TotalSeconds);
         }
     }

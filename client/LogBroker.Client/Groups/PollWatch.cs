@@ -7,34 +7,34 @@ internal sealed class PollWatch : IDisposable
     private readonly TimeSpan _interval;
     private readonly Action _exceeded;
     private readonly ITimer _timer;
-    private long _answeredAt;
-    private volatile bool _isAsking;
+    private long _pollEndedAt;
+    private volatile bool _isPolling;
 
     public PollWatch(TimeProvider clock, TimeSpan interval, Action exceeded)
     {
         _clock = clock;
         _interval = interval;
         _exceeded = exceeded;
-        _answeredAt = clock.GetTimestamp();
-        _isAsking = true;
-        _timer = clock.CreateTimer(static self => ((PollWatch)self!).Look(), this, interval, Timeout.InfiniteTimeSpan);
+        _pollEndedAt = clock.GetTimestamp();
+        _isPolling = true;
+        _timer = clock.CreateTimer(static self => ((PollWatch)self!).CheckInterval(), this, interval, Timeout.InfiniteTimeSpan);
     }
 
     /// <summary>Suspends the interval while the caller waits for a record.</summary>
-    public void Asked() => _isAsking = true;
+    public void OnPoll() => _isPolling = true;
 
     /// <summary>Restarts the interval when the caller's request completes, fails or is cancelled.</summary>
-    public void Answered()
+    public void OnPollEnded()
     {
-        Volatile.Write(ref _answeredAt, _clock.GetTimestamp());
-        _isAsking = false;
+        Volatile.Write(ref _pollEndedAt, _clock.GetTimestamp());
+        _isPolling = false;
     }
 
     public void Dispose() => _timer.Dispose();
 
-    private void Look()
+    private void CheckInterval()
     {
-        TimeSpan silent = _isAsking ? TimeSpan.Zero : _clock.GetElapsedTime(Volatile.Read(ref _answeredAt));
+        TimeSpan silent = _isPolling ? TimeSpan.Zero : _clock.GetElapsedTime(Volatile.Read(ref _pollEndedAt));
         if (silent >= _interval)
         {
             _exceeded();

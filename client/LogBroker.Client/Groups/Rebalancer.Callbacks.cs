@@ -15,7 +15,7 @@ internal sealed partial class Rebalancer
     /// <param name="callbackMax">How long <see cref="ConsumerOptions.OnRevoking"/> may take before it is cancelled.</param>
     /// <param name="commitMax">How long the commit may take.</param>
     /// <param name="cancellation">Cancels both.</param>
-    public async Task ReturnAllAsync(TimeSpan callbackMax, TimeSpan commitMax, CancellationToken cancellation)
+    public async Task RevokeAllAsync(TimeSpan callbackMax, TimeSpan commitMax, CancellationToken cancellation)
     {
         lock (_lock)
         {
@@ -24,19 +24,19 @@ internal sealed partial class Rebalancer
 
         BeginStream();
         TimeProvider clock = _core.Calls.Options.TimeProvider;
-        await _hurry.CancelAsync().ConfigureAwait(false);
+        await _shutdown.CancelAsync().ConfigureAwait(false);
         bool isTurn = await TryTurnAsync().ConfigureAwait(false);
         try
         {
-            List<HeldPartition> all = _core.Holdings.GiveUpAllBut(new HashSet<PartitionKey>());
+            List<HeldPartition> all = _core.Partitions.RevokeAllBut(new HashSet<PartitionKey>());
             using (var slow = new CancellationTokenSource(callbackMax, clock))
             using (var told = CancellationTokenSource.CreateLinkedTokenSource(slow.Token, cancellation))
             {
-                await CallAsync(_core.Options.OnRevoking, Tell(all), told.Token, impatience: told.Token).ConfigureAwait(false);
+                await CallAsync(_core.Options.OnRevoking, MarkNotified(all), told.Token, impatience: told.Token).ConfigureAwait(false);
             }
 
             await CommitAsync(all, commitMax, cancellation).ConfigureAwait(false);
-            _core.Holdings.Release(all);
+            _core.Partitions.Release(all);
         }
         finally
         {
@@ -58,7 +58,7 @@ internal sealed partial class Rebalancer
             LogEvents.CommitFailed(_core.Calls.Log, _core.Options.GroupId, $"it took longer than {limit.TotalSeconds:0.#} s");
         }
 
-        List<PendingCommit> left = _core.Options.CommitMode == CommitMode.Auto ? _core.Holdings.Uncommitted(all) : [];
+        List<PendingCommit> left = _core.Options.CommitMode == CommitMode.Auto ? _core.Partitions.Uncommitted(all) : [];
         if (left.Count > 0)
         {
             LogEvents.CommitGivenUp(_core.Calls.Log, _core.Options.GroupId, Offsets(left));
@@ -77,7 +77,7 @@ internal sealed partial class Rebalancer
     {
         try
         {
-            await _turn.WaitAsync(_hurry.Token).ConfigureAwait(false);
+            await _turn.WaitAsync(_shutdown.Token).ConfigureAwait(false);
             return true;
         }
         catch (OperationCanceledException)
@@ -106,10 +106,10 @@ internal sealed partial class Rebalancer
     }
 
     /// <summary>Marks and returns the partitions that have not been passed to the revocation callback yet.</summary>
-    private static List<HeldPartition> Tell(List<HeldPartition> partitions)
+    private static List<HeldPartition> MarkNotified(List<HeldPartition> partitions)
     {
-        List<HeldPartition> untold = partitions.FindAll(static h => !h.IsTold);
-        untold.ForEach(static h => h.IsTold = true);
+        List<HeldPartition> untold = partitions.FindAll(static h => !h.IsNotified);
+        untold.ForEach(static h => h.IsNotified = true);
         return untold;
     }
 

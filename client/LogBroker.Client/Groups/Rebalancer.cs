@@ -17,13 +17,13 @@ internal sealed partial class Rebalancer
     private Era _era;
 
     /// <summary>Cancelled at shutdown. From then on it waits neither for the caller nor for callbacks.</summary>
-    private readonly CancellationTokenSource _hurry = new();
+    private readonly CancellationTokenSource _shutdown = new();
     private bool _isClosed;
 
     public Rebalancer(ConsumerCore core)
     {
         _core = core;
-        _era = new Era(_hurry.Token);
+        _era = new Era(_shutdown.Token);
     }
 
     /// <summary>Applies a full assignment. Calls <paramref name="acted"/> once it is in effect, unless a later one supersedes it.</summary>
@@ -37,12 +37,12 @@ internal sealed partial class Rebalancer
                 return;
             }
 
-            _target = (target, acted, _core.Holdings.Stream);
+            _target = (target, acted, _core.Partitions.Stream);
             era = _era;
         }
 
         // Stop the revoked partitions now. The rest may wait for the caller and for callbacks, and must not block the stream.
-        _core.Holdings.GiveUpAllBut(target);
+        _core.Partitions.RevokeAllBut(target);
         _ = Task.Run(() => ApplyAsync(era), CancellationToken.None);
     }
 
@@ -54,7 +54,7 @@ internal sealed partial class Rebalancer
             _target = null;
         }
 
-        return _core.Holdings.BeginStream();
+        return _core.Partitions.BeginStream();
     }
 
     /// <summary>
@@ -67,11 +67,11 @@ internal sealed partial class Rebalancer
         lock (_lock)
         {
             old = _era;
-            _era = new Era(_hurry.Token);
+            _era = new Era(_shutdown.Token);
             _target = null;
         }
 
-        List<HeldPartition> lost = _core.Holdings.LoseAll();
+        List<HeldPartition> lost = _core.Partitions.LoseAll();
         await old.EndAsync().ConfigureAwait(false);
         bool isTurn = await TryTurnAsync().ConfigureAwait(false);
         try
@@ -80,7 +80,7 @@ internal sealed partial class Rebalancer
             {
                 Count();
                 LogEvents.PartitionsLost(_core.Calls.Log, _core.Options.GroupId, Names(lost));
-                using var stop = CancellationTokenSource.CreateLinkedTokenSource(_core.Stopping, _hurry.Token);
+                using var stop = CancellationTokenSource.CreateLinkedTokenSource(_core.Stopping, _shutdown.Token);
                 await CallAsync(_core.Options.OnLost, lost, stop.Token, impatience: stop.Token).ConfigureAwait(false);
             }
         }
@@ -134,14 +134,14 @@ internal sealed partial class Rebalancer
             return;
         }
 
-        List<HeldPartition> revoked = _core.Holdings.GiveUpAllBut(target);
+        List<HeldPartition> revoked = _core.Partitions.RevokeAllBut(target);
         if (revoked.Count > 0)
         {
             await RevokeAsync(revoked, era).ConfigureAwait(false);
-            _core.Holdings.Release(revoked);
+            _core.Partitions.Release(revoked);
         }
 
-        if (_core.Holdings.Take(target, newest.Value.Stream) is not { } added)
+        if (_core.Partitions.Take(target, newest.Value.Stream) is not { } added)
         {
             // A new stream has started, and it will send a new assignment.
             return;
@@ -156,8 +156,8 @@ internal sealed partial class Rebalancer
 
         if (added.Count > 0)
         {
-            await CallAsync(_core.Options.OnAssigned, added, era.Told, impatience: _hurry.Token).ConfigureAwait(false);
-            _core.Preparation.Begin(added, era.Lost);
+            await CallAsync(_core.Options.OnAssigned, added, era.Told, impatience: _shutdown.Token).ConfigureAwait(false);
+            _core.StartPositions.Begin(added, era.Lost);
         }
     }
 
@@ -169,15 +169,15 @@ internal sealed partial class Rebalancer
         using var either = CancellationTokenSource.CreateLinkedTokenSource(era.Told, slow.Token);
         try
         {
-            await _core.Holdings.Hand.FreedAsync(revoked, either.Token).ConfigureAwait(false);
+            await _core.Partitions.Current.FreedAsync(revoked, either.Token).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (!era.Lost.IsCancellationRequested)
         {
             // The caller is still processing a record, which will be redelivered to the next owner.
         }
 
-        List<HeldPartition> untold = Tell(revoked);
-        await CallAsync(_core.Options.OnRevoking, untold, either.Token, impatience: _hurry.Token).ConfigureAwait(false);
+        List<HeldPartition> untold = MarkNotified(revoked);
+        await CallAsync(_core.Options.OnRevoking, untold, either.Token, impatience: _shutdown.Token).ConfigureAwait(false);
 
         // During a shutdown, the final commit covers these partitions too.
         era.Told.ThrowIfCancellationRequested();

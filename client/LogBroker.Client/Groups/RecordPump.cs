@@ -9,7 +9,7 @@ namespace LogBroker.Client;
 /// </summary>
 internal sealed class RecordPump(ConsumerCore core)
 {
-    private readonly PartWalk _walk = new(core.Options.Read.InflatedBytesMax);
+    private readonly PartIterator _walk = new(core.Options.Read.InflatedBytesMax);
     private long _handedOver;
 
     /// <summary>True when the current record was put back and is returned next.</summary>
@@ -58,7 +58,7 @@ internal sealed class RecordPump(ConsumerCore core)
     /// <summary>Rewinds the unproven records for redelivery, because the enumeration has stopped.</summary>
     public void Abandon()
     {
-        if (core.Holdings.Hand.Abandon())
+        if (core.Partitions.Current.Abandon())
         {
             FinishReplacedPart();
         }
@@ -69,14 +69,14 @@ internal sealed class RecordPump(ConsumerCore core)
     {
         _handedOver--;
         _isPutBack = true;
-        core.Holdings.Hand.PutBack(_walk.Cursor, _walk.Offset);
+        core.Partitions.Current.PutBack(_walk.Cursor, _walk.Offset);
         FinishReplacedPart();
     }
 
     /// <summary>Rewinds the collected records for redelivery, because their batch failed before it was complete.</summary>
     public void Ungather()
     {
-        if (!core.Stopping.IsCancellationRequested && core.Holdings.Hand.Ungather())
+        if (!core.Stopping.IsCancellationRequested && core.Partitions.Current.Ungather())
         {
             FinishReplacedPart();
         }
@@ -108,8 +108,8 @@ internal sealed class RecordPump(ConsumerCore core)
             {
                 _isPutBack = false;
                 bool isHanded = gathers
-                    ? core.Holdings.Hand.TryGather(_walk.Cursor, _walk.Offset + 1, _walk.LeaderEpoch)
-                    : core.Holdings.Hand.TryHand(_walk.Cursor, _walk.Offset + 1, _walk.LeaderEpoch);
+                    ? core.Partitions.Current.TryGather(_walk.Cursor, _walk.Offset + 1, _walk.LeaderEpoch)
+                    : core.Partitions.Current.TryDeliver(_walk.Cursor, _walk.Offset + 1, _walk.LeaderEpoch);
                 if (isHanded)
                 {
                     _handedOver++;
@@ -121,15 +121,15 @@ internal sealed class RecordPump(ConsumerCore core)
         {
             // The cursor was stopped or replaced, so its error is irrelevant.
         }
-        catch (LogBrokerException) when (IsForNextAsk(gathers))
+        catch (LogBrokerException) when (IsForNextPoll(gathers))
         {
             // The iterator stays before the unreadable data.
             return false;
         }
         catch (LogBrokerException)
         {
-            CountAsAsk(gathers);
-            core.Holdings.Stall(_walk.Cursor.Held!);
+            CountAsPoll(gathers);
+            core.Partitions.Stall(_walk.Cursor.Held!);
             FinishPart();
             throw;
         }
@@ -139,13 +139,13 @@ internal sealed class RecordPump(ConsumerCore core)
     }
 
     /// <summary>True when a failure has to wait, because the collected batch has records, which are returned first.</summary>
-    private bool IsForNextAsk(bool gathers) => EndsBatch = gathers && core.Holdings.Hand.HasGathered;
+    private bool IsForNextPoll(bool gathers) => EndsBatch = gathers && core.Partitions.Current.HasGathered;
 
     private void ThrowFault(bool gathers)
     {
-        if (core.IsFaulted && !IsForNextAsk(gathers))
+        if (core.IsFaulted && !IsForNextPoll(gathers))
         {
-            CountAsAsk(gathers);
+            CountAsPoll(gathers);
             core.ThrowIfFaulted();
         }
     }
@@ -154,12 +154,12 @@ internal sealed class RecordPump(ConsumerCore core)
     /// Treats a failed request like any other: it proves the previous record and restarts the poll interval. A batch request already did
     /// that when it began.
     /// </summary>
-    private void CountAsAsk(bool gathers)
+    private void CountAsPoll(bool gathers)
     {
         if (!gathers)
         {
-            core.Holdings.Hand.Prove();
-            core.Answered();
+            core.Partitions.Current.Prove();
+            core.OnPollEnded();
         }
     }
 
@@ -181,19 +181,19 @@ internal sealed class RecordPump(ConsumerCore core)
             else if (item.Failure is not null)
             {
                 bool isFatal = item.Failure.Reason != ErrorCode.UnknownTopicOrPartition;
-                if (isFatal && IsForNextAsk(gathers))
+                if (isFatal && IsForNextPoll(gathers))
                 {
                     _kept = item;
                     return false;
                 }
 
-                core.Holdings.Stall(held);
+                core.Partitions.Stall(held);
                 if (isFatal)
                 {
-                    CountAsAsk(gathers);
-                    if (FetchedPartTaker.ContinuationOf(item.Failure) is { } firstNew)
+                    CountAsPoll(gathers);
+                    if (FetchedPartHandler.ContinuationOf(item.Failure) is { } firstNew)
                     {
-                        core.Holdings.Seek(held, firstNew);
+                        core.Partitions.Seek(held, firstNew);
                     }
 
                     throw item.Failure;
@@ -204,17 +204,17 @@ internal sealed class RecordPump(ConsumerCore core)
             }
             else if (item.Part is not null)
             {
-                core.Holdings.SetHighWatermark(held, item.Part.HighWatermark);
+                core.Partitions.SetHighWatermark(held, item.Part.HighWatermark);
                 _walk.Begin(item.Cursor, item.Part);
                 return true;
             }
             else if (item.Kind == ReadEventKind.CaughtUp)
             {
-                core.Holdings.SetHighWatermark(held, item.Offset);
+                core.Partitions.SetHighWatermark(held, item.Offset);
             }
             else if (item.Kind == ReadEventKind.Truncated)
             {
-                core.Holdings.SkipTo(item.Cursor, item.Offset);
+                core.Partitions.SkipTo(item.Cursor, item.Offset);
             }
         }
 

@@ -37,7 +37,7 @@ internal sealed class WaitReporter(ConsumerCore core, Membership membership)
 
     private bool LacksPartitions()
     {
-        List<HeldPartition> held = core.Holdings.All;
+        List<HeldPartition> held = core.Partitions.All;
         return membership.Epoch > 0 && (held.Count == 0 || core.Options.Topics.Except(held.Select(static h => h.Id.Topic)).Any());
     }
 
@@ -46,7 +46,7 @@ internal sealed class WaitReporter(ConsumerCore core, Membership membership)
         var request = new DescribeGroupRequest { Group = core.Options.GroupId };
         try
         {
-            DescribeGroupResponse group = await _coordinator.AskAsync(
+            DescribeGroupResponse group = await _coordinator.CallAsync(
                 GroupMethods.DescribeGroup, () => request, core.Calls.Options.RequestTimeout, stop).ConfigureAwait(false);
             string reason = group.Members.FirstOrDefault(m => m.MemberId == membership.MemberId) is { } self
                 ? new WaitReasons(group).Of(self)

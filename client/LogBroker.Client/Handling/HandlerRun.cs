@@ -13,7 +13,7 @@ internal sealed class HandlerRun
     private readonly Consumer _consumer;
     private readonly DeadLetterWriter _deadLetters;
     private readonly RecordAttempts _attempts;
-    private readonly PendingRoom _room;
+    private readonly PendingBudget _budget;
     private readonly Lock _lock = new();
     private readonly HashSet<PartitionWork> _partitions = [];
 
@@ -24,7 +24,7 @@ internal sealed class HandlerRun
     public HandlerRun(LogBrokerClient client, ConsumerOptions consumer, HandlerOptions options, IHandlerCall call)
     {
         _options = options;
-        _room = new PendingRoom(options);
+        _budget = new PendingBudget(options);
         _deadLetters = new DeadLetterWriter(client);
         _attempts = new RecordAttempts(client.Calls, consumer.GroupId, options, call, _deadLetters);
         _consumer = client.CreateConsumer(consumer with
@@ -81,7 +81,7 @@ internal sealed class HandlerRun
             {
                 try
                 {
-                    await WaitForRoomAsync(stop).ConfigureAwait(false);
+                    await WaitForSpaceAsync(stop).ConfigureAwait(false);
                     await records.MoveNextAsync().ConfigureAwait(false);
                     Dispatch(Core.Pump.CurrentPartition, records.Current);
                 }
@@ -93,13 +93,13 @@ internal sealed class HandlerRun
         }
     }
 
-    private async ValueTask WaitForRoomAsync(CancellationToken stop)
+    private async ValueTask WaitForSpaceAsync(CancellationToken stop)
     {
-        ValueTask room = _room.WaitAsync(stop);
+        ValueTask room = _budget.WaitAsync(stop);
         if (!room.IsCompletedSuccessfully)
         {
             // The wait counts as a request: it neither uses up the poll interval nor holds up a rebalance.
-            await Core.AskedAsync(stop).ConfigureAwait(false);
+            await Core.OnPollAsync(stop).ConfigureAwait(false);
         }
 
         await room.ConfigureAwait(false);
@@ -110,7 +110,7 @@ internal sealed class HandlerRun
     {
         if (held.Work is not { } work)
         {
-            held.Work = work = new PartitionWork(held, _room);
+            held.Work = work = new PartitionWork(held, _budget);
             lock (_lock)
             {
                 _partitions.Add(work);
@@ -162,7 +162,7 @@ internal sealed class HandlerRun
 
     private RebalanceCallback CloseBefore(RebalanceCallback? callback, TimeSpan patience) => async (consumer, partitions, hurry) =>
     {
-        await CloseAsync(static w => w.Held.IsGivenUp || w.Held.IsLost, patience, hurry).ConfigureAwait(false);
+        await CloseAsync(static w => w.Held.IsRevoked || w.Held.IsLost, patience, hurry).ConfigureAwait(false);
         if (callback is not null)
         {
             await callback(consumer, partitions, hurry).ConfigureAwait(false);

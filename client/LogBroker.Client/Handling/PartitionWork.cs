@@ -7,7 +7,7 @@ namespace LogBroker.Client;
 /// none. A record that fails meanwhile moves the cutoff before itself.
 /// </para>
 /// </summary>
-internal sealed class PartitionWork(HeldPartition held, PendingRoom room)
+internal sealed class PartitionWork(HeldPartition held, PendingBudget room)
 {
     /// <summary>How long cancelled handlers are waited for.</summary>
     public static readonly TimeSpan EndingMax = TimeSpan.FromSeconds(2);
@@ -46,14 +46,14 @@ internal sealed class PartitionWork(HeldPartition held, PendingRoom room)
     {
         lock (_lock)
         {
-            if (_cut is not null || held.IsGivenUp || held.IsLost)
+            if (_cut is not null || held.IsRevoked || held.IsLost)
             {
                 Drop(record.Offset);
                 return false;
             }
 
             room.Take(record.Bytes);
-            _pending.AddLast(record.Place);
+            _pending.AddLast(record.Node);
             Changed();
             if (record.Lane is not { } lane)
             {
@@ -101,9 +101,9 @@ internal sealed class PartitionWork(HeldPartition held, PendingRoom room)
             _running--;
 
             // A dropped record is not done, even if its handler swallowed the cancellation.
-            if (isDone && record.Place.List is not null)
+            if (isDone && record.Node.List is not null)
             {
-                _pending.Remove(record.Place);
+                _pending.Remove(record.Node);
                 room.Free(record.Bytes);
                 if (record is { Next: null, Lane: { } lane })
                 {

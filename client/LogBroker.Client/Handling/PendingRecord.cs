@@ -6,7 +6,7 @@ internal sealed class PendingRecord
     public PendingRecord(in ConsumedRecord record, HandlingOrder order)
     {
         Record = record.Copy();
-        Place = new LinkedListNode<PendingRecord>(this);
+        Node = new LinkedListNode<PendingRecord>(this);
         Lane = order == HandlingOrder.None ? null : new LaneKey(order == HandlingOrder.Key ? Record.Key.GetValueOrDefault() : default);
         Bytes = (Record.Key?.Length ?? 0) + (Record.Value?.Length ?? 0)
             + Record.Headers.Sum(static h => h.Key.Length + (h.Value?.Length ?? 0));
@@ -25,7 +25,7 @@ internal sealed class PendingRecord
     public LaneKey? Lane { get; }
 
     /// <summary>Its node in the list of the pending records of its partition.</summary>
-    public LinkedListNode<PendingRecord> Place { get; }
+    public LinkedListNode<PendingRecord> Node { get; }
 
     /// <summary>The record that waits for this one.</summary>
     public PendingRecord? Next { get; set; }

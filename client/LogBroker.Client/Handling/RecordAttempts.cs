@@ -9,7 +9,7 @@ namespace LogBroker.Client;
 internal sealed class RecordAttempts(
     BrokerCalls calls, string group, HandlerOptions options, IHandlerCall call, DeadLetterWriter deadLetters)
 {
-    private readonly SemaphoreSlim _places = new(options.Concurrency);
+    private readonly SemaphoreSlim _slots = new(options.Concurrency);
     private readonly RetryPolicy _retry = new(options.RetryBackoff, options.RetryBackoffMax, Random.Shared.NextDouble);
     private long _handled;
     private long _deadLettered;
@@ -27,7 +27,7 @@ internal sealed class RecordAttempts(
         for (int attempt = 1; ; attempt += attempt < int.MaxValue ? 1 : 0)
         {
             AttemptFailure? failure;
-            await _places.WaitAsync(work.Aborted).ConfigureAwait(false);
+            await _slots.WaitAsync(work.Aborted).ConfigureAwait(false);
             try
             {
                 if (!work.TryBegin(pending))
@@ -41,7 +41,7 @@ internal sealed class RecordAttempts(
             }
             finally
             {
-                _places.Release();
+                _slots.Release();
             }
 
             if (failure is null)

@@ -82,15 +82,15 @@ internal sealed class BatchSequence
             return true;
         }
 
-        List<ProducerBatch> behind = resend.FindAll(b => b.Place >= _holePlace);
-        if (behind.Exists(static b => b.MayBeWritten))
+        List<ProducerBatch> later = resend.FindAll(b => b.Place >= _holePlace);
+        if (later.Exists(static b => b.MayBeWritten))
         {
             _repair = SequenceRepair.NextEpoch;
             return false;
         }
 
         _next = _holeSequence;
-        behind.ForEach(Number);
+        later.ForEach(Number);
         _repair = SequenceRepair.None;
         return true;
     }

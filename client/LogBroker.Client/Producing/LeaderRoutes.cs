@@ -31,21 +31,21 @@ internal sealed class LeaderRoutes
         partition.BackOff(null, _core.Metadata.NoLeader(new TopicPartition(partition.Topic, partition.Partition)));
         if (_core.FindTopic(partition.Topic) is { } topic)
         {
-            AskForLeader(topic);
+            RefreshLeaders(topic);
         }
     }
 
     /// <summary>Refreshes a topic's possibly stale leaders from a different node than last time, with backoff.</summary>
-    public void AskForLeader(TopicQueue topic)
+    public void RefreshLeaders(TopicQueue topic)
     {
-        if (topic.MayAskForLeader(_core.Now()))
+        if (topic.MayRefreshLeaders(_core.Now()))
         {
             _ = RefreshAsync(topic.Name, isElsewhere: true);
         }
     }
 
     /// <summary>Refreshes the leaders of a server's partitions, because the server is unreachable or stopping.</summary>
-    public void LeadersAreInDoubt(string server, bool isUnreachable)
+    public void SuspectLeaders(string server, bool isUnreachable)
     {
         if (isUnreachable)
         {
@@ -53,14 +53,14 @@ internal sealed class LeaderRoutes
         }
         else
         {
-            _core.Calls.Servers.Doubt(server);
+            _core.Calls.Servers.Suspect(server);
         }
 
         foreach (TopicQueue topic in _core.Topics)
         {
             if (topic.Partitions.Any(p => p.HasWork && _core.Metadata.LeaderOf(p.Topic, p.Partition)?.Server == server))
             {
-                AskForLeader(topic);
+                RefreshLeaders(topic);
             }
         }
     }

@@ -15,7 +15,7 @@ internal sealed class NodeSender
     public const int InlineBytesMax = 16 * 1024;
 
     /// <summary>How long a stream may take to end after the last batch.</summary>
-    private static readonly TimeSpan GoodbyeTime = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(2);
 
     private readonly ProducerCore _core;
     /// <summary>Partitions with something to send; null only checks the stream.</summary>
@@ -100,7 +100,7 @@ internal sealed class NodeSender
     {
         try
         {
-            await end.WaitAsync(GoodbyeTime, _core.Clock).ConfigureAwait(false);
+            await end.WaitAsync(CloseTimeout, _core.Clock).ConfigureAwait(false);
         }
         catch (TimeoutException)
         {
@@ -176,7 +176,7 @@ internal sealed class NodeSender
             return;
         }
 
-        await stream.WaitForRoomAsync().ConfigureAwait(false);
+        await stream.WaitForWindowAsync().ConfigureAwait(false);
         if (!IsLeaderOf(partition, out int leaderEpoch))
         {
             if (partition.IsOwnedBy(this))
@@ -213,7 +213,7 @@ internal sealed class NodeSender
 
     private bool IsLeaderOf(PartitionQueue partition, out int leaderEpoch)
     {
-        LeaderPlace? leader = _core.Metadata.LeaderOf(partition.Topic, partition.Partition);
+        LeaderLocation? leader = _core.Metadata.LeaderOf(partition.Topic, partition.Partition);
         leaderEpoch = leader?.Epoch ?? 0;
         return leader is { } place && string.Equals(place.Server, Server, StringComparison.OrdinalIgnoreCase);
     }
@@ -253,7 +253,7 @@ internal sealed class NodeSender
             _openNotBefore = _core.Now() + _core.Ticks(_core.Retry.Wait(_openFailures, e.RetryAfter));
             if (!_closing.IsCancellationRequested)
             {
-                _core.Routes.LeadersAreInDoubt(Server, isUnreachable: e is ServerUnreachableException);
+                _core.Routes.SuspectLeaders(Server, isUnreachable: e is ServerUnreachableException);
             }
 
             return null;

@@ -23,14 +23,14 @@ namespace LogBroker.Client;
 internal sealed class PartitionQueue
 {
     /// <summary>Stands in for the time where reading the clock is too costly. Linger and backoff are left to the next sweep.</summary>
-    private const long TimeNotAsked = -1;
+    private const long TimeNotRead = -1;
 
     private readonly ProducerCore _core;
     private readonly TopicQueue _topic;
     private readonly Lock _gate = new();
-    private readonly BatchAnnouncer _order;
+    private readonly BatchNotifier _order;
     private readonly BatchSequence _sequence = new();
-    private readonly SendingTrouble _trouble;
+    private readonly SendBackoff _backoff;
     private readonly UnsentBatches _unsent;
     private readonly SentBatches _sent;
 
@@ -47,10 +47,10 @@ internal sealed class PartitionQueue
         _core = core;
         _topic = topic;
         Partition = partition;
-        _order = new BatchAnnouncer(core, _gate);
-        _trouble = new SendingTrouble(core);
+        _order = new BatchNotifier(core, _gate);
+        _backoff = new SendBackoff(core);
         _unsent = new UnsentBatches(core, topic, this, _order);
-        _sent = new SentBatches(core, topic, partition, _order, _sequence, _trouble);
+        _sent = new SentBatches(core, topic, partition, _order, _sequence, _backoff);
     }
 
     public string Topic => _topic.Name;
@@ -81,8 +81,8 @@ internal sealed class PartitionQueue
         }
     }
 
-    /// <summary>See <see cref="SendingTrouble.TimeoutStart"/>. Needs no lock.</summary>
-    public long TimeoutStart(ProducerBatch batch) => _trouble.TimeoutStart(batch);
+    /// <summary>See <see cref="SendBackoff.TimeoutStart"/>. Needs no lock.</summary>
+    public long TimeoutStart(ProducerBatch batch) => _backoff.TimeoutStart(batch);
 
     /// <summary>Appends a record to the open batch.</summary>
     /// <param name="record">The record.</param>
@@ -104,7 +104,7 @@ internal sealed class PartitionQueue
                 outcome = _isClosed
                     ? AppendOutcome.Closed
                     : _unsent.Append(record, timestampMs, delivery, handedAt, ref grantedBytes, out neededBytes);
-                mustSchedule = outcome == AppendOutcome.Done && MarkScheduled(TimeNotAsked);
+                mustSchedule = outcome == AppendOutcome.Done && MarkScheduled(TimeNotRead);
             }
         }
         finally
@@ -247,9 +247,9 @@ internal sealed class PartitionQueue
             }
 
             _isScheduled = false;
-            _trouble.LastError = why;
-            _trouble.DoubtsLeader = true;
-            _trouble.Delay(why.RetryAfter);
+            _backoff.LastError = why;
+            _backoff.DoubtsLeader = true;
+            _backoff.Delay(why.RetryAfter);
             EndIfForbidden(why);
         }
 
@@ -275,8 +275,8 @@ internal sealed class PartitionQueue
         lock (_gate)
         {
             _sequence.FailToAdopt();
-            _trouble.LastError = why;
-            _trouble.Delay(why.RetryAfter);
+            _backoff.LastError = why;
+            _backoff.Delay(why.RetryAfter);
             EndIfForbidden(why);
         }
 
@@ -289,22 +289,22 @@ internal sealed class PartitionQueue
         bool mustSchedule;
         lock (_gate)
         {
-            if (!_sent.TakeAnswered(batch, attempt))
+            if (!_sent.TakeInFlight(batch, attempt))
             {
                 return;
             }
 
             batch.End(ack);
-            _trouble.LastError = null;
-            _trouble.BeginAgain();
-            mustSchedule = AfterAnswer();
+            _backoff.LastError = null;
+            _backoff.Reset();
+            mustSchedule = AfterResponse();
         }
 
         Finish(mustSchedule);
     }
 
     /// <summary>Called when the broker has rejected a batch.</summary>
-    public void OnRefused(ProducerBatch batch, int attempt, LogBrokerException error)
+    public void OnRejected(ProducerBatch batch, int attempt, LogBrokerException error)
     {
         // Apply the leader hint first, so that the batch needs no backoff if the error names the leader.
         _core.Metadata.TakeHint(Topic, Partition, error);
@@ -312,20 +312,20 @@ internal sealed class PartitionQueue
         bool mustAsk;
         lock (_gate)
         {
-            if (!_sent.TakeAnswered(batch, attempt))
+            if (!_sent.TakeInFlight(batch, attempt))
             {
                 return;
             }
 
-            _sent.Judge(batch, error);
-            mustSchedule = AfterAnswer();
-            mustAsk = _trouble.DoubtsLeader;
+            _sent.OnError(batch, error);
+            mustSchedule = AfterResponse();
+            mustAsk = _backoff.DoubtsLeader;
         }
 
         Finish(mustSchedule);
         if (mustAsk)
         {
-            _core.Routes.AskForLeader(_topic);
+            _core.Routes.RefreshLeaders(_topic);
         }
     }
 
@@ -335,13 +335,13 @@ internal sealed class PartitionQueue
         bool mustSchedule;
         lock (_gate)
         {
-            if (!_sent.TakeAnswered(batch, attempt))
+            if (!_sent.TakeInFlight(batch, attempt))
             {
                 return;
             }
 
             _sent.TakeBack(batch, error);
-            mustSchedule = AfterAnswer();
+            mustSchedule = AfterResponse();
         }
 
         Finish(mustSchedule);
@@ -353,13 +353,13 @@ internal sealed class PartitionQueue
         bool mustSchedule;
         lock (_gate)
         {
-            if (!_sent.TakeAnswered(batch, attempt))
+            if (!_sent.TakeInFlight(batch, attempt))
             {
                 return;
             }
 
             _sent.TakeBackUnsent(batch, error);
-            mustSchedule = AfterAnswer();
+            mustSchedule = AfterResponse();
         }
 
         Finish(mustSchedule);
@@ -372,7 +372,7 @@ internal sealed class PartitionQueue
         lock (_gate)
         {
             long now = _core.Now();
-            _trouble.BeginAgain();
+            _backoff.Reset();
             _sent.LeaveSilentLeader(now);
 
             // The previous sender will find that it no longer owns the partition.
@@ -392,15 +392,15 @@ internal sealed class PartitionQueue
         lock (_gate)
         {
             long now = _core.Now();
-            _trouble.ObserveThrottle(_sent.IsAnyInFlight ? _sent.Via : _isScheduled ? _owner : null);
+            _backoff.ObserveThrottle(_sent.IsAnyInFlight ? _sent.Via : _isScheduled ? _owner : null);
             ExpireBatches(now);
             long silentTicks = _sent.SilentTicks(now);
             NodeSender? stuck = silentTicks > _core.SilenceTicks ? _sent.Via : null;
             NodeSender? silent = silentTicks > _core.PatienceTicks ? _sent.Via : SilentOwner(now);
             _sent.LeaveSilentLeader(now);
-            mustSchedule = AfterAnswer();
+            mustSchedule = AfterResponse();
             bool hasWork = !_order.IsEmpty;
-            health = new PartitionHealth(hasWork, hasWork && (_trouble.DoubtsLeader || silent is not null), silent, stuck);
+            health = new PartitionHealth(hasWork, hasWork && (_backoff.DoubtsLeader || silent is not null), silent, stuck);
         }
 
         Finish(mustSchedule);
@@ -411,7 +411,7 @@ internal sealed class PartitionQueue
     private void ExpireBatches(long now, LogBrokerException? refusal = null)
     {
         bool isHopeless = !_sent.IsAnyInFlight
-            && _trouble.LastError is { Reason: ErrorCode.PartitionQuarantined }
+            && _backoff.LastError is { Reason: ErrorCode.PartitionQuarantined }
             && _core.Metadata.LeaderOf(Topic, Partition) is null;
         foreach (ProducerBatch batch in _order)
         {
@@ -451,7 +451,7 @@ internal sealed class PartitionQueue
         return now - Math.Max(_scheduledSince, _owner?.ThrottledUntil ?? 0) > _core.PatienceTicks ? _owner : null;
     }
 
-    private bool AfterAnswer()
+    private bool AfterResponse()
     {
         _sent.EndDraining();
         return MarkScheduled(_core.Now());
@@ -480,13 +480,13 @@ internal sealed class PartitionQueue
 
     private bool CanSend(long now)
     {
-        if (_sequence.IsAdopting || !_sent.HasRoom || _trouble.IsWaiting(now))
+        if (_sequence.IsAdopting || !_sent.CanSend || _backoff.IsWaiting(now))
         {
             return false;
         }
 
         return _sent.HasToResend
-            || (_sent.HasRoomForNew
+            || (_sent.CanSendNew
                 && (_unsent.HasSealed || (_unsent.HasOpen && (!_sent.IsAnyInFlight || _unsent.IsOpenDue(now)))));
     }
 }

@@ -89,7 +89,7 @@ internal sealed class ProduceStream
     }
 
     /// <summary>Waits until the server's window has capacity for another batch, or the stream ends.</summary>
-    public async ValueTask WaitForRoomAsync()
+    public async ValueTask WaitForWindowAsync()
     {
         while (true)
         {
@@ -251,7 +251,7 @@ internal sealed class ProduceStream
             {
                 ReturnAfter = TimeSpan.FromMilliseconds(Math.Clamp(goAway.RetryAfterMs, 0, 60_000));
                 _isLeaving = true;
-                _core.Routes.LeadersAreInDoubt(_server, isUnreachable: false);
+                _core.Routes.SuspectLeaders(_server, isUnreachable: false);
                 _onLeaving();
             }
             else if (control.Heartbeat is { ThrottleMs: > 0 and var throttleMs })
@@ -295,7 +295,7 @@ internal sealed class ProduceStream
         }
         else
         {
-            batch.Owner.OnRefused(batch, answered.Attempt, CallErrors.ToException(ack.Error, new CallStory(_server)));
+            batch.Owner.OnRejected(batch, answered.Attempt, CallErrors.ToException(ack.Error, new CallInfo(_server)));
         }
 
         _core.Batches.Drop(batch);
@@ -330,7 +330,7 @@ internal sealed class ProduceStream
 
         if (!_isLeaving)
         {
-            _core.Routes.LeadersAreInDoubt(_server, isUnreachable: false);
+            _core.Routes.SuspectLeaders(_server, isUnreachable: false);
         }
 
         room?.TrySetResult();
@@ -340,7 +340,7 @@ internal sealed class ProduceStream
     private LogBrokerException Translate(Exception e) => e switch
     {
         LogBrokerException own => own,
-        RpcException rpc => CallErrors.ToException(rpc, new CallStory(_server)),
+        RpcException rpc => CallErrors.ToException(rpc, new CallInfo(_server)),
         OperationCanceledException => new ServerUnreachableException(
             $"cannot reach {_server}: no response within {_core.OpenTimeout.TotalSeconds} s", e)
         { Endpoint = _server },

@@ -9,7 +9,7 @@ internal sealed partial class ProducerBatch
     private readonly List<LogBrokerException> _failures = [];
 
     /// <summary>The rejection of some of its records, until they are removed; otherwise null.</summary>
-    public RecordRefusal? Refusal { get; set; }
+    public RecordRejection? Refusal { get; set; }
 
     /// <summary>Inherits the timestamps, attempts and send order of a rejected batch.</summary>
     public void Continue(ProducerBatch refused)

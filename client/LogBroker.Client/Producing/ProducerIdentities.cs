@@ -40,7 +40,7 @@ internal sealed class ProducerIdentities(ProducerCore core)
         {
             if (!_identity.Id.IsSome)
             {
-                _identity = await AskAsync(new InitProducerRequest()).ConfigureAwait(false);
+                _identity = await InitAsync(new InitProducerRequest()).ConfigureAwait(false);
                 LogEvents.ProducerBegan(core.Log, _identity.Id.Value, _identity.Epoch);
             }
 
@@ -61,7 +61,7 @@ internal sealed class ProducerIdentities(ProducerCore core)
             ProducerIdentity old = partition.Identity;
             if (_identity == old)
             {
-                _identity = await AskNextEpochAsync(old).ConfigureAwait(false);
+                _identity = await BumpEpochAsync(old).ConfigureAwait(false);
             }
 
             LogEvents.EpochBumped(core.Log, partition.Topic, partition.Partition, _identity.Id.Value, _identity.Epoch);
@@ -73,28 +73,28 @@ internal sealed class ProducerIdentities(ProducerCore core)
         }
     }
 
-    private async Task<ProducerIdentity> AskNextEpochAsync(ProducerIdentity old)
+    private async Task<ProducerIdentity> BumpEpochAsync(ProducerIdentity old)
     {
         try
         {
             var request = new InitProducerRequest { ProducerId = old.Id.Value, ProducerEpoch = old.Epoch };
-            return await AskAsync(request).ConfigureAwait(false);
+            return await InitAsync(request).ConfigureAwait(false);
         }
         catch (LogBrokerException e) when (e.Reason is ErrorCode.UnknownProducer or ErrorCode.ProducerFenced)
         {
             // The cluster has forgotten the id, or another producer has taken it over. Get a new producer id.
-            return await AskAsync(new InitProducerRequest()).ConfigureAwait(false);
+            return await InitAsync(new InitProducerRequest()).ConfigureAwait(false);
         }
     }
 
-    private async Task<ProducerIdentity> AskAsync(InitProducerRequest request)
+    private async Task<ProducerIdentity> InitAsync(InitProducerRequest request)
     {
-        var rules = new CallRules(null, IsRepeatable: true, NeedsController: true, AttemptTimeout: CallRules.QuestionTimeout)
+        var rules = new CallRules(null, IsRepeatable: true, NeedsController: true, AttemptTimeout: CallRules.QueryTimeout)
         {
             // A missing or unreachable controller is not recorded as an error, because the call is waiting for one anyway.
             OnRetry = why => _trouble = why.Reason is ErrorCode.None or ErrorCode.NotLeader or ErrorCode.Timeout ? null : why,
         };
-        (InitProducerResponse response, _) = await core.Calls.AskAsync(
+        (InitProducerResponse response, _) = await core.Calls.CallAsync(
             ServerMethods.InitProducer, request, rules, CancellationToken.None).ConfigureAwait(false);
         _trouble = null;
         return new ProducerIdentity(new ProducerId(response.ProducerId), (short)response.ProducerEpoch);

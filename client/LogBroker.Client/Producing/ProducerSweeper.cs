@@ -66,7 +66,7 @@ internal sealed class ProducerSweeper : IAsyncDisposable
             doubtsLeader |= health.DoubtsLeader;
             if (health.Silent is { } silent)
             {
-                _core.Calls.Servers.Doubt(silent.Server);
+                _core.Calls.Servers.Suspect(silent.Server);
             }
 
             if (health.Stuck is { } stuck)
@@ -77,11 +77,11 @@ internal sealed class ProducerSweeper : IAsyncDisposable
 
         if (doubtsLeader)
         {
-            _core.Routes.AskForLeader(topic);
+            _core.Routes.RefreshLeaders(topic);
         }
         else
         {
-            topic.LeadersAreSure();
+            topic.ResetRefreshBackoff();
             if (hasWork && _core.Elapsed(topic.SeenAt) > _core.Calls.Options.MetadataMaxAge)
             {
                 _ = _core.Routes.RefreshAsync(topic.Name, isElsewhere: false);

@@ -7,7 +7,7 @@ namespace LogBroker.Client;
 /// Guarded by the lock of <see cref="PartitionQueue"/>.
 /// </summary>
 internal sealed class SentBatches(
-    ProducerCore core, TopicQueue topic, int partition, BatchAnnouncer order, BatchSequence sequence, SendingTrouble trouble)
+    ProducerCore core, TopicQueue topic, int partition, BatchNotifier order, BatchSequence sequence, SendBackoff trouble)
 {
     private readonly BatchFailures _failures = new(core, topic.Name, partition);
 
@@ -39,13 +39,13 @@ internal sealed class SentBatches(
     public bool HasToResend => _resend.Count > 0;
 
     /// <summary>True when another batch may be in flight.</summary>
-    public bool HasRoom => _inFlight.Count == 0 || (!_isDraining && _inFlight.Count < core.BatchesInFlightMax);
+    public bool CanSend => _inFlight.Count == 0 || (!_isDraining && _inFlight.Count < core.BatchesInFlightMax);
 
     /// <summary>
     /// True if a batch may be sent for the first time. The broker remembers five batches for deduplication, and no batch may be sent that
     /// would push an unacknowledged one out of that window.
     /// </summary>
-    public bool HasRoomForNew => _inFlight.Count == 0 || _places + 1 - _inFlight[0].Place < core.BatchesInFlightMax;
+    public bool CanSendNew => _inFlight.Count == 0 || _places + 1 - _inFlight[0].Place < core.BatchesInFlightMax;
 
     /// <summary>For how long the oldest batch in flight has had no response and no quota to wait for, in ticks; 0 for none.</summary>
     public long SilentTicks(long now) => _inFlight.Count > 0 ? now - Math.Max(_inFlight[0].SentAt, Via!.ThrottledUntil) : 0;
@@ -89,13 +89,13 @@ internal sealed class SentBatches(
     }
 
     /// <summary>Marks an attempt as responded to. False if it is stale: the batch was taken back, resent or completed.</summary>
-    public bool TakeAnswered(ProducerBatch batch, int attempt) => batch.Attempts == attempt && _inFlight.Remove(batch);
+    public bool TakeInFlight(ProducerBatch batch, int attempt) => batch.Attempts == attempt && _inFlight.Remove(batch);
 
     /// <summary>Completes, retries, splits or fails a batch that the broker rejected.</summary>
-    public void Judge(ProducerBatch batch, LogBrokerException error)
+    public void OnError(ProducerBatch batch, LogBrokerException error)
     {
         batch.LastError = error;
-        if (RecordRefusal.Of(batch, error) is { } refusal)
+        if (RecordRejection.Of(batch, error) is { } refusal)
         {
             Regroup(batch, refusal);
             return;
@@ -345,11 +345,11 @@ internal sealed class SentBatches(
     /// Marks a batch to be rebuilt without its rejected records, so that only they fail. The others keep their order, and they and all
     /// later records get new sequence numbers.
     /// </summary>
-    private void Regroup(ProducerBatch batch, RecordRefusal refusal)
+    private void Regroup(ProducerBatch batch, RecordRejection refusal)
     {
         batch.Refusal = refusal;
         _hasRefusal = true;
-        if (RecordRefusal.BatchBytesMaxOf(refusal.Error) is { } bytesMax)
+        if (RecordRejection.BatchBytesMaxOf(refusal.Error) is { } bytesMax)
         {
             topic.LowerMessageBytesMax(bytesMax);
         }
@@ -373,21 +373,21 @@ internal sealed class SentBatches(
         }
 
         // The sequences of the first one were never written, so neither was anything after it.
-        List<ProducerBatch> behind = _resend[first..];
-        bool hadCopies = behind.Exists(static b => b.MayBeWritten);
-        behind.ForEach(static b => b.MayBeWritten = false);
+        List<ProducerBatch> later = _resend[first..];
+        bool hadCopies = later.Exists(static b => b.MayBeWritten);
+        later.ForEach(static b => b.MayBeWritten = false);
         if (core.IsIdempotent)
         {
             // A new epoch fences the copies that a lost stream may still deliver.
-            Repair(hadCopies ? SequenceRepair.NextEpoch : SequenceRepair.Renumber, behind[0]);
+            Repair(hadCopies ? SequenceRepair.NextEpoch : SequenceRepair.Renumber, later[0]);
         }
 
-        Dictionary<ProducerBatch, BatchDivision> divisions = behind
+        Dictionary<ProducerBatch, BatchSplit> divisions = later
             .Where(static b => b.Refusal is not null)
-            .ToDictionary(static b => b, b => new BatchDivision(core, b));
-        _resend.RemoveRange(first, behind.Count);
-        _resend.AddRange(behind
-            .SelectMany(b => divisions.TryGetValue(b, out BatchDivision? d) ? d.Parts : [b])
+            .ToDictionary(static b => b, b => new BatchSplit(core, b));
+        _resend.RemoveRange(first, later.Count);
+        _resend.AddRange(later
+            .SelectMany(b => divisions.TryGetValue(b, out BatchSplit? d) ? d.Parts : [b])
             .Where(static b => !b.IsEnded));
         long place = 0;
         foreach (ProducerBatch batch in _resend)

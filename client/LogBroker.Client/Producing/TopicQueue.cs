@@ -12,8 +12,8 @@ internal sealed class TopicQueue(ProducerCore core, string name)
     private string _topicId = "";
     private int _stickyBytes;
     private long _seenAt;
-    private long _askNotBefore;
-    private int _asked;
+    private long _refreshNotBefore;
+    private int _refreshes;
 
     public string Name => name;
 
@@ -34,7 +34,7 @@ internal sealed class TopicQueue(ProducerCore core, string name)
     {
         if (metadata.Partitions is [{ ReplicaNodeIds.Count: > 1 }, ..])
         {
-            RefusalRehearsal.Begin();
+            NotLeaderWarmUp.Begin();
         }
 
         PartitionQueue[] gone = [];
@@ -90,31 +90,31 @@ internal sealed class TopicQueue(ProducerCore core, string name)
         }
     }
 
-    /// <summary>True when the leaders may be refreshed now. The backoff grows each time, until <see cref="LeadersAreSure"/>.</summary>
-    public bool MayAskForLeader(long now)
+    /// <summary>True when the leaders may be refreshed now. The backoff grows each time, until <see cref="ResetRefreshBackoff"/>.</summary>
+    public bool MayRefreshLeaders(long now)
     {
         lock (_lock)
         {
-            if (now < _askNotBefore)
+            if (now < _refreshNotBefore)
             {
                 return false;
             }
 
-            _asked++;
-            _askNotBefore = now + core.Ticks(core.Retry.Wait(_asked));
+            _refreshes++;
+            _refreshNotBefore = now + core.Ticks(core.Retry.Wait(_refreshes));
             return true;
         }
     }
 
     /// <summary>Resets the refresh backoff, because no cached leader is suspected to be stale.</summary>
-    public void LeadersAreSure()
+    public void ResetRefreshBackoff()
     {
-        if (Volatile.Read(ref _asked) != 0)
+        if (Volatile.Read(ref _refreshes) != 0)
         {
             lock (_lock)
             {
-                _asked = 0;
-                _askNotBefore = 0;
+                _refreshes = 0;
+                _refreshNotBefore = 0;
             }
         }
     }

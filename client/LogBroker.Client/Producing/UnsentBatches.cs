@@ -19,7 +19,7 @@ internal enum AppendOutcome
 /// The batches of a partition that were never sent: the open one, which takes records, and the sealed ones before it. Guarded by the lock
 /// of <see cref="PartitionQueue"/>.
 /// </summary>
-internal sealed class UnsentBatches(ProducerCore core, TopicQueue topic, PartitionQueue owner, BatchAnnouncer order)
+internal sealed class UnsentBatches(ProducerCore core, TopicQueue topic, PartitionQueue owner, BatchNotifier order)
 {
     /// <summary>Memory that a batch takes when it is opened; it takes more as it grows.</summary>
     private const int FirstBytes = 16 * 1024;

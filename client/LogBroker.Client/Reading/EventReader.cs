@@ -18,7 +18,7 @@ internal sealed class EventReader : IAsyncDisposable
     private readonly Fetcher _fetcher;
     private int _open = -1;
     private PartitionCursor? _cursor;
-    private readonly PartWalk _walk;
+    private readonly PartIterator _walk;
     private readonly TimeWindow _window;
     private bool _isRecordPending;
     private long _handedOver;
@@ -35,7 +35,7 @@ internal sealed class EventReader : IAsyncDisposable
         _recordsOnly = recordsOnly;
         _cancellation = CancellationTokenSource.CreateLinkedTokenSource(first, second);
         _token = _cancellation.Token;
-        _walk = new PartWalk(plan.Options.InflatedBytesMax);
+        _walk = new PartIterator(plan.Options.InflatedBytesMax);
         _window = TimeWindow.Of(plan.From, plan.Until);
         _fetcher = new Fetcher(calls, metadata, plan.Options);
     }

@@ -3,7 +3,7 @@ using LogBroker.Protocol;
 namespace LogBroker.Client;
 
 /// <summary>Fetches from one server until it has no partitions left: over a stream, or with long polls if it has no streams.</summary>
-internal sealed class FetchLoop(Fetcher fetcher, FetchedPartTaker taker, string server, FetchLane mine)
+internal sealed class FetchLoop(Fetcher fetcher, FetchedPartHandler taker, string server, FetchLane mine)
 {
     /// <summary>Completes when the server has no partitions any more, or the reader was disposed of. Never fails.</summary>
     public async Task RunAsync()
@@ -19,7 +19,7 @@ internal sealed class FetchLoop(Fetcher fetcher, FetchedPartTaker taker, string 
                     continue;
                 }
 
-                await fetcher.WaitForRoomAsync().ConfigureAwait(false);
+                await fetcher.WaitForSpaceAsync().ConfigureAwait(false);
                 if (polls is not null)
                 {
                     await polls.FetchOnceAsync(cursors).ConfigureAwait(false);

@@ -75,7 +75,7 @@ internal sealed class FetchedPart : IDisposable
 internal static class FetchMethod
 {
     public static readonly Method<FetchRequest, List<FetchedPart>> Fetch = new(
-        MethodType.Unary, ServiceNames.Consumer, "Fetch", Marshaller.Protobuf(FetchRequest.Parser), new AnswerMarshaller());
+        MethodType.Unary, ServiceNames.Consumer, "Fetch", Marshaller.Protobuf(FetchRequest.Parser), new PartsMarshaller());
 
     public static readonly Method<StreamFetchRequest, List<FetchedPart>> StreamFetch = new(
         MethodType.DuplexStreaming,
@@ -84,7 +84,7 @@ internal static class FetchMethod
         Marshaller.Protobuf(StreamFetchRequest.Parser),
         Fetch.ResponseMarshaller);
 
-    private sealed class AnswerMarshaller : Marshaller<List<FetchedPart>>
+    private sealed class PartsMarshaller : Marshaller<List<FetchedPart>>
     {
         private readonly NameCache _names = new(1024);
 

@@ -10,7 +10,7 @@ namespace LogBroker.Client;
 /// credit is <see cref="ReadOptions.FetchMaxBytes"/>, so no more than that arrives beyond the buffer's size.
 /// </summary>
 /// <remarks>Only the receive loop changes a cursor in the stream. To move one elsewhere, the send loop ends the stream.</remarks>
-internal sealed class FetchStream(Fetcher fetcher, FetchedPartTaker taker, string server, FetchLane lane)
+internal sealed class FetchStream(Fetcher fetcher, FetchedPartHandler taker, string server, FetchLane lane)
 {
     /// <summary>The credit lasts for this many responses, so that the server need not wait for its return.</summary>
     private const int ResponsesInFlight = 4;
@@ -18,7 +18,7 @@ internal sealed class FetchStream(Fetcher fetcher, FetchedPartTaker taker, strin
     private readonly BrokerCalls _calls = fetcher.Calls;
     private readonly ReadOptions _options = fetcher.Options;
     private readonly StreamedCursors _cursors = new(fetcher, lane);
-    private readonly ServerSilence _silence = new(fetcher, server);
+    private readonly HangDetector _silence = new(fetcher, server);
     private readonly AsyncSignal _wake = new();
     private int _creditToReturn = fetcher.Options.FetchMaxBytes;
     private bool _isUpdateDue = true;
@@ -41,7 +41,7 @@ internal sealed class FetchStream(Fetcher fetcher, FetchedPartTaker taker, strin
         {
             LogBrokerException why = failure is null
                 ? new ServerUnreachableException($"{server} does not respond") { Endpoint = server }
-                : CallErrors.ToException(failure, new CallStory(server, first.Topic));
+                : CallErrors.ToException(failure, new CallInfo(server, first.Topic));
             fetcher.MoveAway(lane, cursors, why);
         }
 
@@ -55,7 +55,7 @@ internal sealed class FetchStream(Fetcher fetcher, FetchedPartTaker taker, strin
         using AsyncDuplexStreamingCall<StreamFetchRequest, List<FetchedPart>> call =
             _calls.Channels.For(server, ChannelUse.Fetch).Duplex(FetchMethod.StreamFetch, _calls.Channels.StreamOptions(end.Token));
         using ITimer checks = _calls.Options.TimeProvider.CreateTimer(
-            static stream => ((FetchStream)stream!).RequestUpdate(), this, ServerSilence.CheckInterval, ServerSilence.CheckInterval);
+            static stream => ((FetchStream)stream!).RequestUpdate(), this, HangDetector.CheckInterval, HangDetector.CheckInterval);
         _silence.OnRefreshed = RequestUpdate;
         fetcher.Listen(lane, RequestUpdate);
         Task sending = SendAsync(call.RequestStream, end);
@@ -89,7 +89,7 @@ internal sealed class FetchStream(Fetcher fetcher, FetchedPartTaker taker, strin
         {
             for (var request = FirstRequest(); !end.IsCancellationRequested; request = new StreamFetchRequest())
             {
-                await fetcher.Items.WaitForRoomAsync(end.Token).ConfigureAwait(false);
+                await fetcher.Items.WaitForSpaceAsync(end.Token).ConfigureAwait(false);
                 if (Volatile.Read(ref _creditToReturn) >= _options.FetchMaxBytes)
                 {
                     // A server without credit owes no heartbeats.
@@ -155,7 +155,7 @@ internal sealed class FetchStream(Fetcher fetcher, FetchedPartTaker taker, strin
         Task written = WriteAsync(requests, request);
         while (!written.IsCompleted)
         {
-            await written.WaitAsync(ServerSilence.CheckInterval, _calls.Options.TimeProvider)
+            await written.WaitAsync(HangDetector.CheckInterval, _calls.Options.TimeProvider)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (!written.IsCompleted && !MayContinue(fetcher.CursorsOf(lane)))
             {

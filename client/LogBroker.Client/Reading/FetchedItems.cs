@@ -28,7 +28,7 @@ internal sealed class FetchedItems(long prefetchBytes)
     }
 
     /// <summary>Completes when more may be fetched.</summary>
-    public ValueTask WaitForRoomAsync(CancellationToken cancellation) => _budget.WaitAsync(cancellation);
+    public ValueTask WaitForSpaceAsync(CancellationToken cancellation) => _budget.WaitAsync(cancellation);
 
     /// <summary>Queues the batches of a part. From then on the reader may consume and release them at any time.</summary>
     public void Add(PartitionCursor cursor, FetchedPart part)
@@ -43,7 +43,7 @@ internal sealed class FetchedItems(long prefetchBytes)
         _items.Writer.TryWrite(new FetchedItem(cursor, null, ReadEventKind.Truncated, cursor.FetchOffset, null));
 
     /// <summary>Queues an End or CaughtUp event if the cursor has reached its range's end or the high watermark.</summary>
-    public void AnnouncePlace(PartitionCursor cursor, long highWatermark)
+    public void AddEndEvents(PartitionCursor cursor, long highWatermark)
     {
         if (cursor.FetchOffset >= cursor.Until)
         {

@@ -16,7 +16,7 @@ internal sealed class Fetcher : IAsyncDisposable
     private static readonly TimeSpan LeaderOnlyTime = TimeSpan.FromSeconds(5);
 
     private readonly FetchedItems _items;
-    private readonly FetchedPartTaker _taker;
+    private readonly FetchedPartHandler _taker;
     private readonly CancellationTokenSource _stop = new();
     private readonly Lock _lock = new();
     private readonly Dictionary<string, FetchLane> _byServer = new(StringComparer.OrdinalIgnoreCase);
@@ -28,7 +28,7 @@ internal sealed class Fetcher : IAsyncDisposable
         Metadata = metadata;
         Options = options;
         _items = new FetchedItems(options.PrefetchBytes);
-        _taker = new FetchedPartTaker(calls, metadata, options, _items, _stop.Token);
+        _taker = new FetchedPartHandler(calls, metadata, options, _items, _stop.Token);
     }
 
     public BrokerCalls Calls { get; }
@@ -52,7 +52,7 @@ internal sealed class Fetcher : IAsyncDisposable
         var open = new List<PartitionCursor>();
         foreach (PartitionCursor cursor in cursors)
         {
-            _items.AnnouncePlace(cursor, long.MaxValue);
+            _items.AddEndEvents(cursor, long.MaxValue);
             if (!cursor.IsDone)
             {
                 open.Add(cursor);
@@ -109,7 +109,7 @@ internal sealed class Fetcher : IAsyncDisposable
     }
 
     /// <summary>Completes when the prefetch buffer has free space.</summary>
-    public ValueTask WaitForRoomAsync() => _items.WaitForRoomAsync(_stop.Token);
+    public ValueTask WaitForSpaceAsync() => _items.WaitForSpaceAsync(_stop.Token);
 
     /// <summary>Builds the request entry for a partition at its next fetch offset.</summary>
     public Protocol.V1.FetchPartition RequestFor(PartitionCursor cursor) => new()

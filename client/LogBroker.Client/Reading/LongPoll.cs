@@ -5,7 +5,7 @@ using LogBroker.Rpc;
 namespace LogBroker.Client;
 
 /// <summary>Fetches with one call for each response, from a broker that has no fetch streams. It abandons a server that hangs.</summary>
-internal sealed class LongPoll(Fetcher fetcher, FetchedPartTaker taker, string server, FetchLane mine)
+internal sealed class LongPoll(Fetcher fetcher, FetchedPartHandler taker, string server, FetchLane mine)
 {
     private readonly BrokerCalls _calls = fetcher.Calls;
     private readonly ReadOptions _options = fetcher.Options;
@@ -41,7 +41,7 @@ internal sealed class LongPoll(Fetcher fetcher, FetchedPartTaker taker, string s
             _stop.ThrowIfCancellationRequested();
             if (!poll.IsCancellationRequested)
             {
-                fetcher.MoveAway(mine, cursors, CallErrors.ToException(e, new CallStory(server, cursors[0].Topic)));
+                fetcher.MoveAway(mine, cursors, CallErrors.ToException(e, new CallInfo(server, cursors[0].Topic)));
             }
 
             return;
@@ -102,10 +102,10 @@ internal sealed class LongPoll(Fetcher fetcher, FetchedPartTaker taker, string s
     /// <summary>Waits for the response, or until the server is known to hang.</summary>
     private async ValueTask<bool> IsHangingAsync(PartitionCursor[] cursors, Task response)
     {
-        var silence = new ServerSilence(fetcher, server);
+        var silence = new HangDetector(fetcher, server);
         while (!response.IsCompleted && _calls.Servers.HasSeveral)
         {
-            await response.WaitAsync(ServerSilence.CheckInterval, Clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await response.WaitAsync(HangDetector.CheckInterval, Clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (!response.IsCompleted && silence.IsHanging(cursors))
             {
                 return true;
@@ -116,7 +116,7 @@ internal sealed class LongPoll(Fetcher fetcher, FetchedPartTaker taker, string s
     }
 
     /// <summary>Releases the buffers of an abandoned response when it arrives.</summary>
-    private static void Forget(Task<List<FetchedPart>> answer) => answer.ContinueWith(
+    private static void Forget(Task<List<FetchedPart>> response) => response.ContinueWith(
         static late =>
         {
             if (late.IsCompletedSuccessfully)

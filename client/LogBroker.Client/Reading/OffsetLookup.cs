@@ -29,44 +29,44 @@ internal sealed class OffsetLookup(BrokerCalls calls, MetadataCache metadata)
     /// <summary>One result per lookup, in order. All partitions must exist.</summary>
     /// <exception cref="LogBrokerException">For the first partition that fails permanently.</exception>
     public async Task<IReadOnlyList<ListedOffset>> ListAsync(
-        IReadOnlyList<(TopicPartition Partition, Position Position)> questions, CancellationToken cancellation)
+        IReadOnlyList<(TopicPartition Partition, Position Position)> requests, CancellationToken cancellation)
     {
-        var answers = new ListedOffset?[questions.Count];
-        await FillAsync(questions, answers, cancellation).ConfigureAwait(false);
-        return answers!;
+        var responses = new ListedOffset?[requests.Count];
+        await FillAsync(requests, responses, cancellation).ConfigureAwait(false);
+        return responses!;
     }
 
     /// <summary>One result per lookup, in order; null for an unavailable partition.</summary>
     public async Task<IReadOnlyList<ListedOffset?>> ListKnownAsync(
-        IReadOnlyList<(TopicPartition Partition, Position Position)> questions, CancellationToken cancellation)
+        IReadOnlyList<(TopicPartition Partition, Position Position)> requests, CancellationToken cancellation)
     {
-        var answers = new ListedOffset?[questions.Count];
+        var responses = new ListedOffset?[requests.Count];
         try
         {
-            await FillAsync(questions, answers, cancellation).ConfigureAwait(false);
+            await FillAsync(requests, responses, cancellation).ConfigureAwait(false);
         }
         catch (LogBrokerException e)
         {
-            LogEvents.OffsetsNotListed(calls.Log, answers.Count(static a => a is null), questions[0].Partition.Topic, e.Message);
+            LogEvents.OffsetsNotListed(calls.Log, responses.Count(static a => a is null), requests[0].Partition.Topic, e.Message);
         }
 
-        return answers;
+        return responses;
     }
 
     private async Task FillAsync(
-        IReadOnlyList<(TopicPartition Partition, Position Position)> questions, ListedOffset?[] answers, CancellationToken cancellation)
+        IReadOnlyList<(TopicPartition Partition, Position Position)> requests, ListedOffset?[] responses, CancellationToken cancellation)
     {
         long begin = calls.Options.TimeProvider.GetTimestamp();
         for (int attempt = 1; ; attempt++)
         {
-            LogBrokerException? failure = await AskOpenAsync(questions, answers, attempt, begin, cancellation).ConfigureAwait(false);
+            LogBrokerException? failure = await ListOpenAsync(requests, responses, attempt, begin, cancellation).ConfigureAwait(false);
             if (failure is null)
             {
                 return;
             }
 
             await WaitOrThrowAsync(calls, failure, begin, attempt, cancellation).ConfigureAwait(false);
-            foreach (string topic in questions.Where((_, i) => answers[i] is null).Select(q => q.Partition.Topic).Distinct())
+            foreach (string topic in requests.Where((_, i) => responses[i] is null).Select(q => q.Partition.Topic).Distinct())
             {
                 await metadata.RefreshAsync(topic, cancellation, isElsewhere: true).ConfigureAwait(false);
             }
@@ -104,48 +104,48 @@ internal sealed class OffsetLookup(BrokerCalls calls, MetadataCache metadata)
         }
     }
 
-    private async Task<LogBrokerException?> AskOpenAsync(
-        IReadOnlyList<(TopicPartition Partition, Position Position)> questions,
-        ListedOffset?[] answers,
+    private async Task<LogBrokerException?> ListOpenAsync(
+        IReadOnlyList<(TopicPartition Partition, Position Position)> requests,
+        ListedOffset?[] responses,
         int attempt,
         long begin,
         CancellationToken cancellation)
     {
         LogBrokerException? failure = null;
-        IEnumerable<IGrouping<string?, int>> byLeader = Enumerable.Range(0, questions.Count)
-            .Where(i => answers[i] is null)
-            .GroupBy(i => metadata.LeaderOf(questions[i].Partition.Topic, questions[i].Partition.Partition)?.Server);
+        IEnumerable<IGrouping<string?, int>> byLeader = Enumerable.Range(0, requests.Count)
+            .Where(i => responses[i] is null)
+            .GroupBy(i => metadata.LeaderOf(requests[i].Partition.Topic, requests[i].Partition.Partition)?.Server);
         foreach (IGrouping<string?, int> group in byLeader)
         {
             foreach (int[] some in group.Chunk(Limits.PartitionsPerFetchMax))
             {
-                var story = new CallStory(group.Key, null, null, attempt, calls.Options.TimeProvider.GetElapsedTime(begin));
+                var story = new CallInfo(group.Key, null, null, attempt, calls.Options.TimeProvider.GetElapsedTime(begin));
                 failure = group.Key is null
-                    ? metadata.NoLeader(questions[some[0]].Partition)
-                    : await AskOneAsync(group.Key, questions, answers, some, story, cancellation).ConfigureAwait(false) ?? failure;
+                    ? metadata.NoLeader(requests[some[0]].Partition)
+                    : await ListOneAsync(group.Key, requests, responses, some, story, cancellation).ConfigureAwait(false) ?? failure;
             }
         }
 
         return failure;
     }
 
-    private async Task<LogBrokerException?> AskOneAsync(
+    private async Task<LogBrokerException?> ListOneAsync(
         string server,
-        IReadOnlyList<(TopicPartition Partition, Position Position)> questions,
-        ListedOffset?[] answers,
+        IReadOnlyList<(TopicPartition Partition, Position Position)> requests,
+        ListedOffset?[] responses,
         int[] some,
-        CallStory story,
+        CallInfo story,
         CancellationToken cancellation)
     {
         var request = new ListOffsetsRequest();
         request.Partitions.Add(some.Select(i => new ListOffsetsPartition
         {
-            Topic = questions[i].Partition.Topic,
-            Partition = questions[i].Partition.Partition,
-            Position = PositionCoding.ToWire(questions[i].Position),
+            Topic = requests[i].Partition.Topic,
+            Partition = requests[i].Partition.Partition,
+            Position = PositionCoding.ToWire(requests[i].Position),
             WithAge = WithAge,
         }));
-        TimeSpan timeout = CallRules.Growing(CallRules.QuestionTimeout, story.Attempts);
+        TimeSpan timeout = CallRules.Growing(CallRules.QueryTimeout, story.Attempts);
         if (!calls.Servers.HasSeveral || timeout > calls.Options.RequestTimeout)
         {
             timeout = calls.Options.RequestTimeout;
@@ -155,7 +155,7 @@ internal sealed class OffsetLookup(BrokerCalls calls, MetadataCache metadata)
         {
             ListOffsetsResponse response = await calls.OnceAsync(
                 server, ServerMethods.ListOffsets, request, timeout, cancellation).ConfigureAwait(false);
-            return Take(response.Partitions, answers, some, story);
+            return Take(response.Partitions, responses, some, story);
         }
         catch (RpcException e)
         {
@@ -167,7 +167,7 @@ internal sealed class OffsetLookup(BrokerCalls calls, MetadataCache metadata)
             }
             else if (failure.Reason == ErrorCode.Timeout)
             {
-                calls.Servers.Doubt(server);
+                calls.Servers.Suspect(server);
             }
 
             return failure;
@@ -175,25 +175,25 @@ internal sealed class OffsetLookup(BrokerCalls calls, MetadataCache metadata)
     }
 
     private LogBrokerException? Take(
-        RepeatedField<Protocol.V1.ListedOffset> listed, ListedOffset?[] answers, int[] some, CallStory story)
+        RepeatedField<Protocol.V1.ListedOffset> listed, ListedOffset?[] responses, int[] some, CallInfo story)
     {
         LogBrokerException? failure = null;
         for (int i = 0; i < Math.Min(some.Length, listed.Count); i++)
         {
-            Protocol.V1.ListedOffset answer = listed[i];
-            if (answer.Error is { Code: not 0 } error)
+            Protocol.V1.ListedOffset response = listed[i];
+            if (response.Error is { Code: not 0 } error)
             {
                 LogBrokerException refusal = CallErrors.ToException(
-                    error, story with { Topic = answer.Topic, Partition = answer.Partition });
-                metadata.TakeHint(answer.Topic, answer.Partition, refusal);
+                    error, story with { Topic = response.Topic, Partition = response.Partition });
+                metadata.TakeHint(response.Topic, response.Partition, refusal);
                 failure ??= refusal;
                 continue;
             }
 
-            DateTimeOffset? timestamp = answer.TimestampMs >= 0 ? DateTimeOffset.FromUnixTimeMilliseconds(answer.TimestampMs) : null;
-            answers[some[i]] = new ListedOffset(answer.Topic, answer.Partition, answer.Offset, timestamp, answer.LeaderEpoch)
+            DateTimeOffset? timestamp = response.TimestampMs >= 0 ? DateTimeOffset.FromUnixTimeMilliseconds(response.TimestampMs) : null;
+            responses[some[i]] = new ListedOffset(response.Topic, response.Partition, response.Offset, timestamp, response.LeaderEpoch)
             {
-                Age = answer.HasAgeMs ? TimeSpan.FromMilliseconds(answer.AgeMs) : null,
+                Age = response.HasAgeMs ? TimeSpan.FromMilliseconds(response.AgeMs) : null,
             };
         }
 

@@ -21,7 +21,7 @@ internal sealed class SearchCalls
     private readonly MetadataCache _metadata;
 
     /// <summary>The request without its partitions.</summary>
-    private readonly SearchRequest _question;
+    private readonly SearchRequest _template;
     private readonly ConcurrentDictionary<int, SearchPartition> _open;
     private volatile bool _hasMoved;
 
@@ -29,9 +29,9 @@ internal sealed class SearchCalls
     {
         _calls = calls;
         _metadata = metadata;
-        _question = request.Clone();
-        _open = new(_question.Partitions.ToDictionary(static p => p.Partition));
-        _question.Partitions.Clear();
+        _template = request.Clone();
+        _open = new(_template.Partitions.ToDictionary(static p => p.Partition));
+        _template.Partitions.Clear();
     }
 
     /// <summary>The responses for all partitions of the request. The calls end when the enumeration does.</summary>
@@ -64,11 +64,11 @@ internal sealed class SearchCalls
             long begin = time.GetTimestamp();
             for (int attempt = 1; !_open.IsEmpty; attempt++)
             {
-                var story = new CallStory(Topic: _question.Topic, Attempts: attempt, Elapsed: time.GetElapsedTime(begin));
+                var story = new CallInfo(Topic: _template.Topic, Attempts: attempt, Elapsed: time.GetElapsedTime(begin));
                 LogBrokerException?[] failures = await Task.WhenAll(_open.Values
                     .OrderBy(static p => p.Partition)
-                    .GroupBy(p => _metadata.LeaderOf(_question.Topic, p.Partition)?.Server)
-                    .Select(some => AskAsync([.. some], story with { Endpoint = some.Key }, cancellation))).ConfigureAwait(false);
+                    .GroupBy(p => _metadata.LeaderOf(_template.Topic, p.Partition)?.Server)
+                    .Select(some => CallAsync([.. some], story with { Endpoint = some.Key }, cancellation))).ConfigureAwait(false);
                 if (_hasMoved)
                 {
                     (begin, attempt, _hasMoved) = (time.GetTimestamp(), 1, false);
@@ -79,7 +79,7 @@ internal sealed class SearchCalls
                     LogBrokerException failure = failures.FirstOrDefault(static f => f is not null)
                         ?? new LogBrokerException(ErrorCode.OffsetNotAvailable, "the broker ended the search before its end");
                     await OffsetLookup.WaitOrThrowAsync(_calls, failure, begin, attempt, cancellation).ConfigureAwait(false);
-                    await _metadata.RefreshAsync(_question.Topic, cancellation, isElsewhere: true).ConfigureAwait(false);
+                    await _metadata.RefreshAsync(_template.Topic, cancellation, isElsewhere: true).ConfigureAwait(false);
                 }
             }
 
@@ -92,14 +92,14 @@ internal sealed class SearchCalls
     }
 
     /// <summary>Makes one call. Returns the error, if any, that left partitions unfinished.</summary>
-    private async Task<LogBrokerException?> AskAsync(SearchPartition[] partitions, CallStory story, CancellationToken cancellation)
+    private async Task<LogBrokerException?> CallAsync(SearchPartition[] partitions, CallInfo story, CancellationToken cancellation)
     {
         if (story.Endpoint is not { } server)
         {
-            return Judge(_metadata.NoLeader(new TopicPartition(_question.Topic, partitions[0].Partition)));
+            return OnFailure(_metadata.NoLeader(new TopicPartition(_template.Topic, partitions[0].Partition)));
         }
 
-        SearchRequest request = _question.Clone();
+        SearchRequest request = _template.Clone();
         request.Partitions.Add(partitions.Select(static p => p.Clone()));
         LogBrokerException? failure = null;
         try
@@ -122,11 +122,11 @@ internal sealed class SearchCalls
                 _calls.Servers.Failed(server);
             }
 
-            return Judge(failure);
+            return OnFailure(failure);
         }
     }
 
-    private async ValueTask<LogBrokerException?> TakeAsync(SearchResponse response, CallStory story, CancellationToken cancellation)
+    private async ValueTask<LogBrokerException?> TakeAsync(SearchResponse response, CallInfo story, CancellationToken cancellation)
     {
         await _responses.Writer.WriteAsync(response, cancellation).ConfigureAwait(false);
         SearchPartition partition = _open[response.Partition];
@@ -147,12 +147,12 @@ internal sealed class SearchCalls
         }
 
         LogBrokerException refusal = CallErrors.ToException(status, story with { Partition = response.Partition });
-        _metadata.TakeHint(_question.Topic, response.Partition, refusal);
-        return Judge(refusal);
+        _metadata.TakeHint(_template.Topic, response.Partition, refusal);
+        return OnFailure(refusal);
     }
 
     /// <summary>A permanent failure ends the responses immediately, without waiting for the other calls.</summary>
-    private LogBrokerException Judge(LogBrokerException failure)
+    private LogBrokerException OnFailure(LogBrokerException failure)
     {
         if (!failure.IsRetriable)
         {
@@ -165,7 +165,7 @@ internal sealed class SearchCalls
     private LogBrokerException TooOld(string server, RpcException cause) => new(
         ErrorCode.UnsupportedVersion, $"the broker at {server} is too old to search; upgrade it, or read the topic and filter it", cause)
     {
-        Topic = _question.Topic,
+        Topic = _template.Topic,
         Endpoint = server,
     };
 }

@@ -67,8 +67,8 @@ public sealed class Table<TKey, TValue> : ITable<TKey, TValue>, IAsyncDisposable
         TableReadOptions chosen = options ?? _options;
         chosen.Validate();
         byte[][] bytes = [.. keys.Select(Bytes)];
-        TableAnswer[] answers = await _finder.GetManyAsync(bytes, chosen, cancellationToken).ConfigureAwait(false);
-        return [.. answers.Select((a, i) => Entry(keys[i], a.Partition, a.Entry, a.Freshness))];
+        TableAnswer[] responses = await _finder.GetManyAsync(bytes, chosen, cancellationToken).ConfigureAwait(false);
+        return [.. responses.Select((a, i) => Entry(keys[i], a.Partition, a.Entry, a.Freshness))];
     }
 
     /// <summary>
@@ -86,10 +86,10 @@ public sealed class Table<TKey, TValue> : ITable<TKey, TValue>, IAsyncDisposable
     {
         TableReadOptions chosen = options ?? _options;
         chosen.Validate();
-        await foreach (TableAnswer answer in _calls.ScanAsync(Topic, prefix, chosen, cancellationToken).ConfigureAwait(false))
+        await foreach (TableAnswer response in _calls.ScanAsync(Topic, prefix, chosen, cancellationToken).ConfigureAwait(false))
         {
-            TKey key = Key(answer.Entry, answer.Partition);
-            yield return Entry(key, answer.Partition, answer.Entry, answer.Freshness);
+            TKey key = Key(response.Entry, response.Partition);
+            yield return Entry(key, response.Partition, response.Entry, response.Freshness);
         }
     }
 

@@ -31,7 +31,7 @@ internal sealed class TableCalls(BrokerCalls calls, MetadataCache metadata)
     public SharedLookups LookupsOf(string topic, int partition, TableReadOptions options) => _shared.GetOrAdd(
         (topic, partition, options.Linearizable, options.AllowFollowers),
         static (at, with) => new SharedLookups(
-            (keys, begin, token) => with.Self.AskInPartsAsync(new(at.Topic, at.Partition), keys, with.Options, begin, token),
+            (keys, begin, token) => with.Self.GetInPartsAsync(new(at.Topic, at.Partition), keys, with.Options, begin, token),
             with.Self.Clock),
         (Self: this, Options: options));
 
@@ -40,20 +40,20 @@ internal sealed class TableCalls(BrokerCalls calls, MetadataCache metadata)
         string topic, (byte[] Key, int Partition)[] keys, TableReadOptions options, CancellationToken cancellation)
     {
         long begin = Clock.GetTimestamp();
-        var answers = new TableAnswer[keys.Length];
+        var responses = new TableAnswer[keys.Length];
         await Task.WhenAll(Enumerable.Range(0, keys.Length)
             .GroupBy(i => keys[i].Partition)
             .SelectMany(static p => p.Chunk(KeysMax).Select(some => (Partition: p.Key, Some: some)))
             .Select(async ask =>
             {
-                TableAnswer[] part = await AskInPartsAsync(
+                TableAnswer[] part = await GetInPartsAsync(
                     new(topic, ask.Partition), [.. ask.Some.Select(i => keys[i].Key)], options, begin, cancellation).ConfigureAwait(false);
                 for (int i = 0; i < part.Length; i++)
                 {
-                    answers[ask.Some[i]] = part[i];
+                    responses[ask.Some[i]] = part[i];
                 }
             })).ConfigureAwait(false);
-        return answers;
+        return responses;
     }
 
     /// <summary>Reads all partitions, one after the other. When a server is lost it continues after the last key.</summary>
@@ -71,9 +71,9 @@ internal sealed class TableCalls(BrokerCalls calls, MetadataCache metadata)
                 Linearizable = options.Linearizable,
                 AllowFollower = options.AllowFollowers,
             };
-            await foreach (TableAnswer answer in ScanOneAsync(request, options, cancellation).ConfigureAwait(false))
+            await foreach (TableAnswer response in ScanOneAsync(request, options, cancellation).ConfigureAwait(false))
             {
-                yield return answer;
+                yield return response;
             }
         }
     }
@@ -89,10 +89,10 @@ internal sealed class TableCalls(BrokerCalls calls, MetadataCache metadata)
                 GroupMethods.TableScan, request.Clone(), new CallOptions(cancellationToken: cancellation));
             while (true)
             {
-                TableScanResponse? answer = null;
+                TableScanResponse? response = null;
                 try
                 {
-                    answer = await call.ResponseStream.MoveNext(cancellation).ConfigureAwait(false) ? call.ResponseStream.Current : null;
+                    response = await call.ResponseStream.MoveNext(cancellation).ConfigureAwait(false) ? call.ResponseStream.Current : null;
                     walk.Succeeded();
                 }
                 catch (RpcException e)
@@ -102,41 +102,41 @@ internal sealed class TableCalls(BrokerCalls calls, MetadataCache metadata)
                     break;
                 }
 
-                if (answer is null)
+                if (response is null)
                 {
                     isOver = true;
                     break;
                 }
 
-                foreach (WireEntry entry in answer.Entries)
+                foreach (WireEntry entry in response.Entries)
                 {
                     request.After = entry.Key;
-                    yield return new TableAnswer(request.Partition, entry, answer.Freshness ?? new WireFreshness());
+                    yield return new TableAnswer(request.Partition, entry, response.Freshness ?? new WireFreshness());
                 }
             }
         }
     }
 
     /// <summary>Splits the keys in half while the response is too large. Only the server knows whether all values fit.</summary>
-    private async Task<TableAnswer[]> AskInPartsAsync(
+    private async Task<TableAnswer[]> GetInPartsAsync(
         TopicPartition partition, byte[][] keys, TableReadOptions options, long begin, CancellationToken cancellation)
     {
         try
         {
-            return await AskAsync(partition, keys, options, begin, cancellation).ConfigureAwait(false);
+            return await FetchAsync(partition, keys, options, begin, cancellation).ConfigureAwait(false);
         }
         catch (LogBrokerException e) when (e.Reason == ErrorCode.LimitExceeded && keys.Length > 1)
         {
             int half = keys.Length / 2;
-            TableAnswer[] front = await AskInPartsAsync(partition, keys[..half], options, Clock.GetTimestamp(), cancellation)
+            TableAnswer[] front = await GetInPartsAsync(partition, keys[..half], options, Clock.GetTimestamp(), cancellation)
                 .ConfigureAwait(false);
-            TableAnswer[] back = await AskInPartsAsync(partition, keys[half..], options, Clock.GetTimestamp(), cancellation)
+            TableAnswer[] back = await GetInPartsAsync(partition, keys[half..], options, Clock.GetTimestamp(), cancellation)
                 .ConfigureAwait(false);
             return [.. front, .. back];
         }
     }
 
-    private async Task<TableAnswer[]> AskAsync(
+    private async Task<TableAnswer[]> FetchAsync(
         TopicPartition partition, byte[][] keys, TableReadOptions options, long begin, CancellationToken cancellation)
     {
         var request = new TableGetRequest
@@ -218,7 +218,7 @@ internal sealed class TableCalls(BrokerCalls calls, MetadataCache metadata)
 
         public Task FailedAsync(RpcException e, string server) => FailedAsync(CallErrors.ToException(
             e,
-            new CallStory(
+            new CallInfo(
                 server, partition.Topic, partition.Partition, _attempt, _calls.Options.TimeProvider.GetElapsedTime(_begin))));
 
         private async Task FailedAsync(LogBrokerException failure)
@@ -229,7 +229,7 @@ internal sealed class TableCalls(BrokerCalls calls, MetadataCache metadata)
             }
             else if (failure.Reason == ErrorCode.Timeout && failure.Endpoint is { } slow)
             {
-                _calls.Servers.Doubt(slow);
+                _calls.Servers.Suspect(slow);
             }
 
             // All calls skip an unreachable replica. If a replica returns an error, only this request falls back to the leader.

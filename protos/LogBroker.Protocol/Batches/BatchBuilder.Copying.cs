@@ -18,7 +18,7 @@ public sealed partial class BatchBuilder
             return false;
         }
 
-        EnsureRoom((int)totalBytes);
+        EnsureCapacity((int)totalBytes);
         Span<byte> free = _buffer.AsSpan(_length);
         int at = WriteStart(free, bodyBytes, timestampDeltaMs);
         record.Body.CopyTo(free[at..]);

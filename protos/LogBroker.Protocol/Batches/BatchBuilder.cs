@@ -96,7 +96,7 @@ public sealed partial class BatchBuilder : IDisposable
             return false;
         }
 
-        EnsureRoom((int)totalBytes);
+        EnsureCapacity((int)totalBytes);
         Span<byte> free = _buffer.AsSpan(_length);
         int at = WriteStart(free, bodyBytes, timestampDeltaMs);
         at += Write(free[at..], key);
@@ -205,7 +205,7 @@ public sealed partial class BatchBuilder : IDisposable
         return at + bytes.Span.Length;
     }
 
-    private void EnsureRoom(int bytes)
+    private void EnsureCapacity(int bytes)
     {
         if (bytes <= _buffer.Length)
         {

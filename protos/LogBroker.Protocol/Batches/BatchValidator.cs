@@ -87,7 +87,7 @@ public static class BatchValidator
         error ??= willMendHeader ? null : CheckTimestamps(batch, rules);
         error ??= batch.Codec == CompressionCodec.None
             ? WalkRecords(batch.Records, batch, rules, out maxTimestampMs)
-            : WalkInflated(batch, rules, out maxTimestampMs);
+            : WalkCompressed(batch, rules, out maxTimestampMs);
         error ??= willMendHeader ? null : CheckLargest(batch, rules, maxTimestampMs);
         if (error is not null)
         {
@@ -269,7 +269,7 @@ public static class BatchValidator
             : null;
 
     /// <summary>Decompresses a batch within its readers' limits, and validates every record.</summary>
-    private static BrokerError? WalkInflated(RecordBatch batch, in BatchRules rules, out long maxTimestampMs)
+    private static BrokerError? WalkCompressed(RecordBatch batch, in BatchRules rules, out long maxTimestampMs)
     {
         maxTimestampMs = long.MinValue;
         int compressedBytes = batch.Records.Length;

@@ -22,7 +22,7 @@ public sealed class BatchFilter(IRecordMatcher matcher, RecordRange range, Func<
     /// A scan ends after this many decompressed bytes, or before a record that would make its matches exceed that size. This bounds its
     /// time and output regardless of the compression ratio.
     /// </summary>
-    private const int BytesPerLook = 8 * 1024 * 1024;
+    private const int BytesPerScan = 8 * 1024 * 1024;
 
     private readonly RecordMemory _inflated = new();
     private readonly RecordMemory _kept = new();
@@ -46,7 +46,7 @@ public sealed class BatchFilter(IRecordMatcher matcher, RecordRange range, Func<
     {
         // Only the matches are held while they wait for a slow client.
         using RecordMemory inflated = _inflated;
-        while (Bytes < batches.Length && Next < range.Until && _inflatedBytes < BytesPerLook)
+        while (Bytes < batches.Length && Next < range.Until && _inflatedBytes < BytesPerScan)
         {
             if (RecordBatch.TryParse(batches[Bytes..], int.MaxValue, out RecordBatch batch) != BatchFault.None)
             {
@@ -54,7 +54,7 @@ public sealed class BatchFilter(IRecordMatcher matcher, RecordRange range, Func<
             }
 
             Offset end = Offset.Max(Next, Offset.Min(batch.NextOffset, range.Until));
-            if (LookAt(batch, end) is { } error)
+            if (ScanBatch(batch, end) is { } error)
             {
                 return error;
             }
@@ -77,7 +77,7 @@ public sealed class BatchFilter(IRecordMatcher matcher, RecordRange range, Func<
         _kept.Dispose();
     }
 
-    private BrokerError? LookAt(RecordBatch batch, Offset end)
+    private BrokerError? ScanBatch(RecordBatch batch, Offset end)
     {
         if (batch.IsControl || batch.IsEmpty)
         {
@@ -131,7 +131,7 @@ public sealed class BatchFilter(IRecordMatcher matcher, RecordRange range, Func<
 
             if (matcher.MayMatch(record) && matcher.Matches(new RecordParts(records, layout)) && IsInTime(batch, layout))
             {
-                if ((_kept.Length > 0 && _kept.Length + record.Length > BytesPerLook) || !mayKeep())
+                if ((_kept.Length > 0 && _kept.Length + record.Length > BytesPerScan) || !mayKeep())
                 {
                     end = offset;
                     break;

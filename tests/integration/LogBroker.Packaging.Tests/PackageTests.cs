@@ -178,7 +178,8 @@ public sealed class PackageTests(PackagesFixture packages)
     {
         Command isolated = await Command.RunAsync("unshare", "--map-root-user", "--net", "ip", "link", "set", "lo", "up");
         Assert.SkipUnless(isolated.ExitCode == 0, "needs network namespaces and ip");
-        (await Command.RunAsync(Command.InRepository("tests/integration/smoke/first-hour.sh"), [packages.Feed], packages.Root, Deadline)).MustSucceed();
+        (await Command.RunAsync(Command.InRepository("tests/integration/smoke/first-hour.sh"), [packages.Feed], packages.Root, Deadline))
+            .MustSucceed();
     }
 
     /// <summary>The assemblies that one of ours refers to, and that neither its directory nor the frameworks have.</summary>

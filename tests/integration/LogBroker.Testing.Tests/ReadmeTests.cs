@@ -9,7 +9,8 @@ public sealed class ReadmeTests
     public void The_test_of_the_readme_is_the_test_that_runs(string test)
     {
         string[] readme = File.ReadAllLines(Path.Combine(RepositoryRoot.Path, "client", "LogBroker.Testing", "README.md"));
-        string[] code = File.ReadAllLines(Path.Combine(RepositoryRoot.Path, "tests", "integration", "LogBroker.Testing.Tests", $"{test}.cs"));
+        string[] code = File.ReadAllLines(
+            Path.Combine(RepositoryRoot.Path, "tests", "integration", "LogBroker.Testing.Tests", $"{test}.cs"));
         string[] shown = Between([.. readme.SkipWhile(l => !l.Contains($"`{test}`", StringComparison.Ordinal))], "```csharp", "```");
         Assert.NotEmpty(shown);
         Assert.Equal(Between(code, "// snippet", "// end"), shown);

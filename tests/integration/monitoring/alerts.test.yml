@@ -118,7 +118,7 @@ tests:
                 Unless topics are created or nodes restarted all the time, a node stalls. Look for slow fsyncs, a CPU limit, or a network
                 that drops packets.
 
-  - name: PeerNonsense
+  - name: PeerViolation
     interval: 1m
     input_series:
       - { series: 'logbroker_peer_nonsense_total{job="logbroker",instance="host1:7080"}', values: '0x9 1x60' }

@@ -15,7 +15,7 @@ public sealed class ControllerTests
         story.Node(3).Kill(LossMode.KeepAll);
         story.Node(3).Reads = [];
         story.Node(3).Start();
-        story.Until(() => story.Cluster.InService.All(n => n.Broker?.Reads(ClusterFeature.Codecs) == false), "all know its version");
+        story.Until(() => story.Cluster.InService.All(n => n.Broker?.Supports(ClusterFeature.Codecs) == false), "all know its version");
         story.Destroy(3);
         story.Script.Run(2_000);
         Result<bool>? early = story.Script.AskOnce<bool>(
@@ -25,7 +25,7 @@ public sealed class ControllerTests
         story.Add(4);
         story.Ask(m => m.ReplaceNode(new NodeId(3), new NodeId(4), false, CancellationToken.None));
         story.UntilRemoved(3);
-        Assert.True(story.Cluster.Newest!.Reads(ClusterFeature.Codecs));
+        Assert.True(story.Cluster.Newest!.Supports(ClusterFeature.Codecs));
         story.End("{1,2,4}");
     }
 

@@ -235,7 +235,7 @@ public sealed class FoundTests
         script.RunUntil(() => script.Cluster.Nodes.Any(Waits));
         int leader = script.Cluster.Nodes.First(Waits).Id.Value;
         var ask = new TableGet(partition, ["k"u8.ToArray()]) { Linearizable = true };
-        Result<TableAnswer>? answer = script.AskOnce(leader, b => b.GetTable(ask, CancellationToken.None));
+        Result<TableGetResult>? answer = script.AskOnce(leader, b => b.GetTable(ask, CancellationToken.None));
         Assert.True(answer is not { IsOk: true } || answer.Value.Value.Entries[0].IsFound, "it shows a table from before the restart");
         Assert.True(script.Ask(b => b.GetTable(ask, CancellationToken.None)).Entries[0].IsFound);
     }

@@ -187,7 +187,7 @@ public sealed class MembershipTests
         for (int ms = 0; ms < 50_000; ms += 10)
         {
             story.Script.Run(10);
-            Assert.InRange(story.Cluster.Newest!.Topics.Topics.Sum(t => t.Wishes.Count(w => w.Value.Open.Count > 0)), 0, 1);
+            Assert.InRange(story.Cluster.Newest!.Topics.Topics.Sum(t => t.Assignments.Count(w => w.Value.Pending.Count > 0)), 0, 1);
         }
 
         Assert.Empty(story.Ask(m => m.Plan(new PlanRequest([], 0), CancellationToken.None)).Moves);
@@ -201,7 +201,7 @@ public sealed class MembershipTests
     {
         var story = new MoveScript(nodes: 3, spares: 0);
         Restart(story.Node(3), [.. ClusterFeatureName.All.Except([ClusterFeature.Membership])]);
-        story.Until(() => story.Cluster.InService.All(n => n.Broker?.Reads(ClusterFeature.Membership) == false), "all know its version");
+        story.Until(() => story.Cluster.InService.All(n => n.Broker?.Supports(ClusterFeature.Membership) == false), "all know its version");
         WantedNodes[] wanted = [new(MoveScript.Name, [new NodeId(1), new NodeId(2)])];
         story.Script.Converge();
         Result<MovePlan>? answer = story.Script.AskOnce(

@@ -4,7 +4,9 @@ using LogBroker.TestKit;
 
 namespace LogBroker.Simulator.Tests;
 
-/// <summary>S48 to S54 of docs/internals/replication.md: what went wrong in other systems. Each ends with all served, and the move over.</summary>
+/// <summary>
+/// S48 to S54 of docs/internals/replication.md: what went wrong in other systems. Each ends with all served, and the move over.
+/// </summary>
 public sealed class ReportedMoveTests
 {
     /// <summary>KAFKA-19975: the move waited for a dead replica that was to stay.</summary>
@@ -59,7 +61,7 @@ public sealed class ReportedMoveTests
         story.Wish(1);
         story.UntilMoved();
         story.Wish(2);
-        story.UntilStep(() => story.Cluster.InService.Any(n => n.Broker!.Topics.Find("t")!.OutcomeOf(0).Nodes is [{ Value: 2 }]));
+        story.UntilStep(() => story.Cluster.InService.Any(n => n.Broker!.Topics.Find("t")!.AssignmentOf(0).Nodes is [{ Value: 2 }]));
         story.Destroy(1);
         story.Node(2).Kill(LossMode.LoseUnsynced);
         story.Node(2).Start();

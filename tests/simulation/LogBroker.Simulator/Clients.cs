@@ -180,7 +180,7 @@ internal sealed class Clients(SimCluster cluster, Swarm swarm, SimRandom random)
 }
 
 /// <summary>One produce stream: the sink of all its batches.</summary>
-internal sealed class ProduceStream : IProduceSink
+internal sealed class ProduceStream : IProduceCallback
 {
     private readonly Dictionary<ulong, Action<ProduceOutcome>> _waiting = [];
     private ulong _next;

@@ -12,7 +12,7 @@ namespace LogBroker.Simulator;
 /// Survivors crash at any step of it, the lost directories come back, and at last the lost nodes rejoin empty. The disks move to a second
 /// <see cref="SimCluster"/> for this, because the invariants of the first do not hold across a recovery. One thread.
 /// </summary>
-internal sealed class MajorityLoss : IProduceSink
+internal sealed class MajorityLoss : IProduceCallback
 {
     private const int LookMs = 100;
     private const int PatienceMs = 90_000;
@@ -219,7 +219,7 @@ internal sealed class MajorityLoss : IProduceSink
     {
         ILookup<PartitionId, RaftCore> voters = ReplicasOf(_cluster.Nodes).Where(r => r.Core.IsVoter).ToLookup(r => r.Id, r => r.Core);
         return Metadata.Partitions
-            .Where(p => p.Wish is not null
+            .Where(p => p.Target is not null
                 || voters[p.Id].Count() != p.Nodes.Count
                 || voters[p.Id].DistinctBy(core => core.AppendedPosition).Count() > 1
                 || voters[p.Id].Any(core => !core.IsReadmitted || core.HighWatermark < core.End))

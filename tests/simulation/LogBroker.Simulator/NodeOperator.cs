@@ -211,7 +211,7 @@ internal sealed class NodeOperator(Clients clients, MembershipMix mix, Faults fa
             .. from topic in _cluster.Newest?.Topics.Topics ?? []
                where topic.Name != SimCluster.MetadataTopic
                from index in Enumerable.Range(0, topic.PartitionCount)
-               where (topic.WishOf(index) ?? topic.OutcomeOf(index)).Nodes.Count > staying.Length
+               where (topic.TargetOf(index) ?? topic.AssignmentOf(index)).Nodes.Count > staying.Length
                select new WantedNodes(new TopicPartition(topic.Name, index), staying),
         ];
         if (wanted.Length > 0 && staying.Length >= mix.NodesMin)

@@ -173,11 +173,11 @@ internal sealed class SimCluster
         }
     }
 
-    internal BrokerSurroundings SurroundingsOf(SimNode node, TimeProvider time)
+    internal BrokerDependencies SurroundingsOf(SimNode node, TimeProvider time)
     {
         BrokerSettings settings = Settings with { NodeId = node.Id, NewId = NextId, Cluster = ClusterOf(node) };
         IPeerTransport? peers = IsAlone ? null : Network.Attach(node);
-        return new BrokerSurroundings(settings, node.Disk, node.Store, time, new SimLog(Trace, node.Id.Value), node.Fatal, peers)
+        return new BrokerDependencies(settings, node.Disk, node.Store, time, new SimLog(Trace, node.Id.Value), node.Fatal, peers)
         {
             Tables = node.Tables,
         };

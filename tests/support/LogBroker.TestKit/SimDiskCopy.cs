@@ -21,6 +21,6 @@ internal sealed record SimDiskCopy(
         }
 
         state.Write(all, sync: true);
-        return DiskAge.Load(state, out _) is { Age: > 0 } age && KnownDisks.Proves(to.Store, age.Later);
+        return DiskGeneration.Load(state, out _) is { Generation: > 0 } age && KnownDisks.Proves(to.Store, age.Later);
     }
 }

@@ -133,7 +133,7 @@ internal sealed class SimNode
         var process = new SimProcess(_cluster.Scheduler, () => WallOffsetTicks) { HasWork = PlanWork, Left = Left };
         _process = process;
         _cluster.Trace.Note("start", Id.Value, Lives);
-        BrokerSurroundings around = _cluster.SurroundingsOf(this, process.Time) with { Made = broker => Running = broker };
+        BrokerDependencies around = _cluster.SurroundingsOf(this, process.Time) with { OnCreated = broker => Running = broker };
         process.Enter(() => _ = Open(around, process));
     }
 
@@ -233,7 +233,7 @@ internal sealed class SimNode
         _cluster.Checks.Excuse(Id);
     }
 
-    private async Task Open(BrokerSurroundings around, SimProcess process)
+    private async Task Open(BrokerDependencies around, SimProcess process)
     {
         try
         {
@@ -258,7 +258,7 @@ internal sealed class SimNode
 
     private async Task StopNow(Broker broker, SimProcess process)
     {
-        await broker.LeaveOfficeAsync(CancellationToken.None);
+        await broker.TransferLeadershipsAsync(CancellationToken.None);
         await broker.StopAsync(CancellationToken.None);
         if (_process == process)
         {

@@ -38,12 +38,12 @@ internal static class SimOutcomes
 
     private static string? WhyNotReached(SimCluster cluster, SimNode node, TopicInfo topic, HostedPartition hosted)
     {
-        if (topic.WishOf(hosted.Index) is { } wish)
+        if (topic.TargetOf(hosted.Index) is { } wish)
         {
             return $"wish {wish.Change} for {string.Join(',', wish.Nodes)} has no outcome";
         }
 
-        IReadOnlyList<NodeId> outcome = topic.OutcomeOf(hosted.Index).Nodes;
+        IReadOnlyList<NodeId> outcome = topic.AssignmentOf(hosted.Index).Nodes;
         VoterLists? inForce = cluster.Checks.Find(new PartitionId(topic.Id, hosted.Index))?.Voters.InForce;
         if (inForce is null || inForce.IsJoint || (outcome.Count > 0 && !inForce.Voters.SequenceEqual(outcome)))
         {

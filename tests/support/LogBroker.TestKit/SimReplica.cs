@@ -52,7 +52,7 @@ internal sealed partial class SimReplica(SimCluster cluster, SimNode node, SimPa
     public bool IsDamaged => Live?.Log.Damage is not null;
 
     /// <summary>True when it counts as a voter, and its node knows that its disk is no old copy.</summary>
-    private bool IsReadmitted => Live!.Core.IsReadmitted && node.Broker is { MaySpeak: true };
+    private bool IsReadmitted => Live!.Core.IsReadmitted && node.Broker is { MayParticipate: true };
 
     /// <summary>A process recovered it.</summary>
     public void Started(PartitionReplica replica)
@@ -161,7 +161,7 @@ internal sealed partial class SimReplica(SimCluster cluster, SimNode node, SimPa
             Follow(replica.Log, bounds);
         }
 
-        if (core.Breaches > 0)
+        if (core.Violations > 0)
         {
             throw new SimViolation(
                 "DurableRowImpliesMatch",

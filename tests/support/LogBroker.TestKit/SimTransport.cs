@@ -69,7 +69,7 @@ internal sealed class SimTransport(SimNetwork network, SimNode node) : IPeerTran
         }
     }
 
-    public void Visit(string address)
+    public void Probe(string address)
     {
         if (network.Cluster.Nodes.FirstOrDefault(n => n != node && SimCluster.PeerAddressOf(n.Id) == address) is { } host)
         {
@@ -87,7 +87,7 @@ internal sealed class SimTransport(SimNetwork network, SimNode node) : IPeerTran
 
     public void Joined(ClusterId cluster) => _cluster = cluster;
 
-    public void Demand(ClusterFeature feature)
+    public void Require(ClusterFeature feature)
     {
         _demanded.Add(feature);
         network.CutUnfit(this);
@@ -110,7 +110,7 @@ internal sealed class SimTransport(SimNetwork network, SimNode node) : IPeerTran
         bool hasCards = _reads.Contains(ClusterFeature.Membership) && other._reads.Contains(ClusterFeature.Membership);
         PeerCard card = hasCards ? other.Receiver!.Card : PeerCard.Blank;
         string? refusal = "its process ended";
-        node.Enter(() => refusal = Receiver!.Meet(other.Self, card));
+        node.Enter(() => refusal = Receiver!.OnHandshake(other.Self, card));
         if (refusal is not null)
         {
             network.Cluster.Trace.Note("refuses", node.Id.Value, other.Node.Id.Value, details: refusal);

@@ -52,7 +52,7 @@ internal sealed class SimUpgrade(SimCluster cluster, SimRandom random, double ol
     {
         foreach (SimNode node in cluster.Nodes)
         {
-            if (node.Broker?.Reads(Feature) != true)
+            if (node.Broker?.Supports(Feature) != true)
             {
                 return $"node {node.Id} does not know that all nodes read {Feature}";
             }

@@ -80,7 +80,7 @@ public sealed class ChangingClusterTests
         await producer.ProduceAsync("t", ProducerFaultTests.Record(0, 0)).AsTask().WaitAsync(Patience);
         await Wait.UntilAsync(() => cluster.Node(3).StreamsOpened == 1);
         await producer.DisposeAsync().AsTask().WaitAsync(Patience);
-        Assert.False(client.Calls.Servers.IsTroubled(cluster.Node(3).Address));
+        Assert.False(client.Calls.Servers.IsInBackoff(cluster.Node(3).Address));
     }
 
     /// <summary>Clients of other brokers had nobody left to ask when all nodes were replaced while they were idle.</summary>

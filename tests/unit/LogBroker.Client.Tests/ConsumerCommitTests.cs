@@ -121,13 +121,13 @@ public sealed class ConsumerCommitTests
         await using var run = new ConsumerRun(client, ConsumerRun.Options());
         await ConsumerRun.ProduceAsync(client, 0, 5);
         await run.HasSeenAsync(5);
-        await Wait.UntilAsync(() => run.Consumer.Core.Holdings.Uncommitted() is [{ Offset: 5 }]);
-        HeldPartition before = run.Consumer.Core.Holdings.Find(new TopicPartition("t", 0))!;
+        await Wait.UntilAsync(() => run.Consumer.Core.Partitions.Uncommitted() is [{ Offset: 5 }]);
+        HeldPartition before = run.Consumer.Core.Partitions.Find(new TopicPartition("t", 0))!;
         broker.Groups.CommitFault = _ => ErrorCode.StaleMemberEpoch;
         Task committing = run.Consumer.CommitAsync();
         await Wait.UntilAsync(() => broker.Groups.CommitsSeen > 0);
         broker.Groups.Fence("g", run.Consumer.MemberId!);
-        await Wait.UntilAsync(() => run.Consumer.Core.Holdings.Find(new TopicPartition("t", 0)) is { } now && now != before);
+        await Wait.UntilAsync(() => run.Consumer.Core.Partitions.Find(new TopicPartition("t", 0)) is { } now && now != before);
         broker.Groups.CommitFault = _ => ErrorCode.None;
         await Wait.UntilAsync(() =>
         {
@@ -149,13 +149,13 @@ public sealed class ConsumerCommitTests
         await using var run = new ConsumerRun(client, ConsumerRun.Options());
         await ConsumerRun.ProduceAsync(client, 0, 5);
         await run.HasSeenAsync(5);
-        await Wait.UntilAsync(() => run.Consumer.Core.Holdings.Uncommitted() is [{ Offset: 5 }]);
+        await Wait.UntilAsync(() => run.Consumer.Core.Partitions.Uncommitted() is [{ Offset: 5 }]);
         var answered = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         broker.Groups.AnswerGate = method => method == "CommitOffsets" ? answered.Task : Task.CompletedTask;
         Task silent = run.Consumer.CommitAsync();
         OffsetCommitter committer = run.Consumer.Core.Committer;
         LogBrokerException late = await Assert.ThrowsAsync<LogBrokerException>(() => committer.CommitAsync(
-            () => run.Consumer.Core.Holdings.Uncommitted(), TimeSpan.FromMilliseconds(50), CancellationToken.None).WaitAsync(Patience));
+            () => run.Consumer.Core.Partitions.Uncommitted(), TimeSpan.FromMilliseconds(50), CancellationToken.None).WaitAsync(Patience));
         Assert.Equal(ErrorCode.Timeout, late.Reason);
         Assert.Contains("within 0.05 s", late.Message);
 

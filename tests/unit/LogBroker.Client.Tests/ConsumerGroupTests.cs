@@ -36,12 +36,12 @@ public sealed class ConsumerGroupTests
         await using var first = new ConsumerRun(client, ConsumerRun.Options());
         await ProduceEverywhereAsync(client, 0, 10);
         await first.HasSeenAsync(20);
-        PartitionCursor[] cursors = [.. Enumerable.Range(0, 2).Select(p => first.Consumer.Core.Holdings.Find(new("t", p))!.Cursor!)];
+        PartitionCursor[] cursors = [.. Enumerable.Range(0, 2).Select(p => first.Consumer.Core.Partitions.Find(new("t", p))!.Cursor!)];
         await using var second = new ConsumerRun(client, ConsumerRun.Options());
         await second.HoldsAsync(1);
         int moved = second.Consumer.Assignment[0].Partition;
         Assert.Equal(10, broker.Groups.CommittedOf("g", "t", moved));
-        Assert.Same(cursors[1 - moved], first.Consumer.Core.Holdings.Find(new("t", 1 - moved))!.Cursor);
+        Assert.Same(cursors[1 - moved], first.Consumer.Core.Partitions.Find(new("t", 1 - moved))!.Cursor);
         await ProduceEverywhereAsync(client, 10, 10);
         await Wait.UntilAsync(() => first.Seen.Count + second.Seen.Count == 40);
         Assert.Equal(Enumerable.Range(10, 10).Select(i => (long)i), second.OffsetsOf(moved));
@@ -64,7 +64,7 @@ public sealed class ConsumerGroupTests
         if (busyIsRevoked)
         {
             // It is not given to the second before the first has finished its record.
-            Assert.Contains(new TopicPartition("t", busy), first.Consumer.Core.Holdings.All.Select(static h => h.Id));
+            Assert.Contains(new TopicPartition("t", busy), first.Consumer.Core.Partitions.All.Select(static h => h.Id));
             Assert.Empty(second.Consumer.Assignment);
         }
 

@@ -16,7 +16,7 @@ public sealed class ErrorTests
     {
         var error = new BrokerError(code, "what is wrong") { Metadata = new Dictionary<string, string> { ["limit"] = "7" } };
         LogBrokerException e = CallErrors.ToException(
-            StatusDetails.ToStatus(error), new CallStory("host:1", "t", 3, 2, TimeSpan.FromSeconds(1)));
+            StatusDetails.ToStatus(error), new CallInfo("host:1", "t", 3, 2, TimeSpan.FromSeconds(1)));
         Assert.Equal(code, e.Reason);
         Assert.Equal("what is wrong", e.Message);
         Assert.Equal("7", e.Details["limit"]);

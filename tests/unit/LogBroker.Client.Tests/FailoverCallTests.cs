@@ -157,7 +157,7 @@ public sealed class FailoverCallTests
     public void AServerThatFailedIsLeftAloneLongerEachTimeAndAskedLast()
     {
         var clock = new FakeTimeProvider();
-        var book = new ServerBook(["a:1", "b:1", "c:1"], clock);
+        var book = new KnownServers(["a:1", "b:1", "c:1"], clock);
         Assert.Equal(["a:1", "b:1", "c:1"], book.InOrder());
         book.Failed("a:1");
         Assert.Equal(["b:1", "c:1", "a:1"], book.InOrder());
@@ -165,27 +165,27 @@ public sealed class FailoverCallTests
         Assert.Equal(["a:1", "b:1", "c:1"], book.InOrder());
         book.Failed("a:1");
         clock.Advance(TimeSpan.FromMilliseconds(251));
-        Assert.True(book.IsTroubled("a:1"));
+        Assert.True(book.IsInBackoff("a:1"));
         clock.Advance(TimeSpan.FromMilliseconds(250));
-        Assert.False(book.IsTroubled("a:1"));
+        Assert.False(book.IsInBackoff("a:1"));
         for (int i = 0; i < 20; i++)
         {
             book.Failed("a:1");
         }
 
         clock.Advance(TimeSpan.FromSeconds(10.01));
-        Assert.False(book.IsTroubled("a:1"));
+        Assert.False(book.IsInBackoff("a:1"));
         book.Failed("a:1");
-        book.Answered("a:1");
+        book.OnResponse("a:1");
         Assert.Equal(["a:1", "b:1", "c:1"], book.InOrder());
-        book.Answered("c:1");
+        book.OnResponse("c:1");
         Assert.Equal(["c:1", "a:1", "b:1"], book.InOrder());
     }
 
     [Fact]
     public void NodesComeBeforeBootstrapServersAndAnotherOneEachTimeWhenAnAnswerDidNotHelp()
     {
-        var book = new ServerBook(["boot:1"], new FakeTimeProvider());
+        var book = new KnownServers(["boot:1"], new FakeTimeProvider());
         book.Learn(1, "boot:1", [new BrokerNode(1, "n1:1", ""), new BrokerNode(2, "n2:1", "east"), new BrokerNode(3, "no address", "")]);
         book.Learn(3, "n3:1");
         Assert.Equal("boot:1", book.AddressOf(1));
@@ -227,7 +227,7 @@ public sealed class FailoverCallTests
         client.Metadata.LeaderChanged += _ => changes++;
         Assert.Equal(counts, client.Metadata.TakeHint("t", 0, hint));
         Assert.Equal(counts ? 1 : 0, changes);
-        LeaderPlace leader = client.Metadata.LeaderOf("t", 0) ?? new LeaderPlace("", 0, 5);
+        LeaderLocation leader = client.Metadata.LeaderOf("t", 0) ?? new LeaderLocation("", 0, 5);
         Assert.Equal(counts ? (node, epoch) : (knownNode, knownEpoch), (leader.NodeId, leader.Epoch));
         Assert.Equal(counts, leader.Server == "new:7");
     }

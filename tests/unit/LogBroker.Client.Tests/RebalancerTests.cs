@@ -62,7 +62,7 @@ public sealed class RebalancerTests
         await Wait.UntilAsync(() =>
         {
             // Once more if a heartbeat was answered meanwhile: then the session goes on.
-            if (lost.IsEmpty && run.Consumer.Core.Holdings.All.Count > 0)
+            if (lost.IsEmpty && run.Consumer.Core.Partitions.All.Count > 0)
             {
                 clock.Advance(TimeSpan.FromSeconds(46));
             }
@@ -185,7 +185,7 @@ public sealed class RebalancerTests
 
         public List<string> Lost { get; } = [];
 
-        public IEnumerable<PartitionKey> Keys => _consumer.Core.Holdings.All.Select(static h => h.Key);
+        public IEnumerable<PartitionKey> Keys => _consumer.Core.Partitions.All.Select(static h => h.Key);
 
         public static async Task<Held> StartAsync()
         {

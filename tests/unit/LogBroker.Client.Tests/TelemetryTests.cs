@@ -55,7 +55,7 @@ public sealed class TelemetryTests
     [InlineData("broker", "broker", null)]
     public void AServerIsAHostAndAPort(string server, string address, int? port)
     {
-        Assert.Equal(new ServerPlace(address, port), ServerPlace.Of(server));
-        Assert.Same(ServerPlace.Of(server), ServerPlace.Of(server));
+        Assert.Equal(new ServerAddress(address, port), ServerAddress.Of(server));
+        Assert.Same(ServerAddress.Of(server), ServerAddress.Of(server));
     }
 }

@@ -24,7 +24,7 @@ public sealed class AllocationTests
         {
             using var state = new MemoryStateStore();
             var settings = new BrokerSettings { DataDirectory = directory, DiskHeadroomBytes = 0 };
-            var around = new BrokerSurroundings(
+            var around = new BrokerDependencies(
                 settings, new OsDisk(), state, new JumpingTime(), NullLoggerFactory.Instance, new RecordedFailure());
             await using Broker broker = (await BrokerStart.Open(around, isPumped: true, null, CancellationToken.None)).Value;
             var create = new CreateTopicCommand("a", 1, 1, new Dictionary<string, string> { ["segment.bytes"] = "64MiB" }, "", false);
@@ -84,7 +84,7 @@ public sealed class AllocationTests
         return GC.GetAllocatedBytesForCurrentThread() - before;
     }
 
-    private sealed class Counting : IProduceSink
+    private sealed class Counting : IProduceCallback
     {
         public int Acknowledged { get; private set; }
 

@@ -9,7 +9,7 @@ public sealed class FeatureTests
     public async Task ANodeAloneUsesAFeatureAndKnowsItAfterARestart()
     {
         await using TestBroker node = await TestBroker.Open();
-        Assert.True(node.Broker.Reads(ClusterFeature.Codecs));
+        Assert.True(node.Broker.Supports(ClusterFeature.Codecs));
         Assert.Empty(node.Broker.Features.InUse);
         Assert.Null(await node.Broker.Features.Use(ClusterFeature.Codecs, CancellationToken.None));
         Assert.Equal([ClusterFeature.Codecs], node.Broker.Features.InUse);
@@ -28,11 +28,11 @@ public sealed class FeatureTests
         Assert.Contains("node 3", refusal.Message, StringComparison.Ordinal);
 
         await cluster.Replace(2, ClusterFeatureName.All);
-        await cluster.Until(() => cluster.Brokers.All(b => b!.Reads(ClusterFeature.Codecs)));
+        await cluster.Until(() => cluster.Brokers.All(b => b!.Supports(ClusterFeature.Codecs)));
         await cluster.Replace(2, []);
-        await cluster.Until(() => cluster.Brokers.All(b => !b!.Reads(ClusterFeature.Codecs)));
+        await cluster.Until(() => cluster.Brokers.All(b => !b!.Supports(ClusterFeature.Codecs)));
         await cluster.Replace(2, ClusterFeatureName.All);
-        await cluster.Until(() => cluster.Brokers.All(b => b!.Reads(ClusterFeature.Codecs)));
+        await cluster.Until(() => cluster.Brokers.All(b => b!.Supports(ClusterFeature.Codecs)));
     }
 
     [Fact]
@@ -44,7 +44,7 @@ public sealed class FeatureTests
         await cluster.Open(0);
         await cluster.Kill(1);
         await cluster.Open(1);
-        await cluster.Until(() => cluster.Brokers.All(b => b is null || b.Reads(ClusterFeature.ClassicGroups)));
+        await cluster.Until(() => cluster.Brokers.All(b => b is null || b.Supports(ClusterFeature.ClassicGroups)));
         Assert.Null(await cluster.Use(0, ClusterFeature.ClassicGroups));
         Assert.Null(await cluster.Use(1, ClusterFeature.ClassicGroups));
     }
@@ -79,7 +79,7 @@ public sealed class FeatureTests
         }
 
         await cluster.Replace(2, ClusterFeatureName.All);
-        await cluster.Until(() => cluster.Brokers.All(b => b!.Reads(ClusterFeature.ClassicGroups)));
+        await cluster.Until(() => cluster.Brokers.All(b => b!.Supports(ClusterFeature.ClassicGroups)));
         await cluster.Create("__canary", 1);
     }
 

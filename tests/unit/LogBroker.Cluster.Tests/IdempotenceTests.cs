@@ -230,7 +230,7 @@ public sealed class IdempotenceTests
         ProducerBatch Batch(long id, int epoch, int sequence) => new(new ProducerId(id), (short)epoch, sequence, sequence, 100, null);
         for (int epoch = 0; epoch < 2 * EarlierRefusals.RefusalsPerStreamMax; epoch++)
         {
-            refusals.Note(stream, partition, Batch(7, epoch, epoch));
+            refusals.Add(stream, partition, Batch(7, epoch, epoch));
             Assert.True(refusals.TryFind(stream, partition, Batch(7, epoch, epoch + 1), out int sequence));
             Assert.Equal(epoch, sequence);
             Assert.False(refusals.TryFind(stream, partition, Batch(7, epoch - 1, epoch + 1), out _));
@@ -238,7 +238,7 @@ public sealed class IdempotenceTests
 
         for (int id = 0; id < EarlierRefusals.RefusalsPerStreamMax; id++)
         {
-            refusals.Note(stream, partition, Batch(100 + id, 0, 0));
+            refusals.Add(stream, partition, Batch(100 + id, 0, 0));
         }
 
         Assert.False(refusals.TryFind(stream, partition, Batch(7, (2 * EarlierRefusals.RefusalsPerStreamMax) - 1, 1 << 20), out _));

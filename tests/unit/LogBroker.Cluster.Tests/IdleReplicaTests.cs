@@ -13,8 +13,8 @@ public sealed class IdleReplicaTests
     {
         int told = 0;
         int polls = 0;
-        ReplicaTurns? turns = null;
-        turns = new ReplicaTurns(new NoLoop(), () =>
+        ReplicaScheduler? turns = null;
+        turns = new ReplicaScheduler(new NoLoop(), () =>
         {
             if (++polls == 1)
             {
@@ -79,7 +79,7 @@ public sealed class IdleReplicaTests
 
     private sealed class NoLoop : IPartitionScheduler
     {
-        public void Schedule(ReplicaTurns replica)
+        public void Schedule(ReplicaScheduler replica)
         {
         }
     }

@@ -38,8 +38,8 @@ internal sealed class InProcessPeers
 
     private static bool Meet(Node dialer, Node dialed)
     {
-        string? refusal = dialer.Receiver!.Meet(dialed.Self!, dialed.Receiver!.Card);
-        return dialed.Receiver.Meet(dialer.Self!, dialer.Receiver.Card) is null && refusal is null;
+        string? refusal = dialer.Receiver!.OnHandshake(dialed.Self!, dialed.Receiver!.Card);
+        return dialed.Receiver.OnHandshake(dialer.Self!, dialer.Receiver.Card) is null && refusal is null;
     }
 
     private sealed class Node(InProcessPeers hub, NodeId id) : IPeerTransport
@@ -73,7 +73,7 @@ internal sealed class InProcessPeers
             }
         }
 
-        public void Visit(string address) => Post(() =>
+        public void Probe(string address) => Post(() =>
         {
             if (hub._nodes.Values.FirstOrDefault(n => n._peers.OwnAddress == address) is { } other)
             {
@@ -85,7 +85,7 @@ internal sealed class InProcessPeers
         {
         }
 
-        public void Demand(ClusterFeature feature)
+        public void Require(ClusterFeature feature)
         {
         }
 

@@ -27,7 +27,7 @@ public sealed class JoinTests
             },
         };
         var cluster = new EagerCluster();
-        var around = new BrokerSurroundings(
+        var around = new BrokerDependencies(
             settings, new SimDisk(machine), new SimStateStore(machine), TimeProvider.System, NullLoggerFactory.Instance,
             new RecordedFailure(), cluster);
         Result<Broker> opened = await BrokerStart.Open(around, isPumped: false, null, CancellationToken.None);
@@ -73,11 +73,11 @@ public sealed class JoinTests
         {
         }
 
-        public void Visit(string address)
+        public void Probe(string address)
         {
         }
 
-        public void Demand(ClusterFeature feature)
+        public void Require(ClusterFeature feature)
         {
         }
 

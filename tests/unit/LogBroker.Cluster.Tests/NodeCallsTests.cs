@@ -12,20 +12,20 @@ public sealed class NodeCallsTests
     {
         await using ThreeNodes cluster = await ThreeNodes.Start();
         INodeCalls calls = cluster.Brokers[0]!.NodeCalls;
-        Result<ReadOnlyMemory<byte>> silent = await calls.Ask(Second, new byte[] { 1 }, CancellationToken.None);
+        Result<ReadOnlyMemory<byte>> silent = await calls.Forward(Second, new byte[] { 1 }, CancellationToken.None);
         Assert.True(silent.Value.IsEmpty); // nobody answers there yet
 
-        cluster.Brokers[1]!.NodeCalls.AnswerWith((question, _) =>
+        cluster.Brokers[1]!.NodeCalls.SetHandler((question, _) =>
             Task.FromResult<ReadOnlyMemory<byte>>(new byte[] { (byte)(question.Span[0] + 1) }));
         Result<ReadOnlyMemory<byte>>[] answers = await Task.WhenAll(Enumerable.Range(0, 50).Select(
-            i => calls.Ask(Second, new byte[] { (byte)i }, CancellationToken.None).AsTask()));
+            i => calls.Forward(Second, new byte[] { (byte)i }, CancellationToken.None).AsTask()));
         Assert.Equal(Enumerable.Range(1, 50), answers.Select(a => (int)a.Value.Span[0]));
 
-        byte[] tooLarge = new byte[INodeCalls.QuestionBytesMax + 1];
-        Assert.Equal(ErrorCode.LimitExceeded, (await calls.Ask(Second, tooLarge, CancellationToken.None)).Error!.Code);
+        byte[] tooLarge = new byte[INodeCalls.RequestBytesMax + 1];
+        Assert.Equal(ErrorCode.LimitExceeded, (await calls.Forward(Second, tooLarge, CancellationToken.None)).Error!.Code);
         await cluster.Kill(1);
         await cluster.Until(() => !cluster.Brokers[0]!.Nodes.Any(n => n.Node == Second));
-        Assert.Equal(ErrorCode.NotLeader, (await calls.Ask(Second, new byte[] { 1 }, CancellationToken.None)).Error!.Code);
+        Assert.Equal(ErrorCode.NotLeader, (await calls.Forward(Second, new byte[] { 1 }, CancellationToken.None)).Error!.Code);
     }
 
     [Fact]

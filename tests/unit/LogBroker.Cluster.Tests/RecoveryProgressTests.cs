@@ -19,7 +19,7 @@ public sealed class RecoveryProgressTests
         before.State.Wipe();
         before.Machine.Restart(LossMode.LoseUnsynced, new Random(1));
         var seen = new Reports();
-        var around = new BrokerSurroundings(
+        var around = new BrokerDependencies(
             before.Settings, before.Disk, before.State, before.Time, before.Loggers, new RecordedFailure())
         {
             Tables = before.Tables,

@@ -60,7 +60,7 @@ public sealed class RosterFileTests : IDisposable
         using IDiskFile file = _disk.Open(RosterFile.PathOf(_directory), DiskAccess.ReadWrite);
         var text = new byte[file.Length];
         _ = file.Read(0, text);
-        Roster forming = KnownNodes.OfForming(_roster.Cluster, _roster.FormedWith);
+        Roster forming = KnownNodes.OfBootstrap(_roster.Cluster, _roster.FormedWith);
         for (int at = 0; at < text.Length; at++)
         {
             file.Write(at, [(byte)(text[at] ^ (1 << (at % 8)))]);

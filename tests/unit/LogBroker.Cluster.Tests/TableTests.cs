@@ -15,7 +15,7 @@ public sealed class TableTests
     {
         await using TestBroker broker = await Open();
         await broker.ProduceOk("t", 0, Keyed.Of(("a", "1"), ("b", "2"), ("a", "3"), ("c", "4"), ("b", null)));
-        TableAnswer answer = await Get(broker, "a", "b", "c", "d", "a");
+        TableGetResult answer = await Get(broker, "a", "b", "c", "d", "a");
         Assert.Equal(["3", null, "4", null, "3"], answer.Entries.Select(Text));
         Assert.Equal([2, -1, 3, -1, 2], answer.Entries.Select(e => e.Offset));
         Assert.Equal(new TableFreshness(new Offset(5), new Offset(5), 0), answer.Freshness);
@@ -42,7 +42,7 @@ public sealed class TableTests
     {
         await using TestBroker broker = await TestBroker.Open();
         await broker.Create("t");
-        Result<TableAnswer> answer = await broker.Broker.GetTable(new TableGet(Table, [new byte[1]]), CancellationToken.None);
+        Result<TableGetResult> answer = await broker.Broker.GetTable(new TableGet(Table, [new byte[1]]), CancellationToken.None);
         Assert.Equal(ErrorCode.NotATable, answer.Error!.Code);
         Result<TablePage> page = await broker.Broker.ScanTable(new TableScan(Table, default, default), CancellationToken.None);
         Assert.Equal(ErrorCode.NotATable, page.Error!.Code);
@@ -74,7 +74,7 @@ public sealed class TableTests
 
         Assert.Equal(2, (await Get(broker, "a", "b")).Entries.Count);
         ReadOnlyMemory<byte>[] keys = ["a"u8.ToArray(), "b"u8.ToArray(), "c"u8.ToArray()];
-        Result<TableAnswer> answer = await broker.Broker.GetTable(new TableGet(Table, keys), CancellationToken.None);
+        Result<TableGetResult> answer = await broker.Broker.GetTable(new TableGet(Table, keys), CancellationToken.None);
         Assert.Equal(ErrorCode.LimitExceeded, answer.Error!.Code);
     }
 
@@ -278,7 +278,7 @@ public sealed class TableTests
         {
             await broker.ProduceOk("t", 0, Keyed.Of(("a", $"new {i}")));
             var ask = new TableGet(Table, ["a"u8.ToArray()]) { Linearizable = true };
-            Task<Result<TableAnswer>> asked = broker.Broker.GetTable(ask, CancellationToken.None).AsTask();
+            Task<Result<TableGetResult>> asked = broker.Broker.GetTable(ask, CancellationToken.None).AsTask();
             bool IsAnswered()
             {
                 broker.Pump();
@@ -309,10 +309,10 @@ public sealed class TableTests
         int leader = await cluster.UntilLed(Table);
         int follower = (leader + 1) % 3;
         var relaxed = new TableGet(Table, ["a"u8.ToArray()]) { AllowsFollower = true };
-        Result<TableAnswer> seen = default;
+        Result<TableGetResult> seen = default;
         bool Asks(Func<bool> holds)
         {
-            ValueTask<Result<TableAnswer>> asked = cluster.Brokers[follower]!.GetTable(relaxed, CancellationToken.None);
+            ValueTask<Result<TableGetResult>> asked = cluster.Brokers[follower]!.GetTable(relaxed, CancellationToken.None);
             seen = asked.IsCompleted ? asked.Result : default;
             return asked.IsCompleted && holds();
         }
@@ -354,10 +354,10 @@ public sealed class TableTests
         var linearizable = new TableGet(Table, keys) { Linearizable = true, AllowsFollower = true };
         Assert.Equal(ErrorCode.NotLeader, (await follower.GetTable(linearizable, CancellationToken.None)).Error!.Code);
         var relaxed = new TableGet(Table, keys) { AllowsFollower = true };
-        Result<TableAnswer> seen = default;
+        Result<TableGetResult> seen = default;
         await cluster.Until(() =>
         {
-            ValueTask<Result<TableAnswer>> asked = follower.GetTable(relaxed, CancellationToken.None);
+            ValueTask<Result<TableGetResult>> asked = follower.GetTable(relaxed, CancellationToken.None);
             seen = asked.IsCompleted ? asked.Result : default;
             return seen.IsOk && seen.Value is not null && Text(seen.Value.Entries[0]) == "49";
         });
@@ -371,7 +371,7 @@ public sealed class TableTests
     private static async Task<string?> ReadAtLeader(ThreeNodes cluster, ReadOnlyMemory<byte>[] keys)
     {
         var ask = new TableGet(Table, keys) { Linearizable = true };
-        Result<TableAnswer> answer = default;
+        Result<TableGetResult> answer = default;
         await cluster.Until(async () =>
         {
             answer = await cluster.Brokers[await cluster.UntilLed(Table)]!.GetTable(ask, CancellationToken.None);
@@ -409,12 +409,12 @@ public sealed class TableTests
         return broker;
     }
 
-    internal static async Task<TableAnswer> Get(TestBroker broker, params string[] keys)
+    internal static async Task<TableGetResult> Get(TestBroker broker, params string[] keys)
     {
         ReadOnlyMemory<byte>[] asked = [.. keys.Select(k => (ReadOnlyMemory<byte>)Encoding.UTF8.GetBytes(k))];
-        ValueTask<Result<TableAnswer>> answer = broker.Broker.GetTable(new TableGet(Table, asked), CancellationToken.None);
+        ValueTask<Result<TableGetResult>> answer = broker.Broker.GetTable(new TableGet(Table, asked), CancellationToken.None);
         broker.Pump();
-        Result<TableAnswer> got = await answer;
+        Result<TableGetResult> got = await answer;
         Assert.Null(got.Error);
         return got.Value;
     }

@@ -75,7 +75,7 @@ internal sealed class TestBroker : IAsyncDisposable
     {
         Fatal = new RecordedFailure();
         BrokerSettings settings = Settings with { NewId = NextId };
-        var around = new BrokerSurroundings(settings, Disk, State, Time, Loggers, Fatal) { Tables = TablesAs?.Invoke(Tables) ?? Tables };
+        var around = new BrokerDependencies(settings, Disk, State, Time, Loggers, Fatal) { Tables = TablesAs?.Invoke(Tables) ?? Tables };
         return await BrokerStart.Open(around, !_isThreaded, null, CancellationToken.None);
     }
 
@@ -265,7 +265,7 @@ internal sealed class Outcome(ulong id)
 }
 
 /// <summary>A produce stream: the sink of its batches, which remembers the order of answers.</summary>
-internal sealed class Outcomes : IProduceSink
+internal sealed class Outcomes : IProduceCallback
 {
     private readonly List<Outcome> _all = [];
 

@@ -111,7 +111,7 @@ internal sealed class ThreeNodes : IAsyncDisposable
             },
         };
         _failures[at] = new RecordedFailure();
-        var around = new BrokerSurroundings(
+        var around = new BrokerDependencies(
             settings, _disks[at], _states[at], Time, Loggers, _failures[at], _peers.Of(settings.NodeId));
         Result<Broker> opened = await BrokerStart.Open(around, isPumped: false, null, CancellationToken.None);
         Brokers[at] = opened.IsOk ? opened.Value : null;

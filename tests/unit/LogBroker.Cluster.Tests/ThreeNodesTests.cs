@@ -69,7 +69,7 @@ public sealed class ThreeNodesTests
         NodeId node = cluster.Brokers[stopping]!.NodeId;
         var clock = Stopwatch.StartNew();
         await cluster.Until(() => clock.ElapsedMilliseconds > 5_500); // heard for long enough to be preferred again
-        await cluster.Brokers[stopping]!.LeaveOfficeAsync(TestContext.Current.CancellationToken);
+        await cluster.Brokers[stopping]!.TransferLeadershipsAsync(TestContext.Current.CancellationToken);
         int[] others = [.. Enumerable.Range(0, 3).Where(n => n != stopping)];
         await cluster.Until(() => !IsLeader(cluster, node) // the others hear of it a moment later
             && Enumerable.Range(0, 3).All(p => others.Contains(cluster.LeaderOf(new TopicPartition("orders", p)))));
@@ -236,7 +236,7 @@ public sealed class ThreeNodesTests
         int leader = await cluster.UntilLed(Orders);
         Broker broker = cluster.Brokers[leader]!;
         cluster.Brokers[leader] = null;
-        await broker.LeaveOfficeAsync(CancellationToken.None);
+        await broker.TransferLeadershipsAsync(CancellationToken.None);
         await broker.StopAsync(CancellationToken.None);
         ProduceOutcome outcome = await cluster.Produce(Orders, TestBatches.Of(1));
         Assert.Equal(new Offset(2), outcome.BaseOffset);

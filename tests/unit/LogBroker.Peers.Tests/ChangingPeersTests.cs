@@ -66,7 +66,7 @@ public sealed class ChangingPeersTests
             seen.TrySetResult(card);
             return null;
         };
-        two.Transport.Visit(one.Address);
+        two.Transport.Probe(one.Address);
         Assert.Equal(members, (await seen.Task.WaitAsync(TimeSpan.FromSeconds(60), TestContext.Current.CancellationToken)).Roster!.Members);
 
         using (var taken = new TcpListener(IPAddress.Loopback, 0))
@@ -103,7 +103,7 @@ public sealed class ChangingPeersTests
             hasMet = true;
             return null;
         };
-        visitor.Transport.Visit(one.Address);
+        visitor.Transport.Probe(one.Address);
         Assert.Contains(said, await visitor.Log.WaitAsync(1066), StringComparison.Ordinal);
         Assert.False(hasMet);
     }
@@ -115,9 +115,9 @@ public sealed class ChangingPeersTests
         one.Receiver.Card = new PeerCard("", PeerSamples.Roster);
         await using var old = new RawPeer(one, node: 2) { Reads = [] };
         await old.ProveAsync();
-        one.Transport.Demand(ClusterFeature.Membership);
+        one.Transport.Require(ClusterFeature.Membership);
         Status end = await old.EndAsync();
-        Assert.Equal(PeerRefusals.Unread(new NodeId(2), "membership").Status, end);
+        Assert.Equal(PeerRefusals.Unsupported(new NodeId(2), "membership").Status, end);
     }
 
     [Fact]

@@ -20,7 +20,7 @@ public sealed class CutLinkTests
         var running = link.RunAsync(new SilentReader(), output);
         link.Post(PeerFrame.Of(PeerSamples.Vote));
         var token = await output.Writing.WaitAsync(Patience, TestContext.Current.CancellationToken);
-        link.Cut(PeerRefusals.Replaced());
+        link.Close(PeerRefusals.Replaced());
         Assert.False(running.IsCompleted);
         output.Written.SetResult();
         await running.WaitAsync(Patience, TestContext.Current.CancellationToken);
@@ -35,7 +35,7 @@ public sealed class CutLinkTests
         var running = link.RunAsync(new SilentReader(), output);
         link.Post(PeerFrame.Of(PeerSamples.Vote));
         await output.Writing.WaitAsync(Patience, TestContext.Current.CancellationToken);
-        link.Cut(PeerRefusals.Replaced());
+        link.Close(PeerRefusals.Replaced());
         await running.WaitAsync(Patience, TestContext.Current.CancellationToken);
     }
 

@@ -95,7 +95,7 @@ public sealed class FrameTests
             }
             catch (RpcException e)
             {
-                Assert.NotNull(PeerNonsense.In(e));
+                Assert.NotNull(PeerViolation.In(e));
                 refused++;
             }
         }
@@ -116,7 +116,7 @@ public sealed class FrameTests
         var bytes = new byte[PeerFetchCodec.SizeOf(fetch)];
         PeerFetchCodec.Write(fetch, bytes);
         var refused = Assert.Throws<RpcException>(() => Marshaller.Deserialize(new ReadOnlySequence<byte>(bytes)));
-        Assert.NotNull(PeerNonsense.In(refused));
+        Assert.NotNull(PeerViolation.In(refused));
     }
 
     [Fact]
@@ -126,13 +126,13 @@ public sealed class FrameTests
         var slice = FakeSlice.Random(100);
         Assert.True(outbox.TryAdd(PeerFrame.Of(PeerSamples.Answer(slice))));
         Assert.True(outbox.TryAdd(PeerFrame.Of(PeerSamples.VoteResult)));
-        Assert.Equal(100, outbox.ItemsBytes);
+        Assert.Equal(100, outbox.EntryBytes);
         Assert.True(outbox.TryTake(out var first));
         Assert.Same(PeerSamples.VoteResult, first.Message);
         Assert.True(outbox.TryTake(out var second));
-        Assert.Equal(100, second.ItemsBytes);
+        Assert.Equal(100, second.EntryBytes);
         Assert.True(outbox.Written(100, 1000));
-        Assert.Equal(0, outbox.ItemsBytes);
+        Assert.Equal(0, outbox.EntryBytes);
         Assert.False(outbox.TryTake(out _));
     }
 
@@ -146,7 +146,7 @@ public sealed class FrameTests
         Assert.False(outbox.Close());
         var late = FakeSlice.Random(100);
         Assert.True(outbox.TryAdd(PeerFrame.Of(PeerSamples.Answer(late))));
-        Assert.Equal((1, 1, 0L), (waiting.Disposed, late.Disposed, outbox.ItemsBytes));
+        Assert.Equal((1, 1, 0L), (waiting.Disposed, late.Disposed, outbox.EntryBytes));
     }
 
     [Fact]

@@ -93,8 +93,8 @@ public sealed class HandshakeTests : IAsyncLifetime
         await using var current = new RawPeer(Node, node: 3);
         await current.ProveAsync();
         await Node.Receiver.WaitAsync<ToldUp>(2);
-        Node.Transport.Demand(ClusterFeature.Codecs);
-        var due = PeerRefusals.Unread(new NodeId(2), "codecs").Status;
+        Node.Transport.Require(ClusterFeature.Codecs);
+        var due = PeerRefusals.Unsupported(new NodeId(2), "codecs").Status;
         Assert.Equal(due, await old.EndAsync());
         await Node.Receiver.WaitAsync<ToldDown>();
 

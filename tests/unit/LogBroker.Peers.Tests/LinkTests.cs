@@ -124,7 +124,7 @@ public sealed class LinkTests
     public async Task Room_is_told_when_half_of_the_bytes_are_written()
     {
         var nodes = TestNode.Nodes(2);
-        await using var one = await TestNode.StartAsync(nodes, 1, s => s with { ItemsBytesMax = 8 * 1024 * 1024 });
+        await using var one = await TestNode.StartAsync(nodes, 1, s => s with { EntryBytesMax = 8 * 1024 * 1024 });
         await using var raw = new RawPeer(one, node: 2);
         await raw.ProveAsync();
         await one.Receiver.WaitAsync<ToldUp>();

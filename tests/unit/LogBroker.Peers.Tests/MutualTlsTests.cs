@@ -76,7 +76,7 @@ public sealed class MutualTlsTests : IDisposable
         await using TestNode one = await StartAsync(1, _authority.Issue("one", Here, node: 1), knowsPeers: false);
         await using TestNode two = await StartAsync(2, _authority.Issue("two", Here, node: namesNode ? 2 : null), knowsPeers: false);
         (Task<PeerCard> atOne, Task<PeerCard> atTwo) = (CardShownTo(one), CardShownTo(two));
-        two.Transport.Visit(one.Address);
+        two.Transport.Probe(one.Address);
         Assert.Equal(namesNode, (await atOne).Roster is not null);
         Assert.Equal(namesNode, (await atTwo).Roster!.Members.Count > 0);
     }

@@ -48,8 +48,8 @@ internal static class PeerSamples
         Of(new EndEpoch(Seven, [new NodeId(3), new NodeId(1)]) { HighWatermark = new Offset(41) }),
         new Heartbeat(5, new BootId(Guid.NewGuid()), 4, ulong.MaxValue, 9, true)
         {
-            Disk = new DiskAge(new DirectoryId(Guid.NewGuid()), 7),
-            Noted = new DiskNote(new DiskAge(new DirectoryId(Guid.NewGuid()), 8), true),
+            Disk = new DiskGeneration(new DirectoryId(Guid.NewGuid()), 7),
+            Noted = new DiskNote(new DiskGeneration(new DirectoryId(Guid.NewGuid()), 8), true),
             LaggingDigest = ulong.MaxValue,
         },
         new Heartbeat(1, default, 0, 0, 0, false),
@@ -69,7 +69,7 @@ internal static class PeerSamples
             new ClusterId(Guid.NewGuid()), [new FormedVoter(new NodeId(1), Directory), new FormedVoter(new NodeId(2), Directory)]),
         new NodeRegistration(new NodeRecord(new NodeId(2), Directory, "host:7070", "host:7071", "räck", "1.2")),
         new RosterTold(Roster),
-        new VotersTold([new ToldVoters(Partition, new SettledVoters(Seven, new VoterWish(Ids(4, 2, 9), 812)))]),
+        new VotersTold([new ReportedVoters(Partition, new SettledVoters(Seven, new ReplicaAssignment(Ids(4, 2, 9), 812)))]),
         new LoadsAsked(3, OnlyMoving: true),
         new LoadsTold(3, [new PartitionLoad(Partition, 9, true, null), new PartitionLoad(Partition, 0, false, Copying)], IsLast: true),
     ];
@@ -107,7 +107,7 @@ internal static class PeerSamples
                 Assert.Equal(led.Partitions.Select(Flat), Assert.IsType<LedPartitions>(actual).Partitions.Select(Flat));
                 break;
             case VotersTold told:
-                static string Text(ToldVoters o) =>
+                static string Text(ReportedVoters o) =>
                     $"{o.Partition} {o.Settled.Epoch} {VoterLists.Of(o.Settled.Voters.Nodes)} {o.Settled.Voters.Change}";
                 Assert.Equal(told.Outcomes.Select(Text), Assert.IsType<VotersTold>(actual).Outcomes.Select(Text));
                 break;

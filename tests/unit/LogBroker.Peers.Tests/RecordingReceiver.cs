@@ -44,7 +44,7 @@ internal sealed class RecordingReceiver : IPeerReceiver
     /// <summary>Called in each handshake; what it returns refuses the peer.</summary>
     public Func<PeerIdentity, PeerCard, string?>? OnMeet { get; set; }
 
-    public string? Meet(PeerIdentity peer, PeerCard card) => OnMeet?.Invoke(peer, card);
+    public string? OnHandshake(PeerIdentity peer, PeerCard card) => OnMeet?.Invoke(peer, card);
 
     public void Received(PeerIdentity from, PeerMessage message)
     {

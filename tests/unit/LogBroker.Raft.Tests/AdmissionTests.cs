@@ -21,7 +21,7 @@ public sealed class AdmissionTests
         core.Receive(From(B), Message(kind, new Epoch(1_000_001)));
         Assert.Equal(2, core.ImplausibleEpochs);
         Assert.True(core.TakeReady().IsEmpty);
-        core.LeaderHeard(B, new Epoch(int.MaxValue));
+        core.OnLeaderClaim(B, new Epoch(int.MaxValue));
         Assert.Equal(3, core.ImplausibleEpochs);
         Assert.Equal(Epoch.None, core.Epoch);
     }
@@ -57,7 +57,7 @@ public sealed class AdmissionTests
     public void R35_WhoLeadsIsBelievedFromAnyNode()
     {
         RaftCore core = Core(A);
-        core.LeaderHeard(Stranger, new Epoch(5));
+        core.OnLeaderClaim(Stranger, new Epoch(5));
         Assert.Equal((Stranger, new Epoch(5)), (core.Leader, core.Epoch));
     }
 
@@ -66,7 +66,7 @@ public sealed class AdmissionTests
     {
         RaftCore core = Core(A);
         core.Receive(From(A), Message("begin", new Epoch(5)));
-        core.LeaderHeard(A, new Epoch(5));
+        core.OnLeaderClaim(A, new Epoch(5));
         Assert.True(core.TakeReady().IsEmpty);
     }
 
@@ -76,9 +76,9 @@ public sealed class AdmissionTests
         RaftCore core = Core(A);
         core.Receive(From(B), new BeginEpoch(new Epoch(2)));
         core.Receive(From(C), new BeginEpoch(new Epoch(2)));
-        core.LeaderHeard(C, new Epoch(2));
+        core.OnLeaderClaim(C, new Epoch(2));
         core.Receive(From(C), new EndEpoch(new Epoch(2), [A]));
-        Assert.Equal((3L, B, new Epoch(2)), (core.Breaches, core.Leader, core.Epoch));
+        Assert.Equal((3L, B, new Epoch(2)), (core.Violations, core.Leader, core.Epoch));
     }
 
     [Fact]
@@ -90,7 +90,7 @@ public sealed class AdmissionTests
         var at = new LogPosition(new Epoch(1), new Offset(1));
         core.Receive(From(C), new FetchRequest(new Epoch(2), LogPosition.Zero, at, default, 0, true, true));
         core.Receive(From(C), new FetchRequest(new Epoch(2), at, at, default, SeenRound: 5, true, true));
-        Assert.Equal(2, core.Breaches);
+        Assert.Equal(2, core.Violations);
         Assert.All(core.Peers, p => Assert.Null(p.Counted));
     }
 
@@ -165,7 +165,7 @@ public sealed class AdmissionTests
             Assert.True(replica.Core.TakeReady().IsEmpty);
             for (int i = 0; i < 100; i++)
             {
-                replica.Core.Tick(new RaftTick(IsLeaderHeard: true, VotersHeard: 3));
+                replica.Core.Tick(new RaftTick(IsLeaderReachable: true, VotersReachable: 3));
             }
 
             Assert.True(replica.Core.TakeReady().IsEmpty);

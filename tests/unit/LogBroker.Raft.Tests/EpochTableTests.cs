@@ -44,7 +44,7 @@ public sealed class EpochTableTests
                 {
                     List<Item> kept = [.. log.TakeWhile(i => !(i.IsRow && i.Epoch > d) && !(!i.IsRow && i.Offset >= o))];
                     EpochTable table = Table(log);
-                    LogPosition cut = table.CutAt(new Epoch(d), new Offset(o), end);
+                    LogPosition cut = table.TruncationPoint(new Epoch(d), new Offset(o), end);
                     Assert.Equal(kept.Where(i => i.IsRow).Select(i => i.Epoch).DefaultIfEmpty(0).Last(), cut.Epoch.Value);
                     Assert.Equal(kept.Count(i => !i.IsRow), cut.Offset.Value);
                     table.Truncate(cut);

@@ -53,7 +53,7 @@ public sealed class KnownBugTests
         core.Receive(From(B), new BeginEpoch(new Epoch(5)));
         core.Receive(From(B), new VoteRequest(new Epoch(6), LogPosition.Zero, false, true));
         core.Receive(From(B), new EndEpoch(new Epoch(6), [A]));
-        core.LeaderHeard(B, new Epoch(6));
+        core.OnLeaderClaim(B, new Epoch(6));
         Assert.Equal(new Epoch(7), core.Epoch);
         Assert.All(core.TakeReady().Messages, m => Assert.Equal(new Epoch(7), m.Message.Epoch));
         Script.Passes("S10_TruncateKeepsEqualRows");

@@ -33,8 +33,8 @@ public sealed class LogStartTests
         NodeId c = world["C"].Id;
         core.Receive(new RaftSender(c, Replica.DirectoryOf(c, 1)), new FetchRequest(new Epoch(2), at, at, default, 0, true, true));
         Progress peer = core.Peers[1];
-        FetchResult result = core.IsAnswerDue(peer)
-            ? core.Answer(peer, withItems: true)
+        FetchResult result = core.IsResponseDue(peer)
+            ? core.Respond(peer, withItems: true)
             : (FetchResult)core.TakeReady().Messages.Single().Message;
         Assert.Equal(outcome, result.Outcome);
         Assert.Equal(outcome == FetchOutcome.Reset ? new LogPosition(new Epoch(1), new Offset(4)) : default, result.Target);
@@ -57,11 +57,11 @@ public sealed class LogStartTests
         verbs.Do(["stabilize"]);
         RaftCore leader = world["A"].Core;
         Progress follower = leader.Peers[0];
-        Assert.False(leader.IsAnswerDue(follower));
+        Assert.False(leader.IsResponseDue(follower));
         world["A"].Trim(new Offset(2), unlinks: false);
-        Assert.True(leader.IsAnswerDue(follower));
-        Assert.Equal(new Offset(2), leader.Answer(follower, withItems: false).LogStart);
-        Assert.False(leader.IsAnswerDue(follower));
+        Assert.True(leader.IsResponseDue(follower));
+        Assert.Equal(new Offset(2), leader.Respond(follower, withItems: false).LogStart);
+        Assert.False(leader.IsResponseDue(follower));
         Assert.False(leader.IsLogStartKept(new Offset(2)));
 
         verbs.Do(["trim", "B", "3"]); // its own, further than it was told
@@ -72,7 +72,7 @@ public sealed class LogStartTests
         Assert.Equal(Offset.Zero, world["B"].Core.PeersLogStart);
         verbs.Do(["trim", "A", "3"]);
         Assert.True(leader.IsLogStartKept(new Offset(3)));
-        Assert.False(leader.IsAnswerDue(follower));
+        Assert.False(leader.IsResponseDue(follower));
     }
 
     /// <summary>
@@ -118,7 +118,7 @@ public sealed class LogStartTests
             RaftConfig config = world.Config(world["A"].Id, world["A"].Directory, isReadmitted: true);
             var core = new RaftCore(config, recovered);
             core.CountAppended(countsAppended);
-            core.LeaderHeard(b, new Epoch(2));
+            core.OnLeaderClaim(b, new Epoch(2));
             core.HardStatePersisted(core.TakeReady().Persist!.Value);
             Assert.IsType<FetchRequest>(core.TakeReady().Messages.Single().Message);
             var result = new FetchResult(

@@ -45,11 +45,11 @@ internal sealed class LoneVoter
             Core.HardStatePersisted(state);
         }
 
-        if (ready.AppendRow is { } row)
+        if (ready.AppendMarker is { } row)
         {
             Assert.True(_stored?.Epoch >= row.Epoch, "R2: hard state first");
             _rows.Add(row);
-            Core.RowAppended(row);
+            Core.MarkerAppended(row);
             Led.Add(row.Epoch);
         }
 

@@ -14,12 +14,12 @@ public sealed class LoneVoterTests
         voter.Core.Tick();
         RaftReady first = voter.Core.TakeReady();
         Assert.Equal(new HardState(new Epoch(1), LoneVoter.Node, LoneVoter.Directory), first.Persist);
-        Assert.Null(first.AppendRow);
+        Assert.Null(first.AppendMarker);
         Assert.Equal(RaftRole.Candidate, voter.Core.Role);
         Assert.True(voter.Core.TakeReady().IsEmpty);
 
         voter.Core.HardStatePersisted(first.Persist!.Value);
-        Assert.Equal(new EpochRow(new Epoch(1), Offset.Zero), voter.Core.TakeReady().AppendRow);
+        Assert.Equal(new EpochRow(new Epoch(1), Offset.Zero), voter.Core.TakeReady().AppendMarker);
     }
 
     [Fact]

@@ -62,7 +62,7 @@ public sealed class QuorumTests
                     var voter = new Progress(new NodeId(v + 1));
                     long seen = Math.Max(0, (rest % Values) - 1);
                     bool isWiped = rest % Values == 0;
-                    voter.Heard(new FetchRequest(default, default, default, default, isWiped ? Round : seen, !isWiped, false));
+                    voter.OnFetch(new FetchRequest(default, default, default, default, isWiped ? Round : seen, !isWiped, false));
                     progress.Add(voter);
                     echoes.Add(v == voters - 1 ? Round : isWiped ? 0 : seen);
                 }

@@ -128,7 +128,7 @@ public sealed class AppendTimesTests
         var copy = new LogWorld { NowMs = leader.NowMs + KeyedLog.DayMs };
         while (copy.Log.Bounds.Appended < leader.Log.Bounds.Appended)
         {
-            using LogSlice slice = leader.Log.ReadItems(copy.Log.Bounds.Appended, bytesMax: 1).Value;
+            using LogSlice slice = leader.Log.ReadEntries(copy.Log.Bounds.Appended, bytesMax: 1).Value;
             var items = new byte[slice.Length];
             slice.CopyTo(0, items);
             long sinceMs = leader.Log.AppendedMsOf(copy.Log.Bounds.End, timestampMs: 0);
@@ -149,7 +149,7 @@ public sealed class AppendTimesTests
         const int Step = 7;
         for (int at = 0; at < Seconds; at += Step)
         {
-            times.Note(new Offset(at), at * 1_000L, at * 1_000L);
+            times.OnAppended(new Offset(at), at * 1_000L, at * 1_000L);
         }
 
         for (int age = Step; age < Seconds; age = (age * 5 / 4) + 1)

@@ -43,7 +43,7 @@ public sealed class ColdRangeTests
         var asked = new List<(string Path, long At, long Bytes)>();
         world.Disk.WillBeNeeded = (path, at, bytes) => asked.Add((path, at, bytes));
         using LogSlice slice = isFollower
-            ? world.Log.ReadItems(new LogPosition(new Epoch(1), new Offset(4)), 1_000).Value
+            ? world.Log.ReadEntries(new LogPosition(new Epoch(1), new Offset(4)), 1_000).Value
             : world.Log.Read(new Offset(4), new Offset(long.MaxValue), 1_000).Value;
         (string file, long first, long count) = Assert.Single(asked);
         Assert.EndsWith("00000.log", file, StringComparison.Ordinal);

@@ -153,7 +153,7 @@ public sealed class CompactedReplicationTests
     {
         while (batches-- > 0)
         {
-            Result<LogSlice> read = from.Log.ReadItems(to.Log.Bounds.Appended, batches > 1_000 ? 700 : 1);
+            Result<LogSlice> read = from.Log.ReadEntries(to.Log.Bounds.Appended, batches > 1_000 ? 700 : 1);
             Assert.True(read.IsOk, read.Error?.Message);
             using LogSlice slice = read.Value;
             if (slice.Length == 0)
@@ -173,7 +173,7 @@ public sealed class CompactedReplicationTests
         leader.World.Commit();
         follower.World.Commit();
         Assert.Equal(leader.Log.Bounds.Appended, follower.Log.Bounds.Appended);
-        Assert.Equal(leader.Log.Epochs.Rows, follower.Log.Epochs.Rows);
+        Assert.Equal(leader.Log.Epochs.Markers, follower.Log.Epochs.Markers);
         List<KeyedRecord> ours = leader.Check();
         List<KeyedRecord> theirs = follower.Check();
         Assert.Equal(

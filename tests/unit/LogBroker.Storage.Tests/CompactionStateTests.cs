@@ -31,7 +31,7 @@ public sealed class CompactionStateTests
         Assert.Equal((new Epoch(2), new Epoch(2)), (stored.Position.Epoch, stored.Epochs.Last));
         log.Log.Close();
         log.World.Start();
-        Assert.Equal(rows.Rows, log.Log.Epochs.Rows);
+        Assert.Equal(rows.Markers, log.Log.Epochs.Markers);
     }
 
     [Fact]
@@ -45,12 +45,12 @@ public sealed class CompactionStateTests
         log.World.Commit();
         log.Log.Close();
         var batch = new StateBatch();
-        StoredRows.Put(batch, LogWorld.Id, first);
+        StoredEpochs.Put(batch, LogWorld.Id, first);
         log.World.State.Write(batch, sync: true);
         log.World.Start();
         Assert.Null(log.World.Opening.Damage);
         Assert.False(log.World.Opening.Report.StateWasLost);
-        Assert.Equal(rows.Rows, log.Log.Epochs.Rows);
+        Assert.Equal(rows.Markers, log.Log.Epochs.Markers);
     }
 
     /// <summary>
@@ -134,7 +134,7 @@ public sealed class CompactionStateTests
     private static CompactionResult Run(KeyedLog log)
     {
         CompactionPlan plan = log.Log.PlanCompaction(log.World.NowMs, KeptBatches.None)!;
-        return new LogCleaner(log.World.Env, log.MapBytes).Run(plan, CleanerPace.Unbounded)!;
+        return new LogCleaner(log.World.Env, log.MapBytes).Run(plan, CleanerThrottle.Unbounded)!;
     }
 
     private static KeyedLog Filled()
@@ -175,7 +175,7 @@ public sealed class CompactionStateTests
         int segments = log.Log.SegmentCount;
         log.World.NowMs += 1_001;
         log.World.Commit();
-        _ = log.Log.LookAtDirt(log.World.NowMs);
+        _ = log.Log.MeasureDirt(log.World.NowMs);
         Assert.Equal(segments + 1, log.Log.SegmentCount);
     }
 

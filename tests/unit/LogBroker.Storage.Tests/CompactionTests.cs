@@ -70,13 +70,13 @@ public sealed class CompactionTests
         Fill(log, keys: 1, batches: 30);
         log.World.Commit();
         Assert.Null(log.Compact());
-        Assert.Equal(0, log.Log.LookAtDirt(log.World.NowMs).DirtyBytes);
+        Assert.Equal(0, log.Log.MeasureDirt(log.World.NowMs).DirtyBytes);
         log.World.NowMs += 1_001;
-        LogDirt dirt = log.Log.LookAtDirt(log.World.NowMs);
+        LogDirt dirt = log.Log.MeasureDirt(log.World.NowMs);
         Assert.True(dirt.DirtyBytes > 0 && dirt.Ratio == 1 && !dirt.IsDue);
         log.World.NowMs += 60_000;
         int segments = log.Log.SegmentCount;
-        Assert.True(log.Log.LookAtDirt(log.World.NowMs).IsDue);
+        Assert.True(log.Log.MeasureDirt(log.World.NowMs).IsDue);
         Assert.Equal(segments + 1, log.Log.SegmentCount); // the open one was rolled for it
         Assert.NotNull(log.Compact());
         Assert.Single(log.Check());
@@ -87,14 +87,14 @@ public sealed class CompactionTests
     {
         KeyedLog log = Filled(keys: 200, batches: 100, with: KeyedLog.Compacted with { DirtyRatioMin = 0.5 });
         log.World.Commit();
-        LogDirt dirt = log.Log.LookAtDirt(log.World.NowMs);
+        LogDirt dirt = log.Log.MeasureDirt(log.World.NowMs);
         Assert.True(dirt.IsDue && dirt.CleanBytes == 0);
         log.Compact();
-        dirt = log.Log.LookAtDirt(log.World.NowMs);
+        dirt = log.Log.MeasureDirt(log.World.NowMs);
         Assert.True(dirt.DirtyBytes == 0 && dirt.CleanBytes > 0 && !dirt.IsDue);
         log.Roll();
         log.World.Commit();
-        dirt = log.Log.LookAtDirt(log.World.NowMs);
+        dirt = log.Log.MeasureDirt(log.World.NowMs);
         Assert.InRange(dirt.Ratio, 0.001, 0.5);
         Assert.False(dirt.IsDue);
     }
@@ -149,9 +149,9 @@ public sealed class CompactionTests
         log.Compact(); // small segments are merged now, and so are empty batches of two of them
         List<DumpedBatch> dump = log.Dump();
         Assert.InRange(dump.Count(d => d.Batch.IsEmpty), 1, 8);
-        Assert.Equal(rows.Rows, log.Log.Epochs.Rows);
+        Assert.Equal(rows.Markers, log.Log.Epochs.Markers);
         log.World.Restart(LossMode.LoseUnsynced);
-        Assert.Equal(rows.Rows, log.Log.Epochs.Rows);
+        Assert.Equal(rows.Markers, log.Log.Epochs.Markers);
         log.Log.RaiseHighWatermark(log.Log.Bounds.End);
         log.Check();
     }
@@ -244,7 +244,7 @@ public sealed class CompactionTests
         DumpedBatch empty = log.Dump().First(d => d.Batch.IsEmpty && d.Batch.LastOffsetDelta > 2);
         Offset inside = empty.Batch.BaseOffset + 2;
         log.Log.AdvanceLogStart(inside);
-        Assert.Equal(empty.Batch.BaseOffset, log.Log.ItemStartOf(inside));
+        Assert.Equal(empty.Batch.BaseOffset, log.Log.EntryStartOf(inside));
         log.Check();
         log.World.Restart(LossMode.LoseUnsynced);
         log.Log.RaiseHighWatermark(log.Log.Bounds.End);
@@ -268,7 +268,7 @@ public sealed class CompactionTests
         log.World.Row(2);
         log.World.Commit();
         log.World.NowMs += KeyedLog.DayMs + 1;
-        Assert.True(log.Log.LookAtDirt(log.World.NowMs).IsDue);
+        Assert.True(log.Log.MeasureDirt(log.World.NowMs).IsDue);
         Assert.Equal(1, log.Compact()!.RecordsAfter);
         Assert.Equal(2, log.Log.Epochs.Last.Value);
         log.Check();
@@ -290,7 +290,7 @@ public sealed class CompactionTests
         KeyedLog log = Filled(keys: 2, batches: 80);
         log.World.Commit();
         CompactionPlan plan = log.Log.PlanCompaction(log.World.NowMs, KeptBatches.None)!;
-        CompactionResult result = new LogCleaner(log.World.Env, 1 << 16).Run(plan, CleanerPace.Unbounded)!;
+        CompactionResult result = new LogCleaner(log.World.Env, 1 << 16).Run(plan, CleanerThrottle.Unbounded)!;
         log.Log.AdvanceLogStart(new Offset(log.Log.Bounds.End.Value - 5));
         Assert.True(log.Log.FinishCompaction(result));
         log.Check();
@@ -306,7 +306,7 @@ public sealed class CompactionTests
         long total = log.World.Disk.TotalBytes;
         CompactionPlan plan = log.Log.PlanCompaction(log.World.NowMs, KeptBatches.None)!;
         log.World.Disk.TotalBytes -= log.World.Disk.Space("/data").FreeBytes;
-        Assert.Null(new LogCleaner(log.World.Env, 1 << 16).Run(plan, CleanerPace.Unbounded));
+        Assert.Null(new LogCleaner(log.World.Env, 1 << 16).Run(plan, CleanerThrottle.Unbounded));
         log.World.Disk.TotalBytes = total;
         Assert.Null(log.World.Failure.Cause);
         Assert.DoesNotContain(log.World.Disk.AllFiles, f => f.EndsWith(".tmp", StringComparison.Ordinal));
@@ -343,7 +343,7 @@ public sealed class CompactionTests
     {
         KeyedLog log = Filled(keys: 5, batches: 60);
         log.World.Commit();
-        Assert.True(log.Log.LookAtDirt(log.World.NowMs).IsDue);
+        Assert.True(log.Log.MeasureDirt(log.World.NowMs).IsDue);
         log.Log.Reset(new LogPosition(new Epoch(2), log.Log.Bounds.End));
         Assert.Null(log.CompactUnflushed());
         Assert.Null(log.World.Failure.Cause);
@@ -396,11 +396,11 @@ public sealed class CompactionTests
         log.World.Commit();
         using var stop = new CancellationTokenSource();
         stop.Cancel();
-        var pace = new CleanerPace(TimeProvider.System, bytesPerSecond: 1, stop.Token);
+        var pace = new CleanerThrottle(TimeProvider.System, bytesPerSecond: 1, stop.Token);
         Assert.Null(new LogCleaner(log.World.Env, 1 << 16).Run(log.Log.PlanCompaction(log.World.NowMs, KeptBatches.None)!, pace));
         CompactionPlan plan = log.Log.PlanCompaction(log.World.NowMs, KeptBatches.None)!;
         log.Log.Close();
-        Assert.Null(new LogCleaner(log.World.Env, 1 << 16).Run(plan, CleanerPace.Unbounded));
+        Assert.Null(new LogCleaner(log.World.Env, 1 << 16).Run(plan, CleanerThrottle.Unbounded));
         Assert.DoesNotContain(log.World.Disk.AllFiles, f => f.EndsWith(".tmp", StringComparison.Ordinal));
         log.World.Restart(LossMode.KeepAll);
         log.Log.RaiseHighWatermark(log.Log.Bounds.End);

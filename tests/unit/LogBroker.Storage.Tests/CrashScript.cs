@@ -105,7 +105,7 @@ internal sealed class CrashScript : IFlushListener
     public void Produce(int groups)
     {
         _epoch = Math.Max(_epoch, Log!.Epochs.Last.Value) + 1;
-        Assert.Null(Log.AppendRow(new Epoch(_epoch), 1_000, TestLists.Of(_epoch)));
+        Assert.Null(Log.AppendMarker(new Epoch(_epoch), 1_000, TestLists.Of(_epoch)));
         for (int i = 0; i < groups; i++)
         {
             var group = new List<Memory<byte>>();
@@ -128,7 +128,7 @@ internal sealed class CrashScript : IFlushListener
     public void Flush()
     {
         _flushes!.Request(Log!);
-        _ = _flushes.RunTurn();
+        _ = _flushes.RunFlush();
     }
 
     public List<(long Offset, int Epoch, byte[] Value)> ReadAll()

@@ -26,7 +26,7 @@ public sealed class DiskFailureTests
         Assert.NotNull(world.Failure.Cause);
         Assert.Equal(1, world.FlushesSeen);
         world.Flushes.Request(world.Log);
-        Assert.Equal(0, world.Flushes.RunTurn());
+        Assert.Equal(0, world.Flushes.RunFlush());
         Assert.Equal(1, asked);
         Assert.Equal((1, 1), (world.FlushesSeen, world.Log.Bounds.Flushed.Value));
     }

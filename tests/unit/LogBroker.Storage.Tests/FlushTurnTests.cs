@@ -14,13 +14,13 @@ public sealed class FlushTurnTests
         world.Append(TestBatches.Of(1));
         world.Flushes.Request(world.Log);
         world.Log.Dispose();
-        Assert.Equal(0, world.Flushes.RunTurn());
+        Assert.Equal(0, world.Flushes.RunFlush());
         Assert.Null(world.Failure.Cause);
 
         FlushQueue flushes = world.Flushes;
         LogOpening again = PartitionLog.Open(world.Env, LogWorld.Id, LogWorld.Directory, world.Config, new LogOpenOptions(world.NowMs));
         flushes.Request(again.Log!);
-        Assert.Equal(1, flushes.RunTurn());
+        Assert.Equal(1, flushes.RunFlush());
     }
 
     [Theory]
@@ -28,7 +28,7 @@ public sealed class FlushTurnTests
     [InlineData(3)]
     public void ACrewRunsAsOftenAsAskedAndNoMore(int threads)
     {
-        using var crew = new SyncCrew(threads);
+        using var crew = new FsyncPool(threads);
         foreach (int count in (int[])[0, 1, 0, 2, 7, 0, 3])
         {
             int ran = 0;

@@ -26,7 +26,7 @@ public sealed class FullDiskTests : IDisposable
         var id = new PartitionId(new TopicId(Guid.NewGuid()), 0);
         var config = new TopicConfig { SegmentBytesMax = 1 << 20, RetentionBytes = 3 << 20 };
         PartitionLog log = PartitionLog.Open(env, id, _root, config, new LogOpenOptions(1)).Log!;
-        Assert.Null(log.AppendRow(new Epoch(1), 1));
+        Assert.Null(log.AppendMarker(new Epoch(1), 1));
         long accepted = 0;
         int serial = 0;
         AppendOutcome outcome;
@@ -74,7 +74,7 @@ public sealed class FullDiskTests : IDisposable
         using var turn = new FlushQueue(env, withThread: false);
         log.FlushListener = new Completes();
         turn.Request(log);
-        Assert.Equal(1, turn.RunTurn());
+        Assert.Equal(1, turn.RunFlush());
         log.RaiseHighWatermark(log.Bounds.Flushed);
     }
 

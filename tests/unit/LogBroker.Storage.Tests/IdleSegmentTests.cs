@@ -133,7 +133,7 @@ public sealed class IdleSegmentTests
     {
         Assert.Equal(position, world.Log.Bounds.Appended);
         Assert.Equal(position, world.Log.Bounds.Durable);
-        Assert.Equal(rows, world.Log.Epochs.Rows.Count(r => r.Start == position.Offset && r.Epoch.Value > 1));
+        Assert.Equal(rows, world.Log.Epochs.Markers.Count(r => r.Start == position.Offset && r.Epoch.Value > 1));
     }
 
     private static void GoOn(LogWorld world, int epoch)

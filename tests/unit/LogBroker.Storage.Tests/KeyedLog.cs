@@ -76,7 +76,7 @@ internal sealed class KeyedLog
             return null;
         }
 
-        CompactionResult? result = new LogCleaner(World.Env, MapBytes).Run(plan, CleanerPace.Unbounded);
+        CompactionResult? result = new LogCleaner(World.Env, MapBytes).Run(plan, CleanerThrottle.Unbounded);
         return result is not null && Log.FinishCompaction(result) ? result : null;
     }
 

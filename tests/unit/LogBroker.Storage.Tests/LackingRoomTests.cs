@@ -93,7 +93,7 @@ public sealed class LackingRoomTests
         Assert.True(guard.IsFull);
         disk.TotalBytes = 2 << 20;
         Assert.False(guard.IsFull);
-        guard.NoteFull(); // the file system said no though it shows room: a quota
+        guard.OnFull(); // the file system said no though it shows room: a quota
         Assert.True(guard.IsFull);
         disk.TotalBytes = 4 << 20;
         Assert.False(guard.IsFull);

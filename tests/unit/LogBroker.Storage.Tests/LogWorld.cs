@@ -75,7 +75,7 @@ internal sealed class LogWorld : IFlushListener
         Start();
     }
 
-    public void Row(int epoch, VoterLists? lists = null) => Assert.Null(Log.AppendRow(new Epoch(epoch), NowMs, lists));
+    public void Row(int epoch, VoterLists? lists = null) => Assert.Null(Log.AppendMarker(new Epoch(epoch), NowMs, lists));
 
     /// <summary>Appends batches as one group; the base offset.</summary>
     public Offset Append(params byte[][] batches)
@@ -92,7 +92,7 @@ internal sealed class LogWorld : IFlushListener
     public void Flush()
     {
         Flushes.Request(Log);
-        _ = Flushes.RunTurn();
+        _ = Flushes.RunFlush();
     }
 
     /// <summary>Flushes, and takes everything flushed for committed.</summary>

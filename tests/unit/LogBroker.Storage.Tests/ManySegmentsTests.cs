@@ -27,7 +27,7 @@ public sealed class ManySegmentsTests : IDisposable, IFlushListener
     {
         LogEnvironment env = Environment();
         PartitionLog log = Open(env);
-        Assert.Null(log.AppendRow(new Epoch(1), 1));
+        Assert.Null(log.AppendMarker(new Epoch(1), 1));
         Fill(env, log, Segments);
         long end = log.Bounds.End.Value;
         Task<int>[] readers = [.. Enumerable.Range(0, 4).Select(seed => Task.Run(() => ReadAnywhere(log, end, new Random(seed))))];
@@ -71,7 +71,7 @@ public sealed class ManySegmentsTests : IDisposable, IFlushListener
 
         using var flushes = new FlushQueue(env, withThread: false);
         flushes.Request(log);
-        _ = flushes.RunTurn();
+        _ = flushes.RunFlush();
         log.RaiseHighWatermark(log.Bounds.Flushed);
     }
 

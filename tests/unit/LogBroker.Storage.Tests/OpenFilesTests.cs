@@ -130,7 +130,7 @@ public sealed class OpenFilesTests
         world.Disk.Fault = (operation, path) => operation == "open" && path.EndsWith(".log", StringComparison.Ordinal)
             ? new DiskBusyException(operation, path, 24, "too many open files") : null;
         world.Restart(LossMode.KeepAll);
-        Assert.True(world.Opening.Damage is { IsForRoom: true }, world.Opening.Damage?.ToString());
+        Assert.True(world.Opening.Damage is { IsTransient: true }, world.Opening.Damage?.ToString());
         Assert.Contains("too many open files", world.Opening.Damage?.Reason, StringComparison.Ordinal);
         world.Disk.Fault = null;
         world.Start();

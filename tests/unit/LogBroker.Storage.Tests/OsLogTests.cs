@@ -26,7 +26,7 @@ public sealed class OsLogTests : IDisposable, IFlushListener
     {
         using var flushes = new FlushQueue(_env, withThread: true);
         PartitionLog log = Open(new TopicConfig { SegmentBytesMax = 128 * 1024 });
-        Assert.Null(log.AppendRow(new Epoch(1), 1));
+        Assert.Null(log.AppendMarker(new Epoch(1), 1));
         Task<long>[] readers = [.. Enumerable.Range(0, 2).Select(_ => Task.Run(() => ReadUntil(log, 4_000)))];
         for (int i = 0; i < 400; i++)
         {
@@ -60,7 +60,7 @@ public sealed class OsLogTests : IDisposable, IFlushListener
     public void A_closed_segment_takes_only_its_bytes_and_an_open_one_is_sparse()
     {
         PartitionLog log = Open(new TopicConfig { SegmentBytesMax = 1 << 20 });
-        Assert.Null(log.AppendRow(new Epoch(1), 1));
+        Assert.Null(log.AppendMarker(new Epoch(1), 1));
         Assert.Null(log.Append([TestBatches.Of(1, 1_000)], new Epoch(1), 1).Error);
         string path = _root + "/00000000000000000000.log";
         Assert.Equal(1 << 20, new FileInfo(path).Length);
@@ -73,7 +73,7 @@ public sealed class OsLogTests : IDisposable, IFlushListener
     public void A_segment_larger_than_its_room_is_read_whole()
     {
         PartitionLog log = Open(new TopicConfig { SegmentBytesMax = 64 * 1024 });
-        Assert.Null(log.AppendRow(new Epoch(1), 1));
+        Assert.Null(log.AppendMarker(new Epoch(1), 1));
         Assert.Null(log.Append([TestBatches.Of(300, 1_000)], new Epoch(1), 1).Error);
         Commit(log);
         using LogSlice slice = log.Read(Offset.Zero, new Offset(1_000), 10).Value;
@@ -85,7 +85,7 @@ public sealed class OsLogTests : IDisposable, IFlushListener
     public void A_group_of_large_batches_goes_out_in_one_gather_write()
     {
         PartitionLog log = Open(new TopicConfig());
-        Assert.Null(log.AppendRow(new Epoch(1), 1));
+        Assert.Null(log.AppendMarker(new Epoch(1), 1));
         Memory<byte>[] group = [.. Enumerable.Range(0, 30).Select(i => (Memory<byte>)TestBatches.Of(20, 1_000, fill: i))];
         Assert.Equal(30, log.Append(group, new Epoch(1), 1).Count);
         Commit(log);
@@ -97,7 +97,7 @@ public sealed class OsLogTests : IDisposable, IFlushListener
     public void No_allocation_per_record_on_append_and_read()
     {
         PartitionLog log = Open(new TopicConfig());
-        Assert.Null(log.AppendRow(new Epoch(1), 1));
+        Assert.Null(log.AppendMarker(new Epoch(1), 1));
 
         // The least of three: code that is not optimized yet allocates what optimized code keeps on the stack.
         long few = Enumerable.Range(0, 3).Min(_ => AllocatedBy(log, recordsPerBatch: 100));
@@ -111,11 +111,11 @@ public sealed class OsLogTests : IDisposable, IFlushListener
     public void A_flush_allocates_no_more_after_a_thousand_epochs()
     {
         PartitionLog log = Open(new TopicConfig());
-        Assert.Null(log.AppendRow(new Epoch(1), 1));
+        Assert.Null(log.AppendMarker(new Epoch(1), 1));
         long young = Enumerable.Range(0, 3).Min(_ => AllocatedByFlush(log));
         for (int epoch = 2; epoch <= 1_000; epoch++)
         {
-            Assert.Null(log.AppendRow(new Epoch(epoch), 1));
+            Assert.Null(log.AppendMarker(new Epoch(epoch), 1));
         }
 
         Assert.InRange(Enumerable.Range(0, 3).Min(_ => AllocatedByFlush(log)), 0, young + 1_000);
@@ -137,7 +137,7 @@ public sealed class OsLogTests : IDisposable, IFlushListener
         listener.SetMeasurementEventCallback<double>((_, _, _, _) => syncs++);
         listener.Start();
         PartitionLog log = Open(new TopicConfig());
-        Assert.Null(log.AppendRow(new Epoch(1), 1));
+        Assert.Null(log.AppendMarker(new Epoch(1), 1));
         Commit(log);
         Assert.Null(log.Append([TestBatches.Of(1)], new Epoch(1), 1).Error);
         Commit(log);
@@ -191,7 +191,7 @@ public sealed class OsLogTests : IDisposable, IFlushListener
     {
         using var turn = new FlushQueue(_env, withThread: false);
         turn.Request(log);
-        Assert.Equal(1, turn.RunTurn());
+        Assert.Equal(1, turn.RunFlush());
         Complete(log, _marks.Take());
     }
 

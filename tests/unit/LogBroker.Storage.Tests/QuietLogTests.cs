@@ -115,9 +115,9 @@ public sealed class QuietLogTests
     /// <summary>As the broker does it: what was closed is flushed before it counts.</summary>
     private static LogDirt LookAndFlush(KeyedLog log)
     {
-        _ = log.Log.LookAtDirt(log.World.NowMs);
+        _ = log.Log.MeasureDirt(log.World.NowMs);
         log.World.Commit();
-        return log.Log.LookAtDirt(log.World.NowMs);
+        return log.Log.MeasureDirt(log.World.NowMs);
     }
 
     private static string[] Left(KeyedLog log) => [.. log.ReadAll().Select(r => $"{r.Key}={r.Value}")];

@@ -80,7 +80,7 @@ public sealed class RaceTests
         Assert.Equal((0, 0), (world.FlushesSeen, world.Log.Bounds.Flushed.Value));
         Assert.Null(world.Failure.Cause);
         world.Disk.Fault = null;
-        Assert.Equal(1, world.Flushes.RunTurn());
+        Assert.Equal(1, world.Flushes.RunFlush());
         Assert.Equal((1, 2), (world.FlushesSeen, world.Log.Bounds.Flushed.Value));
         world.Restart(LossMode.LoseUnsynced);
         Assert.Equal(2, world.Log.Bounds.End.Value);
@@ -138,7 +138,7 @@ public sealed class RaceTests
     {
         LogWorld world = Rolled(new CallingClock());
         world.Log.Dispose();
-        Result<LogSlice> read = await Task.Run(() => world.Log.ReadItems(LogPosition.Zero, 500), TestContext.Current.CancellationToken)
+        Result<LogSlice> read = await Task.Run(() => world.Log.ReadEntries(LogPosition.Zero, 500), TestContext.Current.CancellationToken)
             .WaitAsync(TimeSpan.FromSeconds(10), TestContext.Current.CancellationToken);
         Assert.Equal(0, read.Value.Length);
     }

@@ -26,7 +26,7 @@ public abstract class ReadPathContractTests : IDisposable, IFlushListener
         _env.Mappings.SetLimit(new MappingLimit(mappingsMax, "a test"));
         _log = PartitionLog.Open(_env, LogWorld.Id, _root, new TopicConfig { SegmentBytesMax = SegmentBytes }, new LogOpenOptions(1)).Log!;
         _log.FlushListener = this;
-        Assert.Null(_log.AppendRow(new Epoch(1), 1));
+        Assert.Null(_log.AppendMarker(new Epoch(1), 1));
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
         _sender.Connect(listener.LocalEndpoint);
@@ -44,7 +44,7 @@ public abstract class ReadPathContractTests : IDisposable, IFlushListener
     [InlineData(1, 2 * SegmentBytes)]
     public void Copying_sending_and_reading_in_place_give_the_appended_bytes(int batches, int valueBytes)
     {
-        _log.ReadItems(LogPosition.Zero, 1).Value.Dispose(); // mapped before the appends, which may outgrow the mapping
+        _log.ReadEntries(LogPosition.Zero, 1).Value.Dispose(); // mapped before the appends, which may outgrow the mapping
         byte[] appended = Commit(batches, valueBytes);
         for (int pass = 0; pass < 2; pass++)
         {
@@ -94,7 +94,7 @@ public abstract class ReadPathContractTests : IDisposable, IFlushListener
     {
         byte[] committed = Commit(1, 10_000);
         byte[] truncated = Append(3, 100_000);
-        using LogSlice old = _log.ReadItems(new LogPosition(new Epoch(1), new Offset(1)), SegmentBytes).Value;
+        using LogSlice old = _log.ReadEntries(new LogPosition(new Epoch(1), new Offset(1)), SegmentBytes).Value;
         if (!isHeld)
         {
             old.Dispose();
@@ -203,7 +203,7 @@ public abstract class ReadPathContractTests : IDisposable, IFlushListener
         byte[] appended = Append(count, valueBytes);
         using var flushes = new FlushQueue(_env, withThread: false);
         flushes.Request(_log);
-        _ = flushes.RunTurn();
+        _ = flushes.RunFlush();
         _log.RaiseHighWatermark(_log.Bounds.Flushed);
         return appended;
     }

@@ -13,7 +13,7 @@ public sealed class ReplicationTests
         var follower = new LogWorld(new TopicConfig { SegmentBytesMax = 1_500, IndexIntervalBytes = 100 });
         CopyAll(leader, follower, bytesMax: 900);
         Assert.Equal(leader.Log.Bounds.Appended, follower.Log.Bounds.Appended);
-        Assert.Equal(leader.Log.Epochs.Rows, follower.Log.Epochs.Rows);
+        Assert.Equal(leader.Log.Epochs.Markers, follower.Log.Epochs.Markers);
         TestLists.Check(follower.Log);
         Assert.NotEqual(leader.Log.SegmentCount, follower.Log.SegmentCount);
         leader.Commit();
@@ -21,7 +21,7 @@ public sealed class ReplicationTests
         Assert.Equal(leader.ReadAll(), follower.ReadAll(), new RecordComparer());
         follower.Restart(LossMode.LoseUnsynced);
         Assert.Equal(leader.Log.Bounds.Appended, follower.Log.Bounds.Appended);
-        Assert.Equal(leader.Log.Epochs.Rows, follower.Log.Epochs.Rows);
+        Assert.Equal(leader.Log.Epochs.Markers, follower.Log.Epochs.Markers);
     }
 
     [Fact]
@@ -42,7 +42,7 @@ public sealed class ReplicationTests
         Assert.Equal(ErrorCode.CorruptBatch, outcome.Error!.Code);
         Assert.Equal(new LogPosition(new Epoch(3), new Offset(6)), outcome.Position);
         Assert.Equal(new LogPosition(new Epoch(3), new Offset(6)), world.Log.Bounds.Appended);
-        Assert.Equal([new EpochRow(new Epoch(1), Offset.Zero), new EpochRow(new Epoch(3), new Offset(3))], world.Log.Epochs.Rows);
+        Assert.Equal([new EpochRow(new Epoch(1), Offset.Zero), new EpochRow(new Epoch(3), new Offset(3))], world.Log.Epochs.Markers);
     }
 
     [Fact]
@@ -94,7 +94,7 @@ public sealed class ReplicationTests
         for (int turn = 0; follower.Log.Bounds.Appended < leader.Log.Bounds.Appended; turn++)
         {
             Assert.True(turn < 1_000);
-            using LogSlice slice = leader.Log.ReadItems(follower.Log.Bounds.Appended, bytesMax).Value;
+            using LogSlice slice = leader.Log.ReadEntries(follower.Log.Bounds.Appended, bytesMax).Value;
             Assert.True(slice.Length > 0, $"nothing behind {follower.Log.Bounds.Appended}");
             var items = new byte[slice.Length];
             slice.CopyTo(0, items);

@@ -14,7 +14,7 @@ internal static class TestLists
     };
 
     /// <summary>Every row of a log has the lists of its epoch.</summary>
-    public static void Check(PartitionLog log) => Assert.All(log.Epochs.Rows, row => Assert.Equal(Of(row.Epoch.Value), row.Lists));
+    public static void Check(PartitionLog log) => Assert.All(log.Epochs.Markers, row => Assert.Equal(Of(row.Epoch.Value), row.Lists));
 
     private static NodeId[] Nodes(int first, int count) => [.. Enumerable.Range(first, count).Select(n => new NodeId(n))];
 }

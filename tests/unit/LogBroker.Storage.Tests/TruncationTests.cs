@@ -26,7 +26,7 @@ public sealed class TruncationTests
         world.Flush();
         world.Log.Truncate(Epoch.None, Offset.Zero);
         Assert.Equal(LogPosition.Zero, world.Log.Bounds.Appended);
-        Assert.True(world.Log.Epochs.Rows.IsEmpty);
+        Assert.True(world.Log.Epochs.Markers.IsEmpty);
         world.Restart(LossMode.KeepAll);
         Assert.Equal(LogPosition.Zero, world.Log.Bounds.Appended);
     }
@@ -108,7 +108,7 @@ public sealed class TruncationTests
         FlushMark? late = null;
         world.Log.FlushListener = new Catch(m => late = m);
         world.Flushes.Request(world.Log);
-        world.Flushes.RunTurn();
+        world.Flushes.RunFlush();
         world.Log.Truncate(new Epoch(1), Offset.Zero);
         world.Row(2);
         Assert.False(world.Log.CompleteFlush(late!.Value));
@@ -163,7 +163,7 @@ public sealed class TruncationTests
         world.Commit();
         world.Restart(LossMode.LoseUnsynced);
         Assert.Equal(new LogPosition(new Epoch(5), new Offset(102)), world.Log.Bounds.Appended);
-        Assert.Equal(new EpochRow(new Epoch(4), new Offset(100)), world.Log.Epochs.Rows[0]);
+        Assert.Equal(new EpochRow(new Epoch(4), new Offset(100)), world.Log.Epochs.Markers[0]);
     }
 
     [Fact]

@@ -26,7 +26,7 @@ public sealed class VoterListsTests
     public void A_start_finds_the_lists_in_the_checkpoint_or_in_the_files(Loss loss)
     {
         LogWorld world = Moved();
-        EpochRow[] rows = [.. world.Log.Epochs.Rows];
+        EpochRow[] rows = [.. world.Log.Epochs.Markers];
         long bytes = world.Log.SizeBytes;
         if (loss != Loss.OrderlyEnd)
         {
@@ -43,7 +43,7 @@ public sealed class VoterListsTests
         }
 
         world.Restart(LossMode.KeepAll);
-        Assert.Equal(rows, world.Log.Epochs.Rows);
+        Assert.Equal(rows, world.Log.Epochs.Markers);
         (long least, long most) = loss switch { Loss.Nothing => (0L, 0L), Loss.OrderlyEnd => (1L, 4096L), _ => (bytes, bytes) };
         Assert.InRange(world.Opening.Report.ScannedBytes, least, most);
     }
@@ -67,11 +67,11 @@ public sealed class VoterListsTests
         world.Commit();
         world.Log.AdvanceLogStart(world.Log.Bounds.End);
         EpochRow[] rows = [.. ((int[])[3, 4]).Select(e => new EpochRow(new Epoch(e), world.Log.Bounds.End) { Lists = TestLists.Of(e) })];
-        Assert.Equal(rows, world.Log.Epochs.Rows);
+        Assert.Equal(rows, world.Log.Epochs.Markers);
         Assert.Equal(rows.Sum(r => r.Length), world.Log.SizeBytes);
         world.State.Wipe();
         world.Restart(LossMode.LoseUnsynced);
-        Assert.Equal(rows, world.Log.Epochs.Rows);
+        Assert.Equal(rows, world.Log.Epochs.Markers);
         RequireSound(world);
     }
 
@@ -107,11 +107,11 @@ public sealed class VoterListsTests
             log.Roll();
         }
 
-        EpochRow[] rows = [.. log.Log.Epochs.Rows];
+        EpochRow[] rows = [.. log.Log.Epochs.Markers];
         Assert.NotNull(log.Compact());
         log.World.State.Wipe();
         log.Restart(LossMode.LoseUnsynced);
-        Assert.Equal(rows, log.Log.Epochs.Rows);
+        Assert.Equal(rows, log.Log.Epochs.Markers);
         log.RequireSameTable();
         log.RequireNoDamage();
     }
@@ -129,7 +129,7 @@ public sealed class VoterListsTests
         Fill(world, batches: 1);
         world.Log.Close();
         world.Restart(LossMode.LoseUnsynced);
-        Assert.Equal([new EpochRow(LeadersStart.Epoch, LeadersStart.Offset)], world.Log.Epochs.Rows);
+        Assert.Equal([new EpochRow(LeadersStart.Epoch, LeadersStart.Offset)], world.Log.Epochs.Markers);
     }
 
     /// <summary>An empty log at the old start would believe in the voters of the forming, and could elect one of them.</summary>
@@ -169,14 +169,14 @@ public sealed class VoterListsTests
     public void A_damaged_list_is_found_and_the_intact_front_keeps_the_lists_of_the_log_start()
     {
         LogWorld world = Moved();
-        Offset start = world.Log.Epochs.Rows.Single(r => r.Epoch.Value == 7).Start + 1;
+        Offset start = world.Log.Epochs.Markers.Single(r => r.Epoch.Value == 7).Start + 1;
         world.Log.AdvanceLogStart(start);
         world.Log.Dispose();
         string first = world.Disk.AllFiles.First(f => f.EndsWith(".log", StringComparison.Ordinal));
         world.Disk.Corrupt(first, b => b[EpochRow.Bytes + 12] ^= 1);
         Assert.Contains(Findings(world), f => f is { Severity: VerifySeverity.Damage, Position: 0 } && f.File == first);
         PartitionLog healed = PartitionLog.OpenDamaged(world.Env, LogWorld.Id, LogWorld.Directory, world.Config, new(world.NowMs)).Log!;
-        Assert.Equal([new EpochRow(new Epoch(7), start) { Lists = TestLists.Of(7) }], healed.Epochs.Rows);
+        Assert.Equal([new EpochRow(new Epoch(7), start) { Lists = TestLists.Of(7) }], healed.Epochs.Markers);
     }
 
     [Fact]
@@ -206,7 +206,7 @@ public sealed class VoterListsTests
         };
         world.Restart(LossMode.KeepAll);
         world.Row(2);
-        Assert.Equal(ErrorCode.DiskFull, world.Log.AppendRow(new Epoch(3), world.NowMs, TestLists.Of(3))?.Code);
+        Assert.Equal(ErrorCode.DiskFull, world.Log.AppendMarker(new Epoch(3), world.NowMs, TestLists.Of(3))?.Code);
         Assert.Equal(EpochRow.Bytes, world.Log.SizeBytes);
         isFull = false;
         world.Row(3, TestLists.Of(3));

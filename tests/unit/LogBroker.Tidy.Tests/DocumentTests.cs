@@ -71,7 +71,8 @@ public sealed partial class DocumentTests
         string solution = Repository.Read("LogBroker.sln").Replace('\\', '/');
         Assert.All(
             Repository.Files.Where(
-                f => f.EndsWith(".csproj", StringComparison.Ordinal) && !f.StartsWith("tests/integration/aot-smoke/", StringComparison.Ordinal)
+                f => f.EndsWith(".csproj", StringComparison.Ordinal)
+                    && !f.StartsWith("tests/integration/aot-smoke/", StringComparison.Ordinal)
                     && !f.StartsWith("tests/integration/aspire/", StringComparison.Ordinal)),
             project => Assert.Contains(project, solution, StringComparison.Ordinal));
     }

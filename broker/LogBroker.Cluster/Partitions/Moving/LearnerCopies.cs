@@ -10,19 +10,19 @@ namespace LogBroker.Cluster;
 internal sealed class LearnerCopies(ReplicaContext replica)
 {
     /// <summary>Limits a response to a fraction of a second's bytes, so that many learners get one within an election timeout.</summary>
-    private const int AnswersPerSecondMin = 40;
+    private const int ResponsesPerSecondMin = 40;
 
     /// <summary>A learner that makes no progress for this long stops blocking other partitions.</summary>
     private const int StalledMs = 10_000;
 
     private readonly Dictionary<NodeId, Copy> _copies = [];
     private IReadOnlyList<NodeId> _wanted = [];
-    private CopyTurn? _turn;
+    private CopySlot? _slot;
     private (ByteRate Sent, ByteRate Written)? _rates; // while it has a copy slot
     private long _sentBytes;
 
     /// <summary>True while this partition is copied.</summary>
-    public bool HasTurn => _turn is { IsGranted: true };
+    public bool HasSlot => _slot is { IsGranted: true };
 
     /// <summary>True when a learner waits for the throttle; cleared when the learners are next served.</summary>
     public bool IsThrottled { get; set; }
@@ -49,38 +49,38 @@ internal sealed class LearnerCopies(ReplicaContext replica)
     public bool IsStalled(NodeId node) => _copies.TryGetValue(node, out Copy? copy) && copy.IsStalled;
 
     /// <summary>Requests a copy slot while a target learner is reachable and far behind, and releases it otherwise.</summary>
-    public void Look(IReadOnlyList<NodeId> wanted, long change, long nowMs)
+    public void Update(IReadOnlyList<NodeId> wanted, long change, long nowMs)
     {
         _wanted = wanted;
-        bool wantsTurn = false;
+        bool wantsSlot = false;
         for (int i = 0; i < wanted.Count; i++)
         {
-            if (replica.Core.FindPeer(wanted[i]) is { HasFetched: true } learner && replica.Env.Peers.IsHeard(learner.Voter))
+            if (replica.Core.FindPeer(wanted[i]) is { HasFetched: true } learner && replica.Env.Peers.IsReachable(learner.Voter))
             {
                 Copy copy = CopyOf(learner.Voter);
                 copy.Look(learner, isServed: _rates is not null && !OwesThrottle(copy, nowMs), nowMs);
-                wantsTurn |= !learner.IsNear && !copy.IsStalled;
+                wantsSlot |= !learner.IsNear && !copy.IsStalled;
             }
         }
 
-        if (!wantsTurn || _turn?.Change != change)
+        if (!wantsSlot || _slot?.Change != change)
         {
-            GiveTurnBack();
+            ReleaseSlot();
         }
 
-        if (wantsTurn && _turn is null && !replica.IsMetadata)
+        if (wantsSlot && _slot is null && !replica.IsMetadata)
         {
-            _turn = new CopyTurn(change, replica.Number, replica.Turns.Schedule);
-            replica.Env.Learners.Turns.Add(_turn);
+            _slot = new CopySlot(change, replica.Number, replica.Turns.Schedule);
+            replica.Env.Learners.Slots.Add(_slot);
         }
 
-        Measure(HasTurn || (wantsTurn && replica.IsMetadata), nowMs);
+        Measure(HasSlot || (wantsSlot && replica.IsMetadata), nowMs);
     }
 
     /// <summary>Resets the state, because no learner is needed or this replica does not lead.</summary>
-    public void Rest()
+    public void Reset()
     {
-        GiveTurnBack();
+        ReleaseSlot();
         _copies.Clear();
         _wanted = [];
         _rates = null;
@@ -96,7 +96,7 @@ internal sealed class LearnerCopies(ReplicaContext replica)
 
         // A learner outside the target is left over from a reassignment, or belongs to one that this node has not read yet.
         bool isServed = _wanted.Contains(peer.Voter)
-            ? HasTurn || peer.IsNear || IsStalled(peer.Voter)
+            ? HasSlot || peer.IsNear || IsStalled(peer.Voter)
             : peer.MadeFor <= replica.Core.Lists.Change;
         long rate = replica.Env.MoveBytesPerSecond();
         if (!isServed || rate == 0)
@@ -110,7 +110,7 @@ internal sealed class LearnerCopies(ReplicaContext replica)
         copy.Ticket ??= throttle.Charge(0, rate, nowMs);
         if (throttle.IsPaid(copy.Ticket.Value, rate, nowMs))
         {
-            return (int)Math.Clamp(rate / AnswersPerSecondMin, 1, bytesMax);
+            return (int)Math.Clamp(rate / ResponsesPerSecondMin, 1, bytesMax);
         }
 
         IsThrottled = true;
@@ -119,7 +119,7 @@ internal sealed class LearnerCopies(ReplicaContext replica)
     }
 
     /// <summary>Records bytes of entries sent to a peer.</summary>
-    public void NoteSent(Progress peer, int bytes)
+    public void OnSent(Progress peer, int bytes)
     {
         if (peer.IsVoter)
         {
@@ -142,18 +142,18 @@ internal sealed class LearnerCopies(ReplicaContext replica)
         _rates = isCopying ? _rates ?? (new ByteRate(_sentBytes, nowMs), new ByteRate(replica.AppendedBytes, nowMs)) : null;
         _rates?.Sent.Sample(_sentBytes, nowMs);
         _rates?.Written.Sample(replica.AppendedBytes, nowMs);
-        if (_turn is not null)
+        if (_slot is not null)
         {
-            _turn.WrittenBytesPerSecond = WrittenBytesPerSecond;
+            _slot.WrittenBytesPerSecond = WrittenBytesPerSecond;
         }
     }
 
-    private void GiveTurnBack()
+    private void ReleaseSlot()
     {
-        if (_turn is { } turn)
+        if (_slot is { } slot)
         {
-            _turn = null;
-            replica.Env.Learners.Turns.Remove(turn);
+            _slot = null;
+            replica.Env.Learners.Slots.Remove(slot);
         }
     }
 

@@ -14,7 +14,7 @@ internal sealed class LearnerPace(ReplicaContext replica)
     public bool IsWaiting { get; private set; }
 
     /// <summary>Records bytes of entries received from the leader.</summary>
-    public void NoteTaken(int bytes)
+    public void OnReceived(int bytes)
     {
         long rate = Rate();
         if (rate > 0)
@@ -25,7 +25,7 @@ internal sealed class LearnerPace(ReplicaContext replica)
     }
 
     /// <summary>Ends the wait when the throttle allows.</summary>
-    public void Look()
+    public void Update()
     {
         if (IsWaiting)
         {
@@ -41,7 +41,7 @@ internal sealed class LearnerPace(ReplicaContext replica)
     private long Rate()
     {
         RaftCore core = replica.Core;
-        if (replica.Topic.WishOf(replica.Index) is null || replica.IsMetadata)
+        if (replica.Topic.TargetOf(replica.Index) is null || replica.IsMetadata)
         {
             return 0;
         }

@@ -10,5 +10,5 @@ internal sealed class LearnerTraffic
     public MoveThrottle Fetched { get; } = new();
 
     /// <summary>The copy slots of the partitions that this node leads.</summary>
-    public CopyTurns Turns { get; } = new();
+    public CopySlots Slots { get; } = new();
 }

@@ -53,10 +53,10 @@ internal sealed class MoveReport(ReplicaContext replica, LearnerCopies copies)
     public void Clear() => _shown = null;
 
     /// <summary>Publishes a cause, and the node that it is about, if any.</summary>
-    public void Show(MoveCause cause, NodeId node, VoterWish wish, long nowMs)
+    public void Show(MoveCause cause, NodeId node, ReplicaAssignment target, long nowMs)
     {
         Shown? before = _shown;
-        if (before is not null && _about == (cause, node, wish.Change) && nowMs - _shownMs < ShowMs)
+        if (before is not null && _about == (cause, node, target.Change) && nowMs - _shownMs < ShowMs)
         {
             return;
         }
@@ -71,34 +71,34 @@ internal sealed class MoveReport(ReplicaContext replica, LearnerCopies copies)
         long rate = state == MoveState.Copying ? LastingRate : 0;
         long gain = ThrottleTooLow() is null ? rate - copies.WrittenBytesPerSecond : 0;
         long timeLeftMs = state == MoveState.Changing ? 0 : gain > 0 ? (long)(bytesLeft * 1000.0 / gain) : -1;
-        bool isSame = before?.Progress.State == state && _about.Change == wish.Change;
-        var progress = new MoveProgress(state, ReasonOf(cause, node, wish), 0, bytesLeft, rate, timeLeftMs);
+        bool isSame = before?.Progress.State == state && _about.Change == target.Change;
+        var progress = new MoveProgress(state, ReasonOf(cause, node, target), 0, bytesLeft, rate, timeLeftMs);
         _shown = new Shown(progress, isSame ? before!.SinceMs : nowMs);
-        (_about, _shownMs) = ((cause, node, wish.Change), nowMs);
+        (_about, _shownMs) = ((cause, node, target.Change), nowMs);
     }
 
-    private string ReasonOf(MoveCause cause, NodeId node, VoterWish wish) => cause switch
+    private string ReasonOf(MoveCause cause, NodeId node, ReplicaAssignment target) => cause switch
     {
         MoveCause.NoMajority => $"the leader has no majority of the voters {Listed(replica.Voters)} yet",
         MoveCause.LearnerUnheard => $"node {node} is unreachable; start it, or cancel the move",
         MoveCause.LearnerMissing => $"node {node} has not started copying",
         MoveCause.LearnerStalled => $"node {node} has stopped accepting records; its disk may be full"
             + (Throttle > 0 ? ", or other moves use up its throttle" : ""),
-        MoveCause.NoTurn => $"node {replica.Env.Node} copies {CopyTurns.CopiesMax} other partitions first",
-        MoveCause.Copying => ThrottleTooLow() ?? $"the log is being copied to {Learners(wish)}{Throttled()}",
+        MoveCause.NoTurn => $"node {replica.Env.Node} copies {CopySlots.CopiesMax} other partitions first",
+        MoveCause.Copying => ThrottleTooLow() ?? $"the log is being copied to {Learners(target)}{Throttled()}",
         MoveCause.LearnerNotReady => $"node {node} has the log, and is about to get its vote and the last records",
-        MoveCause.StayerUnfit => $"the nodes {Listed(wish.Nodes)} have no majority without node {node}, which is "
-            + (replica.Env.Peers.IsHeard(node) ? "not in sync" : "unreachable"),
+        MoveCause.StayerUnfit => $"the nodes {Listed(target.Nodes)} have no majority without node {node}, which is "
+            + (replica.Env.Peers.IsReachable(node) ? "not in sync" : "unreachable"),
         MoveCause.HandingOver => $"leadership is being transferred to node {node}",
-        MoveCause.Changing => $"the voters are being changed to {Listed(wish.Nodes)}",
-        _ => $"the voters are {Listed(wish.Nodes)}; the controller is being notified",
+        MoveCause.Changing => $"the voters are being changed to {Listed(target.Nodes)}",
+        _ => $"the voters are {Listed(target.Nodes)}; the controller is being notified",
     };
 
     /// <summary>A message with both rates if the throttle is too low, else null. All partitions that this node copies share it.</summary>
     private string? ThrottleTooLow()
     {
         long throttle = Throttle;
-        long written = throttle > 0 && copies.WrittenBytesPerSecond > 0 ? replica.Env.Learners.Turns.WrittenBytesPerSecond : 0;
+        long written = throttle > 0 && copies.WrittenBytesPerSecond > 0 ? replica.Env.Learners.Slots.WrittenBytesPerSecond : 0;
         return written < throttle || written == 0 ? null
             : $"the throttle of {Rate(throttle)} is below the {Rate(written)} of new records that node {replica.Env.Node} has to copy, "
                 + "so the copy never ends; raise it with: logbroker cluster throttle RATE";
@@ -106,9 +106,9 @@ internal sealed class MoveReport(ReplicaContext replica, LearnerCopies copies)
 
     private string Throttled() => Throttle is > 0 and var rate ? $", within the throttle of {Rate(rate)}" : "";
 
-    private string Learners(VoterWish wish)
+    private string Learners(ReplicaAssignment target)
     {
-        NodeId[] learners = [.. wish.Nodes.Except(replica.Voters)];
+        NodeId[] learners = [.. target.Nodes.Except(replica.Voters)];
         return learners.Length == 1 ? $"node {learners[0]}" : $"the nodes {Listed(learners)}";
     }
 

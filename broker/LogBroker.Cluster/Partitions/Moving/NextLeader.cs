@@ -6,18 +6,18 @@ namespace LogBroker.Cluster;
 internal static class NextLeader
 {
     /// <summary>The first reachable target node, voters first, as in <see cref="VoterChange"/>. None if the leader stays.</summary>
-    public static NodeId Of(ReplicaContext replica, VoterWish wish)
+    public static NodeId Of(ReplicaContext replica, ReplicaAssignment target)
     {
-        if (wish.Nodes.Contains(replica.Env.Node))
+        if (target.Nodes.Contains(replica.Env.Node))
         {
             return NodeId.None;
         }
 
         NodeId first = NodeId.None;
-        for (int i = 0; i < wish.Nodes.Count; i++)
+        for (int i = 0; i < target.Nodes.Count; i++)
         {
-            NodeId node = wish.Nodes[i];
-            if (!replica.Env.Peers.IsHeard(node))
+            NodeId node = target.Nodes[i];
+            if (!replica.Env.Peers.IsReachable(node))
             {
                 continue;
             }

@@ -3,7 +3,7 @@ namespace LogBroker.Cluster;
 /// <summary>The components of one replica that take part in a move, as leader or learner. Owned by the partition's loop.</summary>
 internal sealed class ReplicaMove
 {
-    public ReplicaMove(ReplicaContext replica, HandOver handOver)
+    public ReplicaMove(ReplicaContext replica, LeadershipTransfer handOver)
     {
         Copies = new LearnerCopies(replica);
         Change = new VoterChange(replica, Copies, handOver);
@@ -17,5 +17,5 @@ internal sealed class ReplicaMove
     public LearnerPace Pace { get; }
 
     /// <summary>True while the move depends on time. A move that waits for a copy slot or a node is woken instead.</summary>
-    public bool NeedsTick => Copies.HasTurn || Copies.IsThrottled || Pace.IsWaiting;
+    public bool NeedsTick => Copies.HasSlot || Copies.IsThrottled || Pace.IsWaiting;
 }

@@ -19,16 +19,16 @@ internal sealed class VoterChange
 
     private readonly ReplicaContext _replica;
     private readonly LearnerCopies _copies;
-    private readonly HandOver _handOver;
+    private readonly LeadershipTransfer _handOver;
     private readonly MoveReport _report;
     private readonly ProducersFirst _producersFirst;
     private volatile SettledVoters? _settled;
-    private WantedReadiness? _readiness;
+    private TargetReadiness? _readiness;
     private (Epoch Epoch, NodeId To, long AtMs) _handedOver;
     private TopicInfo? _seenTopic;
-    private (Epoch Epoch, bool IsInOffice, bool IsRowCommitted) _seenOffice;
+    private (Epoch Epoch, bool IsInOffice, bool IsRowCommitted) _seenLeaderState;
 
-    public VoterChange(ReplicaContext replica, LearnerCopies copies, HandOver handOver)
+    public VoterChange(ReplicaContext replica, LearnerCopies copies, LeadershipTransfer handOver)
     {
         _replica = replica;
         _copies = copies;
@@ -51,53 +51,53 @@ internal sealed class VoterChange
     {
         RaftCore core = _replica.Core;
         TopicInfo topic = _replica.Topic;
-        (Epoch, bool, bool) office = (core.Epoch, core.IsInOffice, core.IsRowCommitted);
-        if (!IsMoving && ReferenceEquals(topic, _seenTopic) && office == _seenOffice && !core.Lists.IsJoint)
+        (Epoch, bool, bool) leaderState = (core.Epoch, core.HoldsLeadership, core.IsMarkerCommitted);
+        if (!IsMoving && ReferenceEquals(topic, _seenTopic) && leaderState == _seenLeaderState && !core.Lists.IsJoint)
         {
             return false;
         }
 
-        (_seenTopic, _seenOffice) = (topic, office);
-        VoterWish? wish = core.IsInOffice && _replica.Life == ReplicaLife.Running ? NewestWish(topic, core.Lists) : null;
-        if (wish is null)
+        (_seenTopic, _seenLeaderState) = (topic, leaderState);
+        ReplicaAssignment? target = core.HoldsLeadership && _replica.Life == ReplicaLife.Running ? LatestTarget(topic, core.Lists) : null;
+        if (target is null)
         {
-            Rest();
-            _settled = SettledAs(topic.Wishes.GetValueOrDefault(_replica.Index)?.Outcome);
+            Reset();
+            _settled = SettledAs(topic.Assignments.GetValueOrDefault(_replica.Index)?.Current);
             return false;
         }
 
-        _settled = SettledAs(wish);
-        _replica.NextLeader = NextLeader.Of(_replica, wish);
+        _settled = SettledAs(target);
+        _replica.NextLeader = NextLeader.Of(_replica, target);
         long nowMs = _replica.Env.RunningMs;
         bool wasLeader = core.IsLeader;
-        (MoveCause cause, NodeId node) = _settled is null ? GoTowards(wish, nowMs) : (MoveCause.Telling, NodeId.None);
-        _report.Show(cause, node, wish, nowMs);
+        (MoveCause cause, NodeId node) = _settled is null ? Advance(target, nowMs) : (MoveCause.Telling, NodeId.None);
+        _report.Show(cause, node, target, nowMs);
         return wasLeader && !core.IsLeader;
     }
 
     /// <summary>Resets the move if a leadership transfer has ended since the last step, because the successor continues it.</summary>
-    public void NoteOffice()
+    public void ResetIfDeposed()
     {
-        if (!_replica.Core.IsInOffice)
+        if (!_replica.Core.HoldsLeadership)
         {
-            Rest();
+            Reset();
         }
     }
 
     /// <summary>Resets the state, because this replica leads no move or is stopping.</summary>
-    public void Rest()
+    public void Reset()
     {
         _settled = null;
         _readiness = null;
         _replica.NextLeader = NodeId.None;
-        _copies.Rest();
+        _copies.Reset();
         _report.Clear();
     }
 
     /// <summary>The target with the highest reassignment id, including the one in a joint configuration's marker.</summary>
-    private VoterWish? NewestWish(TopicInfo topic, VoterLists lists) =>
-        topic.WishOf(_replica.Index) is { } wish && wish.Change >= lists.Change ? wish
-        : lists.IsJoint ? new VoterWish(lists.Next, lists.Change)
+    private ReplicaAssignment? LatestTarget(TopicInfo topic, VoterLists lists) =>
+        topic.TargetOf(_replica.Index) is { } target && target.Change >= lists.Change ? target
+        : lists.IsJoint ? new ReplicaAssignment(lists.Next, lists.Change)
         : null;
 
     /// <summary>
@@ -105,27 +105,27 @@ internal sealed class VoterChange
     /// read this target could pursue an earlier one, whose learners are deleted when this one is reported. A marker that rolled a
     /// reassignment back has its id but other nodes.
     /// </summary>
-    private SettledVoters? SettledAs(VoterWish? wish)
+    private SettledVoters? SettledAs(ReplicaAssignment? target)
     {
         RaftCore core = _replica.Core;
         VoterLists lists = core.Lists;
-        if (!core.IsRowCommitted || lists.IsJoint || wish?.Change != lists.Change || !VoterSets.AreSame(lists.Voters, wish.Nodes))
+        if (!core.IsMarkerCommitted || lists.IsJoint || target?.Change != lists.Change || !VoterSets.AreSame(lists.Voters, target.Nodes))
         {
             return null;
         }
 
-        return _settled?.Epoch == core.Epoch ? _settled : new SettledVoters(core.Epoch, new VoterWish(lists.Voters, lists.Change));
+        return _settled?.Epoch == core.Epoch ? _settled : new SettledVoters(core.Epoch, new ReplicaAssignment(lists.Voters, lists.Change));
     }
 
-    private (MoveCause, NodeId) GoTowards(VoterWish wish, long nowMs)
+    private (MoveCause, NodeId) Advance(ReplicaAssignment target, long nowMs)
     {
         RaftCore core = _replica.Core;
         VoterLists lists = core.Lists;
-        bool keepsNodes = !lists.IsJoint && VoterSets.AreSame(lists.Voters, wish.Nodes);
-        if (!core.IsRowCommitted || lists.IsJoint || keepsNodes)
+        bool keepsNodes = !lists.IsJoint && VoterSets.AreSame(lists.Voters, target.Nodes);
+        if (!core.IsMarkerCommitted || lists.IsJoint || keepsNodes)
         {
             _readiness = null;
-            _copies.Rest();
+            _copies.Reset();
         }
 
         if (_handOver.IsUnderWay && _handedOver.Epoch == core.Epoch)
@@ -133,45 +133,45 @@ internal sealed class VoterChange
             return (MoveCause.HandingOver, _handedOver.To);
         }
 
-        if (!core.IsRowCommitted || !_replica.View.Serves)
+        if (!core.IsMarkerCommitted || !_replica.View.Serves)
         {
             return (lists.IsJoint || keepsNodes || _replica.HasServed ? MoveCause.Changing : MoveCause.NoMajority, NodeId.None);
         }
 
-        return keepsNodes ? Renew(VoterLists.Of(wish.Nodes, wish.Change))
-            : lists.IsJoint ? Finish(lists, wish, nowMs)
-            : Begin(lists, wish, nowMs);
+        return keepsNodes ? Renew(VoterLists.Of(target.Nodes, target.Change))
+            : lists.IsJoint ? Finish(lists, target, nowMs)
+            : Begin(lists, target, nowMs);
     }
 
     /// <summary>Starts the change from a single voter set. A departing leader first transfers to a voter that stays, if any.</summary>
-    private (MoveCause, NodeId) Begin(VoterLists lists, VoterWish wish, long nowMs)
+    private (MoveCause, NodeId) Begin(VoterLists lists, ReplicaAssignment target, long nowMs)
     {
-        if (_readiness?.IsAbout(lists, wish) != true)
+        if (_readiness?.IsAbout(lists, target) != true)
         {
-            _readiness = new WantedReadiness(_replica, _copies, lists, wish);
+            _readiness = new TargetReadiness(_replica, _copies, lists, target);
         }
 
-        WantedReadiness readiness = _readiness!;
-        if (readiness.Look(nowMs) is { } obstacle)
+        TargetReadiness readiness = _readiness!;
+        if (readiness.FindObstacle(nowMs) is { } obstacle)
         {
             return obstacle;
         }
 
-        bool handsOver = !wish.Nodes.Contains(_replica.Env.Node) && _handedOver.Epoch != _replica.Core.Epoch;
-        NodeId stayer = handsOver ? wish.Nodes.FirstOrDefault(n => readiness.IsFit(n) && MayLead(n), NodeId.None) : NodeId.None;
-        return stayer != NodeId.None ? HandOverTo(stayer, nowMs) : Renew(new VoterLists(lists.Voters, wish.Nodes, wish.Change));
+        bool handsOver = !target.Nodes.Contains(_replica.Env.Node) && _handedOver.Epoch != _replica.Core.Epoch;
+        NodeId stayer = handsOver ? target.Nodes.FirstOrDefault(n => readiness.IsFit(n) && MayLead(n), NodeId.None) : NodeId.None;
+        return stayer != NodeId.None ? HandOverTo(stayer, nowMs) : Renew(new VoterLists(lists.Voters, target.Nodes, target.Change));
     }
 
     /// <summary>Leaves a joint configuration for the target, or else for the old set. The leader must be in that set (R33).</summary>
-    private (MoveCause, NodeId) Finish(VoterLists lists, VoterWish wish, long nowMs)
+    private (MoveCause, NodeId) Finish(VoterLists lists, ReplicaAssignment target, long nowMs)
     {
-        if (VoterSets.AreSame(lists.Next, wish.Nodes) && lists.Next.Contains(_replica.Env.Node) && _producersFirst.Holds(nowMs))
+        if (VoterSets.AreSame(lists.Next, target.Nodes) && lists.Next.Contains(_replica.Env.Node) && _producersFirst.Holds(nowMs))
         {
             return (MoveCause.Changing, NodeId.None);
         }
 
-        bool isOneOfThem = VoterSets.AreSame(lists.Next, wish.Nodes) || VoterSets.AreSame(lists.Voters, wish.Nodes);
-        VoterLists next = isOneOfThem ? VoterLists.Of(wish.Nodes, wish.Change) : lists with { Next = [] };
+        bool isOneOfThem = VoterSets.AreSame(lists.Next, target.Nodes) || VoterSets.AreSame(lists.Voters, target.Nodes);
+        VoterLists next = isOneOfThem ? VoterLists.Of(target.Nodes, target.Change) : lists with { Next = [] };
         if (next.Contains(_replica.Env.Node))
         {
             return Renew(next);
@@ -191,7 +191,7 @@ internal sealed class VoterChange
         return successor == NodeId.None ? (MoveCause.Changing, NodeId.None) : HandOverTo(successor, nowMs);
     }
 
-    private bool MayLead(NodeId node) => _replica.Env.Peers.IsHeard(node)
+    private bool MayLead(NodeId node) => _replica.Env.Peers.IsReachable(node)
         && _replica.Env.Peers.Liveness?.IsLeaving(node) != true
         && _replica.Env.Peers.Liveness?.ConditionOf(node) != NodeCondition.Sick;
 

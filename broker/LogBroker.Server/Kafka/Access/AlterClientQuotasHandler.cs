@@ -9,7 +9,7 @@ internal sealed class AlterClientQuotasHandler(IBroker broker)
     : ControllerHandler<AlterClientQuotasRequest, AlterClientQuotasResponse>(KafkaApi.AlterClientQuotas, 0, 1, broker)
 {
     /// <inheritdoc/>
-    protected override async ValueTask<AlterClientQuotasResponse> CarryOutAsync(
+    protected override async ValueTask<AlterClientQuotasResponse> ExecuteAsync(
         AlterClientQuotasRequest request, Caller caller, BrokerError? refusal, short version, CancellationToken cancellation)
     {
         refusal = Permissions.CheckCluster(caller) ?? refusal;
@@ -46,7 +46,7 @@ internal sealed class AlterClientQuotasHandler(IBroker broker)
                 .Select(op => new AccessChange.OfQuota(entity.Value, op.Key, op.Remove ? null : op.Value)),
         ];
         return validateOnly
-            ? changes.Select(caller.Visit.Gate.Principals.Check).FirstOrDefault(error => error is not null)
+            ? changes.Select(caller.Connection.Gate.Principals.Check).FirstOrDefault(error => error is not null)
             : (await new AuditedChanges(Broker, caller, cancellation).ChangeAccess(_ => changes)).Error;
     }
 }

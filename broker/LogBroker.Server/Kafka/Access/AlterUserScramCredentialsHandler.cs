@@ -10,19 +10,19 @@ internal sealed class AlterUserScramCredentialsHandler(IBroker broker)
         KafkaApi.AlterUserScramCredentials, 0, 0, broker)
 {
     /// <inheritdoc/>
-    protected override async ValueTask<AlterUserScramCredentialsResponse> CarryOutAsync(
+    protected override async ValueTask<AlterUserScramCredentialsResponse> ExecuteAsync(
         AlterUserScramCredentialsRequest request, Caller caller, BrokerError? refusal, short version, CancellationToken cancellation)
     {
         refusal = Permissions.CheckCluster(caller) ?? refusal;
-        IEnumerable<Wish> wishes = request.Deletions.Select(d => new Wish(d.Name, d.Mechanism, null))
+        IEnumerable<Wish> alterations = request.Deletions.Select(d => new Wish(d.Name, d.Mechanism, null))
             .Concat(request.Upsertions.Select(u => new Wish(u.Name, u.Mechanism, u)));
         var results = new List<AlterUserScramCredentialsResponse.AlterUserScramCredentialsResult>();
-        foreach (IGrouping<string, Wish> ofUser in wishes.GroupBy(wish => wish.User))
+        foreach (IGrouping<string, Wish> ofUser in alterations.GroupBy(alteration => alteration.User))
         {
             var changes = new List<AccessChange.OfUser>();
             AdminError error = refusal is not null
                 ? AdminErrors.Of(refusal)
-                : ofUser.Select(wish => Plan(wish, changes)).FirstOrDefault(planned => planned.IsError);
+                : ofUser.Select(alteration => Plan(alteration, changes)).FirstOrDefault(planned => planned.IsError);
             if (!error.IsError)
             {
                 var audited = new AuditedChanges(Broker, caller, cancellation);
@@ -36,11 +36,11 @@ internal sealed class AlterUserScramCredentialsHandler(IBroker broker)
     }
 
     /// <summary>Validates one deletion or upsertion and adds its change.</summary>
-    private AdminError Plan(Wish wish, List<AccessChange.OfUser> changes)
+    private AdminError Plan(Wish alteration, List<AccessChange.OfUser> changes)
     {
-        if (ScramMechanism.Find(wish.Mechanism) is not { } scram)
+        if (ScramMechanism.Find(alteration.Mechanism) is not { } scram)
         {
-            return AdminErrors.Because(KafkaError.UnsupportedSaslMechanism, $"mechanism {wish.Mechanism} is neither 1 nor 2");
+            return AdminErrors.Because(KafkaError.UnsupportedSaslMechanism, $"mechanism {alteration.Mechanism} is neither 1 nor 2");
         }
 
         if (changes.Exists(change => change.Mechanism == scram))
@@ -48,15 +48,15 @@ internal sealed class AlterUserScramCredentialsHandler(IBroker broker)
             return AdminErrors.Because(KafkaError.DuplicateResource, $"the user's {scram.Name} credential is in the request twice");
         }
 
-        if (wish.Set is not { } set)
+        if (alteration.Set is not { } set)
         {
-            changes.Add(new(wish.User, scram, null));
-            return Broker.Access.State.MechanismsOf(wish.User).Contains(scram)
+            changes.Add(new(alteration.User, scram, null));
+            return Broker.Access.State.MechanismsOf(alteration.User).Contains(scram)
                 ? AdminError.None
                 : AdminErrors.Because(KafkaError.ResourceNotFound, $"the user has no {scram.Name} credential");
         }
 
-        changes.Add(new(wish.User, scram, scram.CredentialOf(set.SaltedPassword, set.Salt, set.Iterations)));
+        changes.Add(new(alteration.User, scram, scram.CredentialOf(set.SaltedPassword, set.Salt, set.Iterations)));
         string? problem = set.SaltedPassword.Length != scram.KeyBytes
             ? $"the salted password has {set.SaltedPassword.Length} bytes, but {scram.Name} requires {scram.KeyBytes}"
             : AccessChecks.Check(changes[^1])?.Message;

@@ -9,7 +9,7 @@ internal sealed class DeleteAclsHandler(IBroker broker)
     : ControllerHandler<DeleteAclsRequest, DeleteAclsResponse>(KafkaApi.DeleteAcls, 1, 3, broker)
 {
     /// <inheritdoc/>
-    protected override async ValueTask<DeleteAclsResponse> CarryOutAsync(
+    protected override async ValueTask<DeleteAclsResponse> ExecuteAsync(
         DeleteAclsRequest request, Caller caller, BrokerError? refusal, short version, CancellationToken cancellation)
     {
         AccessRuleFilter[] filters = Array.ConvertAll(request.Filters, f => KafkaAcls.FilterOf(
@@ -29,12 +29,12 @@ internal sealed class DeleteAclsHandler(IBroker broker)
             {
                 ErrorCode = error.Code,
                 ErrorMessage = error.Message,
-                MatchingAcls = [.. deleted.Where(filter.Matches).Select(Tell)],
+                MatchingAcls = [.. deleted.Where(filter.Matches).Select(ToWire)],
             }),
         };
     }
 
-    private static DeleteAclsResponse.DeleteAclsMatchingAcl Tell(AccessRule rule) => new()
+    private static DeleteAclsResponse.DeleteAclsMatchingAcl ToWire(AccessRule rule) => new()
     {
         ResourceType = (sbyte)rule.Resource,
         ResourceName = rule.Name,

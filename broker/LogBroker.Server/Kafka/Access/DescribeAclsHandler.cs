@@ -9,7 +9,7 @@ internal sealed class DescribeAclsHandler(IBroker broker)
     : KafkaHandler<DescribeAclsRequest, DescribeAclsResponse>(KafkaApi.DescribeAcls, 1, 3)
 {
     /// <inheritdoc/>
-    protected override ValueTask<DescribeAclsResponse?> AnswerAsync(DescribeAclsRequest asked, KafkaCall call)
+    protected override ValueTask<DescribeAclsResponse?> RespondAsync(DescribeAclsRequest asked, KafkaCall call)
     {
         AdminError error = KafkaAcls.Refusal(call.Caller, Permissions, null);
         IEnumerable<AccessRule> rules = error.IsError ? [] : broker.Access.State.Rules.Find(KafkaAcls.FilterOf(
@@ -19,11 +19,11 @@ internal sealed class DescribeAclsHandler(IBroker broker)
         {
             ErrorCode = error.Code,
             ErrorMessage = error.Message,
-            Resources = [.. rules.GroupBy(rule => (rule.Resource, rule.Name, rule.Pattern)).Select(same => Tell([.. same]))],
+            Resources = [.. rules.GroupBy(rule => (rule.Resource, rule.Name, rule.Pattern)).Select(same => ToWire([.. same]))],
         });
     }
 
-    private static DescribeAclsResponse.DescribeAclsResource Tell(AccessRule[] ofResource) => new()
+    private static DescribeAclsResponse.DescribeAclsResource ToWire(AccessRule[] ofResource) => new()
     {
         ResourceType = (sbyte)ofResource[0].Resource,
         ResourceName = ofResource[0].Name,

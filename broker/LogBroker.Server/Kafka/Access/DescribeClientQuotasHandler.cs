@@ -11,7 +11,7 @@ internal sealed class DescribeClientQuotasHandler(IBroker broker)
     private const sbyte AnyName = 2;
 
     /// <inheritdoc/>
-    protected override ValueTask<DescribeClientQuotasResponse?> AnswerAsync(DescribeClientQuotasRequest request, KafkaCall call)
+    protected override ValueTask<DescribeClientQuotasResponse?> RespondAsync(DescribeClientQuotasRequest request, KafkaCall call)
     {
         AdminError error = AdminErrors.Of(Permissions.CheckCluster(call.Caller)
             ?? KafkaQuotaEntities.EntityOf(request.Components.Select(c => (c.EntityType, (string?)null))).Error);

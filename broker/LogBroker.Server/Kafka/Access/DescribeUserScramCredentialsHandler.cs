@@ -8,7 +8,7 @@ internal sealed class DescribeUserScramCredentialsHandler(IBroker broker)
     : KafkaHandler<DescribeUserScramCredentialsRequest, DescribeUserScramCredentialsResponse>(KafkaApi.DescribeUserScramCredentials, 0, 0)
 {
     /// <inheritdoc/>
-    protected override ValueTask<DescribeUserScramCredentialsResponse?> AnswerAsync(
+    protected override ValueTask<DescribeUserScramCredentialsResponse?> RespondAsync(
         DescribeUserScramCredentialsRequest request, KafkaCall call)
     {
         AdminError error = AdminErrors.Of(Permissions.CheckCluster(call.Caller));
@@ -18,11 +18,11 @@ internal sealed class DescribeUserScramCredentialsHandler(IBroker broker)
         {
             ErrorCode = error.Code,
             ErrorMessage = error.Message,
-            Results = [.. users.CountBy(user => user).Select(same => Tell(state, same.Key, isTwice: same.Value > 1))],
+            Results = [.. users.CountBy(user => user).Select(same => ToWire(state, same.Key, isTwice: same.Value > 1))],
         });
     }
 
-    private static DescribeUserScramCredentialsResponse.DescribeUserScramCredentialsResult Tell(
+    private static DescribeUserScramCredentialsResponse.DescribeUserScramCredentialsResult ToWire(
         AccessState state, string user, bool isTwice)
     {
         ScramMechanism[] mechanisms = isTwice ? [] : [.. state.MechanismsOf(user)];

@@ -7,7 +7,7 @@ namespace LogBroker.Server;
 internal static class KafkaAcls
 {
     private const sbyte Any = 1;
-    private const int NotAsked = int.MinValue;
+    private const int NotRequested = int.MinValue;
 
     // Bit masks of the operations that apply to each resource type.
     private const int TopicOperations = 3_576;
@@ -19,7 +19,7 @@ internal static class KafkaAcls
     /// error to mean that ACLs are off, and any other as a failure.
     /// </summary>
     public static AdminError Refusal(Caller caller, KafkaPermissions permissions, BrokerError? other) =>
-        caller.Visit.Gate.Options.Authenticates
+        caller.Connection.Gate.Options.Authenticates
             ? AdminErrors.Of(permissions.CheckCluster(caller) ?? other)
             : AdminErrors.Because(KafkaError.SecurityDisabled, "ACLs are disabled: without authentication, every client has full access");
 
@@ -38,7 +38,7 @@ internal static class KafkaAcls
 
     /// <summary>The "authorized operations" field of a response.</summary>
     public static int Operations(this KafkaCall call, bool isAsked, AccessResource resource, string name = AccessRule.ClusterName) =>
-        !isAsked ? NotAsked : call.Caller.OperationsOn(resource, name) & resource switch
+        !isAsked ? NotRequested : call.Caller.OperationsOn(resource, name) & resource switch
         {
             AccessResource.Topic => TopicOperations,
             AccessResource.Group => GroupOperations,

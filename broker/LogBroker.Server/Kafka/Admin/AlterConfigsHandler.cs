@@ -11,7 +11,7 @@ internal sealed class AlterConfigsHandler(IBroker broker)
     private readonly ConfigChanges _changes = new(broker, KafkaApi.AlterConfigs);
 
     /// <inheritdoc/>
-    protected override async ValueTask<AlterConfigsResponse> CarryOutAsync(
+    protected override async ValueTask<AlterConfigsResponse> ExecuteAsync(
         AlterConfigsRequest request, Caller caller, BrokerError? refusal, short version, CancellationToken cancellation)
     {
         var responses = new List<AlterConfigsResponse.AlterConfigsResourceResponse>();

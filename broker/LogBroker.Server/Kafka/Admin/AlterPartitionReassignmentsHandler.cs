@@ -14,20 +14,21 @@ internal sealed class AlterPartitionReassignmentsHandler(KafkaCluster cluster)
         KafkaApi.AlterPartitionReassignments, 0, 1, cluster.Broker)
 {
     /// <inheritdoc/>
-    protected override async ValueTask<AlterPartitionReassignmentsResponse> CarryOutAsync(
+    protected override async ValueTask<AlterPartitionReassignmentsResponse> ExecuteAsync(
         AlterPartitionReassignmentsRequest request, Caller caller, BrokerError? refusal, short version, CancellationToken cancellation)
     {
         // If a partition is listed twice, the last entry wins.
-        var asked = new Dictionary<TopicPartition, int[]?>();
+        var requested = new Dictionary<TopicPartition, int[]?>();
         foreach (AlterPartitionReassignmentsRequest.ReassignableTopic topic in request.Topics)
         {
-            Array.ForEach(topic.Partitions, p => asked[new TopicPartition(topic.Name, p.PartitionIndex)] = p.Replicas);
+            Array.ForEach(topic.Partitions, p => requested[new TopicPartition(topic.Name, p.PartitionIndex)] = p.Replicas);
         }
 
         var work = new Work([.. Broker.DescribeCluster().Nodes.Select(node => node.Node.Value)], request.AllowReplicationFactorChange);
         BrokerError? denied = Permissions.CheckCluster(caller);
         refusal ??= NoController;
-        foreach (IGrouping<string, KeyValuePair<TopicPartition, int[]?>> topic in asked.GroupBy(p => p.Key.Topic, StringComparer.Ordinal))
+        foreach (IGrouping<string, KeyValuePair<TopicPartition, int[]?>> topic
+            in requested.GroupBy(p => p.Key.Topic, StringComparer.Ordinal))
         {
             BrokerError? error = denied ?? Permissions.CheckTopic(caller, topic.Key) ?? refusal;
             TopicPlaces? places = error is null ? cluster.Locate(topic.Key) : null;
@@ -37,11 +38,11 @@ internal sealed class AlterPartitionReassignmentsHandler(KafkaCluster cluster)
             }
         }
 
-        await work.CarryOutAsync(new AuditedMoves(Broker.Moves, caller, cancellation));
-        return Answer(request, work.Errors);
+        await work.ExecuteAsync(new AuditedMoves(Broker.Moves, caller, cancellation));
+        return ResponseOf(request, work.Errors);
     }
 
-    private static AlterPartitionReassignmentsResponse Answer(
+    private static AlterPartitionReassignmentsResponse ResponseOf(
         AlterPartitionReassignmentsRequest request, Dictionary<TopicPartition, AdminError> errors)
     {
         // Clients look for another controller only after a top-level error.
@@ -92,7 +93,7 @@ internal sealed class AlterPartitionReassignmentsHandler(KafkaCluster cluster)
             }
 
             IReadOnlyList<NodeId> heading = move?.To ?? places.Topic.NodesOf(partition.Partition);
-            AdminError error = Judge(replicas, heading.Count);
+            AdminError error = Validate(replicas, heading.Count);
             if (!error.IsError && !heading.SequenceEqual(ReplicaLists.Read(replicas)))
             {
                 _wanted.Add(new WantedNodes(partition, ReplicaLists.Read(replicas)));
@@ -101,7 +102,7 @@ internal sealed class AlterPartitionReassignmentsHandler(KafkaCluster cluster)
             return error;
         }
 
-        public async Task CarryOutAsync(AuditedMoves moves)
+        public async Task ExecuteAsync(AuditedMoves moves)
         {
             if (_cancelled.Count > 0 && (await moves.Cancel(_cancelled)).Error is { } notCancelled)
             {
@@ -123,16 +124,16 @@ internal sealed class AlterPartitionReassignmentsHandler(KafkaCluster cluster)
 
         private static AdminError Wrong(string why) => AdminErrors.Because(KafkaError.InvalidReplicaAssignment, why);
 
-        private AdminError Judge(int[] replicas, int countNow)
+        private AdminError Validate(int[] replicas, int countNow)
         {
             if (replicas.Length == 0)
             {
                 return Wrong("the list of replicas is empty; a partition needs at least one node");
             }
 
-            if (Array.FindIndex(replicas, node => !members.Contains(node)) is >= 0 and var stranger)
+            if (Array.FindIndex(replicas, node => !members.Contains(node)) is >= 0 and var unknown)
             {
-                return Wrong($"there is no node {replicas[stranger]}; the nodes are {string.Join(", ", members.Order())}");
+                return Wrong($"there is no node {replicas[unknown]}; the nodes are {string.Join(", ", members.Order())}");
             }
 
             return replicas.Distinct().Count() < replicas.Length ? Wrong("a node is in the list of replicas twice")

@@ -7,14 +7,14 @@ namespace LogBroker.Server;
 
 /// <summary>Base class for APIs that only the controller serves. Clients may use any node: the others forward the request.</summary>
 internal abstract class ControllerHandler<TRequest, TResponse>(KafkaApi api, short versionMin, short versionMax, IBroker broker)
-    : KafkaHandler<TRequest, TResponse>(api, versionMin, versionMax), IPassedRequestHandler
+    : KafkaHandler<TRequest, TResponse>(api, versionMin, versionMax), IForwardedRequestHandler
     where TRequest : IKafkaMessage<TRequest>
     where TResponse : class, IKafkaMessage<TResponse>
 {
     /// <summary>An election takes about a second; some clients give up sooner when they are refused.</summary>
-    private const int ElectionLooks = 40;
+    private const int ElectionPolls = 40;
 
-    private static readonly TimeSpan ElectionLook = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan ElectionPollInterval = TimeSpan.FromMilliseconds(50);
 
     /// <summary>The broker.</summary>
     protected IBroker Broker => broker;
@@ -27,31 +27,31 @@ internal abstract class ControllerHandler<TRequest, TResponse>(KafkaApi api, sho
     /// <summary>Executes a request on the controller, forwarding it if necessary.</summary>
     public async ValueTask<TResponse> RunAsync(TRequest request, Caller caller, short version, CancellationToken cancellation)
     {
-        for (int looks = 0; looks < ElectionLooks && broker.Controller == NodeId.None; looks++)
+        for (int polls = 0; polls < ElectionPolls && broker.Controller == NodeId.None; polls++)
         {
-            await Task.Delay(ElectionLook, cancellation);
+            await Task.Delay(ElectionPollInterval, cancellation);
         }
 
         NodeId controller = broker.Controller;
         if (controller == broker.NodeId || controller == NodeId.None)
         {
-            return await CarryOutAsync(request, caller, null, version, cancellation);
+            return await ExecuteAsync(request, caller, null, version, cancellation);
         }
 
-        Result<TResponse> answer = await PassedRequests.PassAsync<TRequest, TResponse>(
+        Result<TResponse> response = await ForwardedRequests.ForwardAsync<TRequest, TResponse>(
             broker, controller, Api, version, request, caller, cancellation);
-        return answer.IsOk ? answer.Value : await CarryOutAsync(request, caller, answer.Error, version, cancellation);
+        return response.IsOk ? response.Value : await ExecuteAsync(request, caller, response.Error, version, cancellation);
     }
 
     /// <inheritdoc/>
-    public Task<IKafkaMessage> CarryOutAsync(in ReadOnlySequence<byte> body, Caller caller, short version, CancellationToken cancellation)
+    public Task<IKafkaMessage> ExecuteAsync(in ReadOnlySequence<byte> body, Caller caller, short version, CancellationToken cancellation)
     {
         var reader = new KafkaReader(body);
-        return CarryOut(TRequest.Read(ref reader, version), caller, version, cancellation);
+        return Execute(TRequest.Read(ref reader, version), caller, version, cancellation);
     }
 
     /// <inheritdoc/>
-    protected sealed override async ValueTask<TResponse?> AnswerAsync(TRequest request, KafkaCall call) =>
+    protected sealed override async ValueTask<TResponse?> RespondAsync(TRequest request, KafkaCall call) =>
         await RunAsync(request, call.Caller, call.Version, call.Ends);
 
     /// <summary>Executes a request on this node.</summary>
@@ -60,9 +60,9 @@ internal abstract class ControllerHandler<TRequest, TResponse>(KafkaApi api, sho
     /// <param name="refusal">If not null, nothing is executed and every item of the request gets this error.</param>
     /// <param name="version">The version of both messages.</param>
     /// <param name="cancellation">Cancels the wait.</param>
-    protected abstract ValueTask<TResponse> CarryOutAsync(
+    protected abstract ValueTask<TResponse> ExecuteAsync(
         TRequest request, Caller caller, BrokerError? refusal, short version, CancellationToken cancellation);
 
-    private async Task<IKafkaMessage> CarryOut(TRequest request, Caller caller, short version, CancellationToken cancellation) =>
-        await CarryOutAsync(request, caller, null, version, cancellation);
+    private async Task<IKafkaMessage> Execute(TRequest request, Caller caller, short version, CancellationToken cancellation) =>
+        await ExecuteAsync(request, caller, null, version, cancellation);
 }

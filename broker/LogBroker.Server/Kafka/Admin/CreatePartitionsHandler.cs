@@ -9,7 +9,7 @@ internal sealed class CreatePartitionsHandler(IBroker broker)
     : ControllerHandler<CreatePartitionsRequest, CreatePartitionsResponse>(KafkaApi.CreatePartitions, 0, 3, broker)
 {
     /// <inheritdoc/>
-    protected override async ValueTask<CreatePartitionsResponse> CarryOutAsync(
+    protected override async ValueTask<CreatePartitionsResponse> ExecuteAsync(
         CreatePartitionsRequest request, Caller caller, BrokerError? refusal, short version, CancellationToken cancellation)
     {
         var results = new List<CreatePartitionsResponse.CreatePartitionsTopicResult>();

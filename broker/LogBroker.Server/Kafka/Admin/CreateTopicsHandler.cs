@@ -12,7 +12,7 @@ internal sealed class CreateTopicsHandler(IBroker broker, KafkaTopicConfigs conf
     public const int Default = -1;
 
     /// <inheritdoc/>
-    protected override async ValueTask<CreateTopicsResponse> CarryOutAsync(
+    protected override async ValueTask<CreateTopicsResponse> ExecuteAsync(
         CreateTopicsRequest request, Caller caller, BrokerError? refusal, short version, CancellationToken cancellation) => new()
         {
             Topics = await Task.WhenAll(request.Topics.GroupBy(t => t.Name, StringComparer.Ordinal).Select(

@@ -11,7 +11,7 @@ internal sealed class DeleteTopicsHandler(IBroker broker)
     private const short IdsVersion = 6;
 
     /// <inheritdoc/>
-    protected override async ValueTask<DeleteTopicsResponse> CarryOutAsync(
+    protected override async ValueTask<DeleteTopicsResponse> ExecuteAsync(
         DeleteTopicsRequest request, Caller caller, BrokerError? refusal, short version, CancellationToken cancellation)
     {
         IEnumerable<(string? Name, Guid Id)> topics = version >= IdsVersion

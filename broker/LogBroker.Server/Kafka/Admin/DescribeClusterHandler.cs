@@ -11,7 +11,7 @@ internal sealed class DescribeClusterHandler(KafkaCluster cluster)
     private const sbyte ControllerEndpoint = 2;
 
     /// <inheritdoc/>
-    protected override ValueTask<DescribeClusterResponse?> AnswerAsync(DescribeClusterRequest request, KafkaCall call) =>
+    protected override ValueTask<DescribeClusterResponse?> RespondAsync(DescribeClusterRequest request, KafkaCall call) =>
         ValueTask.FromResult<DescribeClusterResponse?>(request.EndpointType == BrokerEndpoint
             ? Describe(request, call)
             : new DescribeClusterResponse

@@ -9,7 +9,7 @@ internal sealed class DescribeConfigsHandler(KafkaCluster cluster, KafkaTopicCon
     : KafkaHandler<DescribeConfigsRequest, DescribeConfigsResponse>(KafkaApi.DescribeConfigs, 1, 4)
 {
     /// <inheritdoc/>
-    protected override ValueTask<DescribeConfigsResponse?> AnswerAsync(DescribeConfigsRequest request, KafkaCall call) =>
+    protected override ValueTask<DescribeConfigsResponse?> RespondAsync(DescribeConfigsRequest request, KafkaCall call) =>
         ValueTask.FromResult<DescribeConfigsResponse?>(new DescribeConfigsResponse
         {
             Results = Array.ConvertAll(request.Resources, r => Describe(r, request, call.Caller)),
@@ -29,7 +29,7 @@ internal sealed class DescribeConfigsHandler(KafkaCluster cluster, KafkaTopicCon
             ErrorMessage = error.Message,
             ResourceType = resource.ResourceType,
             ResourceName = resource.ResourceName,
-            Configs = [.. entries.Where(e => keys?.Contains(e.Name) != false).Select(e => Tell(e, request))],
+            Configs = [.. entries.Where(e => keys?.Contains(e.Name) != false).Select(e => ToWire(e, request))],
         };
     }
 
@@ -68,7 +68,7 @@ internal sealed class DescribeConfigsHandler(KafkaCluster cluster, KafkaTopicCon
         }
     }
 
-    private static DescribeConfigsResponse.DescribeConfigsResourceResult Tell(
+    private static DescribeConfigsResponse.DescribeConfigsResourceResult ToWire(
         KafkaConfigEntry entry, DescribeConfigsRequest request) => new()
         {
             Name = entry.Name,

@@ -9,7 +9,7 @@ internal sealed class DescribeLogDirsHandler(KafkaCluster cluster, string direct
     : KafkaHandler<DescribeLogDirsRequest, DescribeLogDirsResponse>(KafkaApi.DescribeLogDirs, 1, 5)
 {
     /// <inheritdoc/>
-    protected override ValueTask<DescribeLogDirsResponse?> AnswerAsync(DescribeLogDirsRequest request, KafkaCall call)
+    protected override ValueTask<DescribeLogDirsResponse?> RespondAsync(DescribeLogDirsRequest request, KafkaCall call)
     {
         if (Permissions.CheckCluster(call.Caller) is not null)
         {
@@ -38,11 +38,11 @@ internal sealed class DescribeLogDirsHandler(KafkaCluster cluster, string direct
 
     private DescribeLogDirsResponse.DescribeLogDirsTopic Describe(string name, int[]? partitions)
     {
-        var told = new DescribeLogDirsResponse.DescribeLogDirsTopic { Name = name, Partitions = [] };
+        var result = new DescribeLogDirsResponse.DescribeLogDirsTopic { Name = name, Partitions = [] };
         if (cluster.Locate(name) is { } places && cluster.Broker.DescribeTopic(name) is { IsOk: true } topic)
         {
             NodeId self = cluster.Broker.NodeId;
-            told.Partitions =
+            result.Partitions =
             [
                 .. topic.Value.Partitions
                     .Where(p => partitions?.Contains(p.Partition) != false)
@@ -55,6 +55,6 @@ internal sealed class DescribeLogDirsHandler(KafkaCluster cluster, string direct
             ];
         }
 
-        return told;
+        return result;
     }
 }

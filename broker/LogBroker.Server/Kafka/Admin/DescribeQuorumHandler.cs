@@ -11,7 +11,7 @@ internal sealed class DescribeQuorumHandler(KafkaCluster cluster, TimeProvider t
     private const string Listener = "PLAINTEXT";
 
     /// <inheritdoc/>
-    protected override ValueTask<DescribeQuorumResponse> CarryOutAsync(
+    protected override ValueTask<DescribeQuorumResponse> ExecuteAsync(
         DescribeQuorumRequest request, Caller caller, BrokerError? refusal, short version, CancellationToken cancellation) =>
         ValueTask.FromResult((Permissions.CheckCluster(caller) ?? refusal) is not { } error
             ? new DescribeQuorumResponse

@@ -11,15 +11,15 @@ internal sealed class DescribeTopicPartitionsHandler(KafkaCluster cluster)
     private const int PartitionsMax = 2_000;
 
     /// <inheritdoc/>
-    protected override ValueTask<DescribeTopicPartitionsResponse?> AnswerAsync(DescribeTopicPartitionsRequest request, KafkaCall call)
+    protected override ValueTask<DescribeTopicPartitionsResponse?> RespondAsync(DescribeTopicPartitionsRequest request, KafkaCall call)
     {
         KafkaNode[] nodes = cluster.Nodes;
-        int room = Math.Clamp(request.ResponsePartitionLimit, 1, PartitionsMax);
+        int limit = Math.Clamp(request.ResponsePartitionLimit, 1, PartitionsMax);
         var topics = new List<DescribeTopicPartitionsResponse.DescribeTopicPartitionsResponseTopic>();
         DescribeTopicPartitionsResponse.Cursor? next = null;
         foreach (string name in NamesOf(request, call.Caller))
         {
-            if (room == 0)
+            if (limit == 0)
             {
                 next = new DescribeTopicPartitionsResponse.Cursor { TopicName = name };
                 break;
@@ -32,10 +32,10 @@ internal sealed class DescribeTopicPartitionsHandler(KafkaCluster cluster)
             }
 
             int first = name == request.Cursor?.TopicName ? Math.Max(0, request.Cursor.PartitionIndex) : 0;
-            DescribeTopicPartitionsResponse.DescribeTopicPartitionsResponseTopic topic = Describe(name, first, room, nodes, out int end);
+            DescribeTopicPartitionsResponse.DescribeTopicPartitionsResponseTopic topic = Describe(name, first, limit, nodes, out int end);
             topic.TopicAuthorizedOperations = call.Operations(isAsked: true, AccessResource.Topic, name);
             topics.Add(topic);
-            room -= topic.Partitions.Length;
+            limit -= topic.Partitions.Length;
             if (end >= 0)
             {
                 next = new DescribeTopicPartitionsResponse.Cursor { TopicName = name, PartitionIndex = end };
@@ -58,7 +58,7 @@ internal sealed class DescribeTopicPartitionsHandler(KafkaCluster cluster)
 
     /// <summary>Describes up to <c>room</c> partitions from <c>first</c>. <c>end</c> is the partition to continue with, or -1.</summary>
     private DescribeTopicPartitionsResponse.DescribeTopicPartitionsResponseTopic Describe(
-        string name, int first, int room, KafkaNode[] nodes, out int end)
+        string name, int first, int limit, KafkaNode[] nodes, out int end)
     {
         end = -1;
         if (cluster.Locate(name) is not { } places)
@@ -73,18 +73,18 @@ internal sealed class DescribeTopicPartitionsHandler(KafkaCluster cluster)
             };
         }
 
-        int count = Math.Clamp(places.Partitions.Count - first, 0, room);
+        int count = Math.Clamp(places.Partitions.Count - first, 0, limit);
         end = first + count < places.Partitions.Count ? first + count : -1;
         return new DescribeTopicPartitionsResponse.DescribeTopicPartitionsResponseTopic
         {
             Name = name,
             TopicId = places.Topic.Id.Value,
             IsInternal = places.Topic.IsInternal,
-            Partitions = [.. Enumerable.Range(first, count).Select(i => Tell(places, i, nodes))],
+            Partitions = [.. Enumerable.Range(first, count).Select(i => ToWire(places, i, nodes))],
         };
     }
 
-    private static DescribeTopicPartitionsResponse.DescribeTopicPartitionsResponsePartition Tell(
+    private static DescribeTopicPartitionsResponse.DescribeTopicPartitionsResponsePartition ToWire(
         TopicPlaces places, int index, KafkaNode[] nodes)
     {
         KafkaPlace place = KafkaCluster.PlaceOf(places, index, nodes);

@@ -7,24 +7,24 @@ namespace LogBroker.Server;
 
 /// <summary>Moves leadership to the preferred leaders. Only the current leader can do that, so each gets its own partitions.</summary>
 internal sealed class ElectLeadersHandler(KafkaCluster cluster)
-    : KafkaHandler<ElectLeadersRequest, ElectLeadersResponse>(KafkaApi.ElectLeaders, 0, 2), IPassedRequestHandler
+    : KafkaHandler<ElectLeadersRequest, ElectLeadersResponse>(KafkaApi.ElectLeaders, 0, 2), IForwardedRequestHandler
 {
     private const sbyte Preferred = 0;
     private const sbyte Unclean = 1;
 
     /// <inheritdoc/>
-    public Task<IKafkaMessage> CarryOutAsync(in ReadOnlySequence<byte> body, Caller caller, short version, CancellationToken cancellation)
+    public Task<IKafkaMessage> ExecuteAsync(in ReadOnlySequence<byte> body, Caller caller, short version, CancellationToken cancellation)
     {
         var reader = new KafkaReader(body);
-        return CarryOut(ElectLeadersRequest.Read(ref reader, version), caller, cancellation);
+        return Execute(ElectLeadersRequest.Read(ref reader, version), caller, cancellation);
     }
 
     /// <inheritdoc/>
-    protected override async ValueTask<ElectLeadersResponse?> AnswerAsync(ElectLeadersRequest request, KafkaCall call)
+    protected override async ValueTask<ElectLeadersResponse?> RespondAsync(ElectLeadersRequest request, KafkaCall call)
     {
         if (Permissions.CheckCluster(call.Caller) is { } denied)
         {
-            ElectLeadersResponse refused = Tell(NamedIn(request).Select(partition => (partition, AdminErrors.Of(denied))));
+            ElectLeadersResponse refused = ToWire(NamedIn(request).Select(partition => (partition, AdminErrors.Of(denied))));
             refused.ErrorCode = AdminErrors.CodeOf(denied);
             return refused;
         }
@@ -42,9 +42,9 @@ internal sealed class ElectLeadersHandler(KafkaCluster cluster)
             {
                 results.Add((partition, AdminErrors.Of(hidden)));
             }
-            else if (Judge(partition, request.ElectionType, out NodeId leader) is { } judged)
+            else if (Precheck(partition, request.ElectionType, out NodeId leader) is { } decided)
             {
-                results.Add((partition, judged));
+                results.Add((partition, decided));
             }
             else if (elsewhere.TryGetValue(leader, out List<TopicPartition>? ofLeader))
             {
@@ -59,16 +59,16 @@ internal sealed class ElectLeadersHandler(KafkaCluster cluster)
         foreach ((NodeId leader, List<TopicPartition> ofLeader) in elsewhere)
         {
             results.AddRange(leader == cluster.Broker.NodeId
-                ? await HandOverAsync(ofLeader, call.Caller, call.Ends)
-                : await PassAsync(leader, ofLeader, call));
+                ? await TransferAsync(ofLeader, call.Caller, call.Ends)
+                : await ForwardAsync(leader, ofLeader, call));
         }
 
         // A request for all partitions omits those that needed no election.
-        return Tell(isAll ? results.Where(r => r.Error.Code != (short)KafkaError.ElectionNotNeeded) : results);
+        return ToWire(isAll ? results.Where(r => r.Error.Code != (short)KafkaError.ElectionNotNeeded) : results);
     }
 
     /// <summary>The result if it can be decided locally, or null if the leader has to transfer leadership.</summary>
-    private AdminError? Judge(TopicPartition partition, sbyte type, out NodeId leader)
+    private AdminError? Precheck(TopicPartition partition, sbyte type, out NodeId leader)
     {
         leader = NodeId.None;
         if (type is not (Preferred or Unclean))
@@ -102,10 +102,10 @@ internal sealed class ElectLeadersHandler(KafkaCluster cluster)
     private static IEnumerable<TopicPartition> NamedIn(ElectLeadersRequest request) =>
         (request.TopicPartitions ?? []).SelectMany(t => t.Partitions.Select(i => new TopicPartition(t.Topic, i)));
 
-    private async Task<IKafkaMessage> CarryOut(ElectLeadersRequest request, Caller caller, CancellationToken cancellation) =>
-        Tell(await HandOverAsync([.. NamedIn(request)], caller, cancellation));
+    private async Task<IKafkaMessage> Execute(ElectLeadersRequest request, Caller caller, CancellationToken cancellation) =>
+        ToWire(await TransferAsync([.. NamedIn(request)], caller, cancellation));
 
-    private Task<(TopicPartition Partition, AdminError Error)[]> HandOverAsync(
+    private Task<(TopicPartition Partition, AdminError Error)[]> TransferAsync(
         List<TopicPartition> partitions, Caller caller, CancellationToken cancellation) =>
         Task.WhenAll(partitions.Select(async partition =>
         {
@@ -115,7 +115,7 @@ internal sealed class ElectLeadersHandler(KafkaCluster cluster)
                 : AdminErrors.Of(moved.Error));
         }));
 
-    private async ValueTask<IEnumerable<(TopicPartition Partition, AdminError Error)>> PassAsync(
+    private async ValueTask<IEnumerable<(TopicPartition Partition, AdminError Error)>> ForwardAsync(
         NodeId leader, List<TopicPartition> partitions, KafkaCall call)
     {
         var request = new ElectLeadersRequest
@@ -129,15 +129,15 @@ internal sealed class ElectLeadersHandler(KafkaCluster cluster)
                 }),
             ],
         };
-        Result<ElectLeadersResponse> answer = await PassedRequests.PassAsync<ElectLeadersRequest, ElectLeadersResponse>(
+        Result<ElectLeadersResponse> response = await ForwardedRequests.ForwardAsync<ElectLeadersRequest, ElectLeadersResponse>(
             cluster.Broker, leader, Api, call.Version, request, call.Caller, call.Ends);
-        return answer.IsOk
-            ? answer.Value.ReplicaElectionResults.SelectMany(t => t.PartitionResult.Select(
+        return response.IsOk
+            ? response.Value.ReplicaElectionResults.SelectMany(t => t.PartitionResult.Select(
                 p => (new TopicPartition(t.Topic, p.PartitionId), new AdminError(p.ErrorCode, p.ErrorMessage))))
-            : partitions.Select(p => (p, AdminErrors.Of(answer.Error)));
+            : partitions.Select(p => (p, AdminErrors.Of(response.Error)));
     }
 
-    private static ElectLeadersResponse Tell(IEnumerable<(TopicPartition Partition, AdminError Error)> results) => new()
+    private static ElectLeadersResponse ToWire(IEnumerable<(TopicPartition Partition, AdminError Error)> results) => new()
     {
         ReplicaElectionResults =
         [

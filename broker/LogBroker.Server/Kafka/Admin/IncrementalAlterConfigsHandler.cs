@@ -20,7 +20,7 @@ internal sealed class IncrementalAlterConfigsHandler(IBroker broker)
     }
 
     /// <inheritdoc/>
-    protected override async ValueTask<IncrementalAlterConfigsResponse> CarryOutAsync(
+    protected override async ValueTask<IncrementalAlterConfigsResponse> ExecuteAsync(
         IncrementalAlterConfigsRequest request, Caller caller, BrokerError? refusal, short version, CancellationToken cancellation)
     {
         var responses = new List<IncrementalAlterConfigsResponse.AlterConfigsResourceResponse>();

@@ -4,7 +4,7 @@ namespace LogBroker.Server;
 internal static class KafkaAdminHandlers
 {
     /// <summary>One handler for each API. Also registers them for requests that other nodes forward.</summary>
-    public static IReadOnlyList<IKafkaHandler> Of(KafkaDoorSettings settings)
+    public static IReadOnlyList<IKafkaHandler> Of(KafkaHandlerSettings settings)
     {
         var cluster = new KafkaCluster(settings.Broker, settings.ListenerName);
         var topics = new KafkaTopicConfigs(settings.Config);
@@ -37,7 +37,7 @@ internal static class KafkaAdminHandlers
         ];
         if (settings.ListenerName == Listener.DefaultName)
         {
-            PassedRequests.Serve(settings.Broker, settings.Gate, handlers);
+            ForwardedRequests.Serve(settings.Broker, settings.Gate, handlers);
         }
 
         return handlers;

@@ -31,11 +31,11 @@ internal sealed class KafkaCluster(IBroker broker, string listener = Listener.De
     {
         get
         {
-            IReadOnlyList<BrokerNode> heard = broker.Nodes;
+            IReadOnlyList<BrokerNode> current = broker.Nodes;
             Reachable known = Volatile.Read(ref _reachable);
-            if (!IsSame(known.Heard, heard))
+            if (!IsSame(known.Heard, current))
             {
-                known = new Reachable(heard, [.. heard.Select(Read).OfType<KafkaNode>()]);
+                known = new Reachable(current, [.. current.Select(Read).OfType<KafkaNode>()]);
                 Volatile.Write(ref _reachable, known);
             }
 
@@ -112,24 +112,24 @@ internal sealed class KafkaCluster(IBroker broker, string listener = Listener.De
         return ids;
     }
 
-    private static bool IsSame(IReadOnlyList<BrokerNode> known, IReadOnlyList<BrokerNode> heard)
+    private static bool IsSame(IReadOnlyList<BrokerNode> known, IReadOnlyList<BrokerNode> current)
     {
-        if (ReferenceEquals(known, heard))
+        if (ReferenceEquals(known, current))
         {
             return true;
         }
 
-        bool isSame = known.Count == heard.Count;
-        for (int i = 0; isSame && i < heard.Count; i++)
+        bool isSame = known.Count == current.Count;
+        for (int i = 0; isSame && i < current.Count; i++)
         {
-            isSame = known[i] == heard[i];
+            isSame = known[i] == current[i];
         }
 
         return isSame;
     }
 
     private string AddressOf(BrokerNode node) =>
-        listener == Listener.DefaultName ? node.KafkaAddress : node.Listeners.Find(Door.Kafka.Name, listener);
+        listener == Listener.DefaultName ? node.KafkaAddress : node.Listeners.Find(ListenerKind.Kafka.Name, listener);
 
     private KafkaNode? Read(BrokerNode node) => HostPort.TryParse(AddressOf(node), out HostPort at)
         ? new KafkaNode(node.Node.Value, at.Host, at.Port, node.Rack.Length == 0 ? null : node.Rack)

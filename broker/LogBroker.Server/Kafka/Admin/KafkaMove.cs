@@ -20,13 +20,13 @@ internal sealed record KafkaMove(IReadOnlyList<NodeId> From, IReadOnlyList<NodeI
     /// <summary>A partition's reassignment, or null. A cancelled one counts as finished immediately, as in Kafka.</summary>
     public static KafkaMove? Of(TopicPlaces places, int partition)
     {
-        if (places.Topic.WishOf(partition) is not { } wish)
+        if (places.Topic.TargetOf(partition) is not { } target)
         {
             return null;
         }
 
         IReadOnlyList<NodeId> from = places.Topic.NodesOf(partition);
-        return from.SequenceEqual(wish.Nodes) ? null : new KafkaMove(from, wish.Nodes);
+        return from.SequenceEqual(target.Nodes) ? null : new KafkaMove(from, target.Nodes);
     }
 
     private static int[] Ids(IEnumerable<NodeId> nodes) => [.. nodes.Select(node => node.Value)];

@@ -28,7 +28,7 @@ internal sealed class KafkaNodeConfigs(IBroker broker, EffectiveConfig config, K
             Name: entry.Name.ToUpperInvariant(),
             Protocol: ListenerSecurity.Of(config, entry.Name).Security.KafkaName,
             Listens: entry.Value,
-            Advertised: self?.Listeners.Find(Door.Kafka.Name, entry.Name))).ToList();
+            Advertised: self?.Listeners.Find(ListenerKind.Kafka.Name, entry.Name))).ToList();
         if (config.Text(ConfigTable.ListenKafka) is { Length: > 0 } listens)
         {
             string protocol = security.DefaultListener.Security.KafkaName;

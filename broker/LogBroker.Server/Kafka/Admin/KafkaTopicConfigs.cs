@@ -44,16 +44,16 @@ internal sealed class KafkaTopicConfigs(EffectiveConfig config)
             key.Documentation,
             IsReadOnly: false,
             overrides.ContainsKey(key.Key)
-                ? [new KafkaConfigSynonym(key.Key, key.Show(effective), KafkaConfigSource.Topic), .. SaidByNode(key)]
-                : SaidByNode(key)));
+                ? [new KafkaConfigSynonym(key.Key, key.Show(effective), KafkaConfigSource.Topic), .. NodeSynonyms(key)]
+                : NodeSynonyms(key)));
 
     /// <summary>This node's topic defaults, under their broker key names.</summary>
     public IEnumerable<KafkaConfigEntry> OfNode() => TopicConfigKeys.All.Select(key =>
-        new KafkaConfigEntry(NodeKeyOf(key), key.Type, key.Documentation, IsReadOnly: true, SaidByNode(key)));
+        new KafkaConfigEntry(NodeKeyOf(key), key.Type, key.Documentation, IsReadOnly: true, NodeSynonyms(key)));
 
     private static string NodeKeyOf(TopicConfigKey key) => NodeKeys.GetValueOrDefault(key.Key, "log." + key.Key);
 
-    private KafkaConfigSynonym[] SaidByNode(TopicConfigKey key)
+    private KafkaConfigSynonym[] NodeSynonyms(TopicConfigKey key)
     {
         string name = NodeKeyOf(key);
         var initial = new KafkaConfigSynonym(name, key.Show(BuiltIn), KafkaConfigSource.Default);

@@ -11,7 +11,7 @@ internal sealed class ListPartitionReassignmentsHandler(KafkaCluster cluster)
         KafkaApi.ListPartitionReassignments, 0, 0, cluster.Broker)
 {
     /// <inheritdoc/>
-    protected override ValueTask<ListPartitionReassignmentsResponse> CarryOutAsync(
+    protected override ValueTask<ListPartitionReassignmentsResponse> ExecuteAsync(
         ListPartitionReassignmentsRequest request, Caller caller, BrokerError? refusal, short version, CancellationToken cancellation)
     {
         if ((Permissions.CheckCluster(caller) ?? refusal ?? NoController) is { } error)
@@ -22,7 +22,7 @@ internal sealed class ListPartitionReassignmentsHandler(KafkaCluster cluster)
         Dictionary<string, HashSet<int>>? asked = request.Topics?.GroupBy(t => t.Name, StringComparer.Ordinal)
             .ToDictionary(same => same.Key, same => same.SelectMany(t => t.PartitionIndexes).ToHashSet(), StringComparer.Ordinal);
         IEnumerable<OngoingTopicReassignment> topics = cluster.TopicsOf(caller)
-            .Where(topic => !topic.Wishes.IsEmpty && asked?.ContainsKey(topic.Name) != false)
+            .Where(topic => !topic.Assignments.IsEmpty && asked?.ContainsKey(topic.Name) != false)
             .Select(topic => new OngoingTopicReassignment { Name = topic.Name, Partitions = [.. MovesOf(topic, asked?[topic.Name])] });
         return new(new ListPartitionReassignmentsResponse { Topics = [.. topics.Where(topic => topic.Partitions.Length > 0)] });
     }

@@ -11,7 +11,7 @@ internal sealed class MetadataHandler(KafkaCluster cluster, TopicAutoCreation? c
     private const short NullableNameVersion = 12;
 
     /// <inheritdoc/>
-    protected override ValueTask<MetadataResponse?> AnswerAsync(MetadataRequest request, KafkaCall call)
+    protected override ValueTask<MetadataResponse?> RespondAsync(MetadataRequest request, KafkaCall call)
     {
         bool isReady = cluster.Broker.Health.Outdated is null;
         KafkaNode[] nodes = cluster.Nodes;
@@ -75,9 +75,9 @@ internal sealed class MetadataHandler(KafkaCluster cluster, TopicAutoCreation? c
             // It may be deleted meanwhile.
             if (cluster.Locate(topic.Name) is { } places)
             {
-                MetadataResponse.MetadataResponseTopic told = Tell(places, nodes);
-                told.TopicAuthorizedOperations = call.Operations(withOperations, AccessResource.Topic, topic.Name);
-                topics.Add(told);
+                MetadataResponse.MetadataResponseTopic entry = ToWire(places, nodes);
+                entry.TopicAuthorizedOperations = call.Operations(withOperations, AccessResource.Topic, topic.Name);
+                topics.Add(entry);
             }
         }
 
@@ -93,7 +93,7 @@ internal sealed class MetadataHandler(KafkaCluster cluster, TopicAutoCreation? c
 
         if (cluster.Locate(name) is { } places)
         {
-            return Tell(places, nodes);
+            return ToWire(places, nodes);
         }
 
         KafkaError error = TopicName.Check(name) is not null ? KafkaError.InvalidTopicException
@@ -121,7 +121,7 @@ internal sealed class MetadataHandler(KafkaCluster cluster, TopicAutoCreation? c
 
     private MetadataResponse.MetadataResponseTopic ById(Guid id, Caller caller, KafkaNode[] nodes, bool isReady) =>
         cluster.Broker.Topics.Find(new TopicId(id)) is { } topic && cluster.Locate(topic.Name) is { } places
-            ? Permissions.CheckTopic(caller, topic.Name) is null ? Tell(places, nodes) : Denied(null, id)
+            ? Permissions.CheckTopic(caller, topic.Name) is null ? ToWire(places, nodes) : Denied(null, id)
             : new MetadataResponse.MetadataResponseTopic
             {
                 ErrorCode = (short)(isReady ? KafkaError.UnknownTopicId : KafkaError.LeaderNotAvailable),
@@ -132,7 +132,7 @@ internal sealed class MetadataHandler(KafkaCluster cluster, TopicAutoCreation? c
     private static MetadataResponse.MetadataResponseTopic Denied(string? name, Guid id) =>
         new() { ErrorCode = (short)KafkaError.TopicAuthorizationFailed, Name = name, TopicId = id };
 
-    private static MetadataResponse.MetadataResponseTopic Tell(TopicPlaces places, KafkaNode[] nodes)
+    private static MetadataResponse.MetadataResponseTopic ToWire(TopicPlaces places, KafkaNode[] nodes)
     {
         var partitions = new MetadataResponse.MetadataResponsePartition[places.Partitions.Count];
         for (int i = 0; i < partitions.Length; i++)

@@ -34,12 +34,12 @@ internal sealed class ApiVersionsHandler(IReadOnlyList<IKafkaHandler> others) : 
     private static short VersionNewest => KafkaApis.Find((short)KafkaApi.ApiVersions)!.Max;
 
     /// <inheritdoc/>
-    public ValueTask<IKafkaMessage?> HandleAsync(in ReadOnlySequence<byte> body, KafkaCall call) => new(Answer(body, call));
+    public ValueTask<IKafkaMessage?> HandleAsync(in ReadOnlySequence<byte> body, KafkaCall call) => new(Respond(body, call));
 
     private static ApiVersionsResponse.ApiVersion ShownOf(IKafkaHandler handler) =>
         new() { ApiKey = (short)handler.Api, MinVersion = handler.VersionMin, MaxVersion = handler.VersionMax };
 
-    private IKafkaMessage Answer(in ReadOnlySequence<byte> body, KafkaCall call)
+    private IKafkaMessage Respond(in ReadOnlySequence<byte> body, KafkaCall call)
     {
         if (call.Version < 0 || call.Version > VersionNewest)
         {
@@ -82,8 +82,8 @@ internal sealed class ApiVersionsHandler(IReadOnlyList<IKafkaHandler> others) : 
         && text.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '-');
 
     /// <summary>Always written as version 0, which every client can read; the client then retries with a version listed in it.</summary>
-    private sealed class InVersion0(ApiVersionsResponse answer) : IKafkaMessage
+    private sealed class InVersion0(ApiVersionsResponse response) : IKafkaMessage
     {
-        public void Write(ref KafkaWriter writer, short version) => answer.Write(ref writer, 0);
+        public void Write(ref KafkaWriter writer, short version) => response.Write(ref writer, 0);
     }
 }

@@ -36,13 +36,13 @@ internal sealed class KafkaClientConnection : IDisposable
     /// <param name="stopping">Fires when no further request is to be served.</param>
     public KafkaClientConnection(KafkaTransport transport, KafkaClient client, KafkaServerParts server, CancellationToken stopping)
     {
-        _frames = new KafkaFrames(transport, client.SignIn, server, Abort);
+        _frames = new KafkaFrames(transport, client.Auth, server, Abort);
         _handlers = server.Handlers;
         _options = server.Options;
         _metrics = server.Metrics;
         _client = client;
         _log = server.Log;
-        _refused = reason => server.SayRefused(client.Host, reason);
+        _refused = reason => server.LogRefused(client.Host, reason);
         _stopping = stopping;
         _activeAt = _connectedAt = _options.Time.GetTimestamp();
     }
@@ -84,12 +84,12 @@ internal sealed class KafkaClientConnection : IDisposable
             _refused($"the client read nothing of its response for {_options.WriteTimeout.TotalSeconds} s");
             _frames.Abort();
         }
-        else if (_client.SignIn.IsStranger && _options.Time.GetElapsedTime(_connectedAt) > _options.ReadTimeout)
+        else if (_client.Auth.NeedsAuthentication && _options.Time.GetElapsedTime(_connectedAt) > _options.ReadTimeout)
         {
             _refused($"the client did not authenticate within {_options.ReadTimeout.TotalSeconds} s");
             _frames.Abort();
         }
-        else if (_client.SignIn.Review() is not null)
+        else if (_client.Auth.Review() is not null)
         {
             _frames.Abort();
         }
@@ -127,7 +127,7 @@ internal sealed class KafkaClientConnection : IDisposable
     {
         string bytes = call.Header.Key == (short)KafkaApi.Fetch ? QuotaKeys.ConsumerByteRate : QuotaKeys.ProducerByteRate;
         bool hasRecords = (KafkaApi)call.Header.Key is KafkaApi.Fetch or KafkaApi.Produce;
-        if (_client.SignIn.Caller is null
+        if (_client.Auth.Caller is null
             || !(call.Throttle.Owes(QuotaKeys.RequestPercentage) || (hasRecords && call.Throttle.Owes(bytes))))
         {
             return;
@@ -142,7 +142,7 @@ internal sealed class KafkaClientConnection : IDisposable
 
     private ValueTask<IKafkaMessage?> HandleAsync(IKafkaHandler handler, in ReadOnlySequence<byte> body, KafkaCall call)
     {
-        using var timed = _client.SignIn.Caller is null ? default : call.Throttle.TimeRequest();
+        using var timed = _client.Auth.Caller is null ? default : call.Throttle.TimeRequest();
         return handler.HandleAsync(body, call);
     }
 
@@ -155,7 +155,7 @@ internal sealed class KafkaClientConnection : IDisposable
         {
             body = new ReadOnlySequence<byte>(frame.Memory);
             var reader = new KafkaReader(body, _client.Names);
-            bool isBare = _client.SignIn.ExpectsBareToken;
+            bool isBare = _client.Auth.ExpectsBareToken;
             header = isBare ? new KafkaHeader((short)KafkaApi.SaslAuthenticate, 0, 0, null) : KafkaHeader.Read(ref reader);
             handler = isBare ? new BareTokenHandler() : _handlers.Find(header);
             body = body.Slice(reader.Consumed);
@@ -179,11 +179,11 @@ internal sealed class KafkaClientConnection : IDisposable
         int received = frame.Length;
         try
         {
-            IKafkaMessage? answer;
+            IKafkaMessage? response;
             try
             {
-                await _client.SignIn.AdmitAsync(call.Header);
-                answer = await HandleAsync(handler, body, call);
+                await _client.Auth.AdmitAsync(call.Header);
+                response = await HandleAsync(handler, body, call);
             }
             finally
             {
@@ -191,12 +191,12 @@ internal sealed class KafkaClientConnection : IDisposable
             }
 
             await before;
-            if (answer is not null && !_isBroken)
+            if (response is not null && !_isBroken)
             {
-                await _frames.SendAsync(call.Header, answer);
+                await _frames.SendAsync(call.Header, response);
             }
 
-            if (_client.SignIn.HasFailed || _client.ShouldTryAnotherNode)
+            if (_client.Auth.HasFailed || _client.ShouldTryAnotherNode)
             {
                 _frames.EndReading();
             }

@@ -24,7 +24,7 @@ internal sealed class KafkaFrames : IDisposable
     private const int TlsPieceBytes = 128 * 1024;
 
     private readonly KafkaTransport _transport;
-    private readonly KafkaSignIn _signIn;
+    private readonly KafkaAuthentication _auth;
     private readonly KafkaServerOptions _options;
     private readonly KafkaMetrics _metrics;
     private readonly FrameBudget _budget;
@@ -41,13 +41,13 @@ internal sealed class KafkaFrames : IDisposable
     private long _writingSince;
 
     /// <param name="transport">Connected.</param>
-    /// <param name="signIn">Determines whether the client may send large requests.</param>
+    /// <param name="auth">Determines whether the client may send large requests.</param>
     /// <param name="server">State shared by all connections.</param>
     /// <param name="gone">Called when the client has closed the connection or cannot be reached.</param>
-    public KafkaFrames(KafkaTransport transport, KafkaSignIn signIn, KafkaServerParts server, Action gone)
+    public KafkaFrames(KafkaTransport transport, KafkaAuthentication auth, KafkaServerParts server, Action gone)
     {
         _transport = transport;
-        _signIn = signIn;
+        _auth = auth;
         _options = server.Options;
         _metrics = server.Metrics;
         _budget = server.Budget;
@@ -79,7 +79,7 @@ internal sealed class KafkaFrames : IDisposable
             _headEnd += received;
         }
 
-        int bytesMax = _signIn.IsStranger ? _signIn.StrangerBytesMax : _options.RequestBytesMax;
+        int bytesMax = _auth.NeedsAuthentication ? _auth.PreAuthBytesMax : _options.RequestBytesMax;
         int size = KafkaPreface.SizeOf(_head.AsSpan(_headStart, sizeof(int)), bytesMax);
         _headStart += sizeof(int);
         await _budget.TakeAsync(size);
@@ -90,11 +90,11 @@ internal sealed class KafkaFrames : IDisposable
     /// <exception cref="SocketException">The client has disconnected.</exception>
     /// <exception cref="IOException">The log cannot be read.</exception>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
-    public async ValueTask SendAsync(KafkaHeader header, IKafkaMessage answer)
+    public async ValueTask SendAsync(KafkaHeader header, IKafkaMessage response)
     {
         try
         {
-            Write(header, answer);
+            Write(header, response);
             await (_output.HasInserts ? SendPiecesAsync() : SendAsync(_output.Bytes));
         }
         finally
@@ -176,28 +176,28 @@ internal sealed class KafkaFrames : IDisposable
         return received;
     }
 
-    private void Write(KafkaHeader header, IKafkaMessage answer)
+    private void Write(KafkaHeader header, IKafkaMessage response)
     {
         var writer = new KafkaWriter(_output);
-        if (answer is not BareToken)
+        if (response is not BareToken)
         {
             writer.Int32(0);
-            header.WriteAnswer(ref writer);
+            header.WriteResponse(ref writer);
         }
 
-        answer.Write(ref writer, header.Version);
+        response.Write(ref writer, header.Version);
         BinaryPrimitives.WriteInt32BigEndian(_output.Bytes.Span, checked((int)(_output.Length - sizeof(int))));
-        _metrics.Answered(header.Key, _output.Length, _output.Errors);
+        _metrics.Responded(header.Key, _output.Length, _output.Errors);
     }
 
     private async ValueTask SendPiecesAsync()
     {
         byte[] piece = PinnedBufferPool.Shared.Rent((int)Math.Min(_output.Length, PieceBytes));
         bool hasTls = _transport.PlainSocket is null;
-        Memory<byte> room = piece.AsMemory(0, hasTls ? Math.Min(piece.Length, TlsPieceBytes) : piece.Length);
+        Memory<byte> chunk = piece.AsMemory(0, hasTls ? Math.Min(piece.Length, TlsPieceBytes) : piece.Length);
         try
         {
-            while (_output.Read(room.Span, copiesAll: hasTls) is > 0 and var count)
+            while (_output.Read(chunk.Span, copiesAll: hasTls) is > 0 and var count)
             {
                 await SendAsync(piece.AsMemory(0, count));
                 if (_transport.PlainSocket is { } socket)

@@ -26,9 +26,9 @@ internal sealed class KafkaHandlerTable
             throw new KafkaFormatException($"the client requested API {header.Key}, which is not supported");
         }
 
-        bool isAnswered = (header.Version >= handler.VersionMin && header.Version <= handler.VersionMax)
+        bool isSupported = (header.Version >= handler.VersionMin && header.Version <= handler.VersionMax)
             || handler.Api == KafkaApi.ApiVersions;
-        return isAnswered ? handler : throw new KafkaFormatException(
+        return isSupported ? handler : throw new KafkaFormatException(
             $"the client sent {handler.Api} version {header.Version}; supported are {handler.VersionMin} to {handler.VersionMax}");
     }
 }

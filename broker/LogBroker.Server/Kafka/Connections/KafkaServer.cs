@@ -31,7 +31,7 @@ internal sealed class KafkaServer : IAsyncDisposable
         {
             kestrel.Listen(endPoint, listen =>
             {
-                options.Gate.Guard(listen, Door.Kafka, options.Listener);
+                options.Gate.Guard(listen, ListenerKind.Kafka, options.Listener);
                 listen.Run(ServeAsync);
                 _listens.Add(listen);
             });
@@ -73,12 +73,12 @@ internal sealed class KafkaServer : IAsyncDisposable
 
     private async Task ServeAsync(ConnectionContext context)
     {
-        var client = new KafkaClient(context.Features.GetRequiredFeature<Visit>(), context.Features.Get<TlsPeer>(), _names);
+        var client = new KafkaClient(context.Features.GetRequiredFeature<ClientConnection>(), context.Features.Get<TlsPeer>(), _names);
         try
         {
             if (_parts.Capacity.Connect() > _parts.Options.ConnectionsMax)
             {
-                _parts.SayRefused(client.Host, $"there are {_parts.Options.ConnectionsMax} already, the limit of Limits:MaxConnections");
+                _parts.LogRefused(client.Host, $"there are {_parts.Options.ConnectionsMax} already, the limit of Limits:MaxConnections");
                 return;
             }
 

@@ -9,7 +9,7 @@ internal sealed record KafkaServerOptions
     public required IReadOnlyList<IPEndPoint> EndPoints { get; init; }
 
     /// <summary>Authenticates callers.</summary>
-    public required Gatekeeper Gate { get; init; }
+    public required Authenticator Gate { get; init; }
 
     /// <summary>The listener that it serves.</summary>
     public Listener Listener { get => field ?? Gate.Options.DefaultListener; init; }

@@ -28,7 +28,7 @@ internal sealed class KafkaServerParts(
     public ILogger Log => log;
 
     /// <summary>Logs why a connection was closed, with rate limiting.</summary>
-    public void SayRefused(string client, string reason)
+    public void LogRefused(string client, string reason)
     {
         if (_refusals.TryTake(out long suppressed))
         {

@@ -9,7 +9,7 @@ internal sealed class DeleteRecordsHandler(IBroker broker)
     : KafkaHandler<DeleteRecordsRequest, DeleteRecordsResponse>(KafkaApi.DeleteRecords, 0, DeleteRecordsRequest.VersionMax)
 {
     /// <inheritdoc/>
-    protected override async ValueTask<DeleteRecordsResponse?> AnswerAsync(DeleteRecordsRequest request, KafkaCall call)
+    protected override async ValueTask<DeleteRecordsResponse?> RespondAsync(DeleteRecordsRequest request, KafkaCall call)
     {
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(call.Ends);
         timeout.CancelAfter(

@@ -16,7 +16,7 @@ internal sealed class FetchHandler(KafkaCluster cluster, FetchSessions sessions)
 
     /// <inheritdoc/>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-    protected override async ValueTask<FetchResponse?> AnswerAsync(FetchRequest request, KafkaCall call)
+    protected override async ValueTask<FetchResponse?> RespondAsync(FetchRequest request, KafkaCall call)
     {
         if (sessions.Begin(request, call.Version, out KafkaError error, call.Caller.Identity.User) is not { } session)
         {

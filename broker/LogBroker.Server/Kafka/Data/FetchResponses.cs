@@ -17,18 +17,18 @@ internal sealed class FetchResponses(KafkaCluster cluster, FetchSession session,
     public int[]? NearReplicas { get; init; }
 
     /// <summary>Builds the response. An incremental fetch gets only the partitions that changed; a full fetch gets all.</summary>
-    public FetchResponse Of(FetchAnswer answer)
+    public FetchResponse Of(FetchAnswer response)
     {
-        bool hearsAll = request.SessionEpoch <= 0;
+        bool isFull = request.SessionEpoch <= 0;
         var topics = new List<FetchResponse.FetchableTopicResponse>();
         var partitions = new List<FetchResponse.PartitionData>();
         int last = -1;
-        ReadOnlySpan<FetchedItem> items = answer.Items;
+        ReadOnlySpan<FetchedItem> items = response.Items;
         for (int i = 0; i < items.Length; i++)
         {
             KafkaError error = ErrorOf(session.Items[i], items[i]);
-            bool isNews = session.Tell(i, items[i], error != KafkaError.None);
-            if (!isNews && !hearsAll && NearReplicaOf(i) < 0)
+            bool isChanged = session.MarkSent(i, items[i], error != KafkaError.None);
+            if (!isChanged && !isFull && NearReplicaOf(i) < 0)
             {
                 continue;
             }

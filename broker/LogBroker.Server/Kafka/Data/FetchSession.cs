@@ -116,7 +116,7 @@ internal sealed class FetchSession
         _hasTopicIds ? _told[a].TopicId == _told[b].TopicId : _items[a].Partition.Topic == _items[b].Partition.Topic;
 
     /// <summary>Records a partition's state as sent, and returns true if it is new to the client. Records and errors always are.</summary>
-    public bool Tell(int at, in FetchedItem found, bool isRefused)
+    public bool MarkSent(int at, in FetchedItem found, bool isRefused)
     {
         bool hasRecords = found.Slice.Length > 0;
         if (hasRecords)
@@ -127,10 +127,10 @@ internal sealed class FetchSession
         // After an error, the partition's offsets are sent again.
         Offset highWatermark = isRefused ? Offset.None : found.HighWatermark;
         ref Told told = ref CollectionsMarshal.AsSpan(_told)[at];
-        bool isNews = hasRecords || isRefused || told.HighWatermark != highWatermark || told.LogStart != found.LogStart;
+        bool isChanged = hasRecords || isRefused || told.HighWatermark != highWatermark || told.LogStart != found.LogStart;
         told.HighWatermark = highWatermark;
         told.LogStart = found.LogStart;
-        return isNews;
+        return isChanged;
     }
 
     private static FetchItem ItemOf(string topic, FetchRequest.FetchPartition partition) => new(

@@ -107,7 +107,7 @@ internal sealed class FetchSessions(TimeProvider time, int sessionsMax = 1_000, 
     private int Keep(FetchSession session)
     {
         int count = session.Items.Count;
-        if ((_kept.Count >= sessionsMax && !TryMakeRoom(count)) || _partitions + count > partitionsMax)
+        if ((_kept.Count >= sessionsMax && !TryEvict(count)) || _partitions + count > partitionsMax)
         {
             return 0;
         }
@@ -127,7 +127,7 @@ internal sealed class FetchSessions(TimeProvider time, int sessionsMax = 1_000, 
     }
 
     /// <summary>Evicts the least recently used session if it is idle, or else the smallest one that is no longer new.</summary>
-    private bool TryMakeRoom(int partitions)
+    private bool TryEvict(int partitions)
     {
         int oldest = 0;
         int smallest = 0;

@@ -17,7 +17,7 @@ internal sealed class InitProducerIdHandler()
     private const long RandomIdMin = 1L << 62;
 
     /// <inheritdoc/>
-    protected override ValueTask<InitProducerIdResponse?> AnswerAsync(InitProducerIdRequest request, KafkaCall call)
+    protected override ValueTask<InitProducerIdResponse?> RespondAsync(InitProducerIdRequest request, KafkaCall call)
     {
         KafkaError error = Permissions.CheckCluster(call.Caller) is null ? Check(request) : KafkaError.ClusterAuthorizationFailed;
         return ValueTask.FromResult<InitProducerIdResponse?>(error == KafkaError.None

@@ -4,7 +4,7 @@ namespace LogBroker.Server;
 internal static class KafkaDataHandlers
 {
     /// <summary>One handler for each API.</summary>
-    public static IReadOnlyList<IKafkaHandler> Of(KafkaDoorSettings settings)
+    public static IReadOnlyList<IKafkaHandler> Of(KafkaHandlerSettings settings)
     {
         var cluster = new KafkaCluster(settings.Broker, settings.ListenerName);
         return

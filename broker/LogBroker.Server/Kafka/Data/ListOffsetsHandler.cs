@@ -19,7 +19,7 @@ internal sealed class ListOffsetsHandler(IBroker broker)
     private const short FirstVersionWithOffsetNotAvailable = 5;
 
     /// <inheritdoc/>
-    protected override async ValueTask<ListOffsetsResponse?> AnswerAsync(ListOffsetsRequest request, KafkaCall call)
+    protected override async ValueTask<ListOffsetsResponse?> RespondAsync(ListOffsetsRequest request, KafkaCall call)
     {
         var topics = new ListOffsetsResponse.ListOffsetsTopicResponse[request.Topics.Length];
         for (int i = 0; i < topics.Length; i++)
@@ -40,17 +40,17 @@ internal sealed class ListOffsetsHandler(IBroker broker)
     private async ValueTask<ListOffsetsResponse.ListOffsetsPartitionResponse> FindAsync(
         string topic, ListOffsetsRequest.ListOffsetsPartition asked, KafkaCall call)
     {
-        var answer = new ListOffsetsResponse.ListOffsetsPartitionResponse { PartitionIndex = asked.PartitionIndex };
+        var response = new ListOffsetsResponse.ListOffsetsPartitionResponse { PartitionIndex = asked.PartitionIndex };
         if (Permissions.CheckTopic(call.Caller, topic) is not null)
         {
-            answer.ErrorCode = (short)KafkaError.TopicAuthorizationFailed;
-            return answer;
+            response.ErrorCode = (short)KafkaError.TopicAuthorizationFailed;
+            return response;
         }
 
         if (QueryOf(asked.Timestamp, call.Version) is not { } query)
         {
-            answer.ErrorCode = (short)KafkaError.UnsupportedVersion;
-            return answer;
+            response.ErrorCode = (short)KafkaError.UnsupportedVersion;
+            return response;
         }
 
         var partition = new TopicPartition(topic, asked.PartitionIndex);
@@ -58,8 +58,8 @@ internal sealed class ListOffsetsHandler(IBroker broker)
             partition, query with { LeaderEpoch = KafkaEpochs.Expected(asked.CurrentLeaderEpoch) }, call.Ends);
         if (!found.IsOk)
         {
-            answer.ErrorCode = (short)CodeOf(found.Error, partition, call.Version);
-            return answer;
+            response.ErrorCode = (short)CodeOf(found.Error, partition, call.Version);
+            return response;
         }
 
         // Nothing is tiered; and for a time that no record has, an offset without a timestamp would stop Java clients.
@@ -67,12 +67,12 @@ internal sealed class ListOffsetsHandler(IBroker broker)
         bool isByTime = query.Kind is LogQueryKind.Timestamp or LogQueryKind.LargestTimestamp;
         if (asked.Timestamp is not (LatestTiered or EarliestNotTiered) && (!isByTime || at.TimestampMs >= 0))
         {
-            answer.Offset = at.Offset.Value;
-            answer.Timestamp = at.TimestampMs;
-            answer.LeaderEpoch = (asked.Timestamp == Latest ? at.LeaderEpoch : at.RecordEpoch).Value;
+            response.Offset = at.Offset.Value;
+            response.Timestamp = at.TimestampMs;
+            response.LeaderEpoch = (asked.Timestamp == Latest ? at.LeaderEpoch : at.RecordEpoch).Value;
         }
 
-        return answer;
+        return response;
     }
 
     /// <summary>The query for a timestamp; null for a special value that this version does not support.</summary>

@@ -10,7 +10,7 @@ internal sealed class OffsetForLeaderEpochHandler(IBroker broker)
         KafkaApi.OffsetForLeaderEpoch, OffsetForLeaderEpochRequest.VersionMin, OffsetForLeaderEpochRequest.VersionMax)
 {
     /// <inheritdoc/>
-    protected override ValueTask<OffsetForLeaderEpochResponse?> AnswerAsync(OffsetForLeaderEpochRequest request, KafkaCall call) =>
+    protected override ValueTask<OffsetForLeaderEpochResponse?> RespondAsync(OffsetForLeaderEpochRequest request, KafkaCall call) =>
         ValueTask.FromResult<OffsetForLeaderEpochResponse?>(new OffsetForLeaderEpochResponse
         {
             Topics = Array.ConvertAll(request.Topics, t => new OffsetForLeaderEpochResponse.OffsetForLeaderTopicResult
@@ -23,24 +23,24 @@ internal sealed class OffsetForLeaderEpochHandler(IBroker broker)
     private OffsetForLeaderEpochResponse.EpochEndOffset EndOf(
         TopicPartition partition, OffsetForLeaderEpochRequest.OffsetForLeaderPartition asked, Caller caller)
     {
-        var answer = new OffsetForLeaderEpochResponse.EpochEndOffset { Partition = partition.Partition };
+        var response = new OffsetForLeaderEpochResponse.EpochEndOffset { Partition = partition.Partition };
         if (Permissions.CheckTopic(caller, partition.Topic) is not null)
         {
-            answer.ErrorCode = (short)KafkaError.TopicAuthorizationFailed;
-            return answer;
+            response.ErrorCode = (short)KafkaError.TopicAuthorizationFailed;
+            return response;
         }
 
         Result<EpochEnd> end = broker.FindEpochEnd(partition, new Epoch(asked.LeaderEpoch), KafkaEpochs.Expected(asked.CurrentLeaderEpoch));
         if (!end.IsOk)
         {
-            answer.ErrorCode = KafkaErrors.CodeOf(end.Error);
+            response.ErrorCode = KafkaErrors.CodeOf(end.Error);
         }
         else if (asked.LeaderEpoch >= 0 && end.Value.End != Offset.None)
         {
-            answer.LeaderEpoch = end.Value.Epoch.Value;
-            answer.EndOffset = end.Value.End.Value;
+            response.LeaderEpoch = end.Value.Epoch.Value;
+            response.EndOffset = end.Value.End.Value;
         }
 
-        return answer;
+        return response;
     }
 }

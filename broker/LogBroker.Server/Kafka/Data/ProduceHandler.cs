@@ -22,7 +22,7 @@ internal sealed class ProduceHandler(KafkaCluster cluster)
 
     /// <inheritdoc/>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-    protected override async ValueTask<ProduceResponse?> AnswerAsync(ProduceRequest request, KafkaCall call)
+    protected override async ValueTask<ProduceResponse?> RespondAsync(ProduceRequest request, KafkaCall call)
     {
         if (call.Version < ProduceRequest.VersionMin)
         {
@@ -43,13 +43,13 @@ internal sealed class ProduceHandler(KafkaCluster cluster)
         if (refusal is null)
         {
             int number = call.Client.Produces.Add(outcomes);
-            await HandInAsync(request, outcomes, number, call);
+            await SubmitAsync(request, outcomes, number, call);
             call.AllowNext();
             await outcomes.Done;
             call.Client.Produces.Remove(number);
         }
 
-        return request.Acks == 0 ? Nothing(outcomes, refusal) : Answer(request, outcomes, refusal, call, owed);
+        return request.Acks == 0 ? NoResponse(outcomes, refusal) : Respond(request, outcomes, refusal, call, owed);
     }
 
     private static int BatchesOf(ProduceRequest request)
@@ -63,7 +63,7 @@ internal sealed class ProduceHandler(KafkaCluster cluster)
         return batches;
     }
 
-    private async ValueTask HandInAsync(ProduceRequest request, ProduceOutcomes outcomes, int number, KafkaCall call)
+    private async ValueTask SubmitAsync(ProduceRequest request, ProduceOutcomes outcomes, int number, KafkaCall call)
     {
         int at = 0;
         foreach (ProduceRequest.TopicProduceData topic in request.TopicData)
@@ -119,7 +119,7 @@ internal sealed class ProduceHandler(KafkaCluster cluster)
         version < FirstVersionWithTopicId ? name : _broker.Topics.Find(new TopicId(id))?.Name;
 
     /// <summary>With acks 0 there is no response, so an error is signalled by closing the connection.</summary>
-    private static ProduceResponse? Nothing(ProduceOutcomes outcomes, BrokerError? refusal)
+    private static ProduceResponse? NoResponse(ProduceOutcomes outcomes, BrokerError? refusal)
     {
         for (int i = 0; i < outcomes.Count && refusal is null; i++)
         {
@@ -130,7 +130,7 @@ internal sealed class ProduceHandler(KafkaCluster cluster)
             $"the client produces with acks 0, and a batch was refused: {refusal.Message}");
     }
 
-    private ProduceResponse Answer(ProduceRequest request, ProduceOutcomes outcomes, BrokerError? refusal, KafkaCall call, TimeSpan owed)
+    private ProduceResponse Respond(ProduceRequest request, ProduceOutcomes outcomes, BrokerError? refusal, KafkaCall call, TimeSpan owed)
     {
         short version = call.Version;
         var leaders = new LeaderHints(cluster);
@@ -144,14 +144,14 @@ internal sealed class ProduceHandler(KafkaCluster cluster)
                 PartitionResponses = Array.ConvertAll(t.PartitionData, p =>
                 {
                     var partition = new TopicPartition(NameOf(t.Name, t.TopicId, version) ?? "", p.Index);
-                    ProduceResponse.PartitionProduceResponse answer = refusal is null
-                        ? AnswerOf(partition, outcomes[at++], version, leaders)
+                    ProduceResponse.PartitionProduceResponse response = refusal is null
+                        ? ResultOf(partition, outcomes[at++], version, leaders)
                         : Refused(partition, ProduceChecks.CodeOfRequest(refusal), refusal);
 
                     // The log start would show that the topic exists, and the message its name.
-                    return answer.ErrorCode == 0 || call.Caller.SeesTopic(partition.Topic)
-                        ? answer
-                        : new() { Index = p.Index, ErrorCode = answer.ErrorCode, BaseOffset = -1, LogStartOffset = -1 };
+                    return response.ErrorCode == 0 || call.Caller.SeesTopic(partition.Topic)
+                        ? response
+                        : new() { Index = p.Index, ErrorCode = response.ErrorCode, BaseOffset = -1, LogStartOffset = -1 };
                 }),
             }),
             ThrottleTimeMs = (int)owed.TotalMilliseconds,
@@ -162,7 +162,7 @@ internal sealed class ProduceHandler(KafkaCluster cluster)
     private static ProduceResponse.NodeEndpoint[] EndPointsOf(LeaderHints leaders) =>
         [.. leaders.Nodes.Select(n => new ProduceResponse.NodeEndpoint { NodeId = n.Id, Host = n.Host, Port = n.Port, Rack = n.Rack })];
 
-    private ProduceResponse.PartitionProduceResponse AnswerOf(
+    private ProduceResponse.PartitionProduceResponse ResultOf(
         TopicPartition partition, in ProduceOutcome outcome, short version, LeaderHints leaders)
     {
         if (outcome.Error is not { } error)

@@ -7,7 +7,7 @@ namespace LogBroker.Server;
 /// The pending Produce requests of one connection. All batches share this callback, so the broker sees them as one stream: a batch after a
 /// rejected one is then out of order, rather than from an unknown producer. Thread-safe.
 /// </summary>
-internal sealed class ProduceRequests : IProduceSink
+internal sealed class ProduceRequests : IProduceCallback
 {
     private readonly Lock _lock = new();
     private readonly List<ProduceOutcomes?> _waiting = [];

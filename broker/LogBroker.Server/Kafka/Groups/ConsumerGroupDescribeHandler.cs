@@ -13,7 +13,7 @@ internal sealed class ConsumerGroupDescribeHandler(IBroker broker)
     private const sbyte ConsumerMember = 1;
 
     /// <inheritdoc/>
-    protected override async ValueTask<ConsumerGroupDescribeResponse?> AnswerAsync(ConsumerGroupDescribeRequest request, KafkaCall call)
+    protected override async ValueTask<ConsumerGroupDescribeResponse?> RespondAsync(ConsumerGroupDescribeRequest request, KafkaCall call)
     {
         var groups = new ConsumerGroupDescribeResponse.DescribedGroup[request.GroupIds.Length];
         for (int i = 0; i < groups.Length; i++)

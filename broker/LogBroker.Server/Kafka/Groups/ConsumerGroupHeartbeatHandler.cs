@@ -14,7 +14,7 @@ internal sealed class ConsumerGroupHeartbeatHandler(IBroker broker)
     private const int LeaveForAWhileEpoch = -2;
 
     /// <inheritdoc/>
-    protected override async ValueTask<ConsumerGroupHeartbeatResponse?> AnswerAsync(
+    protected override async ValueTask<ConsumerGroupHeartbeatResponse?> RespondAsync(
         ConsumerGroupHeartbeatRequest request, KafkaCall call)
     {
         if ((Permissions.CheckGroup(call.Caller, request.GroupId)
@@ -71,19 +71,19 @@ internal sealed class ConsumerGroupHeartbeatHandler(IBroker broker)
                 ? null
                 : [.. request.TopicPartitions.Select(t => new HeldPartitions("", new TopicId(t.TopicId), t.Partitions))],
         };
-        Result<HeartbeatAnswer> answer = await broker.Groups.Heartbeat(heartbeat, call.Ends);
-        if (!answer.IsOk)
+        Result<MemberHeartbeatResult> response = await broker.Groups.Heartbeat(heartbeat, call.Ends);
+        if (!response.IsOk)
         {
-            bool isRegex = answer.Error.Code == ErrorCode.InvalidSubscription && regex is { Length: > 0 };
-            return Refused(isRegex ? KafkaError.InvalidRegularExpression : CoordinatorErrors.Of(answer.Error), answer.Error.Message);
+            bool isRegex = response.Error.Code == ErrorCode.InvalidSubscription && regex is { Length: > 0 };
+            return Refused(isRegex ? KafkaError.InvalidRegularExpression : CoordinatorErrors.Of(response.Error), response.Error.Message);
         }
 
         return new()
         {
             MemberId = member,
-            MemberEpoch = answer.Value.MemberEpoch,
-            HeartbeatIntervalMs = answer.Value.HeartbeatIntervalMs,
-            Assignment = answer.Value.Assignment is not { } topics ? null : new()
+            MemberEpoch = response.Value.MemberEpoch,
+            HeartbeatIntervalMs = response.Value.HeartbeatIntervalMs,
+            Assignment = response.Value.Assignment is not { } topics ? null : new()
             {
                 TopicPartitions = [.. call.Caller.Visible(topics).Select(t => new ConsumerGroupHeartbeatResponse.AssignedTopic
                 {

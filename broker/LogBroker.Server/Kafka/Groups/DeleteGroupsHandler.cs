@@ -8,7 +8,7 @@ internal sealed class DeleteGroupsHandler(IBroker broker) : KafkaHandler<DeleteG
     KafkaApi.DeleteGroups, DeleteGroupsRequest.VersionMin, DeleteGroupsRequest.VersionMax)
 {
     /// <inheritdoc/>
-    protected override async ValueTask<DeleteGroupsResponse?> AnswerAsync(DeleteGroupsRequest request, KafkaCall call)
+    protected override async ValueTask<DeleteGroupsResponse?> RespondAsync(DeleteGroupsRequest request, KafkaCall call)
     {
         var results = new DeleteGroupsResponse.DeletableGroupResult[request.GroupsNames.Length];
         for (int i = 0; i < results.Length; i++)

@@ -11,7 +11,7 @@ internal sealed class DescribeGroupsHandler(IBroker broker) : KafkaHandler<Descr
     private const short VersionWithUnknown = 6;
 
     /// <inheritdoc/>
-    protected override async ValueTask<DescribeGroupsResponse?> AnswerAsync(DescribeGroupsRequest request, KafkaCall call)
+    protected override async ValueTask<DescribeGroupsResponse?> RespondAsync(DescribeGroupsRequest request, KafkaCall call)
     {
         var groups = new DescribeGroupsResponse.DescribedGroup[request.Groups.Length];
         for (int i = 0; i < groups.Length; i++)

@@ -13,7 +13,7 @@ internal sealed class FindCoordinatorHandler(KafkaCluster cluster) : KafkaHandle
     private const sbyte Transaction = 1;
 
     /// <inheritdoc/>
-    protected override async ValueTask<FindCoordinatorResponse?> AnswerAsync(FindCoordinatorRequest request, KafkaCall call)
+    protected override async ValueTask<FindCoordinatorResponse?> RespondAsync(FindCoordinatorRequest request, KafkaCall call)
     {
         if (call.Version >= VersionWithManyKeys)
         {
@@ -58,7 +58,7 @@ internal sealed class FindCoordinatorHandler(KafkaCluster cluster) : KafkaHandle
             return Refused(key, KafkaError.GroupAuthorizationFailed, denied.Message);
         }
 
-        Result<CoordinatorPlace> place = await cluster.Broker.Groups.FindCoordinator(key, call.Ends);
+        Result<CoordinatorLocation> place = await cluster.Broker.Groups.FindCoordinator(key, call.Ends);
         call.Client.ShouldTryAnotherNode |= (cluster.Broker.NotReady ?? cluster.Broker.Health.Outdated) is not null
             && !(place.IsOk && cluster.Nodes.Any(n => n.Id == place.Value.Node.Value));
         if (!place.IsOk)

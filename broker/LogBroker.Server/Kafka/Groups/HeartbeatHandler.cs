@@ -8,7 +8,7 @@ internal sealed class HeartbeatHandler(IBroker broker) : KafkaHandler<HeartbeatR
     KafkaApi.Heartbeat, HeartbeatRequest.VersionMin, HeartbeatRequest.VersionMax)
 {
     /// <inheritdoc/>
-    protected override async ValueTask<HeartbeatResponse?> AnswerAsync(HeartbeatRequest request, KafkaCall call)
+    protected override async ValueTask<HeartbeatResponse?> RespondAsync(HeartbeatRequest request, KafkaCall call)
     {
         if (Permissions.CheckGroup(call.Caller, request.GroupId) is not null)
         {

@@ -5,13 +5,13 @@ internal static class HeldRequest
 {
     /// <summary>Waits for the response; null when the node begins to stop, so that the member looks for the next coordinator.</summary>
     /// <exception cref="OperationCanceledException">The client has disconnected.</exception>
-    public static async ValueTask<T?> WaitAsync<T>(KafkaCall call, Func<CancellationToken, ValueTask<T>> ask)
+    public static async ValueTask<T?> WaitAsync<T>(KafkaCall call, Func<CancellationToken, ValueTask<T>> send)
         where T : class
     {
         using var ends = CancellationTokenSource.CreateLinkedTokenSource(call.Ends, call.Stopping);
         try
         {
-            return await ask(ends.Token);
+            return await send(ends.Token);
         }
         catch (OperationCanceledException) when (!call.Ends.IsCancellationRequested)
         {

@@ -12,7 +12,7 @@ internal sealed class JoinGroupHandler(IBroker broker) : KafkaHandler<JoinGroupR
     private const short VersionWithSkip = 9;
 
     /// <inheritdoc/>
-    protected override async ValueTask<JoinGroupResponse?> AnswerAsync(JoinGroupRequest request, KafkaCall call)
+    protected override async ValueTask<JoinGroupResponse?> RespondAsync(JoinGroupRequest request, KafkaCall call)
     {
         if (Permissions.CheckGroup(call.Caller, request.GroupId) is not null)
         {

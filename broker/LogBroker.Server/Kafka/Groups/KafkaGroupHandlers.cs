@@ -4,7 +4,7 @@ namespace LogBroker.Server;
 internal static class KafkaGroupHandlers
 {
     /// <summary>One handler for each API.</summary>
-    public static IReadOnlyList<IKafkaHandler> Of(KafkaDoorSettings settings) =>
+    public static IReadOnlyList<IKafkaHandler> Of(KafkaHandlerSettings settings) =>
     [
         new FindCoordinatorHandler(new KafkaCluster(settings.Broker, settings.ListenerName)),
         new JoinGroupHandler(settings.Broker),

@@ -8,7 +8,7 @@ internal sealed class ListGroupsHandler(IBroker broker) : KafkaHandler<ListGroup
     KafkaApi.ListGroups, ListGroupsRequest.VersionMin, ListGroupsRequest.VersionMax)
 {
     /// <inheritdoc/>
-    protected override async ValueTask<ListGroupsResponse?> AnswerAsync(ListGroupsRequest request, KafkaCall call)
+    protected override async ValueTask<ListGroupsResponse?> RespondAsync(ListGroupsRequest request, KafkaCall call)
     {
         IReadOnlyList<GroupListing> groups = await broker.Groups.List(call.Ends);
         return new ListGroupsResponse

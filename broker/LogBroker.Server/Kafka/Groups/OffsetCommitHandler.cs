@@ -12,13 +12,13 @@ internal sealed class OffsetCommitHandler(IBroker broker) : KafkaHandler<OffsetC
     private const short VersionWithIds = 10;
 
     /// <inheritdoc/>
-    protected override async ValueTask<OffsetCommitResponse?> AnswerAsync(OffsetCommitRequest request, KafkaCall call)
+    protected override async ValueTask<OffsetCommitResponse?> RespondAsync(OffsetCommitRequest request, KafkaCall call)
     {
         string?[] names = NamesOf(request, call.Version);
         var refusals = new KafkaError[names.Length];
         if (Permissions.CheckGroup(call.Caller, request.GroupId) is not null)
         {
-            return Answer(request, refusals, KafkaError.GroupAuthorizationFailed, []);
+            return Respond(request, refusals, KafkaError.GroupAuthorizationFailed, []);
         }
 
         var offsets = new List<OffsetToStore>();
@@ -53,7 +53,7 @@ internal sealed class OffsetCommitHandler(IBroker broker) : KafkaHandler<OffsetC
             call.Caller.Changed($"set offsets of group {request.GroupId}: {string.Join(", ", set)}");
         }
 
-        return Answer(request, refusals, error, codes);
+        return Respond(request, refusals, error, codes);
     }
 
     /// <summary>The names of the topics; null for an id that no topic has.</summary>
@@ -63,7 +63,7 @@ internal sealed class OffsetCommitHandler(IBroker broker) : KafkaHandler<OffsetC
         return [.. request.Topics.Select(t => version < VersionWithIds ? t.Name : topics.Find(new TopicId(t.TopicId))?.Name)];
     }
 
-    private static OffsetCommitResponse Answer(OffsetCommitRequest request, KafkaError[] refusals, KafkaError error, KafkaError[] codes)
+    private static OffsetCommitResponse Respond(OffsetCommitRequest request, KafkaError[] refusals, KafkaError error, KafkaError[] codes)
     {
         int next = 0;
         var topics = new OffsetCommitResponse.OffsetCommitResponseTopic[refusals.Length];

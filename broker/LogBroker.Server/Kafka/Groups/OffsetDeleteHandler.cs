@@ -9,7 +9,7 @@ internal sealed class OffsetDeleteHandler(IBroker broker) : KafkaHandler<OffsetD
     KafkaApi.OffsetDelete, OffsetDeleteRequest.VersionMin, OffsetDeleteRequest.VersionMax)
 {
     /// <inheritdoc/>
-    protected override async ValueTask<OffsetDeleteResponse?> AnswerAsync(OffsetDeleteRequest request, KafkaCall call)
+    protected override async ValueTask<OffsetDeleteResponse?> RespondAsync(OffsetDeleteRequest request, KafkaCall call)
     {
         if (Permissions.CheckGroup(call.Caller, request.GroupId) is not null)
         {

@@ -16,7 +16,7 @@ internal sealed class OffsetFetchHandler(IBroker broker) : KafkaHandler<OffsetFe
     private readonly record struct Asked(string? Name, Guid Id, int[] Partitions, KafkaError Error = KafkaError.None);
 
     /// <inheritdoc/>
-    protected override async ValueTask<OffsetFetchResponse?> AnswerAsync(OffsetFetchRequest request, KafkaCall call)
+    protected override async ValueTask<OffsetFetchResponse?> RespondAsync(OffsetFetchRequest request, KafkaCall call)
     {
         if (call.Version < VersionWithGroups)
         {

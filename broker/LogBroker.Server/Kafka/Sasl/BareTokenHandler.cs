@@ -23,8 +23,8 @@ internal sealed class BareTokenHandler : IKafkaHandler
     public short VersionMax => 0;
 
     /// <inheritdoc/>
-    public ValueTask<IKafkaMessage?> HandleAsync(in ReadOnlySequence<byte> body, KafkaCall call) => AnswerAsync(body.ToArray(), call);
+    public ValueTask<IKafkaMessage?> HandleAsync(in ReadOnlySequence<byte> body, KafkaCall call) => RespondAsync(body.ToArray(), call);
 
-    private static async ValueTask<IKafkaMessage?> AnswerAsync(byte[] token, KafkaCall call) =>
-        await call.Client.SignIn.StepAsync(token, call.Ends) is { ErrorCode: 0 } answer ? new BareToken(answer.AuthBytes) : null;
+    private static async ValueTask<IKafkaMessage?> RespondAsync(byte[] token, KafkaCall call) =>
+        await call.Client.Auth.StepAsync(token, call.Ends) is { ErrorCode: 0 } response ? new BareToken(response.AuthBytes) : null;
 }

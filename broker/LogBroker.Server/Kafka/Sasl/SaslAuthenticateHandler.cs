@@ -7,6 +7,6 @@ internal sealed class SaslAuthenticateHandler()
     : KafkaHandler<SaslAuthenticateRequest, SaslAuthenticateResponse>(KafkaApi.SaslAuthenticate, 0, 2)
 {
     /// <inheritdoc/>
-    protected override async ValueTask<SaslAuthenticateResponse?> AnswerAsync(SaslAuthenticateRequest request, KafkaCall call) =>
-        await call.Client.SignIn.StepAsync(request.AuthBytes, call.Ends);
+    protected override async ValueTask<SaslAuthenticateResponse?> RespondAsync(SaslAuthenticateRequest request, KafkaCall call) =>
+        await call.Client.Auth.StepAsync(request.AuthBytes, call.Ends);
 }

@@ -9,7 +9,7 @@ internal abstract class SaslExchange(string mechanism)
     public string Mechanism => mechanism;
 
     /// <summary>One exchange for each mechanism that the node supports.</summary>
-    public static IEnumerable<SaslExchange> OfferedTo(Visit visit)
+    public static IEnumerable<SaslExchange> OfferedTo(ClientConnection visit)
     {
         if (visit.Gate.Passwords is { } passwords)
         {
@@ -41,7 +41,7 @@ internal abstract class SaslExchange(string mechanism)
         name.Replace("=2C", ",", StringComparison.Ordinal).Replace("=3D", "=", StringComparison.Ordinal);
 
     /// <summary>RFC 4616.</summary>
-    private sealed class Plain(Passwords passwords, Visit visit) : SaslExchange("PLAIN")
+    private sealed class Plain(Passwords passwords, ClientConnection visit) : SaslExchange("PLAIN")
     {
         public override async Task<(string, Proof?)> StepAsync(string message, CancellationToken cancellation) =>
             message.Split('\0') is [var acting, var user, var password] && (acting.Length == 0 || acting == user)
@@ -50,7 +50,7 @@ internal abstract class SaslExchange(string mechanism)
     }
 
     /// <summary>RFC 7628. A bad token is answered with a status first, which the client acknowledges.</summary>
-    private sealed class Bearer(Tokens tokens, Visit visit) : SaslExchange("OAUTHBEARER")
+    private sealed class Bearer(Tokens tokens, ClientConnection visit) : SaslExchange("OAUTHBEARER")
     {
         private const string TokenKey = "auth=Bearer ";
 
@@ -71,7 +71,7 @@ internal abstract class SaslExchange(string mechanism)
             }
 
             Proof proof = await tokens.CheckAsync(token[TokenKey.Length..].Trim(), cancellation);
-            if (proof.Identity is not null || proof.IsOpen)
+            if (proof.Identity is not null || proof.IsRetriable)
             {
                 return proof.Identity is { } identity && !ActsAs(acting, identity.User) ? Malformed("for the token's user") : ("", proof);
             }

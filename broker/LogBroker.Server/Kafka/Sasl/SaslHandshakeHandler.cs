@@ -6,6 +6,6 @@ namespace LogBroker.Server;
 internal sealed class SaslHandshakeHandler() : KafkaHandler<SaslHandshakeRequest, SaslHandshakeResponse>(KafkaApi.SaslHandshake, 0, 1)
 {
     /// <inheritdoc/>
-    protected override ValueTask<SaslHandshakeResponse?> AnswerAsync(SaslHandshakeRequest request, KafkaCall call) =>
-        new(call.Client.SignIn.Begin(request.Mechanism, isBare: call.Version == 0));
+    protected override ValueTask<SaslHandshakeResponse?> RespondAsync(SaslHandshakeRequest request, KafkaCall call) =>
+        new(call.Client.Auth.Begin(request.Mechanism, isBare: call.Version == 0));
 }

@@ -28,9 +28,10 @@ internal sealed class ScramExchange(ScramMechanism scram, Passwords passwords, I
 
         string header = $"{binding},{acting},";
         ScramCredential credential = passwords.Find(Unescape(name), scram);
-        string answer = $"r={nonce}{Nonce},s={Convert.ToBase64String(credential.Salt)},i={credential.Iterations}";
-        _begun = new(Unescape(name), Convert.ToBase64String(Encoding.UTF8.GetBytes(header)), nonce, $"{message[header.Length..]},{answer}");
-        return (answer, null);
+        string response = $"r={nonce}{Nonce},s={Convert.ToBase64String(credential.Salt)},i={credential.Iterations}";
+        _begun = new(
+            Unescape(name), Convert.ToBase64String(Encoding.UTF8.GetBytes(header)), nonce, $"{message[header.Length..]},{response}");
+        return (response, null);
     }
 
     private async Task<(string, Proof?)> FinishAsync(Begun begun, string message, CancellationToken cancellation)
@@ -44,14 +45,15 @@ internal sealed class ScramExchange(ScramMechanism scram, Passwords passwords, I
             return Malformed("c=HEADER,r=NONCE,p=PROOF with the header and nonce of this exchange");
         }
 
-        byte[] said = Encoding.UTF8.GetBytes($"{begun.Said},{message[..message.LastIndexOf(',')]}");
+        byte[] authBytes = Encoding.UTF8.GetBytes($"{begun.Transcript},{message[..message.LastIndexOf(',')]}");
         byte[] StoredKeyOf(ScramCredential credential) =>
-            scram.Hash([.. Convert.FromBase64String(shown).Zip(scram.Hmac(credential.StoredKey, said), (a, b) => (byte)(a ^ b))]);
+            scram.Hash([.. Convert.FromBase64String(shown).Zip(scram.Hmac(credential.StoredKey, authBytes), (a, b) => (byte)(a ^ b))]);
 
         Proof proof = await passwords.CheckAsync(begun.User, scram, StoredKeyOf, host, cancellation);
-        return (proof.Identity?.Password is var (_, known) ? "v=" + Convert.ToBase64String(scram.Hmac(known.ServerKey, said)) : "", proof);
+        return (proof.Identity?.Password is var (_, known)
+            ? "v=" + Convert.ToBase64String(scram.Hmac(known.ServerKey, authBytes)) : "", proof);
     }
 
     /// <summary>The state after the first two messages.</summary>
-    private sealed record Begun(string User, string Binding, string ClientNonce, string Said);
+    private sealed record Begun(string User, string Binding, string ClientNonce, string Transcript);
 }

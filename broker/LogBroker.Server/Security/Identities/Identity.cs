@@ -41,7 +41,7 @@ internal sealed record Proof(Identity? Identity, string Problem)
     public string? Cause { get; init; }
 
     /// <summary>True when the node cannot decide now, and the client should try again.</summary>
-    public bool IsOpen { get; init; }
+    public bool IsRetriable { get; init; }
 
     /// <summary>Success, unless the user name is invalid.</summary>
     public static Proof Of(Identity identity) =>

@@ -52,33 +52,33 @@ internal sealed class Passwords(Func<AccessState> state, TimeProvider time)
         string user, ScramMechanism mechanism, Func<ScramCredential, byte[]> storedKeyOf, IPAddress host, CancellationToken cancellation)
     {
         (IPAddress, int) key = (host, user.GetHashCode());
-        if (TakeTurn(key) is not { } wait)
+        if (ReserveAttempt(key) is not { } wait)
         {
-            return Proof.Failed("too many attempts with a wrong password; try again later") with { IsOpen = true };
+            return Proof.Failed("too many attempts with a wrong password; try again later") with { IsRetriable = true };
         }
 
         await Task.Delay(wait, time, cancellation);
 
         ScramCredential credential = Find(user, mechanism);
-        bool isRight;
+        bool isCorrect;
         await _cores.WaitAsync(cancellation);
-        Task answerDue = Task.Delay(FailureTime, time, CancellationToken.None);
+        Task responseDue = Task.Delay(FailureTime, time, CancellationToken.None);
         try
         {
-            isRight = CryptographicOperations.FixedTimeEquals(storedKeyOf(credential), credential.StoredKey);
+            isCorrect = CryptographicOperations.FixedTimeEquals(storedKeyOf(credential), credential.StoredKey);
         }
         finally
         {
             _cores.Release();
         }
 
-        Note(key, isRight);
-        if (isRight)
+        RecordAttempt(key, isCorrect);
+        if (isCorrect)
         {
             return Proof.Of(new Identity(user, Identity.ByPassword) { Password = (mechanism, credential) });
         }
 
-        await answerDue;
+        await responseDue;
         string cause = state().Credentials.ContainsKey((user, mechanism)) ? "wrong password"
             : state().MechanismsOf(user).Any() ? $"no {mechanism.Name} credential"
             : "unknown user";
@@ -91,7 +91,7 @@ internal sealed class Passwords(Func<AccessState> state, TimeProvider time)
         _failures.TryGetValue(key, out Failures failures) && Now - failures.At < Memory ? failures : default;
 
     /// <summary>Reserves the next attempt and returns its delay; null when too many are waiting.</summary>
-    private TimeSpan? TakeTurn((IPAddress, int) key)
+    private TimeSpan? ReserveAttempt((IPAddress, int) key)
     {
         lock (_lock)
         {
@@ -111,11 +111,11 @@ internal sealed class Passwords(Func<AccessState> state, TimeProvider time)
         }
     }
 
-    private void Note((IPAddress, int) key, bool isRight)
+    private void RecordAttempt((IPAddress, int) key, bool isCorrect)
     {
         lock (_lock)
         {
-            if (isRight)
+            if (isCorrect)
             {
                 _failures.Remove(key);
                 return;

@@ -26,7 +26,7 @@ internal sealed class PrincipalChecks(SecurityOptions options, Func<AccessState>
     {
         foreach (string warning in changes.Select(WarningOf).OfType<string>().Distinct())
         {
-            Log.Unwise(log, warning);
+            Log.ConfigWarning(log, warning);
         }
     }
 

@@ -19,8 +19,8 @@ internal sealed class ProviderKeys : IDisposable
     private readonly ITimer _timer;
     private volatile SecurityKey[] _keys = [];
     private Task<bool>? _next;
-    private Task _rested = Task.CompletedTask;
-    private bool _isAway;
+    private Task _cooldown = Task.CompletedTask;
+    private bool _isUnreachable;
 
     public ProviderKeys(TokenOptions options, TimeProvider time, ILogger log)
     {
@@ -38,8 +38,8 @@ internal sealed class ProviderKeys : IDisposable
         {
             if (_next is null)
             {
-                _next = FetchAsync(after: _rested);
-                _rested = RestAsync(after: _next);
+                _next = FetchAsync(after: _cooldown);
+                _cooldown = CoolDownAsync(after: _next);
             }
 
             return _next;
@@ -49,7 +49,7 @@ internal sealed class ProviderKeys : IDisposable
     /// <inheritdoc/>
     public void Dispose() => _timer.Dispose();
 
-    private async Task RestAsync(Task after)
+    private async Task CoolDownAsync(Task after)
     {
         await after;
         await Task.Delay(Pause, _time);
@@ -66,18 +66,18 @@ internal sealed class ProviderKeys : IDisposable
         try
         {
             _keys = await _source.LoadAsync();
-            _isAway = false;
+            _isUnreachable = false;
         }
         catch (Exception e)
         {
-            if (!_isAway)
+            if (!_isUnreachable)
             {
-                SecurityLog.ProviderAway(_log, _source.Location, e.GetBaseException().Message, _keys.Length);
+                SecurityLog.ProviderUnreachable(_log, _source.Location, e.GetBaseException().Message, _keys.Length);
             }
 
-            _isAway = true;
+            _isUnreachable = true;
         }
 
-        return !_isAway;
+        return !_isUnreachable;
     }
 }

@@ -47,7 +47,7 @@ internal sealed class Tokens(TokenOptions options, TimeProvider time, ILogger lo
         bool isKeyKnown = _keys.Current.Any(key => token.Kid.Length == 0 || key.KeyId == token.Kid);
         if (!isKeyKnown && !await _keys.RefreshAsync().WaitAsync(cancellation))
         {
-            return Proof.Failed("the token's key is not known, and the identity provider is unreachable") with { IsOpen = true };
+            return Proof.Failed("the token's key is not known, and the identity provider is unreachable") with { IsRetriable = true };
         }
 
         TokenValidationResult result = await _handler.ValidateTokenAsync(token, new TokenValidationParameters

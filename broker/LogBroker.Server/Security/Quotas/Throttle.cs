@@ -3,7 +3,7 @@ using LogBroker.Protocol;
 namespace LogBroker.Server;
 
 /// <summary>The rates of one user with one client id, by the keys of <see cref="QuotaKeys"/>. Immutable.</summary>
-internal readonly struct Throttle(Gatekeeper gate, string user, string clientId)
+internal readonly struct Throttle(Authenticator gate, string user, string clientId)
 {
     /// <summary>How long a waiting client takes to notice that its quota was raised.</summary>
     private static readonly TimeSpan Step = TimeSpan.FromSeconds(1);
@@ -18,8 +18,8 @@ internal readonly struct Throttle(Gatekeeper gate, string user, string clientId)
     public RequestTimer TimeRequest() => new(gate, gate.Quotas.Find(QuotaKeys.RequestPercentage, user, clientId));
 
     /// <summary>Caps a fetch at one second's worth of the quota, so that throttle delays stay short.</summary>
-    public int FetchBytesOf(int asked) =>
-        gate.Quotas.Find(QuotaKeys.ConsumerByteRate, user, clientId) is { } quota ? (int)Math.Clamp(quota.Limit, 1, asked) : asked;
+    public int FetchBytesOf(int requested) =>
+        gate.Quotas.Find(QuotaKeys.ConsumerByteRate, user, clientId) is { } quota ? (int)Math.Clamp(quota.Limit, 1, requested) : requested;
 
     /// <summary>
     /// Waits out the current throttle time. Later charges by others on the account do not extend it, so the wait is bounded.
@@ -42,7 +42,7 @@ internal readonly struct Throttle(Gatekeeper gate, string user, string clientId)
     }
 
     /// <summary>See <see cref="TimeRequest"/>.</summary>
-    public readonly struct RequestTimer(Gatekeeper gate, Quota? quota) : IDisposable
+    public readonly struct RequestTimer(Authenticator gate, Quota? quota) : IDisposable
     {
         private readonly long _beganAt = quota is null ? 0 : gate.Time.GetTimestamp();
 

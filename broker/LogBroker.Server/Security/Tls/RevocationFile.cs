@@ -12,7 +12,7 @@ internal sealed class RevocationFile : IDisposable
 {
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(1);
 
-    private readonly ConcurrentDictionary<ConnectionContext, (Door Door, TlsPeer Peer)> _connections = new();
+    private readonly ConcurrentDictionary<ConnectionContext, (ListenerKind Door, TlsPeer Peer)> _connections = new();
     private readonly Lock _lock = new();
     private readonly TimeProvider _time;
     private readonly ILogger _log;
@@ -36,13 +36,13 @@ internal sealed class RevocationFile : IDisposable
         : null;
 
     /// <summary>Serves a connection until it ends or its certificate is revoked.</summary>
-    public async Task ServeAsync(ConnectionContext connection, Door door, TlsPeer peer, ConnectionDelegate next)
+    public async Task ServeAsync(ConnectionContext connection, ListenerKind listener, TlsPeer peer, ConnectionDelegate next)
     {
-        _connections[connection] = (door, peer);
+        _connections[connection] = (listener, peer);
         try
         {
             // The list may have changed since the handshake.
-            CloseIfRevoked(connection, door, peer);
+            CloseIfRevoked(connection, listener, peer);
             await next(connection);
         }
         finally
@@ -54,11 +54,11 @@ internal sealed class RevocationFile : IDisposable
     /// <inheritdoc/>
     public void Dispose() => _timer.Dispose();
 
-    private void CloseIfRevoked(ConnectionContext connection, Door door, TlsPeer peer)
+    private void CloseIfRevoked(ConnectionContext connection, ListenerKind listener, TlsPeer peer)
     {
         if (_current.ProblemOf(peer.Path) is { } problem)
         {
-            SecurityLog.ConnectionClosed(_log, door.Name, $"{connection.RemoteEndPoint}", problem, 0);
+            SecurityLog.ConnectionClosed(_log, listener.Name, $"{connection.RemoteEndPoint}", problem, 0);
             connection.Abort();
         }
     }

@@ -25,7 +25,7 @@ internal sealed class TlsCertificates : IDisposable
     public TlsCertificates(TlsFiles files, TlsMaterial first, TimeProvider time, ILogger log)
     {
         (_files, _current, _time, _log) = (files, first, time, log);
-        _timer = time.CreateTimer(_ => Look(), null, Period, Period);
+        _timer = time.CreateTimer(_ => Reload(), null, Period, Period);
     }
 
     /// <summary>The certificates for new connections.</summary>
@@ -55,7 +55,7 @@ internal sealed class TlsCertificates : IDisposable
     /// <inheritdoc/>
     public void Dispose() => _timer.Dispose();
 
-    private void Look()
+    private void Reload()
     {
         lock (_lock)
         {

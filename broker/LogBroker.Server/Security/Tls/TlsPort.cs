@@ -30,7 +30,7 @@ internal sealed class TlsPeer
     public bool IsEstablished { get; set; }
 
     /// <summary>Records the certificate and the validation result of the handshake.</summary>
-    public void Shows(X509Certificate2? certificate, X509Chain? chain, SslPolicyErrors errors, RevocationFile? revocations)
+    public void OnHandshake(X509Certificate2? certificate, X509Chain? chain, SslPolicyErrors errors, RevocationFile? revocations)
     {
         if (certificate is not null && chain is not null)
         {
@@ -45,7 +45,7 @@ internal sealed class TlsPeer
 /// Adds Kestrel's TLS to a port, and logs failed connections. A bad client certificate does not fail the handshake, because the client
 /// would see only a closed connection; the listener rejects the caller with the reason instead. Thread-safe.
 /// </summary>
-internal sealed class TlsPort(Door door, TlsCertificates certificates, TimeSpan handshakeTime, ILogger log)
+internal sealed class TlsPort(ListenerKind listener, TlsCertificates certificates, TimeSpan handshakeTime, ILogger log)
 {
     /// <summary>The supported TLS versions.</summary>
     public const SslProtocols Protocols = SslProtocols.Tls12 | SslProtocols.Tls13;
@@ -79,25 +79,25 @@ internal sealed class TlsPort(Door door, TlsCertificates certificates, TimeSpan 
     /// <summary>Adds TLS to the middleware of a port.</summary>
     public void AddTo(ListenOptions listen)
     {
-        ConnectionDelegate? behind = null;
+        ConnectionDelegate? inner = null;
         listen.KestrelServerOptions.ApplicationServices ??= KestrelServices.Value;
-        listen.Use(tls => connection => ServeAsync(connection, tls, behind!));
+        listen.Use(tls => connection => ServeAsync(connection, tls, inner!));
         listen.UseHttps(new TlsHandshakeCallbackOptions { HandshakeTimeout = handshakeTime, OnConnection = OptionsOf });
         listen.Use(next =>
         {
-            behind = next;
+            inner = next;
             return connection =>
             {
                 TlsPeer peer = connection.Features.GetRequiredFeature<TlsPeer>();
                 peer.IsEstablished = true;
                 connection.Transport = connection.Features.GetRequiredFeature<TlsOutput>().Above(connection.Transport);
-                return certificates.Revocations?.ServeAsync(connection, door, peer, next) ?? next(connection);
+                return certificates.Revocations?.ServeAsync(connection, listener, peer, next) ?? next(connection);
             };
         });
     }
 
     /// <summary>Closes and logs TLS connections on a plaintext port that would not report them itself.</summary>
-    public static void RefuseTls(ListenOptions listen, Door door, TimeSpan handshakeTime, ILogger log)
+    public static void RefuseTls(ListenOptions listen, ListenerKind listener, TimeSpan handshakeTime, ILogger log)
     {
         var line = new PeriodicLine(LogPeriod, TimeProvider.System);
         listen.Use(next => async connection =>
@@ -108,7 +108,8 @@ internal sealed class TlsPort(Door door, TlsCertificates certificates, TimeSpan 
             }
             else if (line.TryTake(out long more))
             {
-                SecurityLog.ConnectionClosed(log, door.Name, $"{connection.RemoteEndPoint}", "it speaks TLS, and this port does not", more);
+                SecurityLog.ConnectionClosed(
+                    log, listener.Name, $"{connection.RemoteEndPoint}", "it speaks TLS, and this port does not", more);
             }
         });
     }
@@ -128,7 +129,8 @@ internal sealed class TlsPort(Door door, TlsCertificates certificates, TimeSpan 
                 await tls(connection);
                 if (!peer.IsEstablished)
                 {
-                    Say(_failed, connection, "the TLS handshake was not completed. The other end may not trust this node's certificate, "
+                    LogClosed(_failed, connection,
+                        "the TLS handshake was not completed. The other end may not trust this node's certificate, "
                         + $"present a forged one, offer neither TLS 1.2 nor 1.3, or take more than {handshakeTime.TotalSeconds} s");
                 }
 
@@ -137,8 +139,8 @@ internal sealed class TlsPort(Door door, TlsCertificates certificates, TimeSpan 
                 await plain(connection);
                 break;
             default:
-                Say(_plaintext, connection, $"it speaks plaintext, and this port needs TLS: {door.TlsHint}");
-                await connection.Transport.Output.WriteAsync(door == Door.Http ? HttpHint : Alert);
+                LogClosed(_plaintext, connection, $"it speaks plaintext, and this port needs TLS: {listener.TlsHint}");
+                await connection.Transport.Output.WriteAsync(listener == ListenerKind.Http ? HttpHint : Alert);
                 break;
         }
     }
@@ -168,7 +170,7 @@ internal sealed class TlsPort(Door door, TlsCertificates certificates, TimeSpan 
         {
             ServerCertificateContext = material.Identity,
             EnabledSslProtocols = Protocols,
-            ApplicationProtocols = door == Door.Kafka ? [] : null,
+            ApplicationProtocols = listener == ListenerKind.Kafka ? [] : null,
             ClientCertificateRequired = AsksForCertificate,
             CertificateChainPolicy = CertificateChecks.PolicyOf(material.Authorities),
 
@@ -176,17 +178,17 @@ internal sealed class TlsPort(Door door, TlsCertificates certificates, TimeSpan 
             AllowTlsResume = false,
             RemoteCertificateValidationCallback = (_, certificate, chain, errors) =>
             {
-                peer.Shows(certificate as X509Certificate2, chain, errors, certificates.Revocations);
+                peer.OnHandshake(certificate as X509Certificate2, chain, errors, certificates.Revocations);
                 return true;
             },
         });
     }
 
-    private void Say(PeriodicLine line, ConnectionContext connection, string reason)
+    private void LogClosed(PeriodicLine line, ConnectionContext connection, string reason)
     {
         if (line.TryTake(out long suppressed))
         {
-            SecurityLog.ConnectionClosed(log, door.Name, connection.RemoteEndPoint?.ToString() ?? "", reason, suppressed);
+            SecurityLog.ConnectionClosed(log, listener.Name, connection.RemoteEndPoint?.ToString() ?? "", reason, suppressed);
         }
     }
 }

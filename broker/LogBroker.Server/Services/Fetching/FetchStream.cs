@@ -17,7 +17,7 @@ internal sealed record StreamedTopics(string[] Names);
 /// </summary>
 internal sealed class FetchStream(IBroker broker, ServerCallContext context)
 {
-    private readonly CallPass _pass = CallPass.Of(context);
+    private readonly AuthorizedCall _pass = AuthorizedCall.Of(context);
     private readonly AsyncSignal _wake = new();
     private readonly AsyncSignal _applied = new();
     private readonly FetchOut _response = new() { Addresses = context.Addresses };

@@ -85,7 +85,8 @@ public sealed class CliClusterTests : IAsyncLifetime
         string[] sentences =
             [.. json.RootElement.GetProperty("problems").EnumerateArray().Select(p => p.GetProperty("sentence").GetString()!)];
         Assert.Equal(
-            ["1 partition has no leader: orders/1", $"node 2 has been unreachable for 3.0s ({_cluster.Nodes[1].Address}: Connection refused)"],
+            ["1 partition has no leader: orders/1",
+                $"node 2 has been unreachable for 3.0s ({_cluster.Nodes[1].Address}: Connection refused)"],
             sentences);
         CliRun partitions = await RunAt([1], "cluster", "partitions", "-l");
         Assert.Contains("orders\t1\t0\t3\t1,2,3\t\t\t\tleaderless\tnode 2 was the leader and does not respond\n", partitions.Output);

@@ -67,7 +67,8 @@ public sealed class ClusterHealthTests
             ],
             Sayings.Silence(3));
         Assert.Equal(
-            "node 3 has been unreachable for 12.0s (127.0.0.1:7003: Connection refused) (and 1 more problem); see: logbroker cluster nodes", health.Summary);
+            "node 3 has been unreachable for 12.0s (127.0.0.1:7003: Connection refused) (and 1 more problem); see: logbroker cluster nodes",
+            health.Summary);
         Assert.Equal(ExitCode.CheckWarning, health.Exit);
         Assert.Equal("1 partition is under-replicated, lagging on node 3: orders/0", health.Findings[1].Sentence);
         Assert.Equal("logbroker cluster partitions --under-replicated", health.Findings[1].Command);
@@ -131,7 +132,8 @@ public sealed class ClusterHealthTests
         ClusterHealth health = Sayings.HealthOf(
             [.. Enumerable.Range(1, 3).Select(id => Sayings.Answer(id, Sayings.Three, [Sayings.Metadata(id), .. partitions]))]);
         Assert.Equal(
-            "5 partitions have no leader: orders/0, orders/1, orders/2 and 2 more; see: logbroker cluster partitions --leaderless", health.Summary);
+            "5 partitions have no leader: orders/0, orders/1, orders/2 and 2 more; see: logbroker cluster partitions --leaderless",
+            health.Summary);
         Assert.Equal(ExitCode.CheckCritical, health.Exit);
     }
 

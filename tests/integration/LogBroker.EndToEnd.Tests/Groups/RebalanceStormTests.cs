@@ -4,7 +4,8 @@ namespace LogBroker.EndToEnd.Tests.Groups;
 
 /// <summary>
 /// Fault 35: a rebalance storm with zombies, in its short form: members as processes are killed, stopped and continued, added and told to
-/// leave, and the node that coordinates is killed, while records are written. <c>tests/integration/chaos/run.sh --storm</c> is the long form.
+/// leave, and the node that coordinates is killed, while records are written. <c>tests/integration/chaos/run.sh --storm</c> is the long
+/// form.
 /// </summary>
 public sealed class RebalanceStormTests
 {

@@ -4,7 +4,9 @@ using LogBroker.KafkaWire;
 
 namespace LogBroker.EndToEnd.Tests;
 
-/// <summary>The dashboard and the alerts ask for what brokers serve. tests/integration/monitoring/run.sh has Prometheus' own checks.</summary>
+/// <summary>
+/// The dashboard and the alerts ask for what brokers serve. tests/integration/monitoring/run.sh has Prometheus' own checks.
+/// </summary>
 [Collection(SecuredDefinition.Name)]
 public sealed class MonitoringTests(SecuredServer secured)
 {

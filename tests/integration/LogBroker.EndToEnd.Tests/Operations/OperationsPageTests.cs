@@ -1,6 +1,9 @@
 namespace LogBroker.EndToEnd.Tests;
 
-/// <summary>The commands of docs/operations/changing-nodes.md that change the nodes of a cluster, typed as printed by tests/integration/operations/run.sh.</summary>
+/// <summary>
+/// The commands of docs/operations/changing-nodes.md that change the nodes of a cluster, typed as printed by
+/// tests/integration/operations/run.sh.
+/// </summary>
 public sealed class OperationsPageTests
 {
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(8);

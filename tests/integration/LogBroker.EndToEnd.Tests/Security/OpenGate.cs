@@ -7,9 +7,9 @@ namespace LogBroker.EndToEnd.Tests;
 /// <summary>For doors in this process that ask nobody who they are.</summary>
 internal static class OpenGate
 {
-    public static Gatekeeper Gate { get; } = new(new SecurityOptions(), TimeProvider.System, NullLoggerFactory.Instance);
+    public static Authenticator Gate { get; } = new(new SecurityOptions(), TimeProvider.System, NullLoggerFactory.Instance);
 
-    public static Visit Visit() => new(Gate, Door.Kafka, IPAddress.Loopback);
+    public static ClientConnection Visit() => new(Gate, ListenerKind.Kafka, IPAddress.Loopback);
 
     public static Caller Caller() => new(Visit(), Identity.Anonymous);
 }

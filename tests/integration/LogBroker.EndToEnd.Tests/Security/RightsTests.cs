@@ -10,7 +10,8 @@ namespace LogBroker.EndToEnd.Tests;
 [Collection(SecuredDefinition.Name)]
 public sealed class RightsTests(SecuredServer secured)
 {
-    private static readonly Dictionary<string, string[]> Table = File.ReadLines(Path.Combine(RepositoryRoot.Path, "docs", "reference", "permissions.md"))
+    private static readonly Dictionary<string, string[]> Table = File.ReadLines(
+        Path.Combine(RepositoryRoot.Path, "docs", "reference", "permissions.md"))
         .Where(line => line.StartsWith("| ", StringComparison.Ordinal) && !line.StartsWith("| call", StringComparison.Ordinal))
         .Select(line => line.Split('|', StringSplitOptions.TrimEntries))
         .SelectMany(cells => cells[1].Split(", ").Select(call => (call, cells[2].Split(", "))))

@@ -85,7 +85,7 @@ public sealed class ScramTests
         Task<Proof>[] slowed = [.. Enumerable.Range(0, 6).Select(_ => passwords.CheckAsync(user, "pencil", IPAddress.Loopback, default))];
         time.Advance(TimeSpan.FromMilliseconds(999));
         Assert.DoesNotContain(slowed[..5], attempt => attempt.IsCompleted);
-        Assert.True(await slowed[5] is { Identity: null, IsOpen: true });
+        Assert.True(await slowed[5] is { Identity: null, IsRetriable: true });
         Assert.NotNull((await passwords.CheckAsync("user", "pencil", IPAddress.IPv6Loopback, default)).Identity);
     }
 

@@ -12,16 +12,16 @@ public sealed class ProduceStreamTests
     public async Task A_client_that_does_not_read_its_acks_is_held_back()
     {
         var limits = new StreamLimits(2, 1024, TimeSpan.FromHours(1), TimeSpan.FromSeconds(1), TimeProvider.System);
-        using var stream = new ProduceStream(null!, limits, new CallPass(OpenGate.Caller(), ""));
-        await stream.HandAsync(RefusedBatch(1), TestContext.Current.CancellationToken);
-        await stream.HandAsync(RefusedBatch(2), TestContext.Current.CancellationToken);
-        Task third = stream.HandAsync(RefusedBatch(3), TestContext.Current.CancellationToken).AsTask();
+        using var stream = new ProduceStream(null!, limits, new AuthorizedCall(OpenGate.Caller(), ""));
+        await stream.SubmitAsync(RefusedBatch(1), TestContext.Current.CancellationToken);
+        await stream.SubmitAsync(RefusedBatch(2), TestContext.Current.CancellationToken);
+        Task third = stream.SubmitAsync(RefusedBatch(3), TestContext.Current.CancellationToken).AsTask();
         Assert.False(third.IsCompleted);
 
         var written = new WrittenAnswers();
         Task sending = stream.SendAsync(written, TestContext.Current.CancellationToken);
         await third.WaitAsync(TimeSpan.FromSeconds(30), TestContext.Current.CancellationToken);
-        await stream.WhenAnsweredAsync(TestContext.Current.CancellationToken);
+        await stream.WhenAcknowledgedAsync(TestContext.Current.CancellationToken);
         stream.Complete();
         await sending;
         Assert.Equal([1UL, 2, 3], written.CorrelationIds);

@@ -51,14 +51,15 @@ public sealed class SearchServiceTests(ServerFixture fixture)
     [Fact]
     public async Task Searches_and_their_steps_are_bounded()
     {
-        var turns = new SearchTurns();
+        var turns = new SearchLimiter();
         Assert.All(Enumerable.Range(0, Limits.SearchesPerNodeMax), _ => Assert.Null(turns.Enter()));
         Assert.Equal(ErrorCode.Busy, turns.Enter()?.Code);
         turns.Leave();
         Assert.Null(turns.Enter());
 
-        Task[] steps = [.. Enumerable.Range(0, SearchTurns.AtOnce + 2).Select(_ => turns.WaitAsync(CancellationToken.None).AsTask())];
-        Assert.Equal(SearchTurns.AtOnce, steps.Count(step => step.IsCompleted));
+        Task[] steps =
+            [.. Enumerable.Range(0, SearchLimiter.Concurrency + 2).Select(_ => turns.WaitAsync(CancellationToken.None).AsTask())];
+        Assert.Equal(SearchLimiter.Concurrency, steps.Count(step => step.IsCompleted));
         turns.Release();
         await steps[^2];
         Assert.False(steps[^1].IsCompleted);
@@ -72,7 +73,7 @@ public sealed class SearchServiceTests(ServerFixture fixture)
         var search = new PartitionSearch(DispatchProxy.Create<IBroker, NewLeader>(), new SearchRequest { Topic = "t" }, asked);
         Assert.Null(await search.ReadAsync(1024, CancellationToken.None));
 
-        SearchResponse news = search.TakeNews();
+        SearchResponse news = search.TakePending();
         Assert.Equal((false, 900), (news.Done, news.NextOffset));
         Assert.Equal("OFFSET_NOT_AVAILABLE", TestClient.Explain(news.Error).Reason);
     }

@@ -64,7 +64,7 @@ internal sealed class StubBroker(int nodeId) : IBroker
 
     public NodeId Controller => Cluster.Controller;
 
-    public bool Reads(ClusterFeature feature) => true;
+    public bool Supports(ClusterFeature feature) => true;
 
     public ValueTask<Result<NodeId>> TransferLeader(TopicPartition partition, NodeId to, CancellationToken cancellation) =>
         ValueTask.FromResult(Transfer(partition, to));
@@ -74,7 +74,7 @@ internal sealed class StubBroker(int nodeId) : IBroker
 
     public Result<TopicDescription> DescribeTopic(string topic) => Describe(topic);
 
-    public ValueTask Produce(in ProduceCommand command, BatchBuffer batch, IProduceSink sink) => throw new NotSupportedException();
+    public ValueTask Produce(in ProduceCommand command, BatchBuffer batch, IProduceCallback sink) => throw new NotSupportedException();
 
     public ValueTask<Result<ProducerIdentity>> InitProducer(ProducerIdentity? current, CancellationToken cancellation) =>
         throw new NotSupportedException();
@@ -91,7 +91,7 @@ internal sealed class StubBroker(int nodeId) : IBroker
     public ValueTask<Result<OffsetAnswer>> FindOffset(TopicPartition partition, LogQuery query, CancellationToken cancellation) =>
         throw new NotSupportedException();
 
-    public ValueTask<Result<TableAnswer>> GetTable(TableGet ask, CancellationToken cancellation) => throw new NotSupportedException();
+    public ValueTask<Result<TableGetResult>> GetTable(TableGet ask, CancellationToken cancellation) => throw new NotSupportedException();
 
     public ValueTask<Result<TablePage>> ScanTable(TableScan ask, CancellationToken cancellation) => throw new NotSupportedException();
 
@@ -126,8 +126,8 @@ internal sealed class StubNode : IAsyncDisposable
         _server = new GrpcServer(
             new()
             {
-                Guard = listen => OpenGate.Gate.Guard(listen, Door.Grpc),
-                Admit = (context, method) => CallPass.AdmitAsync(context, method, Broker),
+                Guard = listen => OpenGate.Gate.Guard(listen, ListenerKind.Grpc),
+                Admit = (context, method) => AuthorizedCall.AdmitAsync(context, method, Broker),
             },
             services);
     }

@@ -92,7 +92,8 @@ internal sealed class Network : IAsyncDisposable
     private string[] CommandOf(string host, ContainerSpec spec) =>
     [
         "ip", "netns", "exec", host, "unshare", "--mount", "--pid", "--fork",
-        "bash", Command.InRepository("tests/integration/LogBroker.Packaging.Tests/Containers/container.bash"), spec.Root, spec.User, spec.Directory,
+        "bash", Command.InRepository("tests/integration/LogBroker.Packaging.Tests/Containers/container.bash"),
+        spec.Root, spec.User, spec.Directory,
         _hostsFile, "/etc/hosts", .. spec.Mounts.SelectMany(mount => (string[])[mount.Source, mount.Path]),
         "--", .. spec.Environment, .. spec.Command,
     ];

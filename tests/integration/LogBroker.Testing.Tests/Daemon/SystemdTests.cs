@@ -75,7 +75,7 @@ public sealed class SystemdTests
             ["LOGBROKER__Node__Rack"] = "a",
         };
         EffectiveConfig config = Load(environment, (DataDirectory, "/var/lib/logbroker"), ("Node:Rack", "a"));
-        ConfigValue beaten = Assert.Single(config.Beaten);
+        ConfigValue beaten = Assert.Single(config.Overridden);
         Assert.Equal("/srv/log", beaten.Text);
         Assert.Equal("environment variable LOGBROKER__Storage__DataDirectory", beaten.Place);
         Assert.Equal("/var/lib/logbroker", config[beaten.Key].Text);

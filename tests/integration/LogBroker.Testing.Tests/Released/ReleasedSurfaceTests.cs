@@ -54,7 +54,7 @@ public sealed class ReleasedSurfaceTests
     {
         var flags = new[] { new WrittenValue("Listen:Http", "127.0.0.1:0", Server.ConfigOrigin.Flag, "the test") };
         EffectiveConfig config = ConfigLoader.Load(null, new Dictionary<string, string>(), flags, out _)!;
-        using var gate = new Gatekeeper(new SecurityOptions(), TimeProvider.System, NullLoggerFactory.Instance);
+        using var gate = new Authenticator(new SecurityOptions(), TimeProvider.System, NullLoggerFactory.Instance);
         await using var http = new HttpServer(BrokerOptions.From(config, null, out _)!, gate, NullLoggerFactory.Instance);
         using var collector = new MetricsCollector();
         ServerNode.AddPages(http, new NodeHealth(new HealthServiceImpl()), new MetricsPages(collector));

@@ -47,7 +47,7 @@ public sealed class RefusedCallerTests
     {
         var details = new Dictionary<string, string> { ["resource"] = "Topic", ["name"] = "second" };
         var error = new BrokerError(ErrorCode.NotAuthorized, "no") { Metadata = details };
-        Assert.Equal("second", CallErrors.ToException(StatusDetails.ToStatus(error), new CallStory(Topic: "first")).Topic);
+        Assert.Equal("second", CallErrors.ToException(StatusDetails.ToStatus(error), new CallInfo(Topic: "first")).Topic);
     }
 
     [Fact]

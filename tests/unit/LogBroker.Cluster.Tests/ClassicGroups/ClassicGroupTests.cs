@@ -26,7 +26,7 @@ public sealed class ClassicGroupTests
         ClassicJoined given = group.Joined(group.Join(with: j => j with { TakesMemberIdFirst = true }));
         group.Pass(10_000);
         Assert.Equal(KafkaError.UnknownMemberId, group.CodeOf(group.Join(Of(given))));
-        Assert.True(group.Machine.IsNothing);
+        Assert.True(group.Machine.IsUnused);
     }
 
     [Fact]
@@ -237,7 +237,7 @@ public sealed class ClassicGroupTests
         Assert.Equal(KafkaError.None, group.Beat(first));
         Assert.Equal("x", group.Synced(group.Sync(first)));
         Assert.StartsWith(client, group.Machine.MemberIds.Single(), StringComparison.Ordinal);
-        Assert.Equal(KafkaError.None, group.Machine.JudgeCommit(Of(first), 1, group.NowMs));
+        Assert.Equal(KafkaError.None, group.Machine.ValidateCommit(Of(first), 1, group.NowMs));
     }
 
     [Fact]
@@ -245,7 +245,7 @@ public sealed class ClassicGroupTests
     {
         var group = new ClassicScript();
         var nobody = new ClassicIdentity("", null);
-        KafkaError Commit(ClassicIdentity member, int generation) => group.Machine.JudgeCommit(member, generation, group.NowMs);
+        KafkaError Commit(ClassicIdentity member, int generation) => group.Machine.ValidateCommit(member, generation, group.NowMs);
         Assert.Equal(KafkaError.None, Commit(nobody, -1));
         ClassicJoined[] members = group.Settled(2);
         Assert.Equal(KafkaError.UnknownMemberId, Commit(nobody, -1));

@@ -42,7 +42,7 @@ public sealed class ClassicInstanceTests
         Assert.Equal(KafkaError.FencedInstanceId, group.CodeOf(group.Join(new ClassicIdentity(leader.MemberId, "i1"))));
         Assert.Equal(KafkaError.FencedInstanceId, group.Leave(leader.MemberId, "i1"));
         var earlier = new ClassicIdentity(leader.MemberId, "i1");
-        Assert.Equal(KafkaError.FencedInstanceId, group.Machine.JudgeCommit(earlier, 1, group.NowMs));
+        Assert.Equal(KafkaError.FencedInstanceId, group.Machine.ValidateCommit(earlier, 1, group.NowMs));
         group.Failover();
         Assert.Equal(KafkaError.None, group.Beat(again, "i1"));
     }

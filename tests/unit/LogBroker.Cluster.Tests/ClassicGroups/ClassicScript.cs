@@ -11,7 +11,7 @@ internal sealed class ClassicScript(GroupLimits? limits = null)
     public const string Group = "billing";
 
     private readonly GroupLimits _limits = limits ?? new GroupLimits { InitialDelayMs = 0 };
-    private readonly Dictionary<long, ClassicAnswer> _answers = [];
+    private readonly Dictionary<long, ClassicResponse> _answers = [];
     private byte[] _record = ClassicRecord.Value(new GroupMetadataValue());
     private long _lastAsk;
     private int _lastId;
@@ -62,19 +62,19 @@ internal sealed class ClassicScript(GroupLimits? limits = null)
     }
 
     public KafkaError Beat(ClassicJoined joined, string? instanceId = null, int? generation = null) => CodeOf(Ask(ask =>
-        new ClassicEvent.Heard(ask, new ClassicIdentity(joined.MemberId, instanceId), generation ?? joined.Generation)));
+        new ClassicEvent.Heartbeat(ask, new ClassicIdentity(joined.MemberId, instanceId), generation ?? joined.Generation)));
 
     public KafkaError Leave(string memberId, string? instanceId = null) =>
-        ((ClassicAnswer.Left)_answers[Ask(ask => new ClassicEvent.Left(ask, [new ClassicIdentity(memberId, instanceId)]))]).Members[0];
+        ((ClassicResponse.Left)_answers[Ask(ask => new ClassicEvent.Left(ask, [new ClassicIdentity(memberId, instanceId)]))]).Members[0];
 
     public bool IsAnswered(long ask) => _answers.ContainsKey(ask);
 
-    public ClassicJoined Joined(long ask) => Assert.IsType<ClassicAnswer.Joined>(_answers.GetValueOrDefault(ask)).Value;
+    public ClassicJoined Joined(long ask) => Assert.IsType<ClassicResponse.Joined>(_answers.GetValueOrDefault(ask)).Value;
 
     public string Synced(long ask) =>
-        System.Text.Encoding.UTF8.GetString(Assert.IsType<ClassicAnswer.Synced>(_answers.GetValueOrDefault(ask)).Value.Assignment);
+        System.Text.Encoding.UTF8.GetString(Assert.IsType<ClassicResponse.Synced>(_answers.GetValueOrDefault(ask)).Value.Assignment);
 
-    public KafkaError CodeOf(long ask) => Assert.IsType<ClassicAnswer.Code>(_answers.GetValueOrDefault(ask)).Error;
+    public KafkaError CodeOf(long ask) => Assert.IsType<ClassicResponse.Code>(_answers.GetValueOrDefault(ask)).Error;
 
     /// <summary>Members that joined and have an assignment, each its own id; the first one leads.</summary>
     public ClassicJoined[] Settled(int count)
@@ -114,7 +114,7 @@ internal sealed class ClassicScript(GroupLimits? limits = null)
         var effects = new ClassicEffects();
         Machine.Apply(e, NowMs, effects);
         _wakeAtMs = effects.WakeAtMs;
-        foreach (ClassicAnswer answer in effects.Answers)
+        foreach (ClassicResponse answer in effects.Responses)
         {
             _answers.Add(answer.Ask, answer);
         }

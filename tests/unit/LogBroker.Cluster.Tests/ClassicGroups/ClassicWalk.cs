@@ -114,7 +114,7 @@ internal sealed class ClassicWalk
         }
         else if (client.HasSynced)
         {
-            Send(client, ask => new ClassicEvent.Heard(ask, client.Identity, client.Generation));
+            Send(client, ask => new ClassicEvent.Heartbeat(ask, client.Identity, client.Generation));
         }
         else
         {
@@ -144,7 +144,7 @@ internal sealed class ClassicWalk
         }
 
         WalkClient client = _random.Pick(waiting);
-        ClassicAnswer answer = client.Inbox.Dequeue();
+        ClassicResponse answer = client.Inbox.Dequeue();
         if (answer.Ask == client.Ask)
         {
             client.Ask = 0;
@@ -225,14 +225,14 @@ internal sealed class ClassicWalk
         _wakeAtMs = effects.WakeAtMs;
         Assert.True(_machine.Generation >= before, "the generation went back");
         Assert.True(_wakeAtMs is null || _wakeAtMs > _nowMs || e is not ClassicEvent.TimePassed, "it would wake for ever");
-        foreach (ClassicAnswer answer in effects.Answers)
+        foreach (ClassicResponse answer in effects.Responses)
         {
             if (_asks.Remove(answer.Ask, out WalkClient? client))
             {
                 client.Inbox.Enqueue(answer);
             }
 
-            Fenced += answer is ClassicAnswer.Code { Error: KafkaError.FencedInstanceId } ? 1 : 0;
+            Fenced += answer is ClassicResponse.Code { Error: KafkaError.FencedInstanceId } ? 1 : 0;
         }
 
         if (effects.Writes)
@@ -252,7 +252,7 @@ internal sealed class ClassicWalk
         var owners = new Dictionary<byte, WalkClient>();
         foreach (WalkClient client in _clients.Where(c => c.Held.Length > 0))
         {
-            if (_machine.JudgeCommit(client.Identity, client.Generation, 0) != KafkaError.None)
+            if (_machine.ValidateCommit(client.Identity, client.Generation, 0) != KafkaError.None)
             {
                 continue;
             }
@@ -297,7 +297,7 @@ internal sealed class WalkClient(string? instanceId, int sessionMs, int rebalanc
     /// <summary>What it waits for, or 0.</summary>
     public long Ask { get; set; }
 
-    public Queue<ClassicAnswer> Inbox { get; } = new();
+    public Queue<ClassicResponse> Inbox { get; } = new();
 
     public bool IsPaused { get; set; }
 
@@ -308,22 +308,22 @@ internal sealed class WalkClient(string? instanceId, int sessionMs, int rebalanc
 
     public bool IsSettled(ClassicGroupMachine machine) => HasSynced && !HasToJoin && Generation == machine.Generation;
 
-    public void Take(ClassicAnswer answer)
+    public void Take(ClassicResponse answer)
     {
         switch (answer)
         {
-            case ClassicAnswer.Joined { Value: var joined }:
+            case ClassicResponse.Joined { Value: var joined }:
                 _id = joined.MemberId;
                 (Generation, HasSynced, HasToJoin) = (joined.Generation, false, joined.Error != KafkaError.None);
                 ToAssign = joined.SkipsAssignment ? [] : [.. joined.Members.Select(m => m.Member.MemberId)];
                 break;
-            case ClassicAnswer.Synced { Value: var synced }:
+            case ClassicResponse.Synced { Value: var synced }:
                 (HasSynced, Held) = (true, synced.Assignment);
                 break;
-            case ClassicAnswer.Code { Error: KafkaError.FencedInstanceId }:
+            case ClassicResponse.Code { Error: KafkaError.FencedInstanceId }:
                 (IsDead, Held) = (true, []);
                 break;
-            case ClassicAnswer.Code { Error: not KafkaError.None and var error }:
+            case ClassicResponse.Code { Error: not KafkaError.None and var error }:
                 HasToJoin = true;
                 if (error == KafkaError.UnknownMemberId)
                 {

@@ -138,7 +138,7 @@ internal static class GroupTester
 
     public static async Task Coordinate(this IGroups groups, string group)
     {
-        Result<CoordinatorPlace> place = await groups.FindCoordinator(group, CancellationToken.None);
+        Result<CoordinatorLocation> place = await groups.FindCoordinator(group, CancellationToken.None);
         Assert.True(place.IsOk, place.Error?.ToString());
     }
 

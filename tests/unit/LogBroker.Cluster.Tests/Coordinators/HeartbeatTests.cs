@@ -21,7 +21,7 @@ public sealed class HeartbeatTests
     /// <summary>A member as Kafka's clients are: it says everything when it joins, and then only what changes.</summary>
     private sealed class Asker(TestBroker broker, string id, string? instance = null)
     {
-        private Result<HeartbeatAnswer>? _answer;
+        private Result<MemberHeartbeatResult>? _answer;
 
         public int Epoch { get; private set; }
 
@@ -60,7 +60,7 @@ public sealed class HeartbeatTests
         {
             _answer = null;
             WasAssigned = false;
-            broker.Broker.Coordinators.Single().Heartbeats.Take(heartbeat, answer =>
+            broker.Broker.Coordinators.Single().Heartbeats.Handle(heartbeat, answer =>
             {
                 _answer = answer;
                 if (!isLost && answer.IsOk)

@@ -297,7 +297,7 @@ public sealed class MemberTests
         Assert.Equal(("a", 4L, 10L), (one.Member, one.Committed.Offset, one.HighWatermark));
         broker.Time.Advance(TimeSpan.FromSeconds(2));
         broker.Pump();
-        GroupFigures figures = Assert.Single(broker.Broker.Coordinators.SelectMany(c => c.Descriptions.Figures));
+        GroupSnapshot figures = Assert.Single(broker.Broker.Coordinators.SelectMany(c => c.Descriptions.Snapshots));
         Assert.Equal((Group, 1), (figures.Group, figures.Members));
     }
 

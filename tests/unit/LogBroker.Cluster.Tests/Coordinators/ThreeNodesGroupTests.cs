@@ -19,7 +19,7 @@ public sealed class ThreeNodesGroupTests
         var expected = new NodeId(at + 1);
         foreach (Broker? broker in cluster.Brokers)
         {
-            Result<CoordinatorPlace> place = await broker!.Groups.FindCoordinator(Group, TestContext.Current.CancellationToken);
+            Result<CoordinatorLocation> place = await broker!.Groups.FindCoordinator(Group, TestContext.Current.CancellationToken);
             Assert.Equal((expected, $"127.0.0.1:{8001 + at}"), (place.Value.Node, place.Value.Address));
         }
 
@@ -127,8 +127,8 @@ public sealed class ThreeNodesGroupTests
         var cared = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         await cluster.Until(() => cluster.Brokers[away]!.Coordinators.Count() == 3);
         GroupCoordinator coordinator = cluster.Brokers[away]!.Coordinators.ElementAt(Place.Partition);
-        coordinator.Post(coordinator.Care);
-        coordinator.Post(coordinator.Care);
+        coordinator.Post(coordinator.Maintain);
+        coordinator.Post(coordinator.Maintain);
         coordinator.Post(cared.SetResult);
         await cared.Task.WaitAsync(TestContext.Current.CancellationToken);
         long fourHoursAgoMs = time.GetUtcNow().AddHours(-4).ToUnixTimeMilliseconds();

@@ -14,10 +14,10 @@ public sealed class GroupCommitTests
         _script.Join("a");
         _script.Join("b");
         _script.Settle();
-        Assert.Null(_script.Machine.JudgeCommit("a", 2));
+        Assert.Null(_script.Machine.ValidateCommit("a", 2));
         foreach (int epoch in (int[])[-1, 0, 1, 3])
         {
-            BrokerError error = _script.Machine.JudgeCommit("a", epoch)!;
+            BrokerError error = _script.Machine.ValidateCommit("a", epoch)!;
             Assert.Equal(ErrorCode.StaleMemberEpoch, error.Code);
             Assert.Equal("2", error.Metadata["memberEpoch"]);
         }
@@ -29,11 +29,11 @@ public sealed class GroupCommitTests
         _script.Join("a");
         _script.Join("b");
         _script.Settle();
-        Assert.Null(_script.Machine.JudgeCommit("a", new PartitionId(Orders.Id, 1)));
-        BrokerError error = _script.Machine.JudgeCommit("a", new PartitionId(Orders.Id, 2))!;
+        Assert.Null(_script.Machine.ValidateCommit("a", new PartitionId(Orders.Id, 1)));
+        BrokerError error = _script.Machine.ValidateCommit("a", new PartitionId(Orders.Id, 2))!;
         Assert.Equal(ErrorCode.NotAssigned, error.Code);
         Assert.Contains("\"b\" owns it", error.Message, StringComparison.Ordinal);
-        Assert.Equal(ErrorCode.NotAssigned, _script.Machine.JudgeCommit("a", new PartitionId(Orders.Id, 9))!.Code);
+        Assert.Equal(ErrorCode.NotAssigned, _script.Machine.ValidateCommit("a", new PartitionId(Orders.Id, 9))!.Code);
     }
 
     [Fact]
@@ -41,13 +41,13 @@ public sealed class GroupCommitTests
     {
         _script.Join("a");
         _script.Join("b");
-        Assert.Null(_script.Machine.JudgeCommit("a", 1));
-        Assert.Null(_script.Machine.JudgeCommit("a", new PartitionId(Orders.Id, 3)));
-        Assert.Equal(ErrorCode.NotAssigned, _script.Machine.JudgeCommit("b", new PartitionId(Orders.Id, 3))!.Code);
+        Assert.Null(_script.Machine.ValidateCommit("a", 1));
+        Assert.Null(_script.Machine.ValidateCommit("a", new PartitionId(Orders.Id, 3)));
+        Assert.Equal(ErrorCode.NotAssigned, _script.Machine.ValidateCommit("b", new PartitionId(Orders.Id, 3))!.Code);
         _script.Ack("a");
-        Assert.Equal(ErrorCode.StaleMemberEpoch, _script.Machine.JudgeCommit("a", 1)!.Code);
-        Assert.Equal(ErrorCode.NotAssigned, _script.Machine.JudgeCommit("a", new PartitionId(Orders.Id, 3))!.Code);
-        Assert.Null(_script.Machine.JudgeCommit("b", new PartitionId(Orders.Id, 3)));
+        Assert.Equal(ErrorCode.StaleMemberEpoch, _script.Machine.ValidateCommit("a", 1)!.Code);
+        Assert.Equal(ErrorCode.NotAssigned, _script.Machine.ValidateCommit("a", new PartitionId(Orders.Id, 3))!.Code);
+        Assert.Null(_script.Machine.ValidateCommit("b", new PartitionId(Orders.Id, 3)));
     }
 
     [Fact]
@@ -55,22 +55,22 @@ public sealed class GroupCommitTests
     {
         _script.Join("a");
         _script.Pass(45_000);
-        Assert.Equal(ErrorCode.UnknownMember, _script.Machine.JudgeCommit("a", 1)!.Code);
+        Assert.Equal(ErrorCode.UnknownMember, _script.Machine.ValidateCommit("a", 1)!.Code);
     }
 
     [Fact]
     public void OnlyAGroupWithoutMembersTakesCommitsWithoutOne()
     {
-        Assert.Null(_script.Machine.JudgeCommit("", -1));
-        Assert.Null(_script.Machine.JudgeCommit("", new PartitionId(Orders.Id, 0)));
+        Assert.Null(_script.Machine.ValidateCommit("", -1));
+        Assert.Null(_script.Machine.ValidateCommit("", new PartitionId(Orders.Id, 0)));
         Assert.Null(_script.Machine.RequireEmpty());
         _script.Join("a", j => j with { InstanceId = "i" });
-        BrokerError error = _script.Machine.JudgeCommit("", -1)!;
+        BrokerError error = _script.Machine.ValidateCommit("", -1)!;
         Assert.Equal(ErrorCode.GroupNotEmpty, error.Code);
         Assert.Contains("\"a\" (instance \"i\")", error.Message, StringComparison.Ordinal);
         Assert.Equal(ErrorCode.GroupNotEmpty, _script.Machine.RequireEmpty()!.Code);
         _script.Leave("a", temporarily: true);
-        Assert.Equal(ErrorCode.UnknownMember, _script.Machine.JudgeCommit("a", -2)!.Code);
+        Assert.Equal(ErrorCode.UnknownMember, _script.Machine.ValidateCommit("a", -2)!.Code);
         Assert.Equal(ErrorCode.GroupNotEmpty, _script.Machine.RequireEmpty()!.Code);
     }
 

@@ -64,9 +64,9 @@ public sealed class GroupInstanceTests
         script.Join("a1", j => j with { InstanceId = "a" });
         script.Settle();
         int epoch = script.Told["a1"].Epoch;
-        Assert.Null(script.Machine.JudgeCommit("a1", epoch));
+        Assert.Null(script.Machine.ValidateCommit("a1", epoch));
         script.Join("a2", j => j with { InstanceId = "a" });
-        Assert.Equal(ErrorCode.UnknownMember, script.Machine.JudgeCommit("a1", epoch)!.Code);
+        Assert.Equal(ErrorCode.UnknownMember, script.Machine.ValidateCommit("a1", epoch)!.Code);
         Assert.Equal(ErrorCode.UnknownMember, script.Leave("a1")!.Code);
         Assert.Equal("orders/0,1,2,3", script.HeldBy("a2"));
     }

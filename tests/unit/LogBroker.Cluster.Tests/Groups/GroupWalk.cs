@@ -294,7 +294,7 @@ internal sealed class GroupWalk
         int epoch = member.Epoch + (_random.Chance(0.3) ? _random.Next(-2, 2) : 0);
         GroupTopic topic = _random.Pick(_topics.All);
         var partition = new PartitionId(topic.Id, _random.Next(topic.PartitionCount + 1));
-        bool isTaken = _machine.JudgeCommit(member.Id, epoch) is null && _machine.JudgeCommit(member.Id, partition) is null;
+        bool isTaken = _machine.ValidateCommit(member.Id, epoch) is null && _machine.ValidateCommit(member.Id, partition) is null;
         if (isTaken)
         {
             Commits++;

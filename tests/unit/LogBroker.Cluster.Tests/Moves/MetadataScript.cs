@@ -110,7 +110,7 @@ internal sealed class MetadataScript
     /// <summary>All moves end as they are wanted, and the controller does what follows.</summary>
     public void EndMoves()
     {
-        Apply([.. Map.Moving.Select(p => MoveEndings.RecordOf(State, p.Id, p.Wish!)!)]);
+        Apply([.. Map.Moving.Select(p => MoveCompletions.RecordOf(State, p.Id, p.Target!)!)]);
         Commit(NodeChanges.FollowUp(Map));
     }
 }

@@ -40,19 +40,19 @@ public sealed class MoveRecordTests
         long first = script.Wish("t", 2, 3);
         long second = script.Wish("t", 3);
         PartitionInfo partition = script.Partition("t");
-        Assert.Equal(("1", "3", second), (Text(partition.Nodes), Text(partition.Wanted), partition.Wish!.Change));
+        Assert.Equal(("1", "3", second), (Text(partition.Nodes), Text(partition.Wanted), partition.Target!.Change));
 
         var ended = new MetadataRecord.MoveEnded(script.Partition("t").Id, Nodes(2, 3), first);
         script.Apply(ended);
         partition = script.Partition("t");
         Assert.Equal(("2,3", first, 2), (Text(partition.Nodes), partition.Change, partition.Topic.ReplicationFactor));
-        Assert.Equal(second, Assert.Single(partition.Wishes.Open).Change);
+        Assert.Equal(second, Assert.Single(partition.Assignments.Pending).Change);
 
         script.EndMoves();
         script.Apply(ended); // an older outcome changes nothing
         partition = script.Partition("t");
-        Assert.Equal(("3", "2,3", second), (Text(partition.Nodes), Text(partition.Wishes.Before), partition.Change));
-        Assert.Null(partition.Wish);
+        Assert.Equal(("3", "2,3", second), (Text(partition.Nodes), Text(partition.Assignments.Before), partition.Change));
+        Assert.Null(partition.Target);
         Assert.Equal("1", Text(partition.Topic.Placements[0].Nodes));
     }
 
@@ -63,13 +63,13 @@ public sealed class MoveRecordTests
         script.Create("t", [1]);
         PartitionId id = script.Partition("t").Id;
         long change = script.Wish("t", 3, 2);
-        Assert.Null(MoveEndings.RecordOf(script.State, id, new VoterWish(Nodes(1), change))); // a change that was taken back
-        Assert.Null(MoveEndings.RecordOf(script.State, id, new VoterWish(Nodes(3, 2), change + 1)));
-        Assert.Null(MoveEndings.RecordOf(script.State, id with { Index = 1 }, new VoterWish(Nodes(3, 2), change)));
+        Assert.Null(MoveCompletions.RecordOf(script.State, id, new ReplicaAssignment(Nodes(1), change))); // a change that was taken back
+        Assert.Null(MoveCompletions.RecordOf(script.State, id, new ReplicaAssignment(Nodes(3, 2), change + 1)));
+        Assert.Null(MoveCompletions.RecordOf(script.State, id with { Index = 1 }, new ReplicaAssignment(Nodes(3, 2), change)));
 
-        script.Apply(MoveEndings.RecordOf(script.State, id, new VoterWish(Nodes(2, 3), change))!);
+        script.Apply(MoveCompletions.RecordOf(script.State, id, new ReplicaAssignment(Nodes(2, 3), change))!);
         Assert.Equal("3,2", Text(script.Partition("t").Nodes));
-        Assert.Null(MoveEndings.RecordOf(script.State, id, new VoterWish(Nodes(3, 2), change)));
+        Assert.Null(MoveCompletions.RecordOf(script.State, id, new ReplicaAssignment(Nodes(3, 2), change)));
     }
 
     [Fact]

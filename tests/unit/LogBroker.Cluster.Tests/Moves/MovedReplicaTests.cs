@@ -82,7 +82,7 @@ public sealed class MovedReplicaTests
         host.Start();
         long stored = IdentityOf(host)!.Value.MadeFor;
         host.Settle();
-        Assert.Equal(PartitionOf(host).Wish!.Change, stored);
+        Assert.Equal(PartitionOf(host).Target!.Change, stored);
     }
 
     [Fact]
@@ -96,7 +96,7 @@ public sealed class MovedReplicaTests
         host.Start();
         host.Settle();
         host.Until(() => ReplicaOf(host)!.View.Serves);
-        Assert.Equal(PartitionOf(host).Wish!.Change, IdentityOf(host)!.Value.MadeFor);
+        Assert.Equal(PartitionOf(host).Target!.Change, IdentityOf(host)!.Value.MadeFor);
     }
 
     [Fact]
@@ -124,7 +124,7 @@ public sealed class MovedReplicaTests
         Assert.Equal("node 2 has never joined; start it with: logbrokerd --node-id 2 --join node-1:7071", Listed().Progress.Reason);
 
         host.Ask(() => host.Broker.Moves.Cancel(null, CancellationToken.None));
-        host.Until(() => PartitionOf(host).Wish is null);
+        host.Until(() => PartitionOf(host).Target is null);
         Assert.Equal((MoveState.Cancelled, "1", "1"), (Listed().Progress.State, Text(Listed().From), Text(Listed().To)));
 
         Move(host, to: 2);
@@ -233,7 +233,7 @@ public sealed class MovedReplicaTests
     {
         Wish(host, to);
         host.HearOutcomes([PartitionOf(host)]);
-        host.Until(() => PartitionOf(host).Wish is null);
+        host.Until(() => PartitionOf(host).Target is null);
         host.Settle();
         Assert.False(HasFiles(host));
     }

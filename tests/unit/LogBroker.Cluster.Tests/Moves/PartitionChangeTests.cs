@@ -43,7 +43,7 @@ public sealed class PartitionChangeTests
         Assert.Equal(0, _script.Commit(PartitionChanges.Cancel(_script.Map, [new TopicPartition("t", 1)])));
         Assert.Equal(1, _script.Commit(PartitionChanges.Cancel(_script.Map, null)));
         Assert.Equal(0, _script.Commit(PartitionChanges.Cancel(_script.Map, null)));
-        Assert.Equal("1", Text(_script.Partition("t").Wish!.Nodes));
+        Assert.Equal("1", Text(_script.Partition("t").Target!.Nodes));
     }
 
     /// <summary>Else the node would be leaving for ever, and could neither be kept nor removed.</summary>

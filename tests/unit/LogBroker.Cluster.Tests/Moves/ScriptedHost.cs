@@ -56,7 +56,7 @@ internal sealed class ScriptedHost : IDisposable
                 Seed = 1,
             },
         };
-        var around = new BrokerSurroundings(settings, Disk, State, _process.Time, NullLoggerFactory.Instance, _fatal, _wire);
+        var around = new BrokerDependencies(settings, Disk, State, _process.Time, NullLoggerFactory.Instance, _fatal, _wire);
         _broker = Ask(() => BrokerStart.Open(around, isPumped: true, null, CancellationToken.None));
     }
 
@@ -119,7 +119,7 @@ internal sealed class ScriptedHost : IDisposable
 
     /// <summary>Node 2 tells that the moves of these partitions have ended as they are wanted.</summary>
     public void HearOutcomes(IEnumerable<PartitionInfo> partitions) =>
-        Hear(2, new VotersTold([.. partitions.Select(p => new ToldVoters(p.Id, new SettledVoters(new Epoch(9), p.Wish!)))]));
+        Hear(2, new VotersTold([.. partitions.Select(p => new ReportedVoters(p.Id, new SettledVoters(new Epoch(9), p.Target!)))]));
 
     public void Until(Func<bool> holds)
     {
@@ -157,7 +157,7 @@ internal sealed class ScriptedHost : IDisposable
         {
         }
 
-        public void Visit(string address)
+        public void Probe(string address)
         {
         }
 
@@ -165,7 +165,7 @@ internal sealed class ScriptedHost : IDisposable
         {
         }
 
-        public void Demand(ClusterFeature feature)
+        public void Require(ClusterFeature feature)
         {
         }
 

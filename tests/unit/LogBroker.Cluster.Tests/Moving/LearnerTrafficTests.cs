@@ -49,10 +49,10 @@ public sealed class LearnerTrafficTests
     [Fact]
     public void TheEightLowestChangeNumbersHaveTheirTurn()
     {
-        var turns = new CopyTurns();
+        var turns = new CopySlots();
         var woken = new List<long>();
-        CopyTurn[] all = [.. Enumerable.Range(0, 20).Select(i => new CopyTurn(i, 100 - i, () => woken.Add(i)))];
-        foreach (CopyTurn turn in all.OrderByDescending(t => t.Change))
+        CopySlot[] all = [.. Enumerable.Range(0, 20).Select(i => new CopySlot(i, 100 - i, () => woken.Add(i)))];
+        foreach (CopySlot turn in all.OrderByDescending(t => t.Change))
         {
             turns.Add(turn);
         }

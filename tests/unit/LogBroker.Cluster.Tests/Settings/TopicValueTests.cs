@@ -67,7 +67,7 @@ public sealed class TopicValueTests
         Assert.Equal(ErrorCode.InvalidConfig, (await cluster.Alter("a", "min.insync.replicas", "3"))?.Code);
 
         await cluster.Replace(2, ClusterFeatureName.All);
-        await cluster.Until(() => cluster.Brokers.All(b => b!.Reads(ClusterFeature.TopicSettings)));
+        await cluster.Until(() => cluster.Brokers.All(b => b!.Supports(ClusterFeature.TopicSettings)));
         Assert.Null(await cluster.Alter("a", "cleanup.policy", ""));
         Assert.All(cluster.Brokers, b => Assert.True(b!.Topics.Find("a")!.IgnoresCompressionType));
         Assert.Null(await cluster.Alter("a", "compression.type", "zstd"));

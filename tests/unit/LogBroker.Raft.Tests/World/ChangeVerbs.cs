@@ -103,7 +103,7 @@ internal sealed class ChangeVerbs(World world)
         {
             foreach (Replica node in nodes.Where(n => n != leader))
             {
-                node.Core.LeaderHeard(leader.Id, leader.Core.Epoch);
+                node.Core.OnLeaderClaim(leader.Id, leader.Core.Epoch);
                 node.Core.Refresh();
                 world.Settle(node);
             }

@@ -95,7 +95,7 @@ internal sealed class Invariants(World world)
         Require(core.AppendedPosition == log.Position, "StampAgreesWithTable", $"{replica.Name}: {core.AppendedPosition} and {log}");
         Require(core.Table.Rows.SequenceEqual(log.Rows), "StampAgreesWithTable", $"{replica.Name}: rows and {log}");
         Require(core.Durable <= log.DurablePosition, "DurableIsPrefix", $"{replica.Name}: {core.Durable} and {log}");
-        Require(core.Breaches == 0, "DurableRowImpliesMatch", $"{replica.Name}");
+        Require(core.Violations == 0, "DurableRowImpliesMatch", $"{replica.Name}");
         Offset before = _highWatermarks.GetValueOrDefault(core);
         Require(core.HighWatermark >= before, "HighWatermarkMonotonic", $"{replica.Name}: {before} to {core.HighWatermark}");
         _highWatermarks[core] = core.HighWatermark;
@@ -130,7 +130,7 @@ internal sealed class Invariants(World world)
         }
 
         EpochRow row = replica.Log.Rows[^1];
-        bool isCommitted = core.MayServe && (core.IsRowCommitted || IsRowCounted(replica, row));
+        bool isCommitted = core.MayServe && (core.IsMarkerCommitted || IsRowCounted(replica, row));
         if (isCommitted && _committedRows.TryAdd(core.Epoch, row) && row.Epoch > _lastCommitted.Epoch)
         {
             ChangesUndone += replica.Log.Rows is [.., { Lists: { IsJoint: true } joint }, _] && row.Lists is { IsJoint: false } one

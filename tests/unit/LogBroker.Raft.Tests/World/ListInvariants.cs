@@ -2,7 +2,9 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Raft.Tests;
 
-/// <summary>The invariants of docs/internals/replication.md about lists of voters. A set of nodes is a mask with a bit for each id.</summary>
+/// <summary>
+/// The invariants of docs/internals/replication.md about lists of voters. A set of nodes is a mask with a bit for each id.
+/// </summary>
 internal sealed class ListInvariants(World world)
 {
     private readonly HashSet<(VoterLists Before, VoterLists Next)> _met = [];

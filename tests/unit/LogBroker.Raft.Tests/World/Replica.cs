@@ -260,17 +260,17 @@ internal sealed class Replica(World world, NodeId id)
 
         List<Item> taken = [.. isRefused ? [] : items.SkipWhile(i => i.IsRow && i.Epoch == Log.Position.Epoch)];
         taken.ForEach(Log.Append);
-        Core.ItemsTaken(result, [.. taken.Where(i => i.IsRow).Select(i => i.Row)], Log.Position.Offset, isRefused);
+        Core.EntriesAppended(result, [.. taken.Where(i => i.IsRow).Select(i => i.Row)], Log.Position.Offset, isRefused);
     }
 
     private void CarryOutLog(in RaftReady ready)
     {
-        if (ready.AppendRow is { } row)
+        if (ready.AppendMarker is { } row)
         {
             Assert.True(Stored?.Epoch >= row.Epoch, "R2: the hard state is stored before the row");
             Log.Append(Item.Of(row));
             world.Note($"{Name} leads {row.Epoch}: {Log}");
-            Core.RowAppended(row);
+            Core.MarkerAppended(row);
         }
 
         if (ready.HighWatermark is { } highWatermark)
@@ -295,10 +295,10 @@ internal sealed class Replica(World world, NodeId id)
 
         foreach (Progress peer in Core.Peers.ToList())
         {
-            if (Core.IsAnswerDue(peer))
+            if (Core.IsResponseDue(peer))
             {
                 List<Item> items = peer.WantsItems ? [.. Log.Behind(peer.Position).Take(world.ItemsPerAnswer)] : [];
-                FetchResult result = Core.Answer(peer, items.Count > 0);
+                FetchResult result = Core.Respond(peer, items.Count > 0);
                 world.Send(this, peer.Voter, result, result.Outcome == FetchOutcome.Items ? items : []);
             }
         }

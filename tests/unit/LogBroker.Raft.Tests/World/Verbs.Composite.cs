@@ -57,7 +57,7 @@ internal sealed partial class Verbs
         It.Network.RemoveAll(p => Fits(p, [$"{replica.Name}>{leader.Name}"]));
         It.Network.RemoveAll(p => Fits(p, [$"{leader.Name}>{replica.Name}"]));
         bool isKnown = replica.Core.Leader == leader.Id;
-        replica.Core.LeaderHeard(leader.Id, leader.Core.Epoch);
+        replica.Core.OnLeaderClaim(leader.Id, leader.Core.Epoch);
         if (isKnown)
         {
             replica.Core.Refresh();

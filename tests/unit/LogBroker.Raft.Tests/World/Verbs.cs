@@ -170,7 +170,7 @@ internal sealed partial class Verbs(World? world = null)
                 replica.Core.LeaderGone(Replica.IdOf(rest[0]));
                 break;
             case "heard":
-                replica.Core.LeaderHeard(Replica.IdOf(rest[0]), new Epoch(Number(rest[1])));
+                replica.Core.OnLeaderClaim(Replica.IdOf(rest[0]), new Epoch(Number(rest[1])));
                 break;
             case "lost":
                 replica.Core.PeerLost(Replica.IdOf(rest[0]));
@@ -248,8 +248,8 @@ internal sealed partial class Verbs(World? world = null)
                 "implausible" => core.ImplausibleEpochs.ToString(CultureInfo.InvariantCulture),
                 "needs-tick" => core.NeedsTick.ToString(),
                 "lists" => Rendering.Of(core.Lists),
-                "committed" => core.IsRowCommitted.ToString(),
-                "in-office" => core.IsInOffice.ToString(),
+                "committed" => core.IsMarkerCommitted.ToString(),
+                "in-office" => core.HoldsLeadership.ToString(),
                 "knows-hw" => core.KnowsHighWatermark.ToString(),
                 "ready" => string.Concat(It.Replicas.Where(r => core.IsReady(r.Id, It.Wishes.Newest, int.MaxValue)).Select(r => r.Name)),
                 _ => core.Peers.First(p => p.Voter == Replica.IdOf(pair[0])).Counted?.ToString() ?? "none",

@@ -219,7 +219,7 @@ internal sealed class Walk
                 core.LeaderGone(other.Id); // even when it is not true
                 break;
             case 7 or 8 when other.Core.MayServe:
-                core.LeaderHeard(other.Id, other.Core.Epoch);
+                core.OnLeaderClaim(other.Id, other.Core.Epoch);
                 break;
             case 9:
                 core.PeerLost(other.Id);
@@ -292,7 +292,7 @@ internal sealed class Walk
 
         foreach (Replica leader in Up.Where(r => _hasNodeLiveness && r.Core.MayServe && core.Leader == NodeId.None))
         {
-            core.LeaderHeard(leader.Id, leader.Core.Epoch); // R28: heartbeats say it
+            core.OnLeaderClaim(leader.Id, leader.Core.Epoch); // R28: heartbeats say it
         }
 
         core.Tick(new RaftTick(core.Leader != NodeId.None, core.Lists.Voters.Count, core.Lists.Next.Count));

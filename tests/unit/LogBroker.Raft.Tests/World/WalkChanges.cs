@@ -71,7 +71,7 @@ internal sealed class WalkChanges(World world, Random random, int nodesMin)
         Replica node = world.Replicas[random.Next(world.Replicas.Count)];
         if (node.IsUp && leader is not null)
         {
-            node.Core.LeaderHeard(leader.Id, leader.Core.Epoch);
+            node.Core.OnLeaderClaim(leader.Id, leader.Core.Epoch);
         }
         else if (node.IsUp)
         {

@@ -31,7 +31,7 @@ internal sealed class Wishes(World world)
     public bool Tell(RaftCore leader)
     {
         VoterLists lists = leader.Lists;
-        bool isOutcome = leader.IsRowCommitted && !lists.IsJoint
+        bool isOutcome = leader.IsMarkerCommitted && !lists.IsJoint
             && OpenIn(_entries).Exists(w => w.Change == lists.Change && VoterSets.AreSame(w.Nodes, lists.Voters));
         if (isOutcome)
         {
@@ -77,7 +77,7 @@ internal sealed class Wishes(World world)
     {
         RaftCore core = leader.Core;
         VoterLists lists = core.Lists;
-        if (!core.IsRowCommitted || Tell(core))
+        if (!core.IsMarkerCommitted || Tell(core))
         {
             return;
         }

@@ -22,7 +22,7 @@ internal sealed class AdminDoor : IAsyncDisposable
     private AdminDoor(Broker broker, EffectiveConfig config)
     {
         Broker = broker;
-        _handlers = KafkaHandlers.Of(new KafkaDoorSettings { Broker = broker, Config = config, Gate = OpenGate.Gate })
+        _handlers = KafkaHandlers.Of(new KafkaHandlerSettings { Broker = broker, Config = config, Gate = OpenGate.Gate })
             .ToDictionary(h => h.Api);
     }
 
@@ -62,7 +62,7 @@ internal sealed class AdminDoor : IAsyncDisposable
         IKafkaHandler handler = _handlers[api];
         Assert.InRange(version, handler.VersionMin, handler.VersionMax);
         var call = new KafkaCall(new KafkaHeader((short)api, version, 1, "test"), _client, CancellationToken.None);
-        await _client.SignIn.AdmitAsync(call.Header);
+        await _client.Auth.AdmitAsync(call.Header);
         IKafkaMessage? answer = await handler.HandleAsync(new ReadOnlySequence<byte>(Write(request, version)), call);
         ReadOnlyMemory<byte> bytes = Write(answer!, version);
         call.End();

@@ -22,7 +22,8 @@ public sealed class KafkaBadFrameTests
         { "a client id longer than the frame", Sized(10, [0, 18, 0, 0, 0, 0, 0, 1, 0x7F, 0xFF]), "ends too early" },
         { "an unknown key", Sized(10, [3, 0xE7, 0, 0, 0, 0, 0, 1, 0xFF, 0xFF]), "API 999" },
         { "a key of other listeners: Vote", Sized(10, [0, 52, 0, 0, 0, 0, 0, 1, 0xFF, 0xFF]), "API 52" },
-        { "a version outside the range", Sized(11, [0, 12, 0, 99, 0, 0, 0, 1, 0xFF, 0xFF, 0]), "Heartbeat version 99; supported are 0 to 4" },
+        { "a version outside the range", Sized(11, [0, 12, 0, 99, 0, 0, 0, 1, 0xFF, 0xFF, 0]),
+            "Heartbeat version 99; supported are 0 to 4" },
         { "a body that does not parse", Sized(12, [0, 12, 0, 0, 0, 0, 0, 1, 0xFF, 0xFF, 0, 9]), "ends too early" },
     };
 

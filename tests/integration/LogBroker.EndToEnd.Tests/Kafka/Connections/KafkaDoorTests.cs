@@ -21,7 +21,7 @@ public sealed class KafkaDoorTests
     {
         using Socket? taken = Take(UsualPort);
         using var metrics = new ServerMetrics(TimeProvider.System);
-        await using var door = new KafkaDoor(OptionsOf(("Cluster:Peers", peers)), OpenGate.Gate, metrics, NullLoggerFactory.Instance);
+        await using var door = new KafkaListeners(OptionsOf(("Cluster:Peers", peers)), OpenGate.Gate, metrics, NullLoggerFactory.Instance);
         Assert.Null(await door.OpenAsync(Handlers));
         Assert.Equal(isServed, door.Advertised.Length > 0);
         if (isServed)
@@ -37,7 +37,7 @@ public sealed class KafkaDoorTests
         using Socket taken = Take(0)!;
         using var metrics = new ServerMetrics(TimeProvider.System);
         BrokerOptions options = OptionsOf(("Listen:Kafka", taken.LocalEndPoint!.ToString()!));
-        await using var door = new KafkaDoor(options, OpenGate.Gate, metrics, NullLoggerFactory.Instance);
+        await using var door = new KafkaListeners(options, OpenGate.Gate, metrics, NullLoggerFactory.Instance);
         Assert.Contains("in use by another process", (await door.OpenAsync(Handlers))!);
         Assert.Equal("", door.Advertised);
     }
@@ -46,7 +46,7 @@ public sealed class KafkaDoorTests
     public async Task It_opens_again_at_the_same_address()
     {
         using var metrics = new ServerMetrics(TimeProvider.System);
-        await using var door = new KafkaDoor(
+        await using var door = new KafkaListeners(
             OptionsOf(("Listen:Kafka", "127.0.0.1:0")), OpenGate.Gate, metrics, NullLoggerFactory.Instance);
         await door.OpenAsync(Handlers);
         string address = door.Advertised;
@@ -62,7 +62,7 @@ public sealed class KafkaDoorTests
     {
         using var metrics = new ServerMetrics(TimeProvider.System);
         BrokerOptions options = OptionsOf(("Listen:Kafka", "127.0.0.1:0"), ("Node:AdvertisedKafka", "broker.example:9092"));
-        await using var door = new KafkaDoor(options, OpenGate.Gate, metrics, NullLoggerFactory.Instance);
+        await using var door = new KafkaListeners(options, OpenGate.Gate, metrics, NullLoggerFactory.Instance);
         await door.OpenAsync(Handlers);
         Assert.Equal("broker.example:9092", door.Advertised);
     }
@@ -71,12 +71,12 @@ public sealed class KafkaDoorTests
     public async Task Switched_off_it_stays_closed()
     {
         using var metrics = new ServerMetrics(TimeProvider.System);
-        await using var door = new KafkaDoor(OptionsOf(("Listen:Kafka", "")), OpenGate.Gate, metrics, NullLoggerFactory.Instance);
+        await using var door = new KafkaListeners(OptionsOf(("Listen:Kafka", "")), OpenGate.Gate, metrics, NullLoggerFactory.Instance);
         Assert.Null(await door.OpenAsync(Handlers));
         Assert.Empty(door.BoundEndPoints);
     }
 
-    private static async Task AssertAnswersAsync(KafkaDoor door)
+    private static async Task AssertAnswersAsync(KafkaListeners door)
     {
         await using KafkaConnection client = await KafkaConnection.OpenAsync(door.BoundEndPoints[0].ToString());
         ApiVersionsResponse answer = await client.AskAsync<ApiVersionsResponse>(new ApiVersionsRequest(), version: 0);

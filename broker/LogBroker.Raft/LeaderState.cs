@@ -1,0 +1,96 @@
+using LogBroker.Protocol;
+
+namespace LogBroker.Raft;
+
+/// <summary>The action that a leader must take after a tick.</summary>
+internal enum LeaderAction
+{
+    /// <summary>Keep leading.</summary>
+    Stay,
+
+    /// <summary>Resign, because it has lost its majority (R7).</summary>
+    Resign,
+
+    /// <summary>Roll a change back, because the old voter set is available and the new one is not (R34).</summary>
+    RollBack,
+
+    /// <summary>Raise the epoch, because a non-voter is in a higher epoch (R41).</summary>
+    Raise,
+}
+
+/// <summary>A leader's per-epoch state and timeouts. Owned by one <see cref="RaftCore"/>.</summary>
+internal sealed class LeaderState(RaftConfig config)
+{
+    /// <summary>Ticks between two <see cref="BeginEpoch"/> to a voter that has not fetched.</summary>
+    private const int BeginEpochTicks = 4;
+
+    /// <summary>Election timeouts that a joint configuration may last. A reachable node may still store nothing, on a full disk.</summary>
+    private const int JointTimeoutsMax = 5;
+
+    private int _noQuorumTicks;
+    private long _checkRound;
+    private int _beginTicks;
+    private int _jointTicks;
+    private int _raiseWaitTicks;
+
+    /// <summary>R30, R40: the leader is or was the only voter, so it serves nothing before its epoch marker is durable.</summary>
+    public bool MustFlushFirst { get; init; }
+
+    /// <summary>R33: it knew the high watermark in the previous epoch, and no other leader has committed since.</summary>
+    public bool KnewHighWatermark { get; set; }
+
+    /// <summary>The highest epoch that a non-voter has reported, if it is above the leader's (R41).</summary>
+    public Epoch EpochAbove { get; private set; }
+
+    /// <summary>True while a tick counts something.</summary>
+    public bool NeedsTick => _noQuorumTicks > 0 || _raiseWaitTicks > 0 || EpochAbove != Epoch.None;
+
+    /// <summary>Continues from the same leader's previous epoch (R33).</summary>
+    public void ContinueFrom(LeaderState before)
+    {
+        KnewHighWatermark = before.KnewHighWatermark;
+        _raiseWaitTicks = before._raiseWaitTicks;
+    }
+
+    /// <summary>Records that a non-voter cannot follow because it is in this higher epoch (R41).</summary>
+    public void OnEpochAbove(Epoch epoch) => EpochAbove = epoch > EpochAbove ? epoch : EpochAbove;
+
+    /// <summary>Counts a tick; true when the epoch is to be announced again.</summary>
+    public bool TickAnnouncement()
+    {
+        _beginTicks = (_beginTicks + 1) % BeginEpochTicks;
+        return _beginTicks == 0;
+    }
+
+    public LeaderAction Tick(in RaftTick tick, VoterLists lists, Followers followers, bool mayRollBack)
+    {
+        _raiseWaitTicks = Math.Max(0, _raiseWaitTicks - 1);
+        if ((tick.ReachesOld(lists) && tick.ReachesNext(lists)) || (_checkRound > 0 && followers.ConfirmedRound >= _checkRound))
+        {
+            _noQuorumTicks = 0;
+            _checkRound = 0;
+        }
+        else
+        {
+            _checkRound = _checkRound > 0 ? _checkRound : followers.BeginRound(); // R7: so that an old echo proves nothing
+            if (++_noQuorumTicks >= config.ElectionTicksMin)
+            {
+                return mayRollBack && tick.ReachesOld(lists) ? LeaderAction.RollBack : LeaderAction.Resign;
+            }
+        }
+
+        if (lists.IsJoint)
+        {
+            bool isStalled = ++_jointTicks >= JointTimeoutsMax * config.ElectionTicksMin;
+            return isStalled && mayRollBack && followers.OldSetHasMarker ? LeaderAction.RollBack : LeaderAction.Stay;
+        }
+
+        if (EpochAbove == Epoch.None || _raiseWaitTicks > 0 || followers.Reached is null)
+        {
+            return LeaderAction.Stay;
+        }
+
+        _raiseWaitTicks = config.RaiseTicks;
+        return LeaderAction.Raise;
+    }
+}

@@ -1,0 +1,116 @@
+using System.Net;
+using LogBroker.Cluster;
+using LogBroker.Protocol;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
+using Microsoft.Extensions.Logging;
+
+namespace LogBroker.Server;
+
+/// <summary>
+/// Routes requests to the web console and rejects cross-site ones. It references no console type, so the console assembly is loaded only
+/// with the first accepted request. Thread-safe.
+/// </summary>
+internal sealed class ConsoleRouter(BrokerOptions options, Authenticator gate, ILoggerFactory loggers) : IAsyncDisposable
+{
+    private const string Root = "/console";
+
+    private readonly bool _isEnabled = ConsoleKeys.IsOn(options);
+    private readonly Lock _lock = new();
+    private (RequestDelegate Serve, IAsyncDisposable End)? _console;
+    private volatile Tuple<string, IPEndPoint>? _grpc;
+
+    /// <summary>For the log: "at" and the console's URL, or "off". The advertised host replaces a wildcard.</summary>
+    public static string DescribeUrl(BrokerOptions options, string advertised, IPEndPoint http)
+    {
+        string address = HostPort.IsEveryInterface(http.Address) ? $"{new HostPort(HostPort.HostOf(advertised), http.Port)}" : $"{http}";
+        string scheme = options.Security.EncryptsClients ? Uri.UriSchemeHttps : Uri.UriSchemeHttp;
+        return ConsoleKeys.IsOn(options) ? $"at {scheme}://{address}"
+            : options.Config.Number(ConsoleKeys.Enabled) == 0 ? "off"
+            : $"off, because any client of that port could change everything; set {ConsoleKeys.Enabled.Name} to true to allow that";
+    }
+
+    /// <summary>
+    /// True when an ACL of a principal names a host. The console cannot enforce it, because its calls come from this node.
+    /// </summary>
+    public static bool DependOnHost(AccessRules rules, string principal) => rules
+        .Find([new() { Principal = principal }, new() { Principal = AccessRule.UserPrefix + AccessRule.Any }])
+        .Any(rule => rule.Host != AccessRule.Any);
+
+    /// <summary>Called once the node serves gRPC.</summary>
+    /// <param name="advertised">The advertised address.</param>
+    /// <param name="bound">Where it listens.</param>
+    public void Open(string advertised, IPEndPoint bound) => _grpc = Tuple.Create(advertised, bound);
+
+    /// <summary>True for everything below /console, and for / when a browser requests it.</summary>
+    public bool Handles(IHttpRequestFeature request) => _isEnabled && (request.Path == "/"
+        ? request.Method == HttpMethods.Get && AcceptsHtml(request.Headers.Accept.ToString())
+        : request.Path == Root || request.Path.StartsWith(Root + "/", StringComparison.Ordinal));
+
+    /// <summary>Returns the reason to reject a request, or null.</summary>
+    public string? RefusalOf(IHttpRequestFeature request)
+    {
+        string host = request.Headers.Host.ToString();
+        string name = new HostString(host).Host.TrimEnd('.');
+
+        // A foreign page can make its own name resolve to this node (DNS rebinding). It cannot do that with an IP address.
+        if (!IPAddress.TryParse(name, out _) && !KnownHosts().Contains(name, StringComparer.OrdinalIgnoreCase))
+        {
+            return $"the console is not served under the host name {ShownValue.Of(name)}; if that name is this node's, "
+                + $"add it to {ConsoleKeys.AllowedHosts.Name}";
+        }
+
+        if (gate.Options is { Authenticates: true, DefaultListener.Security.AllowsAnonymous: true }
+            && DependOnHost(gate.State.Rules, Identity.Anonymous.Principal))
+        {
+            return $"an ACL for {Identity.Anonymous.Principal} names a host, and the console cannot enforce that; use the command line";
+        }
+
+        // Accept either scheme: a reverse proxy may terminate TLS.
+        string origin = request.Headers.Origin.ToString();
+        if (origin.Length > 0 && !((string[])["http://" + host, "https://" + host]).Contains(origin, StringComparer.OrdinalIgnoreCase))
+        {
+            return $"the console rejects requests from pages of {ShownValue.Of(origin)}; a proxy must forward the Host header";
+        }
+
+        // Browsers send no Origin with images, scripts and links. A link may open a page, and nothing else.
+        bool isForeign = request.Headers["Sec-Fetch-Site"].ToString() is not ("" or "none" or "same-origin");
+        bool opensPage = request.Headers["Sec-Fetch-Dest"] == "document"
+            && !request.Path.StartsWith(Root + "/api/", StringComparison.Ordinal);
+        return isForeign && !opensPage ? "the console rejects requests from pages of other sites" : null;
+    }
+
+    /// <summary>Serves a request that was not rejected.</summary>
+    public Task ServeAsync(IFeatureCollection request)
+    {
+        RequestDelegate serve;
+        lock (_lock)
+        {
+            _console ??= ConsoleHost.Start(options, gate, () => _grpc, loggers);
+            serve = _console.Value.Serve;
+        }
+
+        return serve(new DefaultHttpContext(request));
+    }
+
+    /// <inheritdoc/>
+    public ValueTask DisposeAsync()
+    {
+        lock (_lock)
+        {
+            return _console?.End.DisposeAsync() ?? ValueTask.CompletedTask;
+        }
+    }
+
+    /// <summary>Browsers list HTML first. So does Java's HttpURLConnection by default, but only it also lists GIF.</summary>
+    private static bool AcceptsHtml(string accept) => accept.StartsWith("text/html", StringComparison.OrdinalIgnoreCase)
+        && !accept.Contains("image/gif", StringComparison.OrdinalIgnoreCase);
+
+    private IEnumerable<string> KnownHosts() => SecurityOptions.ListOf(options.Config, ConsoleKeys.AllowedHosts)
+        .Concat(["localhost", options.Config.Text(ConfigTable.NodeHost)])
+        .Concat(((ConfigKey[])[ConfigTable.ListenHttp, ConfigTable.NodeAdvertisedGrpc, ConfigTable.NodeAdvertisedKafka])
+            .Select(key => HostPort.HostOf(options.Config.Text(key))))
+        .Concat(options.ListenerPorts.Select(port => port.Advertised.Host))
+        .Select(host => host.TrimEnd('.'))
+        .Where(host => host.Length > 0);
+}

@@ -1,0 +1,25 @@
+using LogBroker.Cluster;
+
+namespace LogBroker.Server;
+
+/// <summary>The dependencies of the Kafka request handlers. Immutable.</summary>
+internal sealed record KafkaHandlerSettings
+{
+    /// <summary>The broker that serves the requests.</summary>
+    public required IBroker Broker { get; init; }
+
+    /// <summary>The configuration of the node.</summary>
+    public required EffectiveConfig Config { get; init; }
+
+    /// <summary>Authenticates callers.</summary>
+    public required Authenticator Gate { get; init; }
+
+    /// <summary>The name of the listener whose clients the handlers serve.</summary>
+    public string ListenerName { get; init; } = Listener.DefaultName;
+
+    /// <summary>The clock.</summary>
+    public TimeProvider Time { get; init; } = TimeProvider.System;
+
+    /// <summary>True when a requested topic that does not exist is created automatically.</summary>
+    public bool CreatesTopics => Config.Number(ConfigTable.KafkaAutoCreateTopics) != 0;
+}

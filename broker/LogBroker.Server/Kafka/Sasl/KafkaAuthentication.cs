@@ -1,0 +1,120 @@
+using System.Text;
+using LogBroker.Kafka;
+using LogBroker.Protocol;
+
+namespace LogBroker.Server;
+
+/// <summary>
+/// Authenticates a Kafka connection: by SASL, or by its certificate if the client does not start with SASL. A client with a token
+/// re-authenticates before it expires (KIP-368). Used by one request at a time; the properties are thread-safe.
+/// </summary>
+internal sealed class KafkaAuthentication(ClientConnection visit, TlsPeer? peer)
+{
+    private volatile Caller? _caller;
+    private volatile SaslExchange? _exchange;
+    private bool _isBare;
+
+    /// <summary>The maximum request size before authentication.</summary>
+    public int PreAuthBytesMax => (32 * 1024) + visit.Gate.Options.TokenBytesMax;
+
+    /// <summary>Null until the client is authenticated.</summary>
+    public Caller? Caller => _caller;
+
+    /// <summary>True while the client has yet to authenticate.</summary>
+    public bool NeedsAuthentication => _caller is null && !visit.Listener.Security.AllowsAnonymous && peer?.Certificate is null;
+
+    /// <summary>True when the next frame is a SASL token without a header, as after version 0 of the handshake.</summary>
+    public bool ExpectsBareToken => _isBare && _exchange is not null;
+
+    /// <summary>True when the connection must close after the pending response.</summary>
+    public bool HasFailed { get; private set; }
+
+    /// <summary>Checks that the authentication state allows a request.</summary>
+    /// <exception cref="KafkaFormatException">It does not; the connection is closed.</exception>
+    public async ValueTask AdmitAsync(KafkaHeader header)
+    {
+        var api = (KafkaApi)header.Key;
+        if (HasFailed || (_exchange is not null && api != KafkaApi.SaslAuthenticate))
+        {
+            throw new KafkaFormatException($"the client sent {api} before completing SASL");
+        }
+
+        if (KafkaPermissions.Of(api).AllowsAnonymous)
+        {
+            return;
+        }
+
+        if (_caller is null)
+        {
+            bool isEarly = visit.Gate is { Options.Authenticates: true, IsStateKnown: false };
+            Result<Caller> admitted = visit.Admit(isEarly ? ClientConnection.NotReady : visit.ProofBy(peer));
+            _caller = admitted.IsOk ? admitted.Value : throw new KafkaFormatException(admitted.Error.Message);
+        }
+
+        if ((Review() ?? await visit.CountClientAsync(_caller, header.ClientId ?? "")) is { } why)
+        {
+            throw new KafkaFormatException(why);
+        }
+    }
+
+    /// <summary>Why the caller's identity is no longer valid, or null. Any thread.</summary>
+    public string? Review() => _caller?.Review();
+
+    /// <summary>Begins an exchange.</summary>
+    public SaslHandshakeResponse Begin(string mechanism, bool isBare)
+    {
+        if (!visit.Listener.Security.UsesSasl || _caller is { Identity.ExpiresAt: null })
+        {
+            return new SaslHandshakeResponse { ErrorCode = (short)KafkaError.IllegalSaslState };
+        }
+
+        // Clients treat a SASL failure as fatal, but reconnect when the connection is closed.
+        if (!visit.Gate.IsStateKnown)
+        {
+            throw new KafkaFormatException(ClientConnection.NotReady.Problem);
+        }
+
+        SaslExchange[] offered = [.. SaslExchange.OfferedTo(visit)];
+        string[] names = Array.ConvertAll(offered, exchange => exchange.Mechanism);
+        (_exchange, _isBare) = (Array.Find(offered, exchange => exchange.Mechanism == mechanism), isBare);
+        if (_exchange is null)
+        {
+            HasFailed = true;
+            visit.Gate.Audit.Refused(visit, $"the SASL mechanism {ShownValue.Of(mechanism)} is none of [{string.Join(", ", names)}]");
+        }
+
+        return new SaslHandshakeResponse { ErrorCode = (short)(HasFailed ? KafkaError.UnsupportedSaslMechanism : 0), Mechanisms = names };
+    }
+
+    /// <summary>Processes one token of the exchange.</summary>
+    public async Task<SaslAuthenticateResponse> StepAsync(byte[] token, CancellationToken cancellation)
+    {
+        if (_exchange is not { } exchange)
+        {
+            return new() { ErrorCode = (short)KafkaError.IllegalSaslState, ErrorMessage = "no SaslHandshake has begun an exchange" };
+        }
+
+        (string answer, Proof? proof) = await exchange.StepAsync(Encoding.UTF8.GetString(token), cancellation);
+        var response = new SaslAuthenticateResponse { AuthBytes = Encoding.UTF8.GetBytes(answer) };
+        if (proof is null)
+        {
+            return response;
+        }
+
+        _exchange = null;
+        bool isAnother = _caller is { } before && proof.Identity is { } now && now.User != before.Identity.User;
+        Result<Caller> admitted = visit.Admit(isAnother ? Proof.Failed("the principal of a connection cannot change") : proof);
+        if (!admitted.IsOk)
+        {
+            HasFailed = true;
+            return admitted.Error.Code == ErrorCode.Busy
+                ? throw new KafkaFormatException(admitted.Error.Message)
+                : new() { ErrorCode = (short)KafkaError.SaslAuthenticationFailed, ErrorMessage = admitted.Error.Message };
+        }
+
+        _caller = admitted.Value;
+        TimeSpan? left = _caller.Identity.ExpiresAt - visit.Gate.Time.GetUtcNow();
+        response.SessionLifetimeMs = left is { } time ? (long)Math.Clamp(time.TotalMilliseconds, 1, int.MaxValue) : 0;
+        return response;
+    }
+}

@@ -1,0 +1,79 @@
+using Google.Protobuf;
+using LogBroker.Cluster;
+using LogBroker.Protocol;
+using Wire = LogBroker.Protocol.Peer.V1;
+using WireVoter = LogBroker.Protocol.Peer.V1.ClusterOffered.Types.Voter;
+
+namespace LogBroker.Server;
+
+/// <summary>Converts member lists and peer cards to and from protobuf, and validates what it reads. Pure.</summary>
+internal static class MemberListTranslation
+{
+    public static Wire.Card ToWire(PeerCard card) => new()
+    {
+        Address = card.Address,
+        Roster = card.Roster is { } roster ? ToWire(roster) : null,
+        RecoveryRequest = card.RecoveryRequest is { } request ? PeerTranslation.ToWire(request) : ByteString.Empty,
+    };
+
+    public static Wire.Roster ToWire(Roster roster) => new()
+    {
+        ClusterId = PeerTranslation.ToWire(roster.Cluster.Value),
+        FormedWith = { roster.FormedWith.Select(v => ToWire(v.Node, v.Directory)) },
+        Members = { roster.Members.Select(m => new Wire.Roster.Types.Member { NodeId = m.Node.Value, Address = m.PeerAddress }) },
+        Removed = { roster.Removed.Select(r => ToWire(r.Node, r.Directory)) },
+        Version = roster.Version,
+        History = roster.Restores + 1 ?? 0,
+        RecoveryEpoch = roster.Recovery.Epoch.Value,
+        RecoveryId = roster.Recovery == default ? ByteString.Empty : PeerTranslation.ToWire(roster.Recovery.Id),
+    };
+
+    public static WireVoter ToWire(NodeId node, DirectoryId directory) =>
+        new() { NodeId = node.Value, DirectoryId = PeerTranslation.ToWire(directory.Value) };
+
+    /// <summary>Reads a peer's card and checks it against the cluster id that the peer reported, if any.</summary>
+    public static PeerCard ToCard(Wire.Card card, ClusterId? cluster)
+    {
+        Roster? roster = card.Roster is null ? null : ToRoster(card.Roster);
+        Guid? request = card.RecoveryRequest.IsEmpty ? null : PeerTranslation.Id(card.RecoveryRequest, "recovery_request");
+        return roster is null || cluster is null || roster.Cluster == cluster
+            ? new PeerCard(PeerChecks.Text(card.Address, "address"), roster) { RecoveryRequest = request }
+            : throw PeerViolation.Because($"the member list of cluster {roster.Cluster} as a node of cluster {cluster}");
+    }
+
+    public static Roster ToRoster(Wire.Roster wire)
+    {
+        var roster = new Roster(
+            new ClusterId(PeerTranslation.Id(wire.ClusterId, "cluster_id")),
+            ToVoters(wire.FormedWith),
+            [
+                .. PeerChecks.AtMost(wire.Members, "members", Roster.NodesMax)
+                    .Select(m => new ClusterNode(PeerChecks.SomeNode(m.NodeId), PeerChecks.Text(m.Address, "address"))),
+            ],
+            [
+                .. PeerChecks.AtMost(wire.Removed, "removed", Roster.NodesMax)
+                    .Select(r => new RemovedDisk(PeerChecks.SomeNode(r.NodeId), DirectoryOf(r))),
+            ],
+            PeerChecks.Count(wire.Version, "version"))
+        {
+            Restores = PeerChecks.Count(wire.History, "history") == 0 ? null : wire.History - 1,
+            Recovery = PeerChecks.Count(wire.RecoveryEpoch, "recovery_epoch") == 0
+                ? default
+                : new RecoveryMark(new Epoch(wire.RecoveryEpoch), PeerTranslation.Id(wire.RecoveryId, "recovery_id")),
+        };
+
+        // Validate fully: a joining node stores this member list.
+        bool isWhole = roster.Cluster != default && (roster.Members.Count == 0 || roster.FormedWith.Count > 0);
+        return isWhole && roster.Members.DistinctBy(m => m.Node).Count() == roster.Members.Count
+            ? roster
+            : throw PeerViolation.Because("a member list without a cluster id or initial voters, or with a node twice");
+    }
+
+    public static FormedVoter[] ToVoters(IReadOnlyCollection<WireVoter> voters) =>
+    [
+        .. PeerChecks.AtMost(voters, "formed_with", VoterLists.NodesMax)
+            .Select(v => new FormedVoter(PeerChecks.SomeNode(v.NodeId), DirectoryOf(v))),
+    ];
+
+    private static DirectoryId DirectoryOf(WireVoter voter) => new(PeerTranslation.Id(voter.DirectoryId, "directory_id"));
+}

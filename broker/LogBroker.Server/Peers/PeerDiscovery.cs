@@ -1,0 +1,57 @@
+using System.Collections.Concurrent;
+using System.Security.Authentication;
+using LogBroker.Protocol;
+using LogBroker.Rpc;
+using LogBroker.Rpc.Server;
+using Microsoft.Extensions.Logging;
+
+namespace LogBroker.Server;
+
+/// <summary>
+/// Discovery handshakes, by which a node finds its cluster without opening a link; one at a time per address. Failure policy: a failure is
+/// logged, rate-limited, and the caller retries. Thread-safe.
+/// </summary>
+internal sealed class PeerDiscovery(PeerDialer dialer, PeerTransportSettings settings, ILogger log)
+{
+    private readonly ConcurrentDictionary<string, bool> _inProgress = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, PeriodicLine> _lines = new(StringComparer.Ordinal);
+
+    /// <summary>False while a handshake with the address is running; otherwise <see cref="RunAsync"/> must follow.</summary>
+    public bool TryBegin(string address) => _inProgress.TryAdd(address, true);
+
+    public async Task RunAsync(string address, CancellationToken stop)
+    {
+        string? problem = dialer.RefusalOf(address) ?? await DiscoverAsync(address, stop);
+        if (problem is not null
+            && !stop.IsCancellationRequested
+            && _lines.GetOrAdd(address, _ => new PeriodicLine(settings.LogPeriod, settings.Time)).TryTake(out long more))
+        {
+            PeerLog.DiscoveryFailed(log, address, PeerLog.Plain(problem), more);
+        }
+
+        _inProgress.TryRemove(address, out _);
+    }
+
+    private async Task<string?> DiscoverAsync(string address, CancellationToken stop)
+    {
+        try
+        {
+            await using var channel = dialer.ChannelTo(NodeId.None, address);
+            using var call = dialer.Call(channel, stop);
+            await dialer.HandshakeAsync(NodeId.None, call, stop);
+            return null;
+        }
+        catch (Exception e)
+        {
+            return e switch
+            {
+                RpcException { StatusCode: StatusCode.Unimplemented } => "this is a port for clients: give the peer port of a member",
+                RpcException refused when refused.Status.Detail.EndsWith($"not of node {NodeId.None}", StringComparison.Ordinal) =>
+                    "the node there runs a version in which no nodes can be added: upgrade the cluster first",
+                RpcException { StatusCode: StatusCode.FailedPrecondition or StatusCode.PermissionDenied } refused => refused.Status.Detail,
+                _ when e.GetBaseException() is AuthenticationException untrusted => untrusted.Message,
+                _ => dialer.WhyUnreachable(e),
+            };
+        }
+    }
+}

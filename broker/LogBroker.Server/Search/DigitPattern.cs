@@ -1,0 +1,66 @@
+using System.Numerics;
+using System.Runtime.Intrinsics;
+using LogBroker.Protocol;
+
+namespace LogBroker.Server;
+
+/// <summary>
+/// The digits common to all notations of a number: 4711, 4711.0 and 4.711e3 all contain 4711, ignoring the point. Immutable.
+/// </summary>
+internal sealed class DigitPattern(NumberText number)
+{
+    private readonly byte[] _digits = [.. number.Digits.ToArray().Where(static digit => digit != '.')];
+
+    /// <summary>False only when the number is written nowhere in the bytes.</summary>
+    public bool MayOccurIn(ReadOnlySpan<byte> bytes)
+    {
+        int count = _digits.Length;
+        if (count < 2)
+        {
+            return bytes.IndexOf(_digits) >= 0;
+        }
+
+        // Candidates match the first digit, and the last digit at its expected position or one further (after a point).
+        Vector128<byte> first = Vector128.Create(_digits[0]);
+        Vector128<byte> last = Vector128.Create(_digits[^1]);
+        int at = 0;
+        for (; at <= bytes.Length - count - Vector128<byte>.Count; at += Vector128<byte>.Count)
+        {
+            Vector128<byte> ends = Vector128.Equals(Vector128.Create(bytes[(at + count - 1)..]), last)
+                | Vector128.Equals(Vector128.Create(bytes[(at + count)..]), last);
+            uint places = (Vector128.Equals(Vector128.Create(bytes[at..]), first) & ends).ExtractMostSignificantBits();
+            for (; places != 0; places &= places - 1)
+            {
+                if (Begin(bytes[(at + BitOperations.TrailingZeroCount(places))..]))
+                {
+                    return true;
+                }
+            }
+        }
+
+        for (; at <= bytes.Length - count; at++)
+        {
+            if (bytes[at] == _digits[0] && Begin(bytes[at..]))
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    private bool Begin(ReadOnlySpan<byte> bytes)
+    {
+        int at = 0;
+        foreach (byte digit in _digits)
+        {
+            at += at < bytes.Length && bytes[at] == '.' ? 1 : 0;
+            if (at == bytes.Length || bytes[at++] != digit)
+            {
+                return false;
+            }
+        }
+
+        return true;
+    }
+}

@@ -1,0 +1,148 @@
+using System.Net;
+using LogBroker.Cluster;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Microsoft.Extensions.Logging;
+
+namespace LogBroker.Server;
+
+/// <summary>
+/// The security state that all listeners of a node share: certificates, passwords, tokens, ACLs, quotas and the audit log. It gives each
+/// connection a <see cref="ClientConnection"/>, which yields the <see cref="Caller"/>. Thread-safe.
+/// </summary>
+internal sealed class Authenticator : IDisposable
+{
+    private readonly ILogger _log;
+    private readonly RevocationFile? _revocations;
+    private volatile IAccess? _access;
+
+    public Authenticator(SecurityOptions options, TimeProvider time, ILoggerFactory loggers)
+    {
+        (Options, Time) = (options, time);
+        _log = loggers.CreateLogger("LogBroker.Security");
+        _revocations = options.Revocations is { } list ? new RevocationFile(list, time, _log) : null;
+        Certificates = Watch(options.Tls);
+        PeerCertificates = Watch(options.PeerTls) ?? Certificates;
+        Principals = new PrincipalChecks(options, () => State, _log);
+        Passwords = options.Methods.Contains(Identity.ByPassword) ? new Passwords(() => State, time) : null;
+        Tokens = options.Tokens is { } tokens ? new Tokens(tokens, time, _log) : null;
+        Quotas = new Quotas(() => State, time);
+        Metrics = new SecurityMetrics(Certificates, PeerCertificates);
+        Audit = new Audit(options.AuditFile, Metrics, time, _log);
+    }
+
+    public SecurityOptions Options { get; }
+
+    public TimeProvider Time { get; }
+
+    /// <summary>Null without TLS.</summary>
+    public TlsCertificates? Certificates { get; }
+
+    /// <summary>The certificates for links between nodes: their own, or <see cref="Certificates"/>.</summary>
+    public TlsCertificates? PeerCertificates { get; }
+
+    /// <summary>A problem with certificates that an operator must attend to, or null.</summary>
+    public string? CertificateProblem => Certificates?.Problem ?? PeerCertificates?.Problem ?? _revocations?.Problem;
+
+    /// <summary>See <see cref="IAccess.PeersProveSecretOverTls"/>.</summary>
+    public bool PeersProveSecretOverTls => _access is { PeersProveSecretOverTls: true };
+
+    public PrincipalChecks Principals { get; }
+
+    /// <summary>Null when passwords are not accepted.</summary>
+    public Passwords? Passwords { get; }
+
+    /// <summary>Null when tokens are not accepted.</summary>
+    public Tokens? Tokens { get; }
+
+    public Quotas Quotas { get; }
+
+    public Audit Audit { get; }
+
+    public SecurityMetrics Metrics { get; }
+
+    /// <summary>This node's current users, ACLs and quotas.</summary>
+    public AccessState State => _access?.State ?? AccessState.Empty;
+
+    /// <summary>See <see cref="IAccess.IsKnown"/>.</summary>
+    public bool IsStateKnown => _access is { IsKnown: true };
+
+    /// <summary>Called once the broker is open and its data directory exists. Returns an error that prevents serving, or null.</summary>
+    public string? Open(IAccess access)
+    {
+        _access = access;
+        foreach (string warning in Options.Warnings)
+        {
+            Log.ConfigWarning(_log, warning);
+        }
+
+        if (Options.Authenticates)
+        {
+            SecurityLog.Secured(_log, string.Join(", ", Options.Methods), string.Join(", ", Options.SuperUsers), Options.AuditFile);
+            CloseToOthers(Options.DataDirectory);
+
+            // The first read starts the check, so trigger it before a client does.
+            _ = access.IsKnown;
+        }
+
+        return Audit.Open();
+    }
+
+    /// <summary>Adds per-address quotas and TLS to a port of a listener; null is the default listener.</summary>
+    public void Guard(ListenOptions listen, ListenerKind door, Listener? listener = null)
+    {
+        listener ??= Options.DefaultListener;
+        listen.Use(next => connection => AcceptAsync(connection, door, listener, next));
+        if (listener.Security.UsesTls)
+        {
+            bool asks = Options.Methods.Contains(Identity.ByCertificate);
+            new TlsPort(door, Certificates!, Options.HandshakeTime, _log) { AsksForCertificate = asks }.AddTo(listen);
+        }
+    }
+
+    /// <inheritdoc/>
+    public void Dispose()
+    {
+        Certificates?.Dispose();
+        PeerCertificates?.Dispose();
+        _revocations?.Dispose();
+        Tokens?.Dispose();
+        Metrics.Dispose();
+    }
+
+    private TlsCertificates? Watch((TlsFiles, TlsMaterial)? tls) =>
+        tls is var (files, first) ? new TlsCertificates(files, first, Time, _log) { Revocations = _revocations } : null;
+
+    private async Task AcceptAsync(ConnectionContext connection, ListenerKind door, Listener listener, ConnectionDelegate next)
+    {
+        IPAddress host = AccessChecks.Plain(((IPEndPoint)connection.RemoteEndPoint!).Address);
+        using var client = new ClientConnection(this, door, host) { Listener = listener };
+        connection.Features.Set(client);
+
+        // HTTP is exempt: a health probe rejected by a quota would get the node restarted.
+        if (door == ListenerKind.Http || await client.CountAddressAsync() is null)
+        {
+            await next(connection);
+        }
+    }
+
+    /// <summary>
+    /// Denies other accounts access to the data directory, whose records and password hashes would otherwise bypass ACLs.
+    /// </summary>
+    private void CloseToOthers(string directory)
+    {
+        const UnixFileMode Others = UnixFileMode.OtherRead | UnixFileMode.OtherWrite | UnixFileMode.OtherExecute;
+        try
+        {
+            if (!OperatingSystem.IsWindows() && File.GetUnixFileMode(directory) is var mode && (mode & Others) != 0)
+            {
+                File.SetUnixFileMode(directory, mode & ~Others);
+            }
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            Log.ConfigWarning(
+                _log, $"{directory} is open to all accounts of this machine, and that cannot be changed ({e.Message}): chmod o= it");
+        }
+    }
+}

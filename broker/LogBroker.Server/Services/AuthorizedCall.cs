@@ -1,0 +1,124 @@
+using Grpc.Core;
+using LogBroker.Cluster;
+using LogBroker.Protocol;
+using LogBroker.Rpc.Server;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
+
+namespace LogBroker.Server;
+
+/// <summary>The caller of a gRPC call and its authorized request. Both are rechecked while the call runs. Thread-safe.</summary>
+internal sealed class AuthorizedCall(Caller caller, string clientId) : IAuthorizedCall
+{
+    /// <summary>Health probes need no authentication.</summary>
+    private const string Probe = "/grpc.health.v1.Health/Check";
+
+    private volatile Allowed? _allowed;
+
+    public Caller Caller => caller;
+
+    /// <summary>The addresses of the nodes for this caller.</summary>
+    public GrpcAddresses Addresses { get; init; }
+
+    public Throttle Throttle => caller.ThrottleOf(clientId);
+
+    /// <inheritdoc/>
+    public bool MayConnectDirectly => !caller.Connection.HasConnectionQuota(caller.Identity.User, clientId);
+
+    /// <summary>Returns the authorization of a running call.</summary>
+    public static AuthorizedCall Of(ServerCallContext context) =>
+        (AuthorizedCall)context.GetHttpContext().Features.GetRequiredFeature<IAuthorizedCall>();
+
+    /// <summary>Authenticates a call before any of its messages is read. Returns the error status, or null.</summary>
+    public static async ValueTask<Google.Rpc.Status?> AdmitAsync(HttpContext context, IMethod method, IBroker broker)
+    {
+        if (method.FullName == Probe)
+        {
+            return null;
+        }
+
+        Result<Caller> caller = await HeaderAuth.CallerOfAsync(context.Features);
+        if (!caller.IsOk)
+        {
+            return caller.Error.Code == ErrorCode.Busy ? Unavailable(caller.Error.Message) : ErrorMap.ToStatus(caller.Error);
+        }
+
+        string clientId = Uri.UnescapeDataString(context.Request.Headers[AccessMessages.ClientIdHeader].ToString());
+        if (await caller.Value.Connection.CountClientAsync(caller.Value, clientId) is { } tooMany)
+        {
+            return Unavailable(tooMany);
+        }
+
+        var pass = new AuthorizedCall(caller.Value, clientId) { Addresses = new(broker, caller.Value.Connection.Listener) };
+        context.Features.Set<IAuthorizedCall>(pass);
+        if (pass.Throttle.Owes(QuotaKeys.RequestPercentage))
+        {
+            await pass.Throttle.WaitAsync(QuotaKeys.RequestPercentage, context.RequestAborted);
+        }
+
+        return null;
+    }
+
+    /// <summary>Authorizes a request. Returns the denial, or null.</summary>
+    public BrokerError? Check(object request)
+    {
+        AccessRules rules = caller.Connection.Gate.State.Rules;
+        BrokerError? denied = CallPermissions.Check(caller, request);
+        _allowed = denied is null ? new Allowed(request) { Rules = rules } : null;
+        return denied;
+    }
+
+    /// <inheritdoc/>
+    public string? Review() => caller.Review() ?? CheckAgain()?.Message;
+
+    /// <summary>Ends the call now if the next <see cref="Review"/> would. For streams, before they send records.</summary>
+    public void RequireValid()
+    {
+        if (Review() is { } why)
+        {
+            throw Unavailable(why).ToException();
+        }
+    }
+
+    private static Google.Rpc.Status Unavailable(string why) => new() { Code = (int)StatusCode.Unavailable, Message = why };
+
+    /// <summary>Checks the last request that was allowed, if the ACLs have changed since.</summary>
+    private BrokerError? CheckAgain()
+    {
+        AccessRules rules = caller.Connection.Gate.State.Rules;
+        if (_allowed is not { } allowed || allowed.Rules == rules)
+        {
+            return null;
+        }
+
+        BrokerError? denied = CallPermissions.Check(caller, allowed.Request);
+        if (denied is null)
+        {
+            allowed.Rules = rules;
+        }
+
+        return denied;
+    }
+
+    /// <summary>A request, and the ACLs that last allowed it.</summary>
+    private sealed record Allowed(object Request)
+    {
+        public required AccessRules Rules { get; set; }
+    }
+}
+
+/// <summary>Gives services access to the caller of their call.</summary>
+internal static class AuthorizedCalls
+{
+    extension(ServerCallContext context)
+    {
+        /// <summary>The authenticated caller.</summary>
+        public Caller Caller => AuthorizedCall.Of(context).Caller;
+
+        /// <summary>The addresses of the nodes for the caller.</summary>
+        public GrpcAddresses Addresses => AuthorizedCall.Of(context).Addresses;
+
+        /// <summary>Makes changes on the caller's behalf.</summary>
+        public AuditedChanges ChangesOf(IBroker broker) => new(broker, context.Caller, context.CancellationToken);
+    }
+}

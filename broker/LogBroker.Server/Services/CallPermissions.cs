@@ -1,0 +1,62 @@
+using LogBroker.Protocol;
+using LogBroker.Protocol.V1;
+using static LogBroker.Protocol.AccessOperation;
+
+namespace LogBroker.Server;
+
+/// <summary>The permissions that each gRPC request needs, as in docs/reference/permissions.md. An unlisted request always fails.</summary>
+internal static class CallPermissions
+{
+    /// <summary>Returns null if the caller has the permissions, else the denial.</summary>
+    public static BrokerError? Check(Caller caller, object request) => request switch
+    {
+        FetchRequest r => caller.CheckTopics(Read, r.Partitions.Select(p => p.Topic)),
+        StreamedTopics r => caller.CheckTopics(Read, r.Names),
+        ReadRequest r => caller.CheckTopic(Read, r.Topic),
+        SearchRequest r => caller.CheckTopic(Read, r.Topic),
+        TableGetRequest r => caller.CheckTopic(Read, r.Topic),
+        TableScanRequest r => caller.CheckTopic(Read, r.Topic),
+        ListOffsetsRequest r => caller.CheckTopics(Describe, r.Partitions.Select(p => p.Topic)),
+        GetMetadataRequest r => caller.CheckTopics(Describe, r.Topics),
+        InitProducerRequest => caller.CheckProducerId(),
+
+        CreateTopicRequest r => caller.CheckCreation(r.Name),
+        GetTopicRequest r => caller.CheckTopic(Describe, r.Name),
+        UpdateTopicRequest r => caller.CheckTopic(AlterConfigs, r.Name),
+        AddPartitionsRequest r => caller.CheckTopic(Alter, r.Name),
+        DeleteTopicRequest r => caller.CheckTopic(Delete, r.Name),
+        DeleteRecordsRequest r => caller.CheckTopic(Delete, r.Topic),
+
+        FindCoordinatorRequest r => caller.CheckGroup(Describe, r.Group),
+        JoinOpen r => caller.CheckGroup(Read, r.Group) ?? caller.CheckTopics(Describe, r.Topics),
+        LeaveGroupRequest r => caller.CheckGroup(Read, r.Group),
+        CommitOffsetsRequest r => caller.CheckGroup(Read, r.Group) ?? caller.CheckTopics(Read, r.Offsets.Select(o => o.Topic)),
+        AlterOffsetsRequest r => caller.CheckGroup(Read, r.Group) ?? caller.CheckTopics(Read, r.Targets.Select(t => t.Topic)),
+        FetchCommittedRequest r => caller.CheckGroup(Describe, r.Group) ?? caller.CheckTopics(Describe, r.Partitions.Select(p => p.Topic)),
+        DescribeGroupRequest r => caller.CheckGroup(Describe, r.Group),
+        DeleteGroupRequest r => caller.CheckGroup(Delete, r.Group),
+
+        ListClusterPartitionsRequest { Topic.Length: > 0 } r => caller.CheckTopic(Describe, r.Topic),
+        ListClusterPartitionsRequest or GetStatusRequest or ListNodesRequest => caller.CheckCluster(Describe),
+        ListUsersRequest or ListAclsRequest => caller.CheckCluster(Describe),
+        ListConfigRequest or ListQuotasRequest => caller.CheckCluster(DescribeConfigs),
+        TransferLeaderRequest r => caller.CheckCluster(Alter) ?? caller.CheckTopic(Describe, r.Topic),
+        SetNodeDrainingRequest or SetUserRequest or DeleteUserRequest => caller.CheckCluster(Alter),
+        CreateAclsRequest or DeleteAclsRequest => caller.CheckCluster(Alter),
+        AlterQuotaRequest or ThrottleMovesRequest => caller.CheckCluster(AlterConfigs),
+
+        AddNodeRequest or RemoveNodeRequest or ReplaceNodeRequest => caller.CheckCluster(Alter),
+        PlanMovesRequest r => caller.CheckCluster(Describe) ?? CheckKnown(caller, r.Topics),
+        ReassignRequest r => caller.CheckCluster(Alter) ?? CheckKnown(caller, r.Partitions.Select(p => p.Topic)),
+        CancelMovesRequest r => caller.CheckCluster(Alter) ?? CheckKnown(caller, r.Partitions.Select(p => p.Topic)),
+        ListMovesRequest => caller.CheckCluster(Describe),
+
+        // The lists leave out what the caller may not see.
+        ListTopicsRequest or ListGroupsRequest or WhoAmIRequest => null,
+        _ => throw new InvalidOperationException($"{request.GetType().Name} has no entry in {nameof(CallPermissions)}"),
+    };
+
+    /// <summary>Plans show internal topics to every caller, so a plan can be submitted without permission on those.</summary>
+    private static BrokerError? CheckKnown(Caller caller, IEnumerable<string> topics) =>
+        caller.CheckTopics(Describe, topics.Where(topic => !TopicName.IsInternal(topic)));
+}

@@ -1,0 +1,285 @@
+using LogBroker.Protocol;
+
+namespace LogBroker.Storage;
+
+/// <summary>
+/// Truncates or resets a log that diverges from the leader's. Waits for a running flush; durable when a call returns. Owner: the writer.
+/// </summary>
+internal sealed class LogTruncator(
+    PublishedLog log,
+    LogIndexes indexes,
+    LogFlush flush,
+    LogCheckpoint checkpoint,
+    CompactedPart compacted,
+    AppendTimes appendTimes)
+{
+    public bool Truncate(Epoch epoch, Offset offset)
+    {
+        log.RequireUsable();
+        lock (log.FlushGate)
+        {
+            LogBounds bounds = log.Bounds;
+            LogPosition cut;
+            Segment target;
+            long position;
+            try
+            {
+                cut = FindNewEnd(epoch, offset, out target, out position);
+                RequireIntact(target, position);
+            }
+            catch (LogDamageException e)
+            {
+                _ = log.Quarantine(e.Damage);
+                return false;
+            }
+
+            if (cut.Offset < bounds.HighWatermark && log.Config.Durability == TopicDurability.Memory)
+            {
+                log.GiveUp(isWhole: true); // a compacted batch lies across what others lost
+                return false;
+            }
+
+            Invariant.RequireAtMost(bounds.HighWatermark, cut.Offset);
+            Invariant.Require(cut < bounds.Appended && cut >= bounds.Start);
+            flush.BeginTruncation();
+            log.GuardedByFatal("truncation", () =>
+            {
+                LogEpochs epochs = log.Epochs.TruncateTo(cut);
+                var batch = new StateBatch();
+                compacted.TruncateTo(cut.Offset, batch);
+                checkpoint.Lower(batch, cut, epochs, target.Base, position);
+                int kept = log.Map.Segments.IndexOf(target);
+                RemoveAfter(kept);
+                Segment shortened = TruncateFile(target, position);
+                log.Publish(epochs);
+                indexes.Cursors.Clear();
+                log.Publish(log.Map.Upto(kept).Add(shortened));
+                LogPosition durable = bounds.Durable < cut ? bounds.Durable : cut;
+                if (flush.LastMark.Position > cut)
+                {
+                    flush.MarkTruncated(cut, shortened.Base, shortened.Bytes);
+                }
+
+                appendTimes.TruncateTo(cut.Offset);
+                log.Publish(log.Bounds.With(durable: durable, appended: cut, tailBase: shortened.Base, tailBytes: shortened.Bytes));
+            });
+            return true;
+        }
+    }
+
+    /// <summary>
+    /// Empties the log and restarts it at a restated epoch marker. If the marker has voter sets, the new start is stored first, with a flag
+    /// that voids the files. Otherwise a crash could leave an empty log at the old start with outdated voters, which could elect a second
+    /// leader together with other replicas that missed the change.
+    /// </summary>
+    public void Reset(EpochRow restated)
+    {
+        log.RequireUsable();
+        LogPosition start = restated.Position;
+        lock (log.FlushGate)
+        {
+            LogBounds bounds = log.Bounds;
+            Invariant.Require(start > bounds.Appended && start.Offset >= bounds.HighWatermark);
+            flush.BeginTruncation();
+            log.GuardedByFatal("reset", () =>
+            {
+                var batch = new StateBatch();
+                RecoveryCheckpoint.Clear(batch, log.Id);
+                if (restated.Lists is not null)
+                {
+                    log.Env.Space.RetryWhileFull(log.RaiseFormat);
+                    StoredLogStart.BeginReset(batch, log.Id, restated);
+                }
+
+                log.Env.State.Write(batch, sync: true);
+                SegmentMap old = log.Map;
+                log.Publish(SegmentMap.Empty);
+                indexes.Cursors.Clear();
+                for (int i = old.Segments.Length - 1; i >= 0; i--)
+                {
+                    if (i == 0 && old.Segments.Length > 1)
+                    {
+                        log.Env.Disk.SyncDirectory(log.Directory); // a later file that alone survived would be taken for the log start
+                    }
+
+                    log.Delete(old.Segments[i]);
+                }
+
+                log.Env.Disk.SyncDirectory(log.Directory);
+                batch.Clear();
+                StoredLogStart.Put(batch, log.Id, restated);
+                StoredLogStart.EndReset(batch, log.Id);
+                log.Env.State.Write(batch, sync: true);
+                log.Publish(LogEpochs.Of([restated]));
+                log.Publish(new LogBounds(start, start.Offset, start, start, Offset.None, 0));
+                flush.MarkTruncated(start, Offset.None, 0);
+                checkpoint.Reset(start);
+                compacted.Reset();
+                appendTimes.TruncateTo(Offset.Zero);
+            });
+        }
+    }
+
+    /// <summary>Returns the position after the remaining entries, and the byte at which to truncate.</summary>
+    private LogPosition FindNewEnd(Epoch epoch, Offset offset, out Segment target, out long position)
+    {
+        Offset end = Offset.Min(offset, log.Bounds.End);
+        foreach (EpochRow row in log.Epochs.Markers)
+        {
+            if (row.Epoch > epoch)
+            {
+                end = Offset.Min(end, row.Start);
+                break;
+            }
+        }
+
+        int at = log.Map.IndexOf(end);
+        Invariant.Require(at >= 0);
+        target = log.Map.Segments[at];
+        Offset next = target.Base;
+        Epoch last = target.Base > Offset.Zero ? log.Epochs.At(target.Base - 1) : Epoch.None;
+        position = 0;
+        var reader = new SegmentReader(indexes, target);
+        var window = new SegmentWindow(target);
+        try
+        {
+            while (position < target.Bytes)
+            {
+                RecordBatch batch = reader.Header(ref window, position);
+                bool isRestated = position == 0 && target.Base > Offset.Zero;
+                if (!isRestated && (batch.IsEpochRow ? batch.LeaderEpoch > epoch : batch.NextOffset > end))
+                {
+                    break;
+                }
+
+                last = batch.LeaderEpoch;
+                next = Offset.Max(next, batch.NextOffset);
+                position += batch.TotalBytes;
+            }
+        }
+        finally
+        {
+            window.Dispose();
+        }
+
+        return new LogPosition(last, next);
+    }
+
+    /// <summary>Unlinks all files after one, highest base first, durably.</summary>
+    private void RemoveAfter(int kept)
+    {
+        SegmentMap map = log.Map;
+        if (kept == map.Segments.Length - 1)
+        {
+            return;
+        }
+
+        for (int i = map.Segments.Length - 1; i > kept; i--)
+        {
+            log.Delete(map.Segments[i]);
+        }
+
+        log.Env.Disk.SyncDirectory(log.Directory);
+    }
+
+    /// <summary>
+    /// Truncates the file at a byte. If a slice may still read beyond it, the kept part is copied to a new file that replaces it: a file
+    /// never shrinks under a slice.
+    /// </summary>
+    private Segment TruncateFile(Segment old, long position)
+    {
+        string path = old.Path;
+        bool mustHold = old.TryHold();
+        Invariant.Require(mustHold);
+        bool isFree = !old.Retire() && old.IsHeldOnce;
+        SegmentFile file;
+        if (isFree)
+        {
+            file = log.Env.Files.Open(path, DiskAccess.ReadWrite);
+            log.Env.Space.RetryWhileFull(() => file.SetLength(position));
+            file.Sync();
+        }
+        else
+        {
+            SegmentFile? copy = null;
+            log.Env.Space.RetryWhileFull(() => copy = CopyUpto(old, position, path));
+            file = copy!;
+            log.Env.DeletedSegments.Add(old);
+        }
+
+        old.Release();
+        old.Index.DeleteFiles(log.Env.Disk);
+        var segment = new Segment(log.Env, log.Directory, old.Base, file, position)
+        {
+            FirstAppendMs = old.FirstAppendMs,
+            LastAppendMs = old.LastAppendMs,
+        };
+        Reindex(segment, position);
+        if (segment.Next == segment.Base)
+        {
+            segment.FirstAppendMs = segment.LastAppendMs = -1;
+        }
+
+        log.Env.Space.RetryWhileFull(() => segment.SetFileBytes(Math.Max(position, log.SegmentBytesLimit)));
+        return segment;
+    }
+
+    private SegmentFile CopyUpto(Segment old, long position, string path)
+    {
+        string temporary = path + SegmentName.Temporary;
+        log.Env.Disk.DeleteFile(temporary);
+        SegmentFile file = log.Env.Files.Open(temporary, DiskAccess.CreateNew);
+        try
+        {
+            var buffer = new byte[SegmentWindow.BytesMax];
+            for (long at = 0; at < position;)
+            {
+                Span<byte> piece = buffer.AsSpan(0, (int)Math.Min(buffer.Length, position - at));
+                old.Copy(at, piece);
+                file.Write(at, piece);
+                at += piece.Length;
+            }
+
+            file.Sync();
+            log.Env.Disk.Rename(temporary, path);
+            file.TakeName(path);
+        }
+        catch (DiskFullException)
+        {
+            file.Dispose();
+            throw;
+        }
+
+        log.Env.Disk.SyncDirectory(log.Directory);
+        return file;
+    }
+
+    /// <summary>Checks the part to be kept for damage, before anything is changed.</summary>
+    private static void RequireIntact(Segment segment, long bytes)
+    {
+        using var scanner = new BatchScanner(segment.File, 0);
+        while (scanner.NextPosition < bytes)
+        {
+            if (scanner.MoveNext() != ScanStep.Batch)
+            {
+                throw new LogDamageException(new LogDamage(segment.Path, scanner.Position, scanner.Fault));
+            }
+        }
+    }
+
+    private void Reindex(Segment segment, long bytes)
+    {
+        using var scanner = new BatchScanner(segment.File, 0);
+        while (scanner.NextPosition < bytes)
+        {
+            Invariant.Require(scanner.MoveNext() == ScanStep.Batch);
+            RecordBatch batch = scanner.Current;
+            if (!batch.IsEpochRow)
+            {
+                segment.Index.Add(batch, scanner.Position, log.Config.IndexIntervalBytes);
+            }
+
+            segment.Recovered(scanner.NextPosition, batch.NextOffset, !batch.IsEpochRow);
+        }
+    }
+}

@@ -1,0 +1,107 @@
+using System.Buffers.Binary;
+using LogBroker.Protocol;
+
+namespace LogBroker.Storage;
+
+/// <summary>
+/// The copy of a log's epoch markers that belongs to its <see cref="RecoveryCheckpoint"/>. Numbers are big-endian.
+/// <code>
+///   e  int8 version 1, or 2 when markers have voter sets; then per marker int32 epoch, int64 start
+///   v  with version 2 only: int8 version 1, then per marker that changes the voter sets int32 epoch, <see cref="VoterLists"/>
+/// </code>
+/// </summary>
+internal static class StoredEpochs
+{
+    private const byte WithoutLists = 1;
+    private const byte WithLists = 2;
+    private const byte ListsVersion = 1;
+    private const int MarkerBytes = 4 + 8;
+
+    /// <summary>Loads the stored markers. Null if they or their voter sets are unreadable; recovery then reads the files.</summary>
+    public static LogEpochs? Load(IStateStore state, PartitionId partition)
+    {
+        byte[]? value = state.Get(StateKey.Of(partition, StateKind.EpochRows));
+        if (value is not [WithoutLists or WithLists, ..] || (value.Length - 1) % MarkerBytes != 0)
+        {
+            return null;
+        }
+
+        Dictionary<Epoch, VoterLists>? changes = value[0] == WithoutLists
+            ? []
+            : DecodeChanges(state.Get(StateKey.Of(partition, StateKind.VoterLists)));
+        if (changes is null)
+        {
+            return LogEpochs.None;
+        }
+
+        var rows = new List<EpochRow>();
+        VoterLists? lists = null;
+        for (int at = 1; at < value.Length; at += MarkerBytes)
+        {
+            var epoch = new Epoch(BinaryPrimitives.ReadInt32BigEndian(value.AsSpan(at)));
+            lists = changes.GetValueOrDefault(epoch) ?? lists;
+            rows.Add(new EpochRow(epoch, new Offset(BinaryPrimitives.ReadInt64BigEndian(value.AsSpan(at + 4)))) { Lists = lists });
+        }
+
+        return LogEpochs.Of(rows);
+    }
+
+    public static void Put(StateBatch batch, PartitionId partition, LogEpochs epochs)
+    {
+        var value = new byte[1 + (epochs.Markers.Length * MarkerBytes)];
+        value[0] = epochs.LastLists is null ? WithoutLists : WithLists;
+        for (int i = 0; i < epochs.Markers.Length; i++)
+        {
+            Span<byte> at = value.AsSpan(1 + (i * MarkerBytes));
+            BinaryPrimitives.WriteInt32BigEndian(at, epochs.Markers[i].Epoch.Value);
+            BinaryPrimitives.WriteInt64BigEndian(at[4..], epochs.Markers[i].Start.Value);
+        }
+
+        batch.Put(StateKey.Of(partition, StateKind.EpochRows), value);
+        if (epochs.LastLists is not null)
+        {
+            batch.Put(StateKey.Of(partition, StateKind.VoterLists), EncodeChanges(epochs));
+        }
+    }
+
+    private static byte[] EncodeChanges(LogEpochs epochs)
+    {
+        List<byte> value = [ListsVersion];
+        VoterLists? before = null;
+        foreach (EpochRow row in epochs.Markers)
+        {
+            if (row.Lists is { } lists && lists != before)
+            {
+                var change = new byte[4 + lists.Length];
+                BinaryPrimitives.WriteInt32BigEndian(change, row.Epoch.Value);
+                lists.WriteTo(change.AsSpan(4));
+                value.AddRange(change);
+                before = lists;
+            }
+        }
+
+        return [.. value];
+    }
+
+    private static Dictionary<Epoch, VoterLists>? DecodeChanges(byte[]? value)
+    {
+        if (value is not [ListsVersion, _, ..])
+        {
+            return null;
+        }
+
+        var changes = new Dictionary<Epoch, VoterLists>();
+        for (ReadOnlySpan<byte> rest = value.AsSpan(1); !rest.IsEmpty;)
+        {
+            if (rest.Length < 4 || !VoterLists.TryRead(rest[4..], out VoterLists? lists))
+            {
+                return null;
+            }
+
+            changes[new Epoch(BinaryPrimitives.ReadInt32BigEndian(rest))] = lists;
+            rest = rest[(4 + lists.Length)..];
+        }
+
+        return changes;
+    }
+}

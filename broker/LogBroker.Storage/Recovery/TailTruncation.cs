@@ -1,0 +1,126 @@
+using System.Globalization;
+using LogBroker.Protocol;
+
+namespace LogBroker.Storage;
+
+/// <summary>
+/// Truncates a log at the first corrupt entry above the checkpoint. If a valid batch follows, it is damage rather than a torn tail, and the
+/// bytes are first saved in <c>.cut</c> files.
+/// </summary>
+internal sealed class TailTruncation(RecoveringLog log)
+{
+    private const int CopyBytes = 256 * 1024;
+
+    private readonly List<string> _files = [];
+
+    /// <summary>Where the log was truncated and why, or null.</summary>
+    public LogDamage? Fault { get; private set; }
+
+    /// <summary>Files that keep truncated bytes.</summary>
+    public IReadOnlyList<string> Files => _files;
+
+    /// <summary>Durably truncates a segment after its valid entries and removes later files, before any append (R17, R20 2).</summary>
+    public void At(Segment segment, LogDamage fault, List<Offset> laterBases)
+    {
+        long position = segment.Bytes;
+        long dataEnd = SegmentTail.LastByteRange(segment.File, position, stopAtFirst: false);
+        bool isDamage = laterBases.Count > 0 || SegmentTail.HasValidBatchAfter(segment.File, position, dataEnd);
+        if (isDamage && dataEnd > position)
+        {
+            KeepBytes(segment, position, dataEnd);
+        }
+
+        for (int i = laterBases.Count - 1; i >= 0; i--)
+        {
+            TakeAway(laterBases[i]);
+        }
+
+        if (laterBases.Count > 0)
+        {
+            log.Env.Disk.SyncDirectory(log.Directory);
+        }
+
+        Fault = fault;
+        Announce(segment, fault, dataEnd - position, isDamage);
+        if (position == 0)
+        {
+            RemoveEmpty(segment);
+            return;
+        }
+
+        segment.File.SetLength(position);
+        segment.File.Sync();
+        segment.SetFileBytes(position);
+    }
+
+    private void Announce(Segment segment, LogDamage fault, long bytes, bool isDamage)
+    {
+        if (isDamage)
+        {
+            log.Env.Metrics.CorruptBatches.Add(1);
+            string kept = _files.Count > 0 ? _files[0] : "";
+            StorageLog.DamageCut(log.Env.Log, log.Id, segment.Path, fault.Position, fault.Reason, kept);
+        }
+        else
+        {
+            log.Env.Metrics.TornTails.Add(1);
+            StorageLog.TailCut(log.Env.Log, log.Id, segment.Path, fault.Position, bytes, fault.Reason);
+        }
+    }
+
+    /// <summary>Removes a file that was created and is empty: its first write did not reach the disk.</summary>
+    private void RemoveEmpty(Segment segment)
+    {
+        log.Segments.Remove(segment);
+        _ = segment.Retire();
+        log.DeleteFiles(segment.Base);
+        log.Env.Disk.SyncDirectory(log.Directory);
+    }
+
+    /// <summary>Durably copies the bytes to be truncated into a separate file.</summary>
+    private void KeepBytes(Segment segment, long from, long to)
+    {
+        string path = CutPath(segment.Base, from);
+        string temporary = path + SegmentName.Temporary;
+        log.Env.Disk.DeleteFile(temporary);
+        using (IDiskFile kept = log.Env.Disk.Open(temporary, DiskAccess.CreateNew))
+        {
+            var buffer = new byte[CopyBytes];
+            for (long at = from; at < to;)
+            {
+                int count = segment.File.Read(at, buffer.AsSpan(0, (int)Math.Min(buffer.Length, to - at)));
+                kept.Write(at - from, buffer.AsSpan(0, count));
+                at += count;
+            }
+
+            kept.Sync();
+        }
+
+        log.Env.Disk.Rename(temporary, path);
+        log.Env.Disk.SyncDirectory(log.Directory);
+        _files.Add(path);
+    }
+
+    /// <summary>Removes a whole later file from the log, and keeps its bytes if there are any.</summary>
+    private void TakeAway(Offset baseOffset)
+    {
+        string path = log.PathOf(baseOffset);
+        bool hasBytes;
+        using (IDiskFile file = log.Env.Disk.Open(path, DiskAccess.ReadOnly))
+        {
+            hasBytes = SegmentTail.HasBytes(file, 0);
+        }
+
+        if (hasBytes)
+        {
+            string kept = CutPath(baseOffset, 0);
+            log.Env.Disk.Rename(path, kept);
+            _files.Add(kept);
+        }
+
+        log.DeleteFiles(baseOffset);
+    }
+
+    private string CutPath(Offset baseOffset, long from) =>
+        SegmentName.PathOf(log.Directory, baseOffset, "." + from.ToString(CultureInfo.InvariantCulture) + SegmentName.Cut);
+}

@@ -1,0 +1,333 @@
+using LogBroker.Protocol;
+
+namespace LogBroker.Client;
+
+/// <summary>
+/// The partitions that a member owns, their positions, and the caller's current record. One lock, never held across an await, orders the
+/// caller's requests and the membership's changes. A partition that is revoked and assigned again gets a new <see cref="HeldPartition"/>,
+/// so no old state can affect it.
+/// </summary>
+internal sealed class OwnedPartitions
+{
+    private readonly Fetcher _fetcher;
+    private readonly HeldReading _reading;
+    private readonly Lock _lock = new();
+    private readonly Dictionary<PartitionKey, HeldPartition> _held = [];
+
+    /// <summary>The same partitions by name. If a topic was re-created, the newer one wins.</summary>
+    private readonly Dictionary<TopicPartition, HeldPartition> _byName = [];
+
+    /// <summary>Incremented for each Join stream and each lost membership. An assignment is valid only until it changes.</summary>
+    private int _stream;
+
+    public OwnedPartitions(Fetcher fetcher)
+    {
+        _fetcher = fetcher;
+        _reading = new HeldReading(fetcher);
+        Current = new CurrentRecords(_lock, _reading);
+    }
+
+    public CurrentRecords Current { get; }
+
+    /// <summary>All partitions, including those that are being revoked.</summary>
+    public List<HeldPartition> All
+    {
+        get
+        {
+            lock (_lock)
+            {
+                return [.. _held.Values];
+            }
+        }
+    }
+
+    public HeldPartition? Find(TopicPartition id)
+    {
+        lock (_lock)
+        {
+            return _byName.GetValueOrDefault(id);
+        }
+    }
+
+    /// <summary>The number of the current stream, for <see cref="Take"/>.</summary>
+    public int Stream
+    {
+        get
+        {
+            lock (_lock)
+            {
+                return _stream;
+            }
+        }
+    }
+
+    /// <summary>Returns the owned partitions for a new stream to report. Assignments of earlier streams are then ignored.</summary>
+    public List<HeldPartition> BeginStream()
+    {
+        lock (_lock)
+        {
+            _stream++;
+            return [.. _held.Values];
+        }
+    }
+
+    /// <summary>The partitions as the user sees them: without those that are being revoked.</summary>
+    public List<AssignedPartition> Describe()
+    {
+        lock (_lock)
+        {
+            return
+            [
+                .. _held.Values.Where(static h => !h.IsRevoked)
+                    .OrderBy(static h => h.Id.Topic, StringComparer.Ordinal).ThenBy(static h => h.Id.Partition)
+                    .Select(static h => new AssignedPartition(
+                        h.Id.Topic, h.Id.Partition, h.Position, h.Committed, h.HighWatermark, h.IsPaused)),
+            ];
+        }
+    }
+
+    /// <summary>
+    /// Adds the new partitions of an assignment. Returns null and changes nothing if it came from an earlier stream: the member has since
+    /// reported fewer partitions to the coordinator, or other members may own them.
+    /// </summary>
+    public List<HeldPartition>? Take(IReadOnlyCollection<PartitionKey> target, int stream)
+    {
+        var added = new List<HeldPartition>();
+        lock (_lock)
+        {
+            if (stream != _stream)
+            {
+                return null;
+            }
+
+            foreach (PartitionKey key in target)
+            {
+                if (!_held.ContainsKey(key))
+                {
+                    var held = new HeldPartition(key);
+                    _held.Add(key, held);
+                    _byName[key.Id] = held;
+                    added.Add(held);
+                }
+            }
+        }
+
+        return added;
+    }
+
+    /// <summary>Stops returning records of partitions that are not in the assignment. Returns all that are being revoked.</summary>
+    public List<HeldPartition> RevokeAllBut(IReadOnlySet<PartitionKey> target)
+    {
+        HashSet<TopicPartition>? names = null;
+        bool endsBatch = false;
+        List<HeldPartition> givenUp;
+        lock (_lock)
+        {
+            foreach (HeldPartition held in _held.Values)
+            {
+                if (!target.Contains(held.Key) && !held.IsRevoked)
+                {
+                    held.IsRevoked = true;
+                    _reading.Stop(held);
+
+                    // Its topic was re-created: an offset of the old one must not be committed for the new one.
+                    names ??= [.. target.Select(static k => k.Id)];
+                    held.IsLost |= names.Contains(held.Id);
+                    endsBatch |= Current.Gathers(held);
+                }
+            }
+
+            givenUp = [.. _held.Values.Where(static h => h.IsRevoked)];
+        }
+
+        if (endsBatch)
+        {
+            // The caller is waiting to fill a batch, and other members are waiting for the caller.
+            _fetcher.Nudge();
+        }
+
+        return givenUp;
+    }
+
+    public void Release(IEnumerable<HeldPartition> partitions)
+    {
+        lock (_lock)
+        {
+            foreach (HeldPartition held in partitions)
+            {
+                if (_held.GetValueOrDefault(held.Key) == held)
+                {
+                    _held.Remove(held.Key);
+                }
+
+                if (_byName.GetValueOrDefault(held.Id) == held)
+                {
+                    _byName.Remove(held.Id);
+                }
+
+                held.IsRevoked = true;
+                _reading.Stop(held);
+            }
+        }
+    }
+
+    /// <summary>Drops all partitions, because the group may have reassigned them. Earlier assignments are ignored.</summary>
+    public List<HeldPartition> LoseAll()
+    {
+        lock (_lock)
+        {
+            _stream++;
+            List<HeldPartition> lost = [.. _held.Values];
+            foreach (HeldPartition held in lost)
+            {
+                held.IsLost = true;
+                _reading.Stop(held);
+            }
+
+            _held.Clear();
+            _byName.Clear();
+            Current.WakeWaiters();
+            return lost;
+        }
+    }
+
+    /// <summary>Sets the start position of a new partition, unless a seek came first.</summary>
+    public void Begin(HeldPartition held, long position, long committed)
+    {
+        lock (_lock)
+        {
+            held.IsPrepared = true;
+            held.IsBegun = true;
+            held.Committed = held.Committed < 0 ? committed : held.Committed;
+            if (held.Position < 0)
+            {
+                held.Position = position;
+                held.Proven = position;
+            }
+
+            _reading.Start(held);
+        }
+    }
+
+    /// <summary>Moves the position. If the current record belongs to this partition, the next request does not prove it.</summary>
+    public void Seek(HeldPartition held, long position)
+    {
+        lock (_lock)
+        {
+            Current.Drop(held);
+            held.IsBegun = true;
+            held.Position = position;
+            held.Proven = position;
+            held.ProvenEpoch = -1;
+            _reading.Stop(held);
+            held.LastFetchedEpoch = 0;
+            _reading.Restart(held);
+        }
+    }
+
+    public void Pause(HeldPartition held)
+    {
+        lock (_lock)
+        {
+            held.IsPaused = true;
+            _reading.Stop(held);
+        }
+    }
+
+    public void Resume(HeldPartition held)
+    {
+        lock (_lock)
+        {
+            held.IsPaused = false;
+            _reading.Start(held);
+        }
+    }
+
+    /// <summary>Skips to an offset, because the records before it were deleted.</summary>
+    public void SkipTo(PartitionCursor cursor, long offset)
+    {
+        lock (_lock)
+        {
+            HeldPartition held = cursor.Held!;
+            if (held.Cursor == cursor && offset > held.Position)
+            {
+                cursor.Next = offset;
+                held.Position = offset;
+                held.Proven = Current.Has(held) ? held.Proven : offset;
+            }
+        }
+    }
+
+    /// <summary>Stops reading a partition after a failure. <see cref="Restart"/> resumes at the same position.</summary>
+    public void Stall(HeldPartition held)
+    {
+        lock (_lock)
+        {
+            _reading.Stop(held);
+            held.IsStalled = true;
+        }
+    }
+
+    /// <summary>Resumes the stalled partitions.</summary>
+    public void Restart()
+    {
+        lock (_lock)
+        {
+            foreach (HeldPartition held in _held.Values)
+            {
+                if (held.IsStalled)
+                {
+                    held.IsStalled = false;
+                    _reading.Start(held);
+                }
+            }
+        }
+    }
+
+    /// <summary>The proven offsets that are not committed yet, of the given partitions or, if null, of all.</summary>
+    public List<PendingCommit> Uncommitted(IReadOnlyCollection<HeldPartition>? some = null)
+    {
+        lock (_lock)
+        {
+            return
+            [
+                .. (some ?? _held.Values).Where(static h => !h.IsLost).Select(static h => h.Committable)
+                    .Where(static c => c.Offset >= 0 && c.Offset != c.Held.Committed),
+            ];
+        }
+    }
+
+    /// <summary>The commits whose partitions the member has owned continuously since they were requested.</summary>
+    public PendingCommit[] StillHeld(PendingCommit[] commits)
+    {
+        lock (_lock)
+        {
+            return [.. commits.Where(c => !c.Held.IsLost && _held.GetValueOrDefault(c.Held.Key) == c.Held)];
+        }
+    }
+
+    /// <summary>The offsets of partitions that were released before their offsets were stored.</summary>
+    public List<PendingCommit> Gone(List<PendingCommit> inHand)
+    {
+        lock (_lock)
+        {
+            return [.. inHand.Where(p => _held.GetValueOrDefault(p.Held.Key) != p.Held && p.Held.Committed != p.Offset)];
+        }
+    }
+
+    public void SetCommitted(HeldPartition held, long offset)
+    {
+        lock (_lock)
+        {
+            held.Committed = offset;
+        }
+    }
+
+    public void SetHighWatermark(HeldPartition held, long offset)
+    {
+        lock (_lock)
+        {
+            held.HighWatermark = offset;
+        }
+    }
+}

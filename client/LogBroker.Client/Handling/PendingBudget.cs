@@ -1,0 +1,29 @@
+namespace LogBroker.Client;
+
+/// <summary>Bounds the records that are read and not done, by number and by bytes. Thread-safe.</summary>
+internal sealed class PendingBudget(HandlerOptions options)
+{
+    private readonly PrefetchBudget _records = new(options.PendingRecordsMax);
+    private readonly PrefetchBudget _bytes = new(options.PendingBytesMax);
+
+    /// <summary>
+    /// Waits until there is capacity for one more record of any size. Only the single caller of <see cref="Take"/> may wait.
+    /// </summary>
+    public async ValueTask WaitAsync(CancellationToken cancellation)
+    {
+        await _records.WaitAsync(cancellation).ConfigureAwait(false);
+        await _bytes.WaitAsync(cancellation).ConfigureAwait(false);
+    }
+
+    public void Take(long bytes)
+    {
+        _records.Add(1);
+        _bytes.Add(bytes);
+    }
+
+    public void Free(long bytes)
+    {
+        _bytes.Remove(bytes);
+        _records.Remove(1);
+    }
+}

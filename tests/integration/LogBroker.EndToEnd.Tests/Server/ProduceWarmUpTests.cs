@@ -1,0 +1,17 @@
+using LogBroker.Protocol;
+using LogBroker.Protocol.V1;
+using LogBroker.Server;
+
+namespace LogBroker.EndToEnd.Tests;
+
+/// <summary>What a node of a cluster runs once after its start.</summary>
+public sealed class ProduceWarmUpTests
+{
+    /// <summary>Any other refusal means that the check of the batch ended early, and the rest of it was not run.</summary>
+    [Fact]
+    public void The_batch_passes_every_check_and_is_refused_for_its_leader()
+    {
+        ProduceResponse answer = ProduceResponse.Parser.ParseFrom(ProduceWarmUp.Run().Span);
+        Assert.Equal(ErrorCode.NotLeader, StatusDetails.ToError(answer.Ack.Error).Code);
+    }
+}

@@ -1,9 +1,0 @@
-namespace LogBroker.Client.Tests;
-
-/// <summary>What a process runs once when it first writes to a replicated topic.</summary>
-public sealed class RefusalRehearsalTests
-{
-    /// <summary>Anything else means that it ended early, and the rest of the code was not run.</summary>
-    [Fact]
-    public void TheRefusalIsReadToItsLeader() => Assert.Equal(new LeaderHint(2, null, 3), RefusalRehearsal.Run());
-}

@@ -1,0 +1,116 @@
+using System.Diagnostics;
+
+namespace LogBroker.Storage.Tests;
+
+/// <summary>
+/// Fault 11 for the state store, on a small disk that others fill to the last byte: RocksDB ends the process where it meets that twice.
+/// Needs root, to mount.
+/// </summary>
+public sealed class StateSpaceTests : IDisposable
+{
+    /// <summary>
+    /// More than what the store gives back of its own when it is opened again: 4 MiB of its MANIFEST, and the rest of its log.
+    /// </summary>
+    private const int Batches = 1000;
+
+    private readonly string _root = Directory.CreateTempSubdirectory("logbroker-room-").FullName;
+    private readonly bool _isMounted;
+
+    public StateSpaceTests()
+    {
+        _isMounted = Environment.IsPrivilegedProcess && Run("mount", "-t", "tmpfs", "-o", "size=32m", "tmpfs", _root);
+        if (!_isMounted)
+        {
+            Assert.Skip("mounting a tmpfs needs root");
+        }
+    }
+
+    [Fact]
+    public async Task Fault11_a_write_without_room_waits_and_goes_on_when_there_is_some()
+    {
+        using (RocksStateStore store = RocksStateStore.Open(_root + "/state"))
+        {
+            store.Write(new StateBatch().Put([0], [1]), sync: true);
+            Fill();
+            long written = 0;
+            Task writing = Task.Run(() =>
+            {
+                for (int i = 0; i < Batches; i++)
+                {
+                    var value = new byte[10_000];
+                    new Random(i).NextBytes(value); // does not shrink
+                    store.Write(new StateBatch().Put([1, (byte)i, (byte)(i >> 8)], value), sync: i % 3 == 0);
+                    Interlocked.Increment(ref written);
+                }
+            });
+            await StandsStill(() => Interlocked.Read(ref written));
+            Assert.False(writing.IsCompleted, writing.Exception?.ToString() ?? "the disk had room for all");
+            File.Delete(_root + "/others");
+            await writing.WaitAsync(TimeSpan.FromSeconds(30));
+        }
+
+        using RocksStateStore again = RocksStateStore.Open(_root + "/state");
+        Assert.Equal(Batches, again.Scan([1]).Count);
+        Assert.NotNull(again.Get([0]));
+    }
+
+    [Fact]
+    public void Fault11_a_start_without_room_says_so()
+    {
+        using (RocksStateStore store = RocksStateStore.Open(_root + "/state"))
+        {
+            store.Write(new StateBatch().Put([0], new byte[100_000]), sync: true);
+        }
+
+        Fill();
+        Assert.Throws<DiskFullException>(() => RocksStateStore.Open(_root + "/state"));
+        File.Delete(_root + "/others");
+        using RocksStateStore again = RocksStateStore.Open(_root + "/state");
+        Assert.NotNull(again.Get([0]));
+    }
+
+    public void Dispose()
+    {
+        if (_isMounted)
+        {
+            Assert.True(Run("umount", "-l", _root));
+        }
+
+        Directory.Delete(_root);
+    }
+
+    /// <summary>Waits until a number is the same for a while: longer than the store waits before it looks for room again.</summary>
+    private static async Task StandsStill(Func<long> number)
+    {
+        long before = -1;
+        while (number() is var now && now != before)
+        {
+            before = now;
+            await Task.Delay(300); // because the store looks for room again in real time
+        }
+    }
+
+    private void Fill()
+    {
+        using FileStream others = File.Create(_root + "/others", bufferSize: 1);
+        var block = new byte[4096];
+        try
+        {
+            while (true)
+            {
+                others.Write(block);
+            }
+        }
+        catch (IOException)
+        {
+            // To the last byte.
+        }
+    }
+
+    private static bool Run(string program, params string[] arguments)
+    {
+        using Process process = Process.Start(new ProcessStartInfo(program, arguments) { RedirectStandardError = true })!;
+        process.WaitForExit();
+        return process.ExitCode == 0;
+    }
+}
