@@ -22,7 +22,7 @@ internal static partial class MembershipLog
     public static partial void ConfiguredNonMember(ILogger log, int node, int id, string address);
 
     [LoggerMessage(3095, LogLevel.Warning,
-        "Node {Node} is unreachable at {Configured}, its address in --cluster, and the cluster knows it at {Logged}: if it has moved, start it "
-            + "with a --cluster that has the current addresses of all nodes")]
+        "Node {Node} is unreachable at {Configured}, its address in --cluster, and the cluster knows it at {Logged}: if it has moved, "
+            + "start it with a --cluster that has the current addresses of all nodes")]
     public static partial void OtherAddress(ILogger log, int node, string configured, string logged);
 }

@@ -88,9 +88,8 @@ internal static class ClusterProblems
 
         if (unreachable.Length > 0)
         {
-            Add(problems, Scope, false, NodesCommand,
-                $"{(unreachable.Length == 1 ? "node" : "nodes")} {string.Join(", ", unreachable)} "
-                + $"cannot be reached from node {cluster.Self}");
+            string nodes = $"{(unreachable.Length == 1 ? "node" : "nodes")} {string.Join(", ", unreachable)}";
+            Add(problems, Scope, false, NodesCommand, $"{nodes} cannot be reached from node {cluster.Self}");
         }
 
         int lagging = cluster.Partitions.Count(ClusterMessages.IsUnderReplicated);

@@ -118,8 +118,8 @@ public sealed class ClusterHealthTests
             Sayings.Silence(1),
             Sayings.Silence(3));
         Assert.Equal(
-            "the cluster has no controller: topics cannot be changed; 2 of 3 nodes are unreachable, so there is no majority (and 3 more problems); "
-                + "see: logbroker cluster nodes",
+            "the cluster has no controller: topics cannot be changed; 2 of 3 nodes are unreachable, so there is no majority "
+                + "(and 3 more problems); see: logbroker cluster nodes",
             health.Summary);
         Assert.Equal("1 partition has no leader: orders/0", health.Findings[1].Sentence);
         Assert.Equal(ExitCode.CheckCritical, health.Exit);
