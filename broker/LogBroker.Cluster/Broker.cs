@@ -18,7 +18,8 @@ public sealed class Broker : IBroker, IAsyncDisposable
     private readonly DataDirectory _directory;
     private readonly IStateStore? _ownedState;
     private readonly ChangeLock _changes = new();
-    private readonly ClusterView _cluster = new();
+    private readonly ClusterView _cluster;
+    private readonly TableHost _tableHost;
     private readonly MetadataFollower _metadata;
     private readonly TopicCommands _topics;
     private readonly ProducerIdAllocator _producerIds;
@@ -36,57 +37,58 @@ public sealed class Broker : IBroker, IAsyncDisposable
     private IDisposable? _ticker;
 
     internal Broker(
-        ReplicaEnvironment env, IBrokerThreads threads, DataDirectory directory, IStateStore? ownedState)
+        BrokerSettings settings, ReplicaEnvironment env, ClusterView cluster, TableHost tables, DataDirectory directory,
+        IStateStore? ownedState)
     {
-        _env = env;
-        _threads = threads;
-        _directory = directory;
-        _ownedState = ownedState;
+        (LocalNode self, LogEnvironment logs, IBrokerThreads threads, PeerRouter peers, ClusterMetrics metrics) = env;
+        (_env, _threads, _cluster, _tableHost, _directory, _ownedState) = (env, threads, cluster, tables, directory, ownedState);
+
+        // Features that follow replicas.
+        var coordinators = new GroupCoordinators(self, settings.Groups, metrics, threads, cluster);
+        _cleaning = new Cleaning(self, logs, threads, () => cluster.Hosted.Replicas);
+        Plugins = [tables, coordinators, _cleaning];
 
         // Partition hosting.
-        var coordinators = new NodeCoordinators(env, _cluster);
-        var opener = new PartitionOpener(env, threads, directory, coordinators);
-        var hosting = new TopicHosting(env, threads, directory, _cluster, opener, coordinators);
-        _metadata = new MetadataFollower(env, threads, directory, _changes, _cluster, opener, hosting);
-        var renewal = new DiskRenewal(env, threads, directory, _changes, _cluster, opener, _metadata);
-        var recovery = new SurvivorRecovery(env, threads, directory, _changes, opener, _metadata);
+        var opener = new PartitionOpener(env, threads, directory, Plugins);
+        var hosting = new TopicHosting(self, logs, peers, threads, directory, cluster, opener, Plugins);
+        _metadata = new MetadataFollower(self, logs, threads, directory, _changes, cluster, opener, hosting);
+        var renewal = new DiskRenewal(self, logs, peers, threads, directory, _changes, cluster, opener, _metadata);
+        var recovery = new SurvivorRecovery(self, logs, peers, threads, directory, _changes, opener, _metadata);
 
         // Controller operations.
-        var watches = new TickWatches(env, _changes);
-        var controller = new Controller(env, _changes, _cluster, hosting);
-        var membership = new Membership(env, threads, directory, _changes, _cluster, controller, _metadata);
-        _features = new ClusterFeatures(env, _cluster, controller, watches);
-        _topics = new TopicCommands(env, threads, directory, _changes, _cluster, controller, _features, watches);
-        _producerIds = new ProducerIdAllocator(_cluster, controller);
-        Access = new AccessCommands(_cluster, controller, _features);
-        _leaderships = new Leaderships(env, _cluster, controller, watches);
-        var loads = new LeaderLoads(env, _cluster, watches);
-        var endings = new MoveCompletions(env, threads, _cluster, controller);
-        Moves = new BrokerMoves(env, _cluster, controller, _features, loads, new MoveReports(env, _cluster, loads, watches));
+        var watches = new TickWatches(self, _changes);
+        var controller = new Controller(self, _changes, cluster, hosting);
+        var membership = new Membership(self, logs, peers, threads, directory, _changes, cluster, controller, _metadata);
+        _features = new ClusterFeatures(self, peers, cluster, controller, watches);
+        _topics = new TopicCommands(self, peers, threads, directory, _changes, cluster, controller, _features, watches);
+        _producerIds = new ProducerIdAllocator(cluster, controller);
+        Access = new AccessCommands(cluster, controller, _features);
+        _leaderships = new Leaderships(self, peers, cluster, controller, watches);
+        var loads = new LeaderLoads(self, peers, cluster, watches);
+        var endings = new MoveCompletions(self, peers, threads, cluster, controller);
+        Moves = new BrokerMoves(self, peers, cluster, controller, _features, loads, new MoveReports(self, peers, cluster, loads, watches));
 
         // Client requests.
-        var offsetsTopic = new OffsetsTopicCreation(env, _cluster, controller, _topics, watches);
-        var coordinatorCalls = new CoordinatorCalls(env, threads, _cluster);
-        Groups = new BrokerGroups(env, threads, _cluster, coordinators, offsetsTopic, watches, _features, coordinatorCalls);
-        _writer = new PartitionWriter(env, _changes, _cluster, _features);
-        _reader = new PartitionReader(env, _changes, _cluster);
-        _lookup = new PartitionLookup(env, _cluster, watches);
-        _tables = new TableReader(env, _changes, _cluster);
-        _describer = new ClusterDescriber(env, directory, _cluster);
+        var offsetsTopic = new OffsetsTopicCreation(self, settings.Groups, peers, cluster, controller, _topics, watches);
+        Groups = new BrokerGroups(self, settings.Groups, threads, cluster, coordinators, offsetsTopic, watches, _features);
+        _writer = new PartitionWriter(env.Refusals, _changes, cluster, _features);
+        _reader = new PartitionReader(self, peers, threads, _changes, cluster);
+        _lookup = new PartitionLookup(peers, cluster, watches);
+        _tables = new TableReader(self, tables, _changes, cluster);
+        _describer = new ClusterDescriber(self, logs, peers, directory, cluster);
 
         // Peer messages, metrics and ticks.
-        var groupLags = new GroupLags(env, threads, _cluster, coordinators);
-        var calls = new NodeCalls(env, _changes);
+        var groupLags = new GroupLags(self, peers, metrics, threads, cluster, coordinators);
+        var calls = new NodeCalls(self, peers, _changes);
         NodeCalls = calls;
         _messages = new NodeMessages(threads, _changes, membership, _features, offsetsTopic, groupLags, calls, loads, endings, recovery);
-        _gauges = new NodeGauges(env, _cluster, _describer, _reader, groupLags);
-        _cleaning = new Cleaning(env.Logs, threads, env.Settings);
-        var replicas = new ReplicaTicks(env, threads, _changes, _cluster, hosting, renewal);
-        var moves = new MoveTicks(env, threads, _changes, _cluster, hosting, endings);
-        var balance = new AutoBalance(env, threads, _cluster, new ClusterSurvey(env, _cluster, loads), Moves);
+        _gauges = new NodeGauges(self, logs, peers, metrics, env.Budget, threads, cluster, _describer, _reader, groupLags);
+        var replicas = new ReplicaTicks(self, logs, peers, threads, _changes, cluster, hosting, renewal);
+        var moves = new MoveTicks(self, peers, threads, _changes, cluster, hosting, endings);
+        var balance = new AutoBalance(self, threads, cluster, new ClusterSurvey(self, peers, cluster, loads), Moves);
         _ticks = new NodeTicks(
-            env, _changes, _cluster, membership, recovery, _features, renewal, watches, _leaderships, moves, balance, replicas,
-            coordinators, _cleaning, new HealthMonitor(env, threads, _cluster));
+            self, peers, _changes, membership, recovery, _features, renewal, watches, _leaderships, moves, balance, replicas,
+            Plugins, new HealthMonitor(self, logs, peers, threads, cluster));
     }
 
     /// <summary>Runs the partitions; simulations step them explicitly.</summary>
@@ -100,7 +102,12 @@ public sealed class Broker : IBroker, IAsyncDisposable
     internal bool MayParticipate => _env.Peers.MayParticipate;
 
     /// <summary>The coordinators of this node, including unloaded ones.</summary>
-    internal IEnumerable<GroupCoordinator> Coordinators => NodeCoordinators.In(_cluster.Hosted);
+    internal IEnumerable<GroupCoordinator> Coordinators => Plugins.OfType<GroupCoordinators>().Single().Host.All;
+
+    /// <summary>The features that attach hooks to replicas. Complete before the broker starts.</summary>
+    internal List<IReplicaPlugin> Plugins { get; }
+
+    internal LocalNode Self => _env.Self;
 
     internal ClusterFeatures Features => _features;
 
@@ -120,7 +127,7 @@ public sealed class Broker : IBroker, IAsyncDisposable
     public INodeCalls NodeCalls { get; }
 
     /// <inheritdoc/>
-    public NodeId NodeId => _env.Node;
+    public NodeId NodeId => _env.Self.Id;
 
     /// <inheritdoc/>
     public ClusterId ClusterId => _directory.Meta.ClusterId;
@@ -173,15 +180,11 @@ public sealed class Broker : IBroker, IAsyncDisposable
     /// <summary>Starts all components. Returns null when the broker is serving or taking part in its cluster, else the error.</summary>
     internal async Task<BrokerError?> Start(IProgress<RecoveryProgress>? progress, CancellationToken cancellation)
     {
-        _env.ClientAddressOf = _cluster.ClientAddressOf;
-        _env.TopicOf = id => _cluster.Hosted.Catalog.Find(id);
-        _env.MoveBytesPerSecond = () => _cluster.MoveBytesPerSecond;
-        _env.Tables.IsKnown = topic => _cluster.Hosted.Catalog.Find(topic) is not null;
         bool isMember = _directory.Meta.IsFormed; // a node that joins later opens the metadata log when it joins
-        if (!_env.IsAlone)
+        if (!_env.Self.IsAlone)
         {
             _env.Peers.Start(
-                new PeerIdentity(_env.Node, _env.Directory, _env.Peers.Boot), isMember ? ClusterId : null, _messages);
+                new PeerIdentity(_env.Self.Id, _env.Self.Directory, _env.Peers.Boot), isMember ? ClusterId : null, _messages);
         }
 
         bool isRecovering = _env.Peers.Nodes?.Recovery.Request is not null; // it opens its replicas when that is done
@@ -191,7 +194,7 @@ public sealed class Broker : IBroker, IAsyncDisposable
         }
 
         _gauges.Observe();
-        _ticker = _threads.StartTicks(_env.Time, _ticks.Interval, _ticks.Tick);
+        _ticker = _threads.StartTicks(_env.Self.Time, _ticks.Interval, _ticks.Tick);
         return null;
     }
 
@@ -297,14 +300,14 @@ public sealed class Broker : IBroker, IAsyncDisposable
 
         _ticker?.Dispose();
         PartitionReplica[] replicas = [.. _cluster.Hosted.Replicas];
-        BrokerLog.Stopping(_env.Log, replicas.Length);
+        BrokerLog.Stopping(_env.Self.Log, replicas.Length);
         try
         {
             await _threads.UntilAll([.. replicas.Select(r => r.Drain())]).WaitAsync(cancellation);
         }
         catch (OperationCanceledException)
         {
-            BrokerLog.NotDrained(_env.Log);
+            BrokerLog.NotDrained(_env.Self.Log);
         }
 
         try
@@ -316,7 +319,7 @@ public sealed class Broker : IBroker, IAsyncDisposable
             Release();
         }
 
-        BrokerLog.Stopped(_env.Log);
+        BrokerLog.Stopped(_env.Self.Log);
     }
 
     /// <summary>Stops the threads and closes the logs cleanly. Throws if the disk is gone.</summary>
@@ -361,8 +364,7 @@ public sealed class Broker : IBroker, IAsyncDisposable
     {
         _env.Metrics.Dispose();
         _env.Logs.Metrics.Dispose();
-        _cleaning.Dispose();
-        _env.Tables.Dispose();
+        _tableHost.Dispose();
         _ownedState?.Dispose();
         _directory.Dispose();
     }

@@ -136,25 +136,17 @@ internal sealed class BrokerStart
             ? new PumpedThreads(logs, isOneOfSeveral: settings.Cluster is not null)
             : new BrokerThreads(logs, settings.PartitionLoops);
         _owned.Push(new EndOfThreads(threads));
-        bool isOnDisk = deps.State is null;
-        var tables = Own(new TableHost(() => deps.Tables ?? (isOnDisk ? directory.OpenTableStore() : new MemoryTableStore()), threads));
-        var env = new ReplicaEnvironment(deps.Time)
+        DirectoryId disk = directory.Meta.DirectoryId;
+        var self = new LocalNode(deps.Time) { Settings = settings, Id = directory.Meta.NodeId, Directory = disk, Disk = disk, Log = log };
+        var cluster = new ClusterView();
+        PeerRouter peers = PeersOf(deps, directory, state, threads.HardStates, isNewDisk, nodes);
+        var env = new ReplicaEnvironment(self, logs, threads, peers, metrics)
         {
-            Settings = settings,
-            Logs = logs,
-            Flushes = threads.Flushes,
-            HardStates = threads.HardStates,
-            Cold = threads.Cold,
-            Peers = PeersOf(deps, directory, state, threads.HardStates, isNewDisk, nodes),
-            Tables = tables,
-            Budget = new ProduceBudget(settings.ProduceBytesMax),
-            Metrics = metrics,
-            Node = directory.Meta.NodeId,
-            Directory = directory.Meta.DirectoryId,
-            Disk = directory.Meta.DirectoryId,
-            Log = log,
+            ClientAddressOf = cluster.ClientAddressOf,
+            MoveBytesPerSecond = () => cluster.MoveBytesPerSecond,
         };
-        var broker = new Broker(env, threads, directory, ownedState);
+        ITableStore OpenTables() => deps.Tables ?? (deps.State is null ? directory.OpenTableStore() : new MemoryTableStore());
+        var broker = new Broker(settings, env, cluster, Own(new TableHost(OpenTables, threads, cluster, metrics)), directory, ownedState);
         deps.OnCreated?.Invoke(broker);
         BrokerError? error = await broker.Start(progress, cancellation);
         return error is null ? broker : error;

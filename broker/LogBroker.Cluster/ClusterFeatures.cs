@@ -7,7 +7,7 @@ namespace LogBroker.Cluster;
 /// Before a feature's first use, the controller commits a record that marks it as in use. Only nodes that support the feature can read that
 /// record; all others are rejected from then on. Only tracks what it has required of the transport. Thread-safe.
 /// </summary>
-internal sealed class ClusterFeatures(ReplicaEnvironment env, ClusterView cluster, Controller controller, TickWatches watches)
+internal sealed class ClusterFeatures(LocalNode self, PeerRouter peers, ClusterView cluster, Controller controller, TickWatches watches)
 {
     private const int AskControllerMax = 5;
     private const int AskControllerWaitMs = 1_000;
@@ -24,7 +24,7 @@ internal sealed class ClusterFeatures(ReplicaEnvironment env, ClusterView cluste
     /// <summary>See <see cref="IBroker.Supports"/>.</summary>
     public bool Supports(ClusterFeature feature)
     {
-        if (env.IsAlone || cluster.FeaturesInUse.Contains(feature))
+        if (self.IsAlone || cluster.FeaturesInUse.Contains(feature))
         {
             return true;
         }
@@ -66,7 +66,7 @@ internal sealed class ClusterFeatures(ReplicaEnvironment env, ClusterView cluste
         }
 
         cluster.PublishNodes();
-        BrokerLog.FeatureUsed(env.Log, ClusterFeatureName.Of(feature));
+        BrokerLog.FeatureUsed(self.Log, ClusterFeatureName.Of(feature));
         return null;
     }
 
@@ -82,7 +82,7 @@ internal sealed class ClusterFeatures(ReplicaEnvironment env, ClusterView cluste
         {
             if (_demanded.Add(feature))
             {
-                env.Peers.Require(feature);
+                peers.Require(feature);
             }
         }
     }
@@ -98,18 +98,18 @@ internal sealed class ClusterFeatures(ReplicaEnvironment env, ClusterView cluste
                 return refusal;
             }
 
-            NodeId leader = env.IsAlone ? env.Node : cluster.MetadataIfFormed?.Replica.View.Leader ?? NodeId.None;
-            if (refusal is null && leader == env.Node)
+            NodeId leader = self.IsAlone ? self.Id : cluster.MetadataIfFormed?.Replica.View.Leader ?? NodeId.None;
+            if (refusal is null && leader == self.Id)
             {
                 refusal = await Commit(feature, cancellation);
-                if (refusal is null || env.IsAlone)
+                if (refusal is null || self.IsAlone)
                 {
                     return refusal;
                 }
             }
             else if (refusal is null && leader != NodeId.None)
             {
-                env.Peers.Send(leader, new FeatureAsked(feature));
+                peers.Send(leader, new FeatureAsked(feature));
             }
 
             await watches.Until(() => cluster.FeaturesInUse.Contains(feature), AskControllerWaitMs).WaitAsync(cancellation);
@@ -122,7 +122,7 @@ internal sealed class ClusterFeatures(ReplicaEnvironment env, ClusterView cluste
     /// <summary>Null if every member supports a feature, else an error that names one that does not; Busy while unknown.</summary>
     private BrokerError? Lacking(ClusterFeature feature, NodeRecord[] registered)
     {
-        if (env.IsAlone)
+        if (self.IsAlone)
         {
             return null;
         }
@@ -159,7 +159,7 @@ internal sealed class ClusterFeatures(ReplicaEnvironment env, ClusterView cluste
     /// </summary>
     private BrokerError? LackingMembership()
     {
-        if (env.Settings.Cluster is not { } settings)
+        if (self.Settings.Cluster is not { } settings)
         {
             return null;
         }
@@ -175,12 +175,12 @@ internal sealed class ClusterFeatures(ReplicaEnvironment env, ClusterView cluste
                 continue;
             }
 
-            long silentMs = env.Peers.Liveness!.SilentMs(node);
+            long silentMs = peers.Liveness!.SilentMs(node);
             if (silentMs == 0 && record is not null)
             {
                 old.Add($"node {node} runs version {record.Version}");
             }
-            else if ((silentMs < 0 ? env.RunningMs : silentMs) < (long)DeadTicks * settings.TickMs)
+            else if ((silentMs < 0 ? self.RunningMs : silentMs) < (long)DeadTicks * settings.TickMs)
             {
                 unknown = NotReported(node);
             }

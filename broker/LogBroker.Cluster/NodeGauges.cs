@@ -6,7 +6,8 @@ namespace LogBroker.Cluster;
 
 /// <summary>This node's gauges; counters are in <see cref="ClusterMetrics"/>. Stateless; runs on the scraping thread.</summary>
 internal sealed class NodeGauges(
-    ReplicaEnvironment env, ClusterView cluster, ClusterDescriber describer, PartitionReader reader, GroupLags groupLags)
+    LocalNode self, LogEnvironment logs, PeerRouter peers, ClusterMetrics metrics, ProduceBudget budget, IBrokerThreads threads,
+    ClusterView cluster, ClusterDescriber describer, PartitionReader reader, GroupLags groupLags)
 {
     /// <summary>Adds all gauges to the meter of the broker, which holds them, and what they read, until it is disposed.</summary>
     public void Observe()
@@ -26,11 +27,11 @@ internal sealed class NodeGauges(
         Gauge(
             "logbroker_move_left_bytes", "By", "Bytes that new replicas of partitions led here have still to copy.",
             () => cluster.Hosted.Replicas.Sum(r => r.Move?.BytesLeft ?? 0));
-        Gauge("logbroker_disk_free_bytes", "By", "Free space on the data disk.", () => env.Logs.Space.Space.FreeBytes);
-        Gauge("logbroker_disk_total_bytes", "By", "Size of the data disk.", () => env.Logs.Space.Space.TotalBytes);
+        Gauge("logbroker_disk_free_bytes", "By", "Free space on the data disk.", () => logs.Space.Space.FreeBytes);
+        Gauge("logbroker_disk_total_bytes", "By", "Size of the data disk.", () => logs.Space.Space.TotalBytes);
         Gauge("logbroker_segments", null, "Segments of all logs.", () => cluster.Hosted.Replicas.Sum(r => r.Log.SegmentCount));
         Gauge("logbroker_fetches_parked", null, "Fetches that wait for data.", () => reader.FetchesParked);
-        Gauge("logbroker_produce_queue_bytes", "By", "Batches that wait to be appended.", () => env.Budget.Bytes);
+        Gauge("logbroker_produce_queue_bytes", "By", "Batches that wait to be appended.", () => budget.Bytes);
         Gauge(
             "logbroker_idempotent_producers", null, "Idempotent producers remembered, in each partition that they write to.",
             () => cluster.Hosted.Replicas.Sum(r => (long)r.ProducersRemembered));
@@ -39,20 +40,20 @@ internal sealed class NodeGauges(
             () => Dirts().Select(d => (long)(d.Ratio * 100)).DefaultIfEmpty(0).Max());
         Gauge(
             "logbroker_cleaner_lag_seconds", "s", "Age of the oldest record that waits for a compaction that is due.",
-            () => Dirts().Where(d => d.IsDue).Select(d => Math.Max(0, env.WallClockMs - d.OldestMs) / 1000).DefaultIfEmpty(0).Max());
+            () => Dirts().Where(d => d.IsDue).Select(d => Math.Max(0, self.WallClockMs - d.OldestMs) / 1000).DefaultIfEmpty(0).Max());
         GaugeOfEach("logbroker_topic_partition_start_offset", null, "First offset kept.", r => r.Log.Bounds.LogStart.Value);
         GaugeOfEach("logbroker_topic_partition_high_watermark", null, "End of committed records.", r => r.Log.Bounds.HighWatermark.Value);
         GaugeOfEach("logbroker_topic_partition_log_end_offset", null, "End of the log.", r => r.Log.Bounds.End.Value);
         GaugeOfEach("logbroker_topic_partition_bytes", "By", "Bytes of the log.", r => r.Log.SizeBytes);
         GaugeOfEach("logbroker_topic_partition_leader", null, "Node id of the leader, 0 for none.", r => r.View.Leader.Value);
-        env.Metrics.Meter.CreateObservableGauge(
+        metrics.Meter.CreateObservableGauge(
             "logbroker_table_entries", TableEntries, null, "Keys in this node's materialized tables of a topic.");
         GaugeOfEach(
             "logbroker_topic_partition_in_sync_replicas", null, "Voters in sync, of partitions led here.",
-            r => env.IsAlone ? (r.View.Leader == env.Node ? 1 : 0) : r.Progress.Count(p => p.IsInSync));
-        env.Metrics.Meter.CreateObservableCounter(
-            "logbroker_hard_states_written_total", () => env.HardStates.Written, null, "Votes and epochs made durable.");
-        if (!env.IsAlone)
+            r => self.IsAlone ? (r.View.Leader == self.Id ? 1 : 0) : r.Progress.Count(p => p.IsInSync));
+        metrics.Meter.CreateObservableCounter(
+            "logbroker_hard_states_written_total", () => threads.HardStates.Written, null, "Votes and epochs made durable.");
+        if (!self.IsAlone)
         {
             ObservePeers();
         }
@@ -61,7 +62,7 @@ internal sealed class NodeGauges(
     private void ObservePeers()
     {
         GaugeOfPeers(
-            "logbroker_peer_heard", null, "1 while the peer is reachable in both directions.", n => env.Peers.IsReachable(n) ? 1 : 0);
+            "logbroker_peer_heard", null, "1 while the peer is reachable in both directions.", n => peers.IsReachable(n) ? 1 : 0);
         GaugeOfPeers(
             "logbroker_replication_lag_records", null, "Records of partitions led here that the peer has not reported as durable.",
             n => Lags(n).Sum(l => l.LagRecords));
@@ -70,32 +71,32 @@ internal sealed class NodeGauges(
             n => Lags(n).Select(l => l.LagMs).DefaultIfEmpty(0).Max() / 1000);
     }
 
-    private IEnumerable<LogDirt> Dirts() => cluster.Hosted.Replicas.Select(r => r.Compaction.Dirt);
+    private IEnumerable<LogDirt> Dirts() => cluster.Hosted.Replicas.Select(r => ReplicaCompaction.Of(r).Dirt);
 
     private IEnumerable<ReplicaProgress> Lags(NodeId node) =>
-        env.Peers.All().SelectMany(r => r.Progress).Where(p => p.Node == node);
+        peers.All().SelectMany(r => r.Progress).Where(p => p.Node == node);
 
     private void GaugeOfPeers(string name, string? unit, string description, Func<NodeId, long> value)
     {
-        env.Metrics.Meter.CreateObservableGauge(
+        metrics.Meter.CreateObservableGauge(
             name,
-            () => env.Peers.Nodes!.Peers.Others
+            () => peers.Nodes!.Peers.Others
                 .Select(n => new Measurement<long>(value(n.Node), new KeyValuePair<string, object?>("peer", n.Node.Value))),
             unit,
             description);
     }
 
     private void Gauge(string name, string? unit, string description, Func<long> value) =>
-        env.Metrics.Meter.CreateObservableGauge(name, value, unit, description);
+        metrics.Meter.CreateObservableGauge(name, value, unit, description);
 
     private void GaugeOfEach(string name, string? unit, string description, Func<PartitionReplica, long> value) =>
-        env.Metrics.Meter.CreateObservableGauge(name, () => Each(value), unit, description);
+        metrics.Meter.CreateObservableGauge(name, () => Each(value), unit, description);
 
     private IEnumerable<Measurement<long>> TableEntries() => cluster.Hosted.Replicas
-        .Where(r => r.Table.ViewIfUsed is not null)
+        .Where(r => ReplicaTable.Of(r).ViewIfUsed is not null)
         .GroupBy(r => r.Topic.Name, StringComparer.Ordinal)
         .Select(t => new Measurement<long>(
-            t.Sum(r => r.Table.ViewIfUsed?.Entries ?? 0), new KeyValuePair<string, object?>("topic", t.Key)));
+            t.Sum(r => ReplicaTable.Of(r).ViewIfUsed?.Entries ?? 0), new KeyValuePair<string, object?>("topic", t.Key)));
 
     private IEnumerable<Measurement<long>> Each(Func<PartitionReplica, long> value) =>
         cluster.Hosted.Replicas.Select(r => new Measurement<long>(

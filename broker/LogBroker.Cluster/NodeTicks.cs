@@ -5,27 +5,15 @@ namespace LogBroker.Cluster;
 /// simulation's timers. Nothing here may block: a late tick makes the node look unreachable and causes elections.
 /// </summary>
 internal sealed class NodeTicks(
-    ReplicaEnvironment env,
-    ChangeLock changes,
-    ClusterView cluster,
-    Membership membership,
-    SurvivorRecovery recovery,
-    ClusterFeatures features,
-    DiskRenewal renewal,
-    TickWatches watches,
-    Leaderships leaderships,
-    MoveTicks moves,
-    AutoBalance balance,
-    ReplicaTicks replicas,
-    NodeCoordinators coordinators,
-    Cleaning cleaning,
-    HealthMonitor health)
+    LocalNode self, PeerRouter peers, ChangeLock changes, Membership membership, SurvivorRecovery recovery, ClusterFeatures features,
+    DiskRenewal renewal, TickWatches watches, Leaderships leaderships, MoveTicks moves, AutoBalance balance, ReplicaTicks replicas,
+    List<IReplicaPlugin> plugins, HealthMonitor health)
 {
     private const int SingleNodeTickMs = 100;
 
     private int _isTicking;
 
-    public TimeSpan Interval => TimeSpan.FromMilliseconds(env.Settings.Cluster?.TickMs ?? SingleNodeTickMs);
+    public TimeSpan Interval => TimeSpan.FromMilliseconds(self.Settings.Cluster?.TickMs ?? SingleNodeTickMs);
 
     /// <summary>Does nothing while an earlier tick runs, or once the broker stops.</summary>
     public void Tick()
@@ -38,13 +26,13 @@ internal sealed class NodeTicks(
         try
         {
             health.Tick((int)Interval.TotalMilliseconds);
-            if (!env.IsAlone)
+            if (!self.IsAlone)
             {
                 membership.Tick();
                 recovery.Tick();
                 features.Tick();
                 renewal.Tick();
-                env.Peers.Tick(env.RunningMs);
+                peers.Tick(self.RunningMs);
                 watches.Tick();
                 leaderships.Tick();
                 moves.Tick();
@@ -52,8 +40,7 @@ internal sealed class NodeTicks(
             }
 
             replicas.Tick();
-            coordinators.Tick();
-            cleaning.Tick(cluster.Hosted.Replicas, env.RunningMs);
+            plugins.ForEach(static plugin => plugin.Tick());
             replicas.Maintain();
         }
         finally

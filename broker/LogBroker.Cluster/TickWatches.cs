@@ -4,7 +4,7 @@ namespace LogBroker.Cluster;
 /// Waits for a condition on this node, such as a partition having a leader. Conditions are checked once per tick on the tick thread, so
 /// they must be cheap. Any thread may wait; stopping the broker ends all waits.
 /// </summary>
-internal sealed class TickWatches(ReplicaEnvironment env, ChangeLock changes)
+internal sealed class TickWatches(LocalNode self, ChangeLock changes)
 {
     private readonly List<Watch> _watches = [];
 
@@ -20,7 +20,7 @@ internal sealed class TickWatches(ReplicaEnvironment env, ChangeLock changes)
 
         lock (_watches)
         {
-            _watches.Add(new Watch(holds, env.RunningMs + waitMs, done));
+            _watches.Add(new Watch(holds, self.RunningMs + waitMs, done));
         }
 
         return done.Task;
@@ -34,7 +34,7 @@ internal sealed class TickWatches(ReplicaEnvironment env, ChangeLock changes)
             {
                 Watch watch = _watches[i];
                 bool holds = watch.Holds();
-                if (holds || env.RunningMs >= watch.UntilMs || changes.IsStopping)
+                if (holds || self.RunningMs >= watch.UntilMs || changes.IsStopping)
                 {
                     watch.Done.TrySetResult(holds);
                     _watches.RemoveAt(i--);

@@ -29,7 +29,7 @@ internal sealed class AccessCommands(ClusterView cluster, Controller controller,
             if (!replica.View.Serves && !replica.Lag.HasReachedEnd)
             {
                 // A leader with no new records sends nothing unless requested.
-                replica.Table.RequestWatermark();
+                replica.Consistency.RequestWatermark();
             }
             else if (metadata.Applied >= replica.Log.Bounds.End)
             {

@@ -6,7 +6,7 @@ namespace LogBroker.Cluster;
 /// Rebalances automatically on the controller if <see cref="ClusterSettings.AutoBalance"/> is set: one move at a time, each planned from
 /// fresh sizes, and only after the cluster has been stable for a minute. Driven by the tick thread; one check runs at a time.
 /// </summary>
-internal sealed class AutoBalance(ReplicaEnvironment env, IBrokerThreads threads, ClusterView cluster, ClusterSurvey survey, IMoves moves)
+internal sealed class AutoBalance(LocalNode self, IBrokerThreads threads, ClusterView cluster, ClusterSurvey survey, IMoves moves)
 {
     private const int CheckMs = 5_000;
     private const int CalmMs = 60_000;
@@ -21,12 +21,12 @@ internal sealed class AutoBalance(ReplicaEnvironment env, IBrokerThreads threads
 
     public void Tick()
     {
-        if (env.Settings.Cluster is not { AutoBalance: true } || _isChecking || env.RunningMs - _checkedMs < CheckMs)
+        if (self.Settings.Cluster is not { AutoBalance: true } || _isChecking || self.RunningMs - _checkedMs < CheckMs)
         {
             return;
         }
 
-        _checkedMs = env.RunningMs;
+        _checkedMs = self.RunningMs;
         if (!cluster.IsController)
         {
             _calmSinceMs = null;
@@ -43,8 +43,8 @@ internal sealed class AutoBalance(ReplicaEnvironment env, IBrokerThreads threads
         try
         {
             ClusterCondition condition = await survey.Take(CancellationToken.None);
-            _calmSinceMs = condition.Trouble is null ? _calmSinceMs ?? env.RunningMs : null;
-            if (env.RunningMs - _calmSinceMs >= CalmMs
+            _calmSinceMs = condition.Trouble is null ? _calmSinceMs ?? self.RunningMs : null;
+            if (self.RunningMs - _calmSinceMs >= CalmMs
                 && MovePlanner.NextStep(condition.Layout, p => p.Topic != MetadataLog.TopicName) is { } step)
             {
                 // A rejection (for example because of an older node) changes nothing; retry after the next stable minute.

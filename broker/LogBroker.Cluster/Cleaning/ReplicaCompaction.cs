@@ -7,8 +7,7 @@ namespace LogBroker.Cluster;
 /// Compacts one replica's log: planned and installed on the partition's loop, executed on the cleaner thread. It needs the producer state,
 /// because each producer's last batches must be kept. Public members may be used on any thread.
 /// </summary>
-internal sealed class ReplicaCompaction(
-    ReplicaContext replica, ReplicaProducers producers, ReplicaTable table, ReplicaLogStart logStart)
+internal sealed class ReplicaCompaction(PartitionReplica replica, Cleaning cleaning) : IReplicaHook
 {
     /// <summary>Initial backoff after a compaction that produced no result; doubled for each further one.</summary>
     private const int PauseMsMin = 60_000;
@@ -24,11 +23,13 @@ internal sealed class ReplicaCompaction(
     /// <summary>The uncompacted part of the log as of the last check.</summary>
     public LogDirt Dirt => Volatile.Read(ref _dirt).Dirt;
 
+    public static ReplicaCompaction Of(PartitionReplica replica) => replica.Hooks.Find<ReplicaCompaction>()!;
+
     /// <summary>Schedules a check of the uncompacted part, and notifies the cleaner if compaction is due.</summary>
-    public void Check(Cleaning cleaning) => replica.Turns.Post(() => PublishDirt(cleaning));
+    public void Check() => replica.Post(PublishDirt);
 
     /// <summary>Compacts the log, and notifies the cleaner when it has finished.</summary>
-    public void Begin(Cleaning cleaning) => replica.Turns.Post(() =>
+    public void Begin() => replica.Post(() =>
     {
         Volatile.Write(ref _dirt, new PublishedDirt(default)); // anything left over is checked again at the next interval
         if (Plan() is not { } plan)
@@ -37,30 +38,29 @@ internal sealed class ReplicaCompaction(
             return;
         }
 
-        cleaning.Run(plan, result => replica.Turns.Post(() =>
+        cleaning.Run(plan, result => replica.Post(() =>
         {
-            Finish(result, cleaning);
+            Finish(result);
             cleaning.End();
         }));
     });
 
-    private bool IsPossible => replica.Life == ReplicaLife.Running && replica.Log.Damage is null;
+    private bool IsPossible => replica.Context.Life == ReplicaLife.Running && replica.Log.Damage is null;
 
     private CompactionPlan? Plan()
     {
-        if (!IsPossible || !producers.TryRecover())
+        if (!IsPossible || !replica.Producers.TryRecover())
         {
             return null;
         }
 
         Offset end = Offset.Min(replica.Log.Bounds.HighWatermark, replica.Log.Bounds.Flushed);
 
-        // A materialized table that has not seen a tombstone yet would keep its key forever.
-        return replica.Log.PlanCompaction(
-            replica.Env.DeletionClockMs, producers.Table.KeptBefore(end), table.ViewIfUsed?.Applied);
+        // A view that has not seen a tombstone yet would keep its key forever.
+        return replica.Log.PlanCompaction(replica.Self.DeletionClockMs, replica.Producers.Table.KeptBefore(end), replica.Hooks.Applied);
     }
 
-    private void Finish(CompactionResult? result, Cleaning cleaning)
+    private void Finish(CompactionResult? result)
     {
         if (result is null)
         {
@@ -74,11 +74,11 @@ internal sealed class ReplicaCompaction(
         }
 
         _pauseMs = 0;
-        logStart.SyncLogStart();
+        replica.LogStart.SyncLogStart();
         BrokerLog.Compacted(
-            replica.Env.Log, replica.Name.ToString(),
+            replica.Self.Log, replica.Name.ToString(),
             result.CleanedUpto.Value, result.BytesBefore, result.BytesAfter, result.RecordsAfter);
-        PublishDirt(cleaning);
+        PublishDirt();
     }
 
     /// <summary>Backs off, because each failed attempt (on a full disk, for example) wastes a lot of I/O.</summary>
@@ -90,11 +90,11 @@ internal sealed class ReplicaCompaction(
         }
 
         _pauseMs = Math.Clamp(2 * _pauseMs, PauseMsMin, PauseMsMax);
-        _againMs = replica.Env.RunningMs + _pauseMs;
-        BrokerLog.CompactionAborted(replica.Env.Log, replica.Name.ToString(), _pauseMs / 1000);
+        _againMs = replica.Self.RunningMs + _pauseMs;
+        BrokerLog.CompactionAborted(replica.Self.Log, replica.Name.ToString(), _pauseMs / 1000);
     }
 
-    private void PublishDirt(Cleaning cleaning)
+    private void PublishDirt()
     {
         if (!IsPossible)
         {
@@ -102,13 +102,13 @@ internal sealed class ReplicaCompaction(
         }
 
         int segments = replica.Log.SegmentCount;
-        LogDirt dirt = replica.Log.MeasureDirt(replica.Env.WallClockMs);
+        LogDirt dirt = replica.Log.MeasureDirt(replica.Self.WallClockMs);
         if (replica.Log.SegmentCount > segments)
         {
-            replica.RequestFlush(); // a closed segment must be flushed before compaction, and an idle log requests no flush
+            replica.Context.RequestFlush(); // a closed segment must be flushed before compaction, and an idle log requests no flush
         }
 
-        bool isPaused = replica.Env.RunningMs < _againMs;
+        bool isPaused = replica.Self.RunningMs < _againMs;
         Volatile.Write(ref _dirt, new PublishedDirt(dirt with { IsDue = dirt.IsDue && !isPaused }));
         if (Dirt.IsDue)
         {

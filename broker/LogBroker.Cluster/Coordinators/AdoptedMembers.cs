@@ -8,7 +8,7 @@ namespace LogBroker.Cluster;
 /// response. That assignment holds until the member rejoins, which a heartbeat response triggers when it changes. An eager client (which
 /// revokes everything before it joins) needs one join; a cooperative one needs two. Owned by the partition's poll.
 /// </summary>
-internal sealed class AdoptedMembers(PartitionReplica replica, ServedGroups groups, GroupMembers members)
+internal sealed class AdoptedMembers(CoordinatorRuntime runtime, ServedGroups groups, GroupMembers members)
 {
     /// <summary>Handles JoinGroup. The generation is the member epoch, and there is no group leader.</summary>
     public void Join(CoordinatedGroup group, ClassicJoin join, string newId, Action<ClassicResponse> response)
@@ -41,7 +41,7 @@ internal sealed class AdoptedMembers(PartitionReplica replica, ServedGroups grou
             Facts = ConsumerProtocol.FactsOf(joiner, subscription!),
             Held = [.. held.ByTopic().Select(t => new HeldPartitions("", t.Topic, t.Partitions))],
         };
-        members.Open(new MemberStream(replica, members, group.Id, id, new JoinSink(id, join.Protocols[0].Name, response)), opening);
+        members.Open(new MemberStream(runtime.Replica, members, group.Id, id, new JoinSink(id, join.Protocols[0].Name, response)), opening);
     }
 
     /// <summary>Handles SyncGroup: returns the assignment from the member's join.</summary>

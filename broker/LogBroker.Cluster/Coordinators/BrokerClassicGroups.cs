@@ -4,7 +4,7 @@ using LogBroker.Protocol;
 namespace LogBroker.Cluster;
 
 /// <summary>Routes classic-protocol requests to this node's coordinators. Thread-safe.</summary>
-internal sealed class BrokerClassicGroups(ClusterView cluster, ClusterFeatures features, CoordinatorCalls calls) : IClassicGroups
+internal sealed class BrokerClassicGroups(ClusterView cluster, ClusterFeatures features, GroupCoordinators coordinators) : IClassicGroups
 {
     /// <inheritdoc/>
     public async ValueTask<ClassicJoined> Join(ClassicJoin join, CancellationToken cancellation)
@@ -15,43 +15,43 @@ internal sealed class BrokerClassicGroups(ClusterView cluster, ClusterFeatures f
             return new ClassicJoined(KafkaError.CoordinatorNotAvailable, join.Member.MemberId);
         }
 
-        ClassicResponse response = calls.Find(join.Group, out GroupCoordinator coordinator) is { } error
+        ClassicResponse response = coordinators.Find(join.Group, out GroupCoordinator coordinator) is { } error
             ? Refusal(error)
-            : await calls.CallAndWait<ClassicResponse>(answered => coordinator.Classic.Join(join, answered), cancellation);
+            : await coordinators.Host.CallAndWait<ClassicResponse>(answered => coordinator.Classic.Join(join, answered), cancellation);
         return response is ClassicResponse.Joined joined ? joined.Value : new ClassicJoined(CodeOf(response), join.Member.MemberId);
     }
 
     /// <inheritdoc/>
     public async ValueTask<ClassicSynced> Sync(ClassicSync sync, CancellationToken cancellation)
     {
-        ClassicResponse response = calls.Find(sync.Group, out GroupCoordinator coordinator) is { } error
+        ClassicResponse response = coordinators.Find(sync.Group, out GroupCoordinator coordinator) is { } error
             ? Refusal(error)
-            : await calls.CallAndWait<ClassicResponse>(answered => coordinator.Classic.Sync(sync, answered), cancellation);
+            : await coordinators.Host.CallAndWait<ClassicResponse>(answered => coordinator.Classic.Sync(sync, answered), cancellation);
         return response is ClassicResponse.Synced synced ? synced.Value : new ClassicSynced(CodeOf(response), null, null, []);
     }
 
     /// <inheritdoc/>
     public async ValueTask<KafkaError> Heartbeat(
         string group, ClassicIdentity member, int generation, CancellationToken cancellation) => CodeOf(
-        calls.Find(group, out GroupCoordinator coordinator) is { } error
+        coordinators.Find(group, out GroupCoordinator coordinator) is { } error
             ? Refusal(error)
-            : await calls.Call<ClassicResponse>(
+            : await coordinators.Host.Call<ClassicResponse>(
                 answered => coordinator.Classic.Heartbeat(group, member, generation, answered), cancellation));
 
     /// <inheritdoc/>
     public async ValueTask<(KafkaError Error, KafkaError[] Members)> Leave(
         string group, IReadOnlyList<ClassicIdentity> members, CancellationToken cancellation)
     {
-        ClassicResponse response = calls.Find(group, out GroupCoordinator coordinator) is { } error
+        ClassicResponse response = coordinators.Find(group, out GroupCoordinator coordinator) is { } error
             ? Refusal(error)
-            : await calls.Call<ClassicResponse>(answered => coordinator.Classic.Leave(group, members, answered), cancellation);
+            : await coordinators.Host.Call<ClassicResponse>(answered => coordinator.Classic.Leave(group, members, answered), cancellation);
         return response is ClassicResponse.Left left ? (KafkaError.None, left.Members) : (CodeOf(response), []);
     }
 
     /// <inheritdoc/>
     public async ValueTask<(KafkaError Error, KafkaError[] Offsets)> Commit(ClassicCommit commit, CancellationToken cancellation)
     {
-        if ((calls.FindAny(commit.Group, out GroupCoordinator coordinator) ?? BrokerGroups.TooMany("offsets", commit.Offsets.Count))
+        if ((coordinators.FindAny(commit.Group, out GroupCoordinator coordinator) ?? BrokerGroups.TooMany("offsets", commit.Offsets.Count))
             is { } error)
         {
             return (CoordinatorErrors.OfCommit(error), []);
@@ -64,7 +64,7 @@ internal sealed class BrokerClassicGroups(ClusterView cluster, ClusterFeatures f
             errors[i] = Check(commit.Offsets[i], out topics[i]);
         }
 
-        KafkaError refused = await calls.Call<KafkaError>(
+        KafkaError refused = await coordinators.Host.Call<KafkaError>(
             answered => coordinator.Offsets.Commit(commit, topics, errors, answered), cancellation);
         return (refused, refused == KafkaError.None ? [.. errors.Select(CoordinatorErrors.OfCommit)] : []);
     }
@@ -73,12 +73,13 @@ internal sealed class BrokerClassicGroups(ClusterView cluster, ClusterFeatures f
     public async ValueTask<(KafkaError Error, KafkaError[] Partitions)> ForgetOffsets(
         string group, IReadOnlyList<TopicPartition> partitions, CancellationToken cancellation)
     {
-        if ((calls.Find(group, out GroupCoordinator coordinator) ?? BrokerGroups.TooMany("partitions", partitions.Count)) is { } error)
+        if ((coordinators.Find(group, out GroupCoordinator coordinator)
+            ?? BrokerGroups.TooMany("partitions", partitions.Count)) is { } error)
         {
             return (CoordinatorErrors.Of(error), []);
         }
 
-        return await calls.Call<(KafkaError, KafkaError[])>(
+        return await coordinators.Host.Call<(KafkaError, KafkaError[])>(
             answered => coordinator.Offsets.Forget(group, partitions, answered), cancellation);
     }
 

@@ -5,14 +5,8 @@ namespace LogBroker.Cluster;
 
 /// <summary>Validates a listener's group request, posts it to the group's coordinator, and awaits the response. Thread-safe.</summary>
 internal sealed class BrokerGroups(
-    ReplicaEnvironment env,
-    IBrokerThreads threads,
-    ClusterView cluster,
-    NodeCoordinators coordinators,
-    OffsetsTopicCreation offsetsTopic,
-    TickWatches watches,
-    ClusterFeatures features,
-    CoordinatorCalls calls) : IGroups
+    LocalNode self, GroupSettings settings, IBrokerThreads threads, ClusterView cluster, GroupCoordinators coordinators,
+    OffsetsTopicCreation offsetsTopic, TickWatches watches, ClusterFeatures features) : IGroups
 {
     /// <summary>Maximum size of an offset's metadata, in bytes.</summary>
     public const int MetadataBytesMax = 4096;
@@ -20,7 +14,7 @@ internal sealed class BrokerGroups(
     private const int OffsetsPerCommitMax = 10_000;
 
     /// <inheritdoc/>
-    public IClassicGroups Classic { get; } = new BrokerClassicGroups(cluster, features, calls);
+    public IClassicGroups Classic { get; } = new BrokerClassicGroups(cluster, features, coordinators);
 
     /// <inheritdoc/>
     public async ValueTask<Result<CoordinatorLocation>> FindCoordinator(string group, CancellationToken cancellation)
@@ -31,17 +25,17 @@ internal sealed class BrokerGroups(
         }
 
         HostedTopic topic = cluster.Hosted.Find(OffsetsTopic.Name)!;
-        int partition = GroupIds.PartitionOf(group, topic.Partitions.Length);
+        int partition = CoordinatorKeys.PartitionOf(group, topic.Partitions.Length);
         ReplicaView view = await AwaitLeader(partition, cancellation);
         return view.Leader == NodeId.None
-            ? GroupErrors.NotCoordinator(group, new TopicPartition(OffsetsTopic.Name, partition), view, null)
-            : new CoordinatorLocation(view.Leader, env.ClientAddressOf(view.Leader) ?? "", partition, view.Epoch);
+            ? OffsetsTopic.Kind.NotCoordinator(group, new TopicPartition(OffsetsTopic.Name, partition), view, null)
+            : new CoordinatorLocation(view.Leader, cluster.ClientAddressOf(view.Leader) ?? "", partition, view.Epoch);
     }
 
     /// <inheritdoc/>
     public IMembership Join(MemberOpening opening, IMemberSink sink)
     {
-        if (calls.Find(opening.Group, out GroupCoordinator coordinator) is { } error)
+        if (coordinators.Find(opening.Group, out GroupCoordinator coordinator) is { } error)
         {
             sink.Ended(error);
             return RefusedMembership.Instance;
@@ -53,35 +47,35 @@ internal sealed class BrokerGroups(
     /// <inheritdoc/>
     public async ValueTask<Result<MemberHeartbeatResult>> Heartbeat(MemberHeartbeat heartbeat, CancellationToken cancellation)
     {
-        if (calls.Find(heartbeat.Group, out GroupCoordinator coordinator) is { } error)
+        if (coordinators.Find(heartbeat.Group, out GroupCoordinator coordinator) is { } error)
         {
             return error;
         }
 
-        Task<Result<MemberHeartbeatResult>> response = calls.CallAndWait<Result<MemberHeartbeatResult>>(
+        Task<Result<MemberHeartbeatResult>> response = coordinators.Host.CallAndWait<Result<MemberHeartbeatResult>>(
             a => coordinator.Heartbeats.Handle(heartbeat, a), cancellation);
-        return await Waiting.InTime(response, TimeSpan.FromMilliseconds(env.Settings.Groups.CommitMsMax), env.Time)
+        return await Waiting.InTime(response, TimeSpan.FromMilliseconds(settings.CommitMsMax), self.Time)
             ? await response
-            : GroupErrors.OutcomeUnknown(heartbeat.Group, "is not yet replicated to a majority");
+            : OffsetsTopic.Kind.OutcomeUnknown(heartbeat.Group, "is not yet replicated to a majority");
     }
 
     /// <inheritdoc/>
     public async ValueTask<BrokerError?> Leave(
         string group, string member, int memberEpoch, bool temporarily, CancellationToken cancellation)
     {
-        if (calls.Find(group, out GroupCoordinator coordinator) is { } error)
+        if (coordinators.Find(group, out GroupCoordinator coordinator) is { } error)
         {
             return error;
         }
 
-        return await calls.Call<BrokerError?>(
+        return await coordinators.Host.Call<BrokerError?>(
             response => coordinator.Members.Leave(group, member, memberEpoch, temporarily, response), cancellation);
     }
 
     /// <inheritdoc/>
     public async ValueTask<Result<BrokerError?[]>> Commit(OffsetCommit commit, CancellationToken cancellation)
     {
-        if ((calls.Find(commit.Group, out GroupCoordinator coordinator) ?? TooMany("offsets", commit.Offsets.Count)) is { } error)
+        if ((coordinators.Find(commit.Group, out GroupCoordinator coordinator) ?? TooMany("offsets", commit.Offsets.Count)) is { } error)
         {
             return error;
         }
@@ -97,7 +91,7 @@ internal sealed class BrokerGroups(
                 : await CheckOffset(offset.Partition, offset.Offset, out topics[i]);
         }
 
-        BrokerError? refused = await calls.Call<BrokerError?>(
+        BrokerError? refused = await coordinators.Host.Call<BrokerError?>(
             response => coordinator.Offsets.Commit(commit, topics, errors, response), cancellation);
         return refused is not null ? refused : (Result<BrokerError?[]>)errors;
     }
@@ -111,29 +105,29 @@ internal sealed class BrokerGroups(
     public async ValueTask<Result<StoredOffset[]>> FetchCommitted(
         string group, string member, int memberEpoch, IReadOnlyList<TopicPartition>? partitions, CancellationToken cancellation)
     {
-        if ((calls.FindAny(group, out GroupCoordinator coordinator) ?? TooMany("partitions", partitions?.Count ?? 0)) is { } error)
+        if ((coordinators.FindAny(group, out GroupCoordinator coordinator) ?? TooMany("partitions", partitions?.Count ?? 0)) is { } error)
         {
             return error;
         }
 
         // A coordinator that was replaced without knowing it has stale offsets, so it confirms its leadership first.
-        Task<bool> proven = coordinator.ConfirmLeadership();
+        Task<bool> proven = coordinator.Runtime.Replica.ConfirmLeadership();
         await threads.Until(proven);
         return await proven.WaitAsync(cancellation)
-            ? await calls.Call<Result<StoredOffset[]>>(
+            ? await coordinators.Host.Call<Result<StoredOffset[]>>(
                 response => coordinator.Offsets.Fetch(group, member, memberEpoch, partitions, response), cancellation)
-            : coordinator.RefusalNow(group);
+            : coordinator.Runtime.Redirect(group);
     }
 
     /// <inheritdoc/>
     public async ValueTask<IReadOnlyList<GroupListing>> List(CancellationToken cancellation)
     {
         var all = new List<GroupListing>();
-        foreach (GroupCoordinator coordinator in coordinators.All)
+        foreach (GroupCoordinator coordinator in coordinators.Host.All)
         {
-            if (coordinator.MayServe)
+            if (coordinator.Runtime.Replica.AdvertisedView.Serves)
             {
-                all.AddRange(await calls.Call<IReadOnlyList<GroupListing>>(coordinator.Descriptions.List, cancellation));
+                all.AddRange(await coordinators.Host.Call<IReadOnlyList<GroupListing>>(coordinator.Descriptions.List, cancellation));
             }
         }
 
@@ -143,12 +137,12 @@ internal sealed class BrokerGroups(
     /// <inheritdoc/>
     public async ValueTask<Result<DescribedGroup>> Describe(string group, CancellationToken cancellation)
     {
-        if (calls.FindAny(group, out GroupCoordinator coordinator) is { } error)
+        if (coordinators.FindAny(group, out GroupCoordinator coordinator) is { } error)
         {
             return error;
         }
 
-        return await calls.Call<Result<DescribedGroup>>(
+        return await coordinators.Host.Call<Result<DescribedGroup>>(
             response => coordinator.Descriptions.Describe(group, KnownEnd, response), cancellation);
     }
 
@@ -156,7 +150,7 @@ internal sealed class BrokerGroups(
     public async ValueTask<Result<OffsetChange[]>> Alter(
         string group, IReadOnlyList<OffsetTarget> targets, bool validateOnly, CancellationToken cancellation)
     {
-        if ((calls.Find(group, out GroupCoordinator coordinator) ?? TooMany("targets", targets.Count)) is { } error)
+        if ((coordinators.Find(group, out GroupCoordinator coordinator) ?? TooMany("targets", targets.Count)) is { } error)
         {
             return error;
         }
@@ -171,19 +165,20 @@ internal sealed class BrokerGroups(
             }
         }
 
-        return await calls.Call<Result<OffsetChange[]>>(
+        return await coordinators.Host.Call<Result<OffsetChange[]>>(
             response => coordinator.Offsets.Alter(group, targets, topics, validateOnly, response), cancellation);
     }
 
     /// <inheritdoc/>
     public async ValueTask<BrokerError?> Delete(string group, bool validateOnly, CancellationToken cancellation)
     {
-        if (calls.FindAny(group, out GroupCoordinator coordinator) is { } error)
+        if (coordinators.FindAny(group, out GroupCoordinator coordinator) is { } error)
         {
             return error;
         }
 
-        return await calls.Call<BrokerError?>(response => coordinator.Offsets.Delete(group, validateOnly, response), cancellation);
+        return await coordinators.Host.Call<BrokerError?>(response =>
+            coordinator.Offsets.Delete(group, validateOnly, response), cancellation);
     }
 
     /// <summary>Returns an error if a request has too many entries, else null.</summary>
@@ -219,7 +214,7 @@ internal sealed class BrokerGroups(
         Task<bool> confirmed = replica.ConfirmLeadership();
         await threads.Until(confirmed);
         long end = replica.Log.Bounds.HighWatermark.Value;
-        return await Waiting.InTime(confirmed, PartitionReader.ConfirmTimeMax, env.Time) && confirmed.Result && offset > end
+        return await Waiting.InTime(confirmed, PartitionReader.ConfirmTimeMax, self.Time) && confirmed.Result && offset > end
             ? GroupErrors.BadOffset(name, offset, end, $"is beyond its end {end}")
             : null;
     }
@@ -234,7 +229,7 @@ internal sealed class BrokerGroups(
             { } missing => ReplicaView.Starting with { Detail = missing.Damage?.ToString() ?? missing.Detail },
             null => ReplicaView.Starting,
         };
-        if (!env.IsAlone)
+        if (!self.IsAlone)
         {
             await watches.Until(() => Now().Leader != NodeId.None, Leaderships.LeaderWaitMs).WaitAsync(cancellation);
         }

@@ -7,7 +7,7 @@ namespace LogBroker.Cluster;
 /// Applies the requests of classic members to their group machines, writes the records, and responds after they commit. A request stays
 /// pending here while the group delays it. Owned by the partition's poll.
 /// </summary>
-internal sealed class ClassicMembers(ReplicaEnvironment env, ServedGroups groups, GroupWriter writer, GroupKinds kinds)
+internal sealed class ClassicMembers(LocalNode self, CoordinatorRuntime runtime, ServedGroups groups, GroupKinds kinds)
 {
     private static readonly ClassicEvent TimePassed = new ClassicEvent.TimePassed();
 
@@ -64,17 +64,17 @@ internal sealed class ClassicMembers(ReplicaEnvironment env, ServedGroups groups
     }
 
     /// <summary>Fails all pending requests because this node no longer coordinates the groups.</summary>
-    public void FailPending() => FailAll(_ => true, id => CoordinatorErrors.Of(groups.WhyNotServed(id)));
+    public void FailPending() => FailAll(_ => true, id => CoordinatorErrors.Of(runtime.WhyNotServed(id)));
 
     /// <summary>Applies an event to a group machine and carries out its effects: first the record, then the responses.</summary>
     private void Dispatch(CoordinatedGroup group, ClassicEvent happened)
     {
         ClassicGroupMachine machine = group.Classic!;
         _effects.Clear();
-        machine.Apply(happened, env.RunningMs, _effects);
+        machine.Apply(happened, self.RunningMs, _effects);
         group.WakeAtMs = _effects.WakeAtMs ?? long.MaxValue;
-        groups.WakeAt(group.WakeAtMs);
-        groups.IsChanged = true;
+        runtime.WakeAt(group.WakeAtMs);
+        runtime.IsChanged = true;
         ClassicResponse[] responses = [.. _effects.Responses];
         if (!_effects.Writes)
         {
@@ -86,13 +86,13 @@ internal sealed class ClassicMembers(ReplicaEnvironment env, ServedGroups groups
             return;
         }
 
-        GroupMetadataValue record = machine.RecordAt(env.WallClockMs);
-        var change = new GroupChange(group, [new RecordToWrite(ClassicRecord.Key(group.Id), ClassicRecord.Value(record))])
+        GroupMetadataValue record = machine.RecordAt(self.WallClockMs);
+        var change = new CoordinatorWrite(group, [new RecordToWrite(ClassicRecord.Key(group.Id), ClassicRecord.Value(record))])
         {
-            Apply = () => group.EmptySinceMs = env.WallClockMs,
+            Apply = () => group.EmptySinceMs = self.WallClockMs,
         };
         change.Notifications.Add(() => Respond(responses));
-        if (writer.Write(change) is { } error)
+        if (runtime.Writer.Write(change) is { } error)
         {
             RollBack(group, error);
             return;
@@ -107,7 +107,7 @@ internal sealed class ClassicMembers(ReplicaEnvironment env, ServedGroups groups
     /// </summary>
     private void RollBack(CoordinatedGroup group, BrokerError error)
     {
-        BrokerLog.GroupTooLarge(env.Log, group.Id, error.Message);
+        BrokerLog.GroupTooLarge(self.Log, group.Id, error.Message);
         group.Classic = new ClassicGroupMachine(group.Id, groups.Limits, group.ClassicRecord ?? new GroupMetadataValue());
         FailAll(id => id == group.Id, _ => KafkaError.Unknown);
         Dispatch(group, TimePassed);

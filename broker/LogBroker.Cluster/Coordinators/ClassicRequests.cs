@@ -5,17 +5,16 @@ namespace LogBroker.Cluster;
 /// poll.
 /// </summary>
 internal sealed class ClassicRequests(
-    ReplicaEnvironment env,
-    PartitionReplica replica,
+    LocalNode self,
+    CoordinatorRuntime runtime,
     ServedGroups groups,
-    GroupWriter writer,
     GroupKinds kinds,
     ClassicMembers classic,
     AdoptedMembers adopted)
 {
-    public void Join(ClassicJoin join, Action<ClassicResponse> response) => replica.Post(() =>
+    public void Join(ClassicJoin join, Action<ClassicResponse> response) => runtime.Post(() =>
     {
-        if ((groups.Refusal(join.Group) ?? writer.BusyError(join.Group)) is { } error)
+        if ((runtime.Refusal(join.Group) ?? runtime.Writer.BusyError(join.Group)) is { } error)
         {
             response(new ClassicResponse.Code(0, CoordinatorErrors.Of(error)));
             return;
@@ -23,7 +22,7 @@ internal sealed class ClassicRequests(
 
         bool isNew = join.Member.MemberId.Length == 0;
         CoordinatedGroup? group = isNew ? groups.FindOrAdd(join.Group) : groups.Find(join.Group);
-        string id = $"{env.Settings.NewId()}";
+        string id = $"{self.Settings.NewId()}";
         if (group is { Classic: null, MembersCount: > 0 })
         {
             adopted.Join(group, join, id, response);
@@ -52,9 +51,9 @@ internal sealed class ClassicRequests(
 
     private void Route(
         string id, Func<long, ClassicEvent> request, Action<CoordinatedGroup> ofAdopted, Action<ClassicResponse> response) =>
-            replica.Post(() =>
+            runtime.Post(() =>
     {
-        if (groups.Refusal(id) is { } error)
+        if (runtime.Refusal(id) is { } error)
         {
             response(new ClassicResponse.Code(0, CoordinatorErrors.Of(error)));
             return;

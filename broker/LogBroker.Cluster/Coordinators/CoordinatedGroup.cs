@@ -3,11 +3,9 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cluster;
 
-/// <summary>A group's state at its coordinator: machine, offsets, member streams and uncommitted changes.</summary>
-internal sealed class CoordinatedGroup(string id)
+/// <summary>A group's state at its coordinator: machine, offsets and member streams.</summary>
+internal sealed class CoordinatedGroup(string id) : CoordinatedEntity(id)
 {
-    public string Id => id;
-
     /// <summary>The consumer-protocol machine. It has no members while <see cref="Classic"/> is set.</summary>
     public required GroupMachine Machine { get; set; }
 
@@ -31,12 +29,6 @@ internal sealed class CoordinatedGroup(string id)
 
     /// <summary>Time of the last record of the group's epoch: for a group without members, when the last one left. 0 for none.</summary>
     public long EmptySinceMs { get; set; }
-
-    /// <summary>Uncommitted changes, in flight or queued, in order.</summary>
-    public Queue<GroupChange> Pending { get; } = new();
-
-    /// <summary>The newest pending change.</summary>
-    public GroupChange? Newest { get; set; }
 
     /// <summary>Open streams by number.</summary>
     public Dictionary<long, MemberStream> Streams { get; } = [];
@@ -119,32 +111,6 @@ internal sealed class CoordinatedGroup(string id)
         return found.HasRequest && (generation == found.Epoch || generation == found.PreviousEpoch) ? KafkaError.RebalanceInProgress
             : generation == found.Epoch ? KafkaError.None
             : KafkaError.IllegalGeneration;
-    }
-
-    /// <summary>Runs an action once all changes so far are committed; immediately if none is pending.</summary>
-    public void AfterCommit(Action action)
-    {
-        if (Pending.Count > 0)
-        {
-            Newest!.Notifications.Add(action);
-        }
-        else
-        {
-            action();
-        }
-    }
-
-    /// <summary>Calls back with null once all changes so far are committed, or with an error if that cannot be confirmed.</summary>
-    public void Await(Action<BrokerError?> response)
-    {
-        if (Pending.Count > 0)
-        {
-            Newest!.Callback += response;
-        }
-        else
-        {
-            response(null);
-        }
     }
 
     public void CloseStreams(BrokerError error)

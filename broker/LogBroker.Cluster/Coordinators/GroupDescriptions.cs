@@ -13,8 +13,7 @@ internal sealed record GroupSnapshot(string Group, int Members, long Rebalances,
 /// Lists and describes groups. A response shows the state at request time and is sent once that state is committed: the machines run ahead
 /// of the log, and unwritten state may turn out differently after a failover. Thread-safe; responses are delivered in the poll.
 /// </summary>
-internal sealed class GroupDescriptions(
-    ReplicaEnvironment env, PartitionReplica replica, ServedGroups groups, GroupWriter writer, GroupOffsets offsets)
+internal sealed class GroupDescriptions(LocalNode self, CoordinatorRuntime runtime, ServedGroups groups, GroupOffsets offsets)
 {
     private IReadOnlyList<GroupSnapshot> _snapshots = [];
 
@@ -22,9 +21,9 @@ internal sealed class GroupDescriptions(
     public IReadOnlyList<GroupSnapshot> Snapshots => Volatile.Read(ref _snapshots);
 
     /// <summary>Lists the groups coordinated here; empty until they are loaded.</summary>
-    public void List(Action<IReadOnlyList<GroupListing>> response) => replica.Post(() =>
+    public void List(Action<IReadOnlyList<GroupListing>> response) => runtime.Post(() =>
     {
-        GroupListing[] listed = !groups.IsServing ? [] :
+        GroupListing[] listed = !runtime.IsServing ? [] :
         [
             .. groups.All.Select(g => new GroupListing(
                 g.Id, g.Classic?.Phase ?? g.Machine.Phase, g.MembersCount, g.Classic?.Generation ?? g.Machine.Epoch)
@@ -32,7 +31,7 @@ internal sealed class GroupDescriptions(
                 Kafka = g.Kafka,
             }),
         ];
-        if (writer.Uncommitted.LastOrDefault() is { } newest)
+        if (runtime.Writer.Uncommitted.LastOrDefault() is { } newest)
         {
             newest.Callback += error => response(error is null ? listed : []);
         }
@@ -43,9 +42,9 @@ internal sealed class GroupDescriptions(
     });
 
     /// <summary>A group, with every partition that is assigned or committed.</summary>
-    public void Describe(string id, Func<TopicPartition, long> endOf, Action<Result<DescribedGroup>> response) => replica.Post(() =>
+    public void Describe(string id, Func<TopicPartition, long> endOf, Action<Result<DescribedGroup>> response) => runtime.Post(() =>
     {
-        if (groups.Refusal(id) is { } error)
+        if (runtime.Refusal(id) is { } error)
         {
             response(error);
             return;
@@ -57,10 +56,10 @@ internal sealed class GroupDescriptions(
             return;
         }
 
-        GroupDescription description = group.DescribeAt(env.RunningMs, groups.Topics);
+        GroupDescription description = group.DescribeAt(self.RunningMs, groups.Topics);
         var described = new DescribedGroup(
             description,
-            env.Node,
+            self.Id,
             [.. PartitionsOf(group, description).Select(p => new DescribedPartition(p.Stored, p.Holder, endOf(p.Stored.Partition)))]);
         group.Await(unknown => response(unknown is null ? described : unknown));
     });
@@ -88,12 +87,12 @@ internal sealed class GroupDescriptions(
     }
 
     /// <summary>Publishes the current snapshots for metrics; empty while not serving.</summary>
-    public void Publish() => Volatile.Write(ref _snapshots, !groups.IsServing ? [] :
+    public void Publish() => Volatile.Write(ref _snapshots, !runtime.IsServing ? [] :
     [
         .. groups.All.Select(g => new GroupSnapshot(
             g.Id,
             g.MembersCount,
             g.Rebalances,
-            [.. PartitionsOf(g, g.DescribeAt(env.RunningMs, groups.Topics)).Select(p => p.Stored)])),
+            [.. PartitionsOf(g, g.DescribeAt(self.RunningMs, groups.Topics)).Select(p => p.Stored)])),
     ]);
 }

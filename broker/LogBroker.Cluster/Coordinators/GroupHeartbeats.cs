@@ -6,15 +6,16 @@ namespace LogBroker.Cluster;
 /// Serves Kafka's ConsumerGroupHeartbeat. The group machine sees each such member as a stream like any other; the stream lasts across
 /// requests, and its messages become the responses. Thread-safe; responses are delivered in the poll.
 /// </summary>
-internal sealed class GroupHeartbeats(PartitionReplica replica, ServedGroups groups, GroupWriter writer, GroupMembers members)
+internal sealed class GroupHeartbeats(CoordinatorRuntime runtime, ServedGroups groups, GroupMembers members)
 {
     /// <summary>Handles a request and responds once its changes are committed.</summary>
-    public void Handle(MemberHeartbeat request, Action<Result<MemberHeartbeatResult>> response) => replica.Post(() =>
+    public void Handle(MemberHeartbeat request, Action<Result<MemberHeartbeatResult>> response) => runtime.Post(() =>
     {
         CoordinatedGroup? group = groups.Find(request.Group);
         GroupMember? member = group?.Machine.Find(request.Member);
         BrokerError? noGroup = group is null && request.MemberEpoch > 0 ? GroupErrors.Unknown(request.Group) : null;
-        if ((groups.Refusal(request.Group) ?? writer.BusyError(request.Group) ?? noGroup ?? Validate(request, member)) is { } error)
+        if ((runtime.Refusal(request.Group) ?? runtime.Writer.BusyError(request.Group) ?? noGroup
+            ?? Validate(request, member)) is { } error)
         {
             response(error);
             return;
@@ -30,7 +31,7 @@ internal sealed class GroupHeartbeats(PartitionReplica replica, ServedGroups gro
 
         var sink = new HeartbeatSink();
         sink.Await(response, request.IsFull);
-        members.Open(new MemberStream(replica, members, request.Group, request.Member, sink), OpeningOf(request, member));
+        members.Open(new MemberStream(runtime.Replica, members, request.Group, request.Member, sink), OpeningOf(request, member));
     });
 
     /// <summary>

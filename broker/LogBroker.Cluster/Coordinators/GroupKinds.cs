@@ -7,7 +7,7 @@ namespace LogBroker.Cluster;
 /// Converts groups between the classic and the consumer protocol. One batch deletes the old records and writes the new ones. The generation
 /// or epoch keeps counting up, so no number is reused. Owned by the partition's poll.
 /// </summary>
-internal sealed class GroupKinds(ReplicaEnvironment env, ServedGroups groups, GroupWriter writer)
+internal sealed class GroupKinds(LocalNode self, CoordinatorRuntime runtime, ServedGroups groups)
 {
     /// <summary>Makes a group without members a classic one. Does nothing to a group that is one, or that has members.</summary>
     public void BecomeClassic(CoordinatedGroup group)
@@ -53,6 +53,6 @@ internal sealed class GroupKinds(ReplicaEnvironment env, ServedGroups groups, Gr
         return null;
     }
 
-    private BrokerError? Write(CoordinatedGroup group, RecordToWrite[] records) => writer.Write(
-        new GroupChange(group, [.. group.Tombstones(), .. records]) { Apply = () => group.EmptySinceMs = env.WallClockMs });
+    private BrokerError? Write(CoordinatedGroup group, RecordToWrite[] records) => runtime.Writer.Write(
+        new CoordinatorWrite(group, [.. group.Tombstones(), .. records]) { Apply = () => group.EmptySinceMs = self.WallClockMs });
 }

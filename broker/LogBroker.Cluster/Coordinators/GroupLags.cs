@@ -10,15 +10,17 @@ namespace LogBroker.Cluster;
 /// remote partitions use the leader's last report (<see cref="RemoteEnds"/>), and this node serves the same request for others. Runs on
 /// scrape threads and never waits for another node.
 /// </summary>
-internal sealed class GroupLags(ReplicaEnvironment env, IBrokerThreads threads, ClusterView cluster, NodeCoordinators coordinators)
+internal sealed class GroupLags(
+    LocalNode self, PeerRouter peers, ClusterMetrics metrics, IBrokerThreads threads, ClusterView cluster,
+    GroupCoordinators coordinators)
 {
     private readonly ConcurrentDictionary<NodeId, bool> _responding = [];
-    private readonly RemoteEnds _remoteEnds = new(env);
+    private readonly RemoteEnds _remoteEnds = new(self, peers);
 
     /// <summary>Adds the metrics of groups to those of the broker.</summary>
     public void Observe()
     {
-        Meter meter = env.Metrics.Meter;
+        Meter meter = metrics.Meter;
         meter.CreateObservableGauge(
             "logbroker_consumer_group_members", () => OfEachGroup(g => g.Members), null, "Members of a group.");
         meter.CreateObservableCounter(
@@ -36,7 +38,7 @@ internal sealed class GroupLags(ReplicaEnvironment env, IBrokerThreads threads, 
             "Time since the oldest record that the group has not committed was appended.");
     }
 
-    private IEnumerable<GroupSnapshot> Snapshots() => coordinators.All.SelectMany(c => c.Descriptions.Snapshots);
+    private IEnumerable<GroupSnapshot> Snapshots() => coordinators.Host.All.SelectMany(c => c.Descriptions.Snapshots);
 
     /// <summary>Returns one series for each group that has a value.</summary>
     private IEnumerable<Measurement<long>> OfEachGroup(Func<GroupSnapshot, long?> value) =>
@@ -76,7 +78,7 @@ internal sealed class GroupLags(ReplicaEnvironment env, IBrokerThreads threads, 
     /// <summary>Without a commit, lag counts from the log start, where a group begins by default.</summary>
     private IEnumerable<GroupPartitionLag> LagsOf(GroupSnapshot group, bool withAge)
     {
-        if (!env.IsAlone)
+        if (!self.IsAlone)
         {
             _remoteEnds.Request(RemotePositions()); // for the next scrape
         }
@@ -92,7 +94,7 @@ internal sealed class GroupLags(ReplicaEnvironment env, IBrokerThreads threads, 
                     topic,
                     IsKnown: true,
                     Math.Max(0, at.End.HighWatermark.Value - Offset.Max(at.Next, at.End.LogStart).Value),
-                    at.End.FirstMs > 0 ? Math.Max(0, env.WallClockMs - at.End.FirstMs) : 0);
+                    at.End.FirstMs > 0 ? Math.Max(0, self.WallClockMs - at.End.FirstMs) : 0);
         }
     }
 
@@ -100,7 +102,7 @@ internal sealed class GroupLags(ReplicaEnvironment env, IBrokerThreads threads, 
         from g in Snapshots()
         from at in PositionsOf(g)
         let leader = at.Partition.Replica?.View.Leader ?? at.Partition.Elsewhere?.View.Leader ?? NodeId.None
-        where leader != NodeId.None && leader != env.Node
+        where leader != NodeId.None && leader != self.Id
         select new RemotePosition(leader, g.Group, at.Place);
 
     /// <summary>Returns the group's positions in the partitions that exist.</summary>
@@ -139,7 +141,7 @@ internal sealed class GroupLags(ReplicaEnvironment env, IBrokerThreads threads, 
         threads.Start(() =>
         {
             HostedTopics hosted = cluster.Hosted;
-            env.Peers.Send(to, new PartitionEndsTold(request.Round, [.. request.Places.Select(p => EndAt(hosted, p))]));
+            peers.Send(to, new PartitionEndsTold(request.Round, [.. request.Places.Select(p => EndAt(hosted, p))]));
             _ = _responding.TryRemove(to, out _);
             return Task.CompletedTask;
         });

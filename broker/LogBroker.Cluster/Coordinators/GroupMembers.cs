@@ -6,21 +6,8 @@ namespace LogBroker.Cluster;
 /// Applies events from member streams to the group machines, writes the changes, and sends the resulting messages after they commit. Any
 /// thread may join and leave; all work runs in the partition's poll.
 /// </summary>
-/// <param name="env">Services shared by all replicas.</param>
-/// <param name="replica">The partition's replica.</param>
-/// <param name="groups">The groups.</param>
-/// <param name="view">The committed records.</param>
-/// <param name="writer">Writes what changes.</param>
-/// <param name="classic">Converts a classic group when a consumer-protocol member joins.</param>
-/// <param name="reload">Unloads the groups and reloads them after some milliseconds, if an unwritable change cannot be undone.</param>
 internal sealed class GroupMembers(
-    ReplicaEnvironment env,
-    PartitionReplica replica,
-    ServedGroups groups,
-    GroupView view,
-    GroupWriter writer,
-    ClassicMembers classic,
-    Action<int> reload)
+    LocalNode self, GroupSettings settings, CoordinatorRuntime runtime, ServedGroups groups, ClassicMembers classic)
 {
     private static readonly GroupEvent TimePassed = new GroupEvent.TimePassed();
     private static readonly GroupEvent TopicsChanged = new GroupEvent.TopicsChanged();
@@ -33,15 +20,15 @@ internal sealed class GroupMembers(
     /// <summary>Opens a member's stream. Results go to the sink. Any thread.</summary>
     public IMembership Join(MemberOpening opening, IMemberSink sink)
     {
-        var stream = new MemberStream(replica, this, opening.Group, opening.Member, sink);
-        replica.Post(() => Open(stream, opening));
+        var stream = new MemberStream(runtime.Replica, this, opening.Group, opening.Member, sink);
+        runtime.Post(() => Open(stream, opening));
         return stream;
     }
 
     /// <summary>Ends a membership; responds after the commit. Any thread.</summary>
-    public void Leave(string id, string member, int memberEpoch, bool temporarily, Action<BrokerError?> response) => replica.Post(() =>
+    public void Leave(string id, string member, int memberEpoch, bool temporarily, Action<BrokerError?> response) => runtime.Post(() =>
     {
-        BrokerError? error = groups.Refusal(id) ?? writer.BusyError(id);
+        BrokerError? error = runtime.Refusal(id) ?? runtime.Writer.BusyError(id);
         if (error is null && groups.Find(id) is null)
         {
             error = GroupErrors.UnknownMember(id, member);
@@ -88,7 +75,7 @@ internal sealed class GroupMembers(
     {
         foreach (CoordinatedGroup group in groups.All.ToArray())
         {
-            if (!groups.IsServing)
+            if (!runtime.IsServing)
             {
                 return; // an oversized change unloaded the groups
             }
@@ -99,7 +86,7 @@ internal sealed class GroupMembers(
                 CheckTimer(group);
             }
 
-            groups.WakeAt(group.WakeAtMs);
+            runtime.WakeAt(group.WakeAtMs);
         }
     }
 
@@ -121,7 +108,7 @@ internal sealed class GroupMembers(
     /// <summary>Opens a member's stream; in the poll.</summary>
     public void Open(MemberStream stream, MemberOpening opening)
     {
-        if ((groups.Refusal(opening.Group) ?? writer.BusyError(opening.Group)) is { } error)
+        if ((runtime.Refusal(opening.Group) ?? runtime.Writer.BusyError(opening.Group)) is { } error)
         {
             stream.End(error);
             return;
@@ -195,9 +182,9 @@ internal sealed class GroupMembers(
         CoordinatedGroup group, GroupEvent happened, Action<BrokerError>? refused = null, Action<BrokerError?>? response = null)
     {
         bool isLast = happened is GroupEvent.MemberJoined;
-        while (Apply(group, happened, ref refused, ref response) is { } change && writer.Write(change) is { } error)
+        while (Apply(group, happened, ref refused, ref response) is { } change && runtime.Writer.Write(change) is { } error)
         {
-            BrokerLog.GroupTooLarge(env.Log, group.Id, error.Message);
+            BrokerLog.GroupTooLarge(self.Log, group.Id, error.Message);
             if (isLast)
             {
                 RefuseOnce(error, ref refused, ref response);
@@ -206,7 +193,7 @@ internal sealed class GroupMembers(
             if (!TryUndo(group))
             {
                 RefuseOnce(error, ref refused, ref response);
-                reload(LoadAgainMs); // it may happen again
+                runtime.Reload(LoadAgainMs); // it may happen again
                 return;
             }
 
@@ -235,14 +222,14 @@ internal sealed class GroupMembers(
     }
 
     /// <summary>Applies an event and returns the change to write, or null. After a rejection, no callback is called again.</summary>
-    private GroupChange? Apply(
+    private CoordinatorWrite? Apply(
         CoordinatedGroup group, GroupEvent happened, ref Action<BrokerError>? refused, ref Action<BrokerError?>? response)
     {
         _effects.Clear();
-        group.Machine.Apply(happened, env.RunningMs, groups.Topics, _effects);
+        group.Machine.Apply(happened, self.RunningMs, groups.Topics, _effects);
         group.WakeAtMs = _effects.WakeAtMs ?? long.MaxValue;
-        groups.WakeAt(group.WakeAtMs);
-        groups.IsChanged = true;
+        runtime.WakeAt(group.WakeAtMs);
+        runtime.IsChanged = true;
         if (_effects.Refused is { } refusal)
         {
             refused?.Invoke(refusal);
@@ -275,11 +262,11 @@ internal sealed class GroupMembers(
 
         bool isEpoch = _effects.Append.Any(r => r is GroupRecord.EpochSet);
         RecordToWrite[] records = [.. _effects.Append.Select(r => new RecordToWrite(r.WriteKey(), r.WriteValue()))];
-        var change = new GroupChange(group, records)
+        var change = new CoordinatorWrite(group, records)
         {
-            Apply = () => group.EmptySinceMs = isEpoch ? env.WallClockMs : group.EmptySinceMs,
+            Apply = () => group.EmptySinceMs = isEpoch ? self.WallClockMs : group.EmptySinceMs,
             Callback = response,
-            DeadlineMs = response is null ? long.MaxValue : env.RunningMs + env.Settings.Groups.CommitMsMax,
+            DeadlineMs = response is null ? long.MaxValue : self.RunningMs + settings.CommitMsMax,
         };
         change.Notifications.Add(() => Send(group, messages));
         return change;
@@ -296,7 +283,7 @@ internal sealed class GroupMembers(
             return false;
         }
 
-        long nowMs = env.RunningMs;
+        long nowMs = self.RunningMs;
         var machine = new GroupMachine(group.Id, groups.Limits, records);
         var streams = new Dictionary<string, (long Stream, int Number)>(StringComparer.Ordinal);
         foreach (MemberStream stream in group.Streams.Values.Where(s => s.AcceptsMore).OrderBy(s => s.Number))
@@ -307,24 +294,24 @@ internal sealed class GroupMembers(
         machine.ResumeFrom(group.Machine, streams, nowMs, nowMs + LoadAgainMs);
         group.Machine = machine;
         group.WakeAtMs = nowMs + LoadAgainMs;
-        groups.WakeAt(group.WakeAtMs);
+        runtime.WakeAt(group.WakeAtMs);
         return true;
     }
 
     /// <summary>Returns a group's committed and pending records; null if one is unreadable.</summary>
     private List<GroupRecord>? RecordsOf(string group)
     {
-        while (!view.IsCaughtUp)
+        while (!runtime.Store.IsCaughtUp)
         {
-            Offset? before = view.UpTo;
-            if (view.Step(isLeading: true) is not null || view.UpTo == before)
+            Offset? before = runtime.Store.UpTo;
+            if (runtime.Store.Step(isLeading: true) is not null || runtime.Store.UpTo == before)
             {
                 return null;
             }
         }
 
-        IEnumerable<RecordToWrite> written = view.Of(group).Select(r => new RecordToWrite(r.Key, r.Value));
-        IEnumerable<RecordToWrite> pending = writer.Uncommitted.Where(c => c.Group.Id == group).SelectMany(c => c.Records);
+        IEnumerable<RecordToWrite> written = runtime.Store.Of(group).Select(r => new RecordToWrite(r.Key, r.Value));
+        IEnumerable<RecordToWrite> pending = runtime.Writer.Uncommitted.Where(c => c.Entity.Id == group).SelectMany(c => c.Records);
         var records = new List<GroupRecord>();
         foreach (RecordToWrite record in written.Concat(pending).Where(r => GroupRecord.VersionOf(r.Key) >= GroupRecord.KeyVersionMin))
         {
@@ -362,7 +349,7 @@ internal sealed class GroupMembers(
     {
         foreach (CoordinatedGroup group in groups.All.ToArray())
         {
-            if (groups.IsServing && group.Machine.MembersCount > 0)
+            if (runtime.IsServing && group.Machine.MembersCount > 0)
             {
                 Dispatch(group, happened); // an oversized change may unload the groups
             }

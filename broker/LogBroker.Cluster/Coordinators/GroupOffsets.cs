@@ -7,17 +7,18 @@ namespace LogBroker.Cluster;
 /// Stores, fetches, alters and expires committed offsets, and removes groups that have nothing left. Thread-safe: all work runs in the
 /// partition's poll. An offset takes effect when its record is committed.
 /// </summary>
-internal sealed class GroupOffsets(ReplicaEnvironment env, PartitionReplica replica, ServedGroups groups, GroupWriter writer)
+internal sealed class GroupOffsets(
+    LocalNode self, GroupSettings settings, ClusterMetrics metrics, CoordinatorRuntime runtime, ServedGroups groups)
 {
     /// <summary>Stores the offsets that have no error, and fills in per-partition errors. Any thread; responds in the poll.</summary>
     /// <param name="commit">The commit, with validated fields.</param>
     /// <param name="topics">The topic's id per offset.</param>
     /// <param name="errors">Per offset, why it must not be stored, or null.</param>
     /// <param name="response">Called with null, or with an error for the whole commit.</param>
-    public void Commit(OffsetCommit commit, TopicId[] topics, BrokerError?[] errors, Action<BrokerError?> response) => replica.Post(() =>
+    public void Commit(OffsetCommit commit, TopicId[] topics, BrokerError?[] errors, Action<BrokerError?> response) => runtime.Post(() =>
     {
-        BrokerError? error = groups.Refusal(commit.Group)
-            ?? writer.BusyError(commit.Group)
+        BrokerError? error = runtime.Refusal(commit.Group)
+            ?? runtime.Writer.BusyError(commit.Group)
             ?? Validate(commit, topics, errors);
         if (error is not null || errors.All(e => e is not null))
         {
@@ -29,11 +30,11 @@ internal sealed class GroupOffsets(ReplicaEnvironment env, PartitionReplica repl
     });
 
     /// <summary>The same for a Kafka client, by Kafka's rules.</summary>
-    public void Commit(ClassicCommit commit, TopicId[] topics, BrokerError?[] errors, Action<KafkaError> response) => replica.Post(() =>
+    public void Commit(ClassicCommit commit, TopicId[] topics, BrokerError?[] errors, Action<KafkaError> response) => runtime.Post(() =>
     {
-        KafkaError refused = (groups.Refusal(commit.Group) ?? writer.BusyError(commit.Group)) is { } error
+        KafkaError refused = (runtime.Refusal(commit.Group) ?? runtime.Writer.BusyError(commit.Group)) is { } error
             ? CoordinatorErrors.OfCommit(error)
-            : groups.Find(commit.Group) is { } group ? group.ValidateCommit(commit, env.RunningMs)
+            : groups.Find(commit.Group) is { } group ? group.ValidateCommit(commit, self.RunningMs)
             : commit.Generation < 0 ? KafkaError.None
             : KafkaError.GroupIdNotFound;
         if (refused != KafkaError.None || errors.All(e => e is not null))
@@ -48,7 +49,7 @@ internal sealed class GroupOffsets(ReplicaEnvironment env, PartitionReplica repl
     private void Store(
         string id, IReadOnlyList<OffsetToStore> offsets, TopicId[] topics, BrokerError?[] errors, Action<BrokerError?> response)
     {
-        long nowMs = env.WallClockMs;
+        long nowMs = self.WallClockMs;
         var entries = new List<(TopicPartition, CommittedEntry?)>(errors.Length);
         for (int i = 0; i < errors.Length; i++)
         {
@@ -61,7 +62,7 @@ internal sealed class GroupOffsets(ReplicaEnvironment env, PartitionReplica repl
         }
 
         Store(groups.FindOrAdd(id), entries, response);
-        env.Metrics.OffsetCommits.Add(entries.Count);
+        metrics.OffsetCommits.Add(entries.Count);
     }
 
     /// <summary>Fetches committed offsets of the given partitions, or of all. Any thread; responds in the poll.</summary>
@@ -70,12 +71,12 @@ internal sealed class GroupOffsets(ReplicaEnvironment env, PartitionReplica repl
         string member,
         int memberEpoch,
         IReadOnlyList<TopicPartition>? partitions,
-        Action<Result<StoredOffset[]>> response) => replica.Post(() =>
+        Action<Result<StoredOffset[]>> response) => runtime.Post(() =>
     {
         CoordinatedGroup? group = groups.Find(id);
         bool isFree = member.Length == 0 || group is null or { Classic: not null };
         BrokerError? notMember = isFree ? null : group!.Machine.ValidateCommit(member, memberEpoch);
-        if ((groups.Refusal(id) ?? notMember) is { } error)
+        if ((runtime.Refusal(id) ?? notMember) is { } error)
         {
             response(error);
             return;
@@ -96,10 +97,10 @@ internal sealed class GroupOffsets(ReplicaEnvironment env, PartitionReplica repl
     /// <summary>Sets or deletes offsets of an empty group, and responds after the commit. Any thread.</summary>
     public void Alter(
         string id, IReadOnlyList<OffsetTarget> targets, TopicId[] topics, bool validateOnly,
-        Action<Result<OffsetChange[]>> response) => replica.Post(() =>
+        Action<Result<OffsetChange[]>> response) => runtime.Post(() =>
     {
         CoordinatedGroup? group = groups.Find(id);
-        if ((groups.Refusal(id) ?? writer.BusyError(id) ?? group?.RequireEmpty()) is { } error)
+        if ((runtime.Refusal(id) ?? runtime.Writer.BusyError(id) ?? group?.RequireEmpty()) is { } error)
         {
             response(error);
             return;
@@ -112,7 +113,7 @@ internal sealed class GroupOffsets(ReplicaEnvironment env, PartitionReplica repl
             return;
         }
 
-        long nowMs = env.WallClockMs;
+        long nowMs = self.WallClockMs;
         var entries = new List<(TopicPartition, CommittedEntry?)>(targets.Count);
         for (int i = 0; i < targets.Count; i++)
         {
@@ -125,14 +126,14 @@ internal sealed class GroupOffsets(ReplicaEnvironment env, PartitionReplica repl
 
     /// <summary>Deletes an empty group, and responds after the commit. Any thread.</summary>
     public void Delete(string id, bool validateOnly, Action<BrokerError?> response) =>
-        replica.Post(() => DeleteNow(id, validateOnly, response));
+        runtime.Post(() => DeleteNow(id, validateOnly, response));
 
     /// <summary>Deletes offsets of topics that no member subscribes to, and responds after the commit. Any thread.</summary>
     public void Forget(
-        string id, IReadOnlyList<TopicPartition> partitions, Action<(KafkaError, KafkaError[])> response) => replica.Post(() =>
+        string id, IReadOnlyList<TopicPartition> partitions, Action<(KafkaError, KafkaError[])> response) => runtime.Post(() =>
     {
         CoordinatedGroup? group = groups.Find(id);
-        KafkaError refused = groups.Refusal(id) is { } error ? CoordinatorErrors.Of(error)
+        KafkaError refused = runtime.Refusal(id) is { } error ? CoordinatorErrors.Of(error)
             : group is null ? KafkaError.GroupIdNotFound
             : group.Classic is { MembersCount: > 0 } classic && classic.ProtocolType != ConsumerProtocol.Type ? KafkaError.NonEmptyGroup
             : KafkaError.None;
@@ -163,9 +164,9 @@ internal sealed class GroupOffsets(ReplicaEnvironment env, PartitionReplica repl
     });
 
     /// <summary>Deletes expired offsets, and groups that have nothing left. Any thread.</summary>
-    public void Expire() => replica.Post(() =>
+    public void Expire() => runtime.Post(() =>
     {
-        if (groups.IsServing)
+        if (runtime.IsServing)
         {
             Forget(isExpiry: true);
         }
@@ -174,7 +175,7 @@ internal sealed class GroupOffsets(ReplicaEnvironment env, PartitionReplica repl
     private void DeleteNow(string id, bool validateOnly, Action<BrokerError?> response)
     {
         CoordinatedGroup? group = groups.Find(id);
-        BrokerError? error = groups.Refusal(id) ?? (group is null ? GroupErrors.Unknown(id) : group.RequireEmpty());
+        BrokerError? error = runtime.Refusal(id) ?? (group is null ? GroupErrors.Unknown(id) : group.RequireEmpty());
         if (error is not null || validateOnly)
         {
             response(error);
@@ -210,23 +211,23 @@ internal sealed class GroupOffsets(ReplicaEnvironment env, PartitionReplica repl
             .. group.Offsets.Keys.Select(p => new RecordToWrite(OffsetRecord.Key(group.Id, p), null)),
             .. group.Tombstones(),
         ];
-        var change = new GroupChange(group, records)
+        var change = new CoordinatorWrite(group, records)
         {
             Callback = response,
-            DeadlineMs = response is null ? long.MaxValue : env.RunningMs + env.Settings.Groups.CommitMsMax,
+            DeadlineMs = response is null ? long.MaxValue : self.RunningMs + settings.CommitMsMax,
         };
         if (records.Length == 0)
         {
             change.Complete(null);
         }
-        else if (writer.Write(change) is { } error)
+        else if (runtime.Writer.Write(change) is { } error)
         {
             change.Complete(error);
             return;
         }
 
         groups.Remove(group);
-        groups.IsChanged = true;
+        runtime.IsChanged = true;
     }
 
     /// <summary>Returns an error for the whole commit, or null. Partitions that the member does not own get their own errors.</summary>
@@ -266,10 +267,10 @@ internal sealed class GroupOffsets(ReplicaEnvironment env, PartitionReplica repl
             .. entries.Select(e => new RecordToWrite(
                 OffsetRecord.Key(group.Id, e.Partition), e.Entry is null ? null : OffsetRecord.Value(e.Entry))),
         ];
-        var change = new GroupChange(group, records)
+        var change = new CoordinatorWrite(group, records)
         {
             Callback = response,
-            DeadlineMs = response is null ? long.MaxValue : env.RunningMs + env.Settings.Groups.CommitMsMax,
+            DeadlineMs = response is null ? long.MaxValue : self.RunningMs + settings.CommitMsMax,
             Apply = () =>
             {
                 foreach ((TopicPartition partition, CommittedEntry? entry) in entries)
@@ -285,7 +286,7 @@ internal sealed class GroupOffsets(ReplicaEnvironment env, PartitionReplica repl
                 }
             },
         };
-        if (writer.Write(change) is { } error)
+        if (runtime.Writer.Write(change) is { } error)
         {
             change.Complete(error);
             groups.RemoveIfUnused(group);
@@ -301,7 +302,7 @@ internal sealed class GroupOffsets(ReplicaEnvironment env, PartitionReplica repl
         return entry is null || isOther
             ? StoredOffset.None(partition)
             : RecoveredEnd.Correct(
-                new(partition, entry.Offset, entry.LeaderEpoch, entry.Metadata, entry.CommittedAtMs), env.TopicOf(entry.Topic));
+                new(partition, entry.Offset, entry.LeaderEpoch, entry.Metadata, entry.CommittedAtMs), groups.TopicOf(entry.Topic));
     }
 
     /// <summary>
@@ -310,8 +311,8 @@ internal sealed class GroupOffsets(ReplicaEnvironment env, PartitionReplica repl
     /// </summary>
     public void Forget(bool isExpiry)
     {
-        long beforeMs = isExpiry ? env.DeletionClockMs - env.Settings.Groups.OffsetsRetentionMs : long.MinValue;
-        foreach (CoordinatedGroup group in groups.IsServing ? groups.All.ToArray() : [])
+        long beforeMs = isExpiry ? self.DeletionClockMs - settings.OffsetsRetentionMs : long.MinValue;
+        foreach (CoordinatedGroup group in runtime.IsServing ? groups.All.ToArray() : [])
         {
             if (group.Pending.Count > 0)
             {

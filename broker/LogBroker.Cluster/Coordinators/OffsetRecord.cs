@@ -37,24 +37,10 @@ internal static class OffsetRecord
         return key;
     }
 
-    /// <summary>Parses the version and group id that start every group key; null if the key is malformed.</summary>
-    public static (short Version, string Group)? HeadOf(ReadOnlySpan<byte> key)
-    {
-        if (key.Length < 4)
-        {
-            return null;
-        }
-
-        int length = BinaryPrimitives.ReadInt16BigEndian(key[2..]);
-        return length >= 0 && key.Length >= 4 + length
-            ? (BinaryPrimitives.ReadInt16BigEndian(key), Encoding.UTF8.GetString(key.Slice(4, length)))
-            : null;
-    }
-
     /// <summary>The partition that the key of an offset names; null when the bytes are no such key.</summary>
     public static TopicPartition? PartitionOf(ReadOnlySpan<byte> key)
     {
-        if (HeadOf(key) is not { Version: 0 or KeyVersion })
+        if (CoordinatorKeys.HeadOf(key) is not { Version: 0 or KeyVersion })
         {
             return null;
         }

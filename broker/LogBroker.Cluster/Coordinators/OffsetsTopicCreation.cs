@@ -4,7 +4,8 @@ namespace LogBroker.Cluster;
 
 /// <summary>Has the controller create <c>__consumer_offsets</c> on the first coordinator lookup. Stateless and thread-safe.</summary>
 internal sealed class OffsetsTopicCreation(
-    ReplicaEnvironment env, ClusterView cluster, Controller controller, TopicCommands topics, TickWatches watches)
+    LocalNode self, GroupSettings settings, PeerRouter peers, ClusterView cluster, Controller controller, TopicCommands topics,
+    TickWatches watches)
 {
     private const int AttemptsMax = 5;
     private const int AttemptWaitMs = 1_000;
@@ -17,7 +18,7 @@ internal sealed class OffsetsTopicCreation(
         for (int attempt = 0; attempt < AttemptsMax && !IsKnown; attempt++)
         {
             NodeId leader = cluster.Metadata.Replica.View.Leader;
-            if (leader == env.Node || env.IsAlone)
+            if (leader == self.Id || self.IsAlone)
             {
                 if (await Create(cancellation) is { } error)
                 {
@@ -28,7 +29,7 @@ internal sealed class OffsetsTopicCreation(
             {
                 if (leader != NodeId.None)
                 {
-                    env.Peers.Send(leader, new OffsetsTopicAsked());
+                    peers.Send(leader, new OffsetsTopicAsked());
                 }
 
                 await watches.Until(() => IsKnown, AttemptWaitMs).WaitAsync(cancellation);
@@ -42,7 +43,7 @@ internal sealed class OffsetsTopicCreation(
     /// <summary>Creates the topic if it is missing. Returns null on success; fails on a node that is not the controller.</summary>
     public async Task<BrokerError?> Create(CancellationToken cancellation)
     {
-        TopicInfo planned = OffsetsTopic.Plan(env.Settings, cluster.NodeCount);
+        TopicInfo planned = OffsetsTopic.Plan(settings, self.Settings.TopicDefaults, cluster.NodeCount);
         Result<bool> created = await controller.Run<bool>(cancellation, async () =>
         {
             if (IsKnown)

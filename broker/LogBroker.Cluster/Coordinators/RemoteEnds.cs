@@ -9,7 +9,7 @@ internal readonly record struct RemotePosition(NodeId Leader, string Group, Grou
 /// Caches, for lag metrics, the end offsets that other nodes report for partitions they lead. A scrape sends new requests, at most once a
 /// second, and shows the results of earlier ones; without scrapes nothing is sent. Thread-safe and non-blocking.
 /// </summary>
-internal sealed class RemoteEnds(ReplicaEnvironment env)
+internal sealed class RemoteEnds(LocalNode self, PeerRouter peers)
 {
     private const int RequestMsMin = 1_000;
 
@@ -29,7 +29,7 @@ internal sealed class RemoteEnds(ReplicaEnvironment env)
         var requests = new List<(NodeId Leader, PartitionEndsAsked Message)>();
         lock (_lock)
         {
-            long nowMs = env.RunningMs;
+            long nowMs = self.RunningMs;
             if (nowMs - _requestedMs < RequestMsMin)
             {
                 return;
@@ -51,7 +51,7 @@ internal sealed class RemoteEnds(ReplicaEnvironment env)
 
         foreach ((NodeId leader, PartitionEndsAsked message) in requests)
         {
-            env.Peers.Send(leader, message);
+            peers.Send(leader, message);
         }
     }
 
@@ -71,7 +71,7 @@ internal sealed class RemoteEnds(ReplicaEnvironment env)
                 if (report.Ends[i].LogStart != Offset.None)
                 {
                     RemotePosition place = round.Places[i];
-                    _reports[(place.Group, place.Place.Partition)] = new Report(place.Place.Next, report.Ends[i], env.RunningMs);
+                    _reports[(place.Group, place.Place.Partition)] = new Report(place.Place.Next, report.Ends[i], self.RunningMs);
                 }
             }
         }
@@ -82,7 +82,7 @@ internal sealed class RemoteEnds(ReplicaEnvironment env)
     {
         lock (_lock)
         {
-            return _reports.TryGetValue((group, partition), out Report report) && env.RunningMs - report.AtMs <= KnownMsMax
+            return _reports.TryGetValue((group, partition), out Report report) && self.RunningMs - report.AtMs <= KnownMsMax
                 ? (report.Next, report.End)
                 : null;
         }

@@ -9,13 +9,8 @@ namespace LogBroker.Cluster;
 /// Invariant: such a replica has lost votes and acknowledged records, so it neither votes nor counts until it is readmitted (R21 to R24).
 /// </summary>
 internal sealed class DiskRenewal(
-    ReplicaEnvironment env,
-    IBrokerThreads threads,
-    DataDirectory directory,
-    ChangeLock changes,
-    ClusterView cluster,
-    PartitionOpener opener,
-    MetadataFollower metadata)
+    LocalNode self, LogEnvironment logs, PeerRouter peers, IBrokerThreads threads, DataDirectory directory, ChangeLock changes,
+    ClusterView cluster, PartitionOpener opener, MetadataFollower metadata)
 {
     /// <summary>Tick thread only.</summary>
     private bool _isRenewing;
@@ -23,12 +18,12 @@ internal sealed class DiskRenewal(
     /// <summary>Checks the peers' responses about the data directory, and advances its generation. Runs on the tick thread.</summary>
     public void Tick()
     {
-        if (env.Peers.Nodes!.IsRemoved)
+        if (peers.Nodes!.IsRemoved)
         {
             return; // it has no peers any more, and must not mistake that for their confirmation
         }
 
-        OwnDisk disk = env.Peers.Disks!.Own;
+        OwnDisk disk = peers.Disks!.Own;
         if (disk.StaleReporter != NodeId.None)
         {
             if (!_isRenewing)
@@ -41,21 +36,21 @@ internal sealed class DiskRenewal(
         }
 
         _isRenewing = false;
-        var witnesses = new ConfirmingPeers(env.Node, env.Peers.Nodes!.Peers.Others, [], NodeId.None);
+        var witnesses = new ConfirmingPeers(self.Id, peers.Nodes!.Peers.Others, [], NodeId.None);
         if (!disk.MayParticipate && cluster.MetadataIfFormed?.Replica is { } log)
         {
             // A log from before a recovery names voters that may never respond, and the next controller may need this node's vote.
-            IReadOnlyList<NodeId> voters = log.Log.Epochs.Last < env.Peers.Nodes!.Roster!.Recovery.Epoch ? [env.Node] : log.Lists.Voters;
-            witnesses = witnesses with { Voters = voters, Controller = env.Peers.Liveness!.LeaderOf(log.Id).Node };
+            IReadOnlyList<NodeId> voters = log.Log.Epochs.Last < peers.Nodes!.Roster!.Recovery.Epoch ? [self.Id] : log.Lists.Voters;
+            witnesses = witnesses with { Voters = voters, Controller = peers.Liveness!.LeaderOf(log.Id).Node };
         }
 
-        switch (disk.Tick(env.Flushes.FlushCount + threads.HardStates.Written, mayStore: !env.Logs.Space.IsFull, witnesses))
+        switch (disk.Tick(threads.Flushes.FlushCount + threads.HardStates.Written, mayStore: !logs.Space.IsFull, witnesses))
         {
             case DiskTickResult.Confirmed:
-                env.Peers.StartParticipating();
+                peers.StartParticipating();
                 break;
             case DiskTickResult.WaitsForAll:
-                BrokerLog.Copied(env.Log);
+                BrokerLog.Copied(self.Log);
                 break;
         }
     }
@@ -66,17 +61,17 @@ internal sealed class DiskRenewal(
     /// </summary>
     private Task Renew() => changes.Run(async () =>
     {
-        OwnDisk disk = env.Peers.Disks!.Own;
-        BrokerLog.StaleDirectory(env.Log, disk.StaleReporter.Value);
-        directory.RenewIdentity(env.Logs.State);
-        env.Disk = directory.Meta.DirectoryId;
+        OwnDisk disk = peers.Disks!.Own;
+        BrokerLog.StaleDirectory(self.Log, disk.StaleReporter.Value);
+        directory.RenewIdentity(logs.State);
+        self.Disk = directory.Meta.DirectoryId;
         foreach (PartitionReplica replica in cluster.Hosted.Replicas.ToArray())
         {
             HostedTopic topic = cluster.Hosted.Find(replica.Topic.Name)!;
             await Reopen(topic, replica, "the data directory is stale: reopening the replica under a new directory id", damage: null);
         }
 
-        disk.Renew(env.Disk);
+        disk.Renew(self.Disk);
     });
 
     /// <summary>Reopens a damaged replica under a new directory id and without its vote, to be rebuilt from its peers (R21).</summary>
@@ -94,7 +89,7 @@ internal sealed class DiskRenewal(
     /// <summary>Closes a replica and opens it again under a new identity.</summary>
     private async Task Reopen(HostedTopic topic, PartitionReplica closed, string why, LogDamage? damage)
     {
-        env.Peers.Remove(closed);
+        peers.Remove(closed);
         await threads.Until(closed.Retire(why));
         HostedPartition opened = opener.Open(topic.Info, closed.Index, out _, damage);
         if (opened.Replica is { } replica)

@@ -8,7 +8,7 @@ namespace LogBroker.Cluster;
 /// Watches this node's disk, its partition loops and its contact with the controller. Reports to peers by heartbeats, and to listeners and
 /// probes by <see cref="ClusterView.Health"/>. Owned by the tick thread, which never waits for an fsync.
 /// </summary>
-internal sealed class HealthMonitor(ReplicaEnvironment env, IBrokerThreads threads, ClusterView cluster)
+internal sealed class HealthMonitor(LocalNode self, LogEnvironment logs, PeerRouter peers, IBrokerThreads threads, ClusterView cluster)
 {
     private const int CheckTicks = 5;
     private const int RestartMs = 30_000;
@@ -23,7 +23,7 @@ internal sealed class HealthMonitor(ReplicaEnvironment env, IBrokerThreads threa
     private readonly StallTimer _loops = new(threads.Loops);
     private readonly StallTimer _syncs = new([threads.Flushes, threads.HardStates]);
     private readonly ConditionTracker _tracker = new();
-    private readonly LeaderEvacuation _evacuation = new(env, cluster);
+    private readonly LeaderEvacuation _evacuation = new(self, peers, cluster);
     private Dictionary<NodeId, long> _unreachableLeadersMs = [];
     private long _withoutControllerMs;
     private long _sickMs;
@@ -41,7 +41,7 @@ internal sealed class HealthMonitor(ReplicaEnvironment env, IBrokerThreads threa
     {
         long loopMs = _loops.Tick(elapsedMs);
         long syncMs = _syncs.Tick(elapsedMs);
-        bool isFull = env.Logs.Space.IsFull;
+        bool isFull = logs.Space.IsFull;
         bool wasSick = _tracker.Condition == NodeCondition.Sick;
         _tracker.Tick(elapsedMs, Math.Max(loopMs, syncMs), isFull, LacksSpaceToTakeOver());
         bool isSick = _tracker.Condition == NodeCondition.Sick;
@@ -50,18 +50,18 @@ internal sealed class HealthMonitor(ReplicaEnvironment env, IBrokerThreads threa
             : $"a partition loop has been stuck for {loopMs / 1000} s";
         if (isSick && !wasSick)
         {
-            BrokerLog.Sick(env.Log, stall ?? "the disk is full");
+            BrokerLog.Sick(self.Log, stall ?? "the disk is full");
         }
         else if (wasSick && !isSick)
         {
-            BrokerLog.WritesAgain(env.Log);
+            BrokerLog.WritesAgain(self.Log);
         }
 
         // A loop that waits for free space resumes by itself, and a restart would wait as well.
         BrokerHealth health = stall is null && loopMs < RestartMs
             ? BrokerHealth.Good
             : new BrokerHealth { Stall = stall, NeedsRestart = loopMs >= RestartMs && !isFull };
-        if (env.Peers.Liveness is { } liveness)
+        if (peers.Liveness is { } liveness)
         {
             liveness.Condition = _tracker.Condition;
             _sickMs = isSick ? _sickMs + elapsedMs : 0;
@@ -91,15 +91,15 @@ internal sealed class HealthMonitor(ReplicaEnvironment env, IBrokerThreads threa
         string why = isReplaced ? health.Stall! : "it cannot reach a controller";
         return health with
         {
-            Outdated = new BrokerError(ErrorCode.NotLeader, $"the metadata of node {env.Node} may be out of date: {why}; try another node"),
-            ShouldBeAvoided = isReplaced || 2 * env.Peers.CountReachable(members) < members.Length,
+            Outdated = new BrokerError(ErrorCode.NotLeader, $"the metadata of node {self.Id} may be out of date: {why}; try another node"),
+            ShouldBeAvoided = isReplaced || 2 * peers.CountReachable(members) < members.Length,
         };
     }
 
     /// <summary>When a reachable majority does not replace an unreachable leader, only the link from this node to it is broken.</summary>
     private void FindUnreachableLeaders(int elapsedMs)
     {
-        if (_unreachableLeadersMs.Count == 0 && env.Peers.Liveness!.ReachablePeers.Count + 1 >= cluster.Members.Count)
+        if (_unreachableLeadersMs.Count == 0 && peers.Liveness!.ReachablePeers.Count + 1 >= cluster.Members.Count)
         {
             return;
         }
@@ -114,25 +114,25 @@ internal sealed class HealthMonitor(ReplicaEnvironment env, IBrokerThreads threa
 
     private NodeId UnreachableLeaderOf(TopicInfo topic, HostedPartition partition)
     {
-        NodeId leader = partition.Replica?.View.Leader ?? env.Peers.Liveness!.LeaderOf(new PartitionId(topic.Id, partition.Index)).Node;
-        if (leader == NodeId.None || env.Peers.IsReachable(leader))
+        NodeId leader = partition.Replica?.View.Leader ?? peers.Liveness!.LeaderOf(new PartitionId(topic.Id, partition.Index)).Node;
+        if (leader == NodeId.None || peers.IsReachable(leader))
         {
             return NodeId.None;
         }
 
         IReadOnlyList<NodeId> voters = topic.ReplicasOf(partition.Index, leader);
-        return env.Peers.CountReachable(voters) >= Quorum.Majority(voters.Count) ? leader : NodeId.None;
+        return peers.CountReachable(voters) >= Quorum.Majority(voters.Count) ? leader : NodeId.None;
     }
 
     /// <summary>Disks often fill up together, and a follower of a full leader has no write from which it would learn that.</summary>
     private bool LacksSpaceToTakeOver()
     {
-        if (env.Peers.Liveness is not { HasSickPeer: true })
+        if (peers.Liveness is not { HasSickPeer: true })
         {
             return false;
         }
 
-        DiskSpace space = env.Logs.Space.Space;
-        return space.FreeBytes - env.Logs.Space.HeadroomBytes(space.TotalBytes) < TakeOverBytesMin;
+        DiskSpace space = logs.Space.Space;
+        return space.FreeBytes - logs.Space.HeadroomBytes(space.TotalBytes) < TakeOverBytesMin;
     }
 }

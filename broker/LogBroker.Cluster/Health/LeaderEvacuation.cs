@@ -8,14 +8,14 @@ namespace LogBroker.Cluster;
 /// resign, so a stalled node also stops naming these partitions in its heartbeats, and their followers elect another leader (R28).
 /// Owned by the tick thread.
 /// </summary>
-internal sealed class LeaderEvacuation(ReplicaEnvironment env, ClusterView cluster)
+internal sealed class LeaderEvacuation(LocalNode self, PeerRouter peers, ClusterView cluster)
 {
     private const int TransferWaitMs = 1_000;
 
     private readonly Dictionary<PartitionReplica, Task> _transfers = [];
     private bool _wasSick;
 
-    private NodeLiveness Liveness => env.Peers.Liveness!;
+    private NodeLiveness Liveness => peers.Liveness!;
 
     public void Check(bool isSick, bool isStalled)
     {
@@ -25,12 +25,12 @@ internal sealed class LeaderEvacuation(ReplicaEnvironment env, ClusterView clust
         }
 
         _wasSick = isSick;
-        foreach (PartitionReplica replica in env.Peers.All())
+        foreach (PartitionReplica replica in peers.All())
         {
             ReplicaView view = replica.View;
 
             // A replica that was elected, and has no space for its epoch marker, shows no leader.
-            bool resigns = isSick && (view.Leader == env.Node || view.Leader == NodeId.None) && CanBeReplaced(replica);
+            bool resigns = isSick && (view.Leader == self.Id || view.Leader == NodeId.None) && CanBeReplaced(replica);
             if (resigns && _transfers.GetValueOrDefault(replica) is not { IsCompleted: false })
             {
                 Transfer(replica, must: isStalled || !view.Serves);
@@ -40,7 +40,7 @@ internal sealed class LeaderEvacuation(ReplicaEnvironment env, ClusterView clust
             if (corrected != replica.CorrectedView)
             {
                 replica.CorrectedView = corrected;
-                env.Peers.OnLeaderStateChanged();
+                peers.OnLeaderStateChanged();
                 replica.Reads.Waiters.WakeAll();
             }
         }
@@ -55,7 +55,7 @@ internal sealed class LeaderEvacuation(ReplicaEnvironment env, ClusterView clust
     public bool HasHealthyMajority(IReadOnlyList<NodeId> nodes) => nodes.Count(IsHealthyPeer) >= Quorum.Majority(nodes.Count);
 
     private bool IsHealthyPeer(NodeId node) =>
-        node != env.Node && Liveness.IsReachable(node) && !Liveness.IsLeaving(node) && Liveness.ConditionOf(node) < NodeCondition.Slow;
+        node != self.Id && Liveness.IsReachable(node) && !Liveness.IsLeaving(node) && Liveness.ConditionOf(node) < NodeCondition.Slow;
 
     private bool CanBeReplaced(PartitionReplica replica)
     {
@@ -84,7 +84,7 @@ internal sealed class LeaderEvacuation(ReplicaEnvironment env, ClusterView clust
         LedBy led = Liveness.LeaderOf(replica.Id);
         return led.Epoch > view.Epoch || (led.Node != NodeId.None && led.Epoch == view.Epoch && view.Leader == NodeId.None)
             ? new ReplicaView(led.Node, led.Epoch, false, $"node {led.Node} leads it")
-            : resigns ? new ReplicaView(NodeId.None, view.Epoch, false, $"node {env.Node} cannot write, and another leader is elected")
+            : resigns ? new ReplicaView(NodeId.None, view.Epoch, false, $"node {self.Id} cannot write, and another leader is elected")
             : null;
     }
 }

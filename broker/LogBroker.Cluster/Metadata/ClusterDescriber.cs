@@ -4,9 +4,9 @@ using LogBroker.Storage;
 namespace LogBroker.Cluster;
 
 /// <summary>Describes the current state of the cluster and this node for operators. Owns nothing. Thread-safe.</summary>
-internal sealed class ClusterDescriber(ReplicaEnvironment env, DataDirectory directory, ClusterView cluster)
+internal sealed class ClusterDescriber(LocalNode self, LogEnvironment logs, PeerRouter peers, DataDirectory directory, ClusterView cluster)
 {
-    public TopicLocator Locator { get; } = new(env, cluster);
+    public TopicLocator Locator { get; } = new(self, peers, cluster);
 
     /// <summary>See <see cref="IBroker.Status"/>.</summary>
     public BrokerStatus Status
@@ -14,7 +14,7 @@ internal sealed class ClusterDescriber(ReplicaEnvironment env, DataDirectory dir
         get
         {
             HostedTopics hosted = cluster.Hosted;
-            DiskSpace space = env.Logs.Space.Space;
+            DiskSpace space = logs.Space.Space;
             int partitions = 0;
             int leaderless = 0;
             int quarantined = 0;
@@ -38,7 +38,7 @@ internal sealed class ClusterDescriber(ReplicaEnvironment env, DataDirectory dir
                 bytes,
                 space.FreeBytes,
                 space.TotalBytes,
-                env.Logs.Space.IsFull)
+                logs.Space.IsFull)
             {
                 PartitionsUnderReplicated = underReplicated,
             };
@@ -46,25 +46,25 @@ internal sealed class ClusterDescriber(ReplicaEnvironment env, DataDirectory dir
     }
 
     /// <summary>See <see cref="IBroker.Nodes"/>.</summary>
-    public IReadOnlyList<BrokerNode> ReachableNodes => NodesWhere(n => env.Peers.IsReachable(n) || cluster.UnreachableLeaders.Contains(n));
+    public IReadOnlyList<BrokerNode> ReachableNodes => NodesWhere(n => peers.IsReachable(n) || cluster.UnreachableLeaders.Contains(n));
 
     /// <summary>See <see cref="IBroker.AllNodes"/>.</summary>
     public IReadOnlyList<BrokerNode> AllNodes => NodesWhere(static _ => true);
 
-    private BrokerNode[] NodesWhere(Func<NodeId, bool> isListed) => env.Settings.Cluster is not { } settings
-        ? [new BrokerNode(env.Node, env.Settings.KafkaAddress(), "", env.Settings.Listeners())]
+    private BrokerNode[] NodesWhere(Func<NodeId, bool> isListed) => self.Settings.Cluster is not { } settings
+        ? [new BrokerNode(self.Id, self.Settings.KafkaAddress(), "", self.Settings.Listeners())]
         :
         [
-            .. Members(settings).Where(n => isListed(n.Node)).Select(n => n.Node == env.Node
-                ? new BrokerNode(n.Node, env.Settings.KafkaAddress(), settings.Rack, env.Settings.Listeners())
+            .. Members(settings).Where(n => isListed(n.Node)).Select(n => n.Node == self.Id
+                ? new BrokerNode(n.Node, self.Settings.KafkaAddress(), settings.Rack, self.Settings.Listeners())
                 : Registered(n.Node)),
         ];
 
     /// <summary>Takes the members from the metadata once it lists this node; until then from peers or the configuration.</summary>
     private IEnumerable<ClusterNode> Members(ClusterSettings settings)
     {
-        IReadOnlyList<ClusterNode> known = cluster.MemberList.Has(env.Node) ? cluster.Members
-            : env.Peers.Nodes?.Roster?.Members ?? (settings.Nodes.Count > 0 ? settings.Nodes : [new ClusterNode(env.Node, "")]);
+        IReadOnlyList<ClusterNode> known = cluster.MemberList.Has(self.Id) ? cluster.Members
+            : peers.Nodes?.Roster?.Members ?? (settings.Nodes.Count > 0 ? settings.Nodes : [new ClusterNode(self.Id, "")]);
         return known.OrderBy(n => n.Node.Value);
     }
 
@@ -85,7 +85,7 @@ internal sealed class ClusterDescriber(ReplicaEnvironment env, DataDirectory dir
         NodeDescription[] nodes = DescribeNodes();
         return new ClusterDescription(
             metadata is null ? null : directory.Meta.ClusterId,
-            env.Node,
+            self.Id,
             metadata?.Replica.AdvertisedView.Leader ?? NodeId.None,
             nodes,
             partitions)
@@ -96,20 +96,20 @@ internal sealed class ClusterDescriber(ReplicaEnvironment env, DataDirectory dir
 
     private NodeDescription[] DescribeNodes()
     {
-        if (env.Settings.Cluster is not { } settings)
+        if (self.Settings.Cluster is not { } settings)
         {
-            return [new NodeDescription(env.Node, null, "", IsHeard: true, SilentMs: 0, IsDraining: false)];
+            return [new NodeDescription(self.Id, null, "", IsHeard: true, SilentMs: 0, IsDraining: false)];
         }
 
-        NodeLiveness liveness = env.Peers.Liveness!;
+        NodeLiveness liveness = peers.Liveness!;
         return
         [
             .. Members(settings).Select(n => new NodeDescription(
                 n.Node,
                 cluster.Nodes.FirstOrDefault(r => r.Node == n.Node),
-                env.Peers.Nodes!.Peers.MovedTo(n.Node)
-                    ?? (env.Peers.Nodes.AddressOf(n.Node) is { Length: > 0 } dialed ? dialed : n.PeerAddress),
-                env.Peers.IsReachable(n.Node),
+                peers.Nodes!.Peers.MovedTo(n.Node)
+                    ?? (peers.Nodes.AddressOf(n.Node) is { Length: > 0 } dialed ? dialed : n.PeerAddress),
+                peers.IsReachable(n.Node),
                 liveness.SilentMs(n.Node),
                 cluster.IsDraining(n.Node))
             {
@@ -126,8 +126,8 @@ internal sealed class ClusterDescriber(ReplicaEnvironment env, DataDirectory dir
             described.Leader,
             described.LeaderEpoch,
             topic.Info.ReplicasOf(partition.Index, described.Leader),
-            env.IsAlone && described.Leader == env.Node
-                ? [new ReplicaProgress(env.Node, true, 0, 0, true)]
+            self.IsAlone && described.Leader == self.Id
+                ? [new ReplicaProgress(self.Id, true, 0, 0, true)]
                 : partition.Replica?.Progress ?? [],
             described.State,
             described.Detail);

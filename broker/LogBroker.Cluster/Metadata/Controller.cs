@@ -6,7 +6,7 @@ namespace LogBroker.Cluster;
 /// Changes the cluster metadata on the leader of the metadata log; other nodes redirect to that leader. Owns nothing.
 /// A change is validated and committed under <see cref="ChangeLock"/>, so nothing can change between the check and the commit.
 /// </summary>
-internal sealed class Controller(ReplicaEnvironment env, ChangeLock changes, ClusterView cluster, TopicHosting hosting)
+internal sealed class Controller(LocalNode self, ChangeLock changes, ClusterView cluster, TopicHosting hosting)
 {
     /// <summary>Runs a change under the lock. The change reads the metadata and commits the resulting records.</summary>
     public Task<Result<T>> Run<T>(CancellationToken cancellation, Func<Task<Result<T>>> change) =>
@@ -24,7 +24,7 @@ internal sealed class Controller(ReplicaEnvironment env, ChangeLock changes, Clu
     });
 
     /// <summary>Commits records atomically and applies them. Call within <see cref="Run{T}"/>.</summary>
-    public Task<BrokerError?> Commit(params IReadOnlyList<MetadataRecord> records) => cluster.Metadata.Change(records, env.WallClockMs);
+    public Task<BrokerError?> Commit(params IReadOnlyList<MetadataRecord> records) => cluster.Metadata.Change(records, self.WallClockMs);
 
     /// <summary>Commits records, then updates the hosted replicas before it returns.</summary>
     public async Task<BrokerError?> CommitAndHost(params IReadOnlyList<MetadataRecord> records)

@@ -18,8 +18,8 @@ internal sealed record HostedPartition(int Index, PartitionReplica? Replica, Log
     public bool IsMissing => Replica is null && Damage is null && Elsewhere is null;
 
     /// <summary>A partition that this node holds no replica of.</summary>
-    public static HostedPartition Remote(PartitionId id, ReplicaEnvironment env) =>
-        new(id.Index, null, null, "") { Elsewhere = new RemotePartition(id, env) };
+    public static HostedPartition Remote(PartitionId id, PeerRouter peers, Func<NodeId, string?> clientAddressOf) =>
+        new(id.Index, null, null, "") { Elsewhere = new RemotePartition(id, peers, clientAddressOf) };
 
     public PartitionState State => Damage is not null || Replica?.Log.Damage is not null
         ? PartitionState.Quarantined

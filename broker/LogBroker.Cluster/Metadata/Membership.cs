@@ -11,27 +11,22 @@ namespace LogBroker.Cluster;
 /// other than its founders never helps to bootstrap a second one.
 /// </summary>
 internal sealed class Membership(
-    ReplicaEnvironment env,
-    IBrokerThreads threads,
-    DataDirectory directory,
-    ChangeLock changes,
-    ClusterView cluster,
-    Controller controller,
-    MetadataFollower metadata)
+    LocalNode self, LogEnvironment logs, PeerRouter peers, IBrokerThreads threads, DataDirectory directory, ChangeLock changes,
+    ClusterView cluster, Controller controller, MetadataFollower metadata)
 {
     private const int QueryTicks = 10;
     private const int RegisterTicks = 10;
     private const int ResponseTicksMax = 40;
 
     private readonly Dictionary<NodeId, (DirectoryId Directory, long Tick)> _emptyPeers = [];
-    private readonly RosterKeeper _keeper = new(env, threads, directory, changes, cluster);
-    private readonly ClusterSearch _search = new(env, cluster);
+    private readonly RosterKeeper _keeper = new(self, logs, peers, threads, directory, changes, cluster);
+    private readonly ClusterSearch _search = new(self, peers, cluster);
     private int _isRegistering;
     private long _ticks;
 
-    private ClusterSettings Settings => env.Settings.Cluster!;
+    private ClusterSettings Settings => self.Settings.Cluster!;
 
-    private KnownNodes Nodes => env.Peers.Nodes!;
+    private KnownNodes Nodes => peers.Nodes!;
 
     private NodeId Lowest => new(Settings.Nodes.Min(n => n.Node.Value));
 
@@ -45,7 +40,7 @@ internal sealed class Membership(
     {
         if (cluster.MetadataIfFormed is null)
         {
-            env.Peers.Send(peer.Node, new FormingAsked());
+            peers.Send(peer.Node, new FormingAsked());
         }
     }
 
@@ -56,22 +51,22 @@ internal sealed class Membership(
         switch (message)
         {
             case FormingAsked when Nodes.Roster is { IsChangeable: true } roster:
-                env.Peers.Send(from.Node, new RosterTold(roster));
+                peers.Send(from.Node, new RosterTold(roster));
                 break;
             case FormingAsked when meta.IsFormed:
-                env.Peers.Send(from.Node, new ClusterOffered(meta.ClusterId, meta.FormedWith));
+                peers.Send(from.Node, new ClusterOffered(meta.ClusterId, meta.FormedWith));
                 break;
             case FormingAsked when MayForm:
-                env.Peers.Send(from.Node, new FormingAnswered(IsEmpty: true, null));
+                peers.Send(from.Node, new FormingAnswered(IsEmpty: true, null));
                 break;
-            case FormingAnswered { IsEmpty: true } when MayForm && Lowest == env.Node:
+            case FormingAnswered { IsEmpty: true } when MayForm && Lowest == self.Id:
                 threads.Start(() => OnPeerEmpty(from));
                 break;
             case ClusterOffered offer when !meta.IsFormed:
                 threads.Start(() => Join(offer));
                 break;
             case ClusterOffered offer when offer.Cluster != meta.ClusterId:
-                BrokerLog.ForeignCluster(env.Log, offer.Cluster.ToString(), from.Node.Value, meta.ClusterId.ToString());
+                BrokerLog.ForeignCluster(self.Log, offer.Cluster.ToString(), from.Node.Value, meta.ClusterId.ToString());
                 break;
             case NodeRegistration registration when registration.Node.Node == from.Node && registration.Node.Directory == from.Directory:
                 threads.Start(() => Register(registration.Node));
@@ -112,16 +107,16 @@ internal sealed class Membership(
 
         foreach (ClusterNode node in Nodes.Peers.Others)
         {
-            env.Peers.Send(node.Node, new FormingAsked());
+            peers.Send(node.Node, new FormingAsked());
         }
 
         if (MayForm && Settings.Nodes.Count == 1)
         {
             threads.Start(() => OnPeerEmpty(null)); // there are no peers to wait for
         }
-        else if (MayForm && isWaitOver && Lowest != env.Node)
+        else if (MayForm && isWaitOver && Lowest != self.Id)
         {
-            env.Peers.Send(Lowest, new FormingAnswered(IsEmpty: true, null)); // its earlier requests got no response
+            peers.Send(Lowest, new FormingAnswered(IsEmpty: true, null)); // its earlier requests got no response
         }
     }
 
@@ -130,31 +125,31 @@ internal sealed class Membership(
     {
         ClusterSettings settings = Settings;
         string clients = settings.ClientAddress();
-        string peers = Nodes.Peers.OwnAddress;
-        if (clients.Length == 0 || peers.Length == 0 || controllerNode == NodeId.None)
+        string peerAddress = Nodes.Peers.OwnAddress;
+        if (clients.Length == 0 || peerAddress.Length == 0 || controllerNode == NodeId.None)
         {
             return;
         }
 
         var record = new NodeRecord(
-            env.Node,
-            env.Directory,
+            self.Id,
+            self.Directory,
             clients,
-            peers,
+            peerAddress,
             settings.Rack,
-            NodeRecord.Describe(settings.Version, env.Settings.KafkaAddress(), settings.Reads) + env.Settings.Listeners().Words);
-        if (cluster.Nodes.FirstOrDefault(n => n.Node == env.Node) == record)
+            NodeRecord.Describe(settings.Version, self.Settings.KafkaAddress(), settings.Reads) + self.Settings.Listeners().Words);
+        if (cluster.Nodes.FirstOrDefault(n => n.Node == self.Id) == record)
         {
             return;
         }
 
-        if (controllerNode == env.Node)
+        if (controllerNode == self.Id)
         {
             threads.Start(() => Register(record));
         }
         else
         {
-            env.Peers.Send(controllerNode, new NodeRegistration(record));
+            peers.Send(controllerNode, new NodeRegistration(record));
         }
     }
 
@@ -203,7 +198,7 @@ internal sealed class Membership(
             _emptyPeers[peer.Node] = (peer.Directory, _ticks);
         }
 
-        bool isComplete = settings.Nodes.All(n => n.Node == env.Node
+        bool isComplete = settings.Nodes.All(n => n.Node == self.Id
             || (_emptyPeers.TryGetValue(n.Node, out (DirectoryId, long Tick) empty) && _ticks - empty.Tick <= ResponseTicksMax));
         if (!isComplete)
         {
@@ -213,19 +208,19 @@ internal sealed class Membership(
         FormedVoter[] voters =
         [
             .. settings.Nodes.OrderBy(n => n.Node.Value)
-                .Select(n => new FormedVoter(n.Node, n.Node == env.Node ? env.Directory : _emptyPeers[n.Node].Directory)),
+                .Select(n => new FormedVoter(n.Node, n.Node == self.Id ? self.Directory : _emptyPeers[n.Node].Directory)),
         ];
-        var offer = new ClusterOffered(new ClusterId(env.Settings.DirectoryOptions.NewId()), voters);
+        var offer = new ClusterOffered(new ClusterId(self.Settings.NewId()), voters);
         if (!Nodes.TryBegin(KnownNodes.OfBootstrap(offer.Cluster, voters)))
         {
             return;
         }
 
         await PersistMembership();
-        BrokerLog.Formed(env.Log, offer.Cluster.ToString(), string.Join(", ", voters.Select(v => v.Node)));
-        foreach (FormedVoter voter in voters.Where(v => v.Node != env.Node))
+        BrokerLog.Formed(self.Log, offer.Cluster.ToString(), string.Join(", ", voters.Select(v => v.Node)));
+        foreach (FormedVoter voter in voters.Where(v => v.Node != self.Id))
         {
-            env.Peers.Send(voter.Node, offer);
+            peers.Send(voter.Node, offer);
         }
     });
 
@@ -242,7 +237,7 @@ internal sealed class Membership(
         if (!isOurs)
         {
             BrokerLog.OtherNodes(
-                env.Log, offer.Cluster.ToString(), string.Join(", ", offer.FormedWith.Select(v => v.Node)), string.Join(", ", configured));
+                self.Log, offer.Cluster.ToString(), string.Join(", ", offer.FormedWith.Select(v => v.Node)), string.Join(", ", configured));
             return;
         }
 
@@ -263,10 +258,10 @@ internal sealed class Membership(
 
     private void LogJoined(Roster roster)
     {
-        BrokerLog.Joined(env.Log, roster.Cluster.ToString(), string.Join(", ", roster.Members.Select(m => m.Node)));
-        if (roster.FormedWith.Any(v => v.Node == env.Node && v.Directory != env.Disk))
+        BrokerLog.Joined(self.Log, roster.Cluster.ToString(), string.Join(", ", roster.Members.Select(m => m.Node)));
+        if (roster.FormedWith.Any(v => v.Node == self.Id && v.Directory != self.Disk))
         {
-            BrokerLog.JoinedWiped(env.Log, roster.Cluster.ToString());
+            BrokerLog.JoinedWiped(self.Log, roster.Cluster.ToString());
         }
     }
 
@@ -286,14 +281,14 @@ internal sealed class Membership(
         }
         catch (DiskException e)
         {
-            env.Logs.Fatal.Fail("joining the cluster", e);
+            logs.Fatal.Fail("joining the cluster", e);
             throw;
         }
 
-        env.Peers.Joined(roster.Cluster);
+        peers.Joined(roster.Cluster);
         if (await metadata.Begin(null, CancellationToken.None) is { } error)
         {
-            BrokerLog.MetadataUnreadable(env.Log, error.Message);
+            BrokerLog.MetadataUnreadable(self.Log, error.Message);
         }
 
         return roster;

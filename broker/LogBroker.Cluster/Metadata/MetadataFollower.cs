@@ -5,16 +5,11 @@ namespace LogBroker.Cluster;
 
 /// <summary>
 /// Opens this node's replica of the metadata log and applies committed records, on voters and learners alike (R43). Runs under
-/// <see cref="ChangeLock"/> or during startup; only the high watermark callback runs on the log's loop.
+/// <see cref="ChangeLock"/> or during startup; only <see cref="OnCommitted"/> runs on the log's loop.
 /// </summary>
 internal sealed class MetadataFollower(
-    ReplicaEnvironment env,
-    IBrokerThreads threads,
-    DataDirectory directory,
-    ChangeLock changes,
-    ClusterView cluster,
-    PartitionOpener opener,
-    TopicHosting hosting)
+    LocalNode self, LogEnvironment logs, IBrokerThreads threads, DataDirectory directory, ChangeLock changes,
+    ClusterView cluster, PartitionOpener opener, TopicHosting hosting) : IReplicaHook
 {
     private int _applyDue;
 
@@ -22,7 +17,7 @@ internal sealed class MetadataFollower(
     public async Task<BrokerError?> Begin(IProgress<RecoveryProgress>? progress, CancellationToken cancellation)
     {
         TopicInfo topic = MetadataLog.TopicWith(
-            env.Settings.MetadataSegmentBytes, env.IsAlone ? [new FormedVoter(env.Node, env.Directory)] : directory.Meta.FormedWith);
+            self.Settings.MetadataSegmentBytes, self.IsAlone ? [new FormedVoter(self.Id, self.Directory)] : directory.Meta.FormedWith);
         HostedPartition partition = opener.Open(topic, 0, out _);
         if (partition.Replica is not { } replica)
         {
@@ -31,12 +26,12 @@ internal sealed class MetadataFollower(
                 : partition.Refusal(new TopicPartition(MetadataLog.TopicName, 0));
         }
 
-        var metadata = new MetadataLog(replica, threads, env.Settings);
+        var metadata = new MetadataLog(replica, threads, self.Settings);
         await opener.Lead([replica]);
-        if (env.IsAlone && !replica.View.Serves)
+        if (self.IsAlone && !replica.View.Serves)
         {
             return new BrokerError(
-                env.Logs.Space.IsFull ? ErrorCode.DiskFull : ErrorCode.Internal,
+                logs.Space.IsFull ? ErrorCode.DiskFull : ErrorCode.Internal,
                 $"{MetadataLog.TopicName} is not available: {replica.View.Detail}");
         }
 
@@ -49,7 +44,7 @@ internal sealed class MetadataFollower(
         cluster.Hosted = new HostedTopics([new HostedTopic(topic, [partition])]);
         hosting.RemoveLeftovers();
         await hosting.Begin(progress, cancellation);
-        if (!env.IsAlone)
+        if (!self.IsAlone)
         {
             Follow(replica);
         }
@@ -66,13 +61,13 @@ internal sealed class MetadataFollower(
 
     private void Follow(PartitionReplica replica)
     {
-        replica.Table.RequestWatermark(); // the node is ready once a leader has confirmed its high watermark
-        replica.HighWatermarkMoved = Moved;
-        Moved();
+        replica.Consistency.RequestWatermark(); // the node is ready once a leader has confirmed its high watermark
+        replica.Hooks.Add(this);
+        OnCommitted();
     }
 
-    /// <summary>Called when the metadata log's high watermark advances. Runs on its loop, so it must not block.</summary>
-    private void Moved()
+    /// <inheritdoc/>
+    public void OnCommitted()
     {
         if (Interlocked.Exchange(ref _applyDue, 1) == 0)
         {
@@ -85,7 +80,7 @@ internal sealed class MetadataFollower(
         Volatile.Write(ref _applyDue, 0);
         if (cluster.Metadata.CatchUp() is { } error)
         {
-            BrokerLog.MetadataUnreadable(env.Log, error.Message);
+            BrokerLog.MetadataUnreadable(self.Log, error.Message);
             return;
         }
 

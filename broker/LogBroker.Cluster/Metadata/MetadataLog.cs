@@ -10,7 +10,7 @@ namespace LogBroker.Cluster;
 /// record prevents startup.
 /// Ownership: one caller at a time, under <see cref="ChangeLock"/>.
 /// </summary>
-internal sealed class MetadataLog(PartitionReplica replica, IBrokerThreads threads, BrokerSettings settings)
+internal sealed class MetadataLog(PartitionReplica replica, IBrokerThreads threads, NodeSettings settings)
 {
     /// <summary>Timeout for a majority to commit a change. A single-node cluster waits only for its disk.</summary>
     private const int CommitMsMax = 10_000;

@@ -6,65 +6,26 @@ namespace LogBroker.Cluster;
 /// <summary>Applies metadata records to a <see cref="MetadataState"/>. Returns an error if one is unreadable.</summary>
 internal static class MetadataReplay
 {
-    private const int ReadBytesMax = 1024 * 1024;
-
     /// <summary>Applies a log's records up to a limit, advancing <paramref name="from"/>.</summary>
     public static BrokerError? Apply(
-        MetadataState state, PartitionLog log, ref Offset from, Offset limit, IReadOnlyList<ClusterFeature> features)
-    {
-        while (from < limit)
-        {
-            Result<LogSlice> read = log.Read(from, limit, ReadBytesMax);
-            if (!read.IsOk)
-            {
-                return read.Error;
-            }
-
-            using LogSlice slice = read.Value;
-            var bytes = new byte[slice.Length];
-            slice.CopyTo(0, bytes);
-            if (Apply(state, bytes, from, features) is { } error)
-            {
-                return error;
-            }
-
-            from = slice.NextOffset;
-        }
-
-        return null;
-    }
+        MetadataState state, PartitionLog log, ref Offset from, Offset limit, IReadOnlyList<ClusterFeature> features) =>
+        LogReplayer.Run(log, ref from, limit, (batches, first, _) => Apply(state, batches, first, features));
 
     /// <summary>Applies the records in these batches, starting at an offset.</summary>
     public static BrokerError? Apply(MetadataState state, ReadOnlyMemory<byte> batches, Offset from, IReadOnlyList<ClusterFeature> features)
     {
-        while (!batches.IsEmpty)
+        return LogReplayer.EachRecord(batches, from, record => record.Value is { } value ? ApplyOne(record, value.Span) : null);
+
+        BrokerError? ApplyOne(in LogRecord record, ReadOnlySpan<byte> value)
         {
-            BrokerError? error = RecordReader.TryOpen(batches, Limits.BatchBytesMax, out RecordReader reader);
-            while (error is null && reader.MoveNext())
+            Result<MetadataRecord> read = MetadataRecord.Read(value, features);
+            if (!read.IsOk)
             {
-                if (reader.Current.Offset < from || reader.Current.Value is not { } value)
-                {
-                    continue;
-                }
-
-                Result<MetadataRecord> record = MetadataRecord.Read(value.Span, features);
-                if (!record.IsOk)
-                {
-                    string place = $"{MetadataLog.TopicName} offset {reader.Current.Offset}";
-                    return record.Error with { Message = $"{place}: {record.Error.Message}" };
-                }
-
-                state.Apply(record.Value, reader.Current.Offset.Value, reader.Current.TimestampMs);
+                return read.Error with { Message = $"{MetadataLog.TopicName} offset {record.Offset}: {read.Error.Message}" };
             }
 
-            if ((error ?? reader.Error) is { } damage)
-            {
-                return damage;
-            }
-
-            batches = batches[reader.TotalBytes..];
+            state.Apply(read.Value, record.Offset.Value, record.TimestampMs);
+            return null;
         }
-
-        return null;
     }
 }

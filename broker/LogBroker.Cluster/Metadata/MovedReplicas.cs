@@ -8,9 +8,11 @@ namespace LogBroker.Cluster;
 /// <see cref="ChangeLock"/>. Invariant: a replica is closed, then durably gives up its vote, and only then are its files deleted.
 /// After a crash, what remains is opened at startup like any replica and deleted again.
 /// </summary>
-internal sealed class MovedReplicas(ReplicaEnvironment env, IBrokerThreads threads, DataDirectory directory, ClusterView cluster)
+internal sealed class MovedReplicas(
+    LocalNode self, LogEnvironment logs, PeerRouter peers, IBrokerThreads threads, DataDirectory directory, ClusterView cluster,
+    List<IReplicaPlugin> plugins)
 {
-    private readonly ReplicaIdentities _identities = new(env, directory);
+    private readonly ReplicaIdentities _identities = new(self, logs, directory);
     private HashSet<PartitionId> _left = [];
     private volatile bool _hasWorkLeft;
 
@@ -38,8 +40,8 @@ internal sealed class MovedReplicas(ReplicaEnvironment env, IBrokerThreads threa
             if (partition.Topic.Assignments.ContainsKey(partition.Index) && cluster.Hosted.Find(partition) is { Elsewhere: null } hosted)
             {
                 long madeFor = _identities.Of(partition).MadeFor;
-                long wantedFor = HostingRule.WantedFor(partition, env.Node);
-                if (HostingRule.Deletes(partition, env.Node, madeFor, hosted.Replica?.Lists))
+                long wantedFor = HostingRule.WantedFor(partition, self.Id);
+                if (HostingRule.Deletes(partition, self.Id, madeFor, hosted.Replica?.Lists))
                 {
                     gone.Add(partition);
                 }
@@ -63,15 +65,15 @@ internal sealed class MovedReplicas(ReplicaEnvironment env, IBrokerThreads threa
         PartitionReplica[] open = [.. gone.Select(p => hosted.Find(p)!.Replica).OfType<PartitionReplica>()];
         cluster.Hosted = hosted.With(
             [.. gone.GroupBy(p => p.Topic.Name, StringComparer.Ordinal).Select(t => Without(hosted.Find(t.Key)!, t))]);
-        Array.ForEach(open, env.Peers.Remove);
+        Array.ForEach(open, peers.Remove);
         await threads.UntilAll([.. open.Select(r => r.Retire("the partition has moved to other nodes"))]);
         _identities.GiveUp(gone);
         foreach (PartitionInfo partition in gone)
         {
-            env.Tables.Forget(partition.Id);
-            if (Try(partition, () => directory.DeletePartition(partition.Topic.Name, partition.Topic.Id, partition.Index, env.Logs.State)))
+            plugins.ForEach(plugin => plugin.OnDeleted(partition.Id));
+            if (Try(partition, () => directory.DeletePartition(partition.Topic.Name, partition.Topic.Id, partition.Index, logs.State)))
             {
-                MoveLog.ReplicaDeleted(env.Log, partition.Name.ToString(), string.Join(", ", partition.Nodes));
+                MoveLog.ReplicaDeleted(self.Log, partition.Name.ToString(), string.Join(", ", partition.Nodes));
             }
         }
     }
@@ -81,7 +83,7 @@ internal sealed class MovedReplicas(ReplicaEnvironment env, IBrokerThreads threa
         HostedPartition[] partitions = [.. topic.Partitions];
         foreach (PartitionInfo partition in gone)
         {
-            partitions[partition.Index] = HostedPartition.Remote(partition.Id, env);
+            partitions[partition.Index] = HostedPartition.Remote(partition.Id, peers, cluster.ClientAddressOf);
         }
 
         return topic with { Partitions = partitions };
@@ -97,14 +99,14 @@ internal sealed class MovedReplicas(ReplicaEnvironment env, IBrokerThreads threa
         }
         catch (DiskException e) when (e is DiskFullException or DiskBusyException)
         {
-            MoveLog.NotFollowed(env.Log, partition.Name.ToString(), e.Message);
+            MoveLog.NotFollowed(self.Log, partition.Name.ToString(), e.Message);
             _left.Add(partition.Id);
             _hasWorkLeft = true;
             return false;
         }
         catch (DiskException e) when (e is not DiskReadException)
         {
-            env.Logs.Fatal.Fail($"move of partition {partition.Name}", e);
+            logs.Fatal.Fail($"move of partition {partition.Name}", e);
             throw;
         }
     }

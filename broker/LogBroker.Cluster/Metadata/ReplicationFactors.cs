@@ -3,6 +3,9 @@ namespace LogBroker.Cluster;
 /// <summary>Chooses the number of replicas of new topics. An even number survives no more failures than one replica less. Pure.</summary>
 internal static class ReplicationFactors
 {
+    /// <summary>The replication factor of internal topics, if the cluster has enough nodes.</summary>
+    public const int Internal = 3;
+
     /// <summary>The replication factor of a topic that specifies none.</summary>
     public static int Default(int nodes) => nodes >= 3 ? 3 : 1;
 

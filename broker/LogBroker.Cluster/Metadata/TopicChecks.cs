@@ -14,7 +14,7 @@ internal static class TopicChecks
     /// <param name="command">The request.</param>
     /// <param name="settings">Defaults and limits.</param>
     /// <param name="nodes">Nodes that can hold replicas.</param>
-    public static Result<TopicInfo> Plan(CreateTopicCommand command, BrokerSettings settings, int nodes)
+    public static Result<TopicInfo> Plan(CreateTopicCommand command, NodeSettings settings, int nodes)
     {
         if (TopicName.Check(command.Name) is { } badName)
         {

@@ -9,16 +9,10 @@ namespace LogBroker.Cluster;
 /// then carried out, all through <see cref="Controller"/> and under its lock. Owns nothing.
 /// </summary>
 internal sealed class TopicCommands(
-    ReplicaEnvironment env,
-    IBrokerThreads threads,
-    DataDirectory directory,
-    ChangeLock changes,
-    ClusterView cluster,
-    Controller controller,
-    ClusterFeatures features,
-    TickWatches watches)
+    LocalNode self, PeerRouter peers, IBrokerThreads threads, DataDirectory directory, ChangeLock changes, ClusterView cluster,
+    Controller controller, ClusterFeatures features, TickWatches watches)
 {
-    private readonly TopicSettingsGate _settings = new(env, features);
+    private readonly TopicSettingsGate _settings = new(self, features);
 
     /// <summary>See <see cref="IBroker.CreateTopic"/>.</summary>
     public async ValueTask<Result<TopicDescription>> Create(CreateTopicCommand command, CancellationToken cancellation)
@@ -35,7 +29,7 @@ internal sealed class TopicCommands(
         }
 
         // Count members, not only the nodes registered so far, so that a topic created early gets all its replicas.
-        Result<TopicInfo> planned = TopicChecks.Plan(command, env.Settings, cluster.NodeCount);
+        Result<TopicInfo> planned = TopicChecks.Plan(command, self.Settings, cluster.NodeCount);
         if (!planned.IsOk)
         {
             return planned.Error;
@@ -71,7 +65,7 @@ internal sealed class TopicCommands(
 
             if (command.ReplicationFactor > 0 && command.ReplicationFactor < topic.ReplicationFactor)
             {
-                BrokerLog.ReplicationFactorRaised(env.Log, topic.Name, topic.ReplicationFactor, command.ReplicationFactor);
+                BrokerLog.ReplicationFactorRaised(self.Log, topic.Name, topic.ReplicationFactor, command.ReplicationFactor);
             }
 
             return cluster.Hosted.Find(topic.Name)!.Describe();
@@ -82,13 +76,13 @@ internal sealed class TopicCommands(
     /// <summary>The partitions that a topic would have if it were created now, each with the node that would lead it first.</summary>
     private PartitionDescription[] Planned(TopicInfo topic, IReadOnlyList<IReadOnlyList<NodeId>>? replicas)
     {
-        bool hasNodes = !env.IsAlone && topic.ReplicationFactor <= cluster.Metadata.State.Seats.Count;
+        bool hasNodes = !self.IsAlone && topic.ReplicationFactor <= cluster.Metadata.State.Seats.Count;
         IReadOnlyList<PartitionPlacement> placed = hasNodes ? Place(topic, topic.PartitionCount, replicas) : [];
         return
         [
             .. Enumerable.Range(0, topic.PartitionCount).Select(i =>
             {
-                NodeId leader = env.IsAlone ? env.Node : hasNodes ? placed[i].Voters[0].Node : NodeId.None;
+                NodeId leader = self.IsAlone ? self.Id : hasNodes ? placed[i].Voters[0].Node : NodeId.None;
                 return new PartitionDescription(
                     i,
                     leader,
@@ -119,14 +113,14 @@ internal sealed class TopicCommands(
             return error;
         }
 
-        BrokerLog.TopicCreated(env.Log, topic.Name, topic.Id.ToString(), topic.PartitionCount);
+        BrokerLog.TopicCreated(self.Log, topic.Name, topic.Id.ToString(), topic.PartitionCount);
         return null;
     }
 
     /// <summary>Waits, with a timeout, until all partitions of a new topic have a leader, so it is usable immediately.</summary>
     private async Task<Result<TopicDescription>> WithLeaders(TopicDescription topic)
     {
-        if (env.IsAlone)
+        if (self.IsAlone)
         {
             return topic;
         }
@@ -142,13 +136,13 @@ internal sealed class TopicCommands(
 
     /// <summary>The record that places new partitions; none in a single-node cluster.</summary>
     private IEnumerable<MetadataRecord> Placed(
-        TopicInfo topic, int first, int count, IReadOnlyList<IReadOnlyList<NodeId>>? replicas) => env.IsAlone
+        TopicInfo topic, int first, int count, IReadOnlyList<IReadOnlyList<NodeId>>? replicas) => self.IsAlone
         ? []
         : [new MetadataRecord.PartitionsPlaced(topic.Id, first, Place(topic, count, replicas))];
 
     private IReadOnlyList<PartitionPlacement> Place(TopicInfo topic, int count, IReadOnlyList<IReadOnlyList<NodeId>>? replicas) =>
         replicas is null
-            ? Placement.Choose(cluster.Metadata.State, env.Peers.IsReachable, count, topic.ReplicationFactor)
+            ? Placement.Choose(cluster.Metadata.State, peers.IsReachable, count, topic.ReplicationFactor)
             : Placement.Given(cluster.Metadata.State, replicas);
 
     /// <summary>See <see cref="IBroker.AlterTopic"/>.</summary>
@@ -162,7 +156,7 @@ internal sealed class TopicCommands(
             }
 
             HostedTopic topic = found.Value;
-            Result<TopicInfo> planned = TopicChecks.PlanConfig(topic.Info, command, env.Settings.TopicDefaults);
+            Result<TopicInfo> planned = TopicChecks.PlanConfig(topic.Info, command, self.Settings.TopicDefaults);
             planned = planned.IsOk ? await _settings.Admit(planned.Value, command.Set, command.ValidateOnly) : planned;
             if (!planned.IsOk)
             {
@@ -180,7 +174,7 @@ internal sealed class TopicCommands(
                 return error;
             }
 
-            BrokerLog.TopicChanged(env.Log, command.Name, "configuration");
+            BrokerLog.TopicChanged(self.Log, command.Name, "configuration");
             return cluster.Hosted.Find(command.Name)!.Describe();
         });
 
@@ -218,7 +212,7 @@ internal sealed class TopicCommands(
                 return error;
             }
 
-            BrokerLog.TopicChanged(env.Log, topic, string.Create(CultureInfo.InvariantCulture, $"{partitions} partitions"));
+            BrokerLog.TopicChanged(self.Log, topic, string.Create(CultureInfo.InvariantCulture, $"{partitions} partitions"));
             return cluster.Hosted.Find(topic)!.Describe();
         });
 
@@ -301,7 +295,7 @@ internal sealed class TopicCommands(
         int seats = state.Seats.Count;
         int staying = state.Members.CountStaying(state.Nodes);
         string needs = $"topic {ShownValue.Of(topic.Name)} needs {topic.ReplicationFactor} nodes";
-        return env.IsAlone || topic.ReplicationFactor <= seats ? null
+        return self.IsAlone || topic.ReplicationFactor <= seats ? null
             : topic.ReplicationFactor <= staying ? new BrokerError(ErrorCode.NotLeader, $"{needs}; {seats} have registered so far")
             : new BrokerError(ErrorCode.InvalidReplicationFactor, $"{needs}; the cluster has {staying} that are not being removed");
     }
@@ -309,7 +303,7 @@ internal sealed class TopicCommands(
     /// <summary>Null if all assigned nodes have registered; otherwise a retriable error.</summary>
     private BrokerError? Unregistered(IReadOnlyList<IReadOnlyList<NodeId>>? replicas)
     {
-        foreach (NodeId node in env.IsAlone || replicas is null ? [] : replicas.SelectMany(r => r))
+        foreach (NodeId node in self.IsAlone || replicas is null ? [] : replicas.SelectMany(r => r))
         {
             if (cluster.Metadata.State.Node(node) is null)
             {
@@ -330,7 +324,7 @@ internal sealed class TopicCommands(
         TopicId id;
         do
         {
-            id = new TopicId(env.Settings.DirectoryOptions.NewId());
+            id = new TopicId(self.Settings.NewId());
         }
         while (used.Contains(DataDirectory.NameOf(name, id)));
         return id;

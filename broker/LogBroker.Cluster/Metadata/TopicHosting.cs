@@ -9,14 +9,10 @@ namespace LogBroker.Cluster;
 /// Invariant: files are deleted only after a topic deletion or a completed reassignment is committed, never because metadata is missing.
 /// </summary>
 internal sealed class TopicHosting(
-    ReplicaEnvironment env,
-    IBrokerThreads threads,
-    DataDirectory directory,
-    ClusterView cluster,
-    PartitionOpener opener,
-    NodeCoordinators coordinators)
+    LocalNode self, LogEnvironment logs, PeerRouter peers, IBrokerThreads threads, DataDirectory directory, ClusterView cluster,
+    PartitionOpener opener, List<IReplicaPlugin> plugins)
 {
-    private readonly MovedReplicas _moved = new(env, threads, directory, cluster);
+    private readonly MovedReplicas _moved = new(self, logs, peers, threads, directory, cluster, plugins);
 
     /// <summary>True while a full disk has postponed a replica's reassignment; the next <see cref="Reconcile"/> retries.</summary>
     public bool HasWorkLeft => _moved.HasWorkLeft;
@@ -41,7 +37,7 @@ internal sealed class TopicHosting(
     private void Publish()
     {
         cluster.HostedUpTo = cluster.Metadata.Applied;
-        coordinators.OnTopicsKnown();
+        plugins.ForEach(plugin => plugin.OnTopicsKnown());
     }
 
     /// <summary>Hosts the topics of the metadata and no others; returns the partitions for which something has changed.</summary>
@@ -130,12 +126,12 @@ internal sealed class TopicHosting(
             if (deleted.TryGetValue(name, out TopicId id))
             {
                 DeleteFiles(state.Deleted[id], id);
-                BrokerLog.LeftoverRemoved(env.Log, state.Deleted[id], id.ToString());
+                BrokerLog.LeftoverRemoved(self.Log, state.Deleted[id], id.ToString());
             }
-            else if (env.IsAlone)
+            else if (self.IsAlone)
             {
                 // Only without peers: a cluster member may hold topics whose metadata it has not received yet.
-                BrokerLog.UnknownDirectory(env.Log, directory.TopicsPath + "/" + name);
+                BrokerLog.UnknownDirectory(self.Log, directory.TopicsPath + "/" + name);
             }
         }
     }
@@ -146,24 +142,28 @@ internal sealed class TopicHosting(
         cluster.Hosted = cluster.Hosted.Without(topic.Info.Id);
         foreach (PartitionReplica replica in topic.Partitions.Select(p => p.Replica).OfType<PartitionReplica>())
         {
-            env.Peers.Remove(replica);
+            peers.Remove(replica);
             await threads.Until(replica.Retire());
         }
 
         DeleteFiles(topic.Info.Name, topic.Info.Id);
-        env.Tables.Forget(topic.Info.Id, topic.Partitions.Length);
-        BrokerLog.TopicDeleted(env.Log, topic.Info.Name, topic.Info.Id.ToString());
+        foreach (PartitionInfo partition in PartitionInfo.AllOf(topic.Info))
+        {
+            plugins.ForEach(plugin => plugin.OnDeleted(partition.Id));
+        }
+
+        BrokerLog.TopicDeleted(self.Log, topic.Info.Name, topic.Info.Id.ToString());
     }
 
     private void DeleteFiles(string topic, TopicId id)
     {
         try
         {
-            directory.DeleteTopic(topic, id, env.Logs.State);
+            directory.DeleteTopic(topic, id, logs.State);
         }
         catch (DiskException e) when (e is not DiskReadException)
         {
-            env.Logs.Fatal.Fail($"deletion of topic {topic}", e);
+            logs.Fatal.Fail($"deletion of topic {topic}", e);
             throw;
         }
     }

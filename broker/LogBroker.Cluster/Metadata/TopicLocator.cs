@@ -6,7 +6,7 @@ namespace LogBroker.Cluster;
 /// Reports the leaders and replicas of a topic's partitions. Clients request this often, so it reads published state and never blocks.
 /// A leader is always reported with its epoch, because clients use it for fencing. Owns nothing. Thread-safe.
 /// </summary>
-internal sealed class TopicLocator(ReplicaEnvironment env, ClusterView cluster)
+internal sealed class TopicLocator(LocalNode self, PeerRouter peers, ClusterView cluster)
 {
     /// <summary>See <see cref="IBroker.Locate"/>.</summary>
     public TopicPlaces? Locate(string topic)
@@ -27,7 +27,7 @@ internal sealed class TopicLocator(ReplicaEnvironment env, ClusterView cluster)
 
     private PartitionPlace PlaceOf(TopicInfo topic, HostedPartition partition)
     {
-        LedBy led = env.Peers.Liveness?.LeaderOf(new PartitionId(topic.Id, partition.Index)) ?? default;
+        LedBy led = peers.Liveness?.LeaderOf(new PartitionId(topic.Id, partition.Index)) ?? default;
         if (partition.Replica is not { Log.Damage: null } replica)
         {
             return PlaceOf(topic, partition.Index, led);
@@ -35,7 +35,7 @@ internal sealed class TopicLocator(ReplicaEnvironment env, ClusterView cluster)
 
         // The local replica may know of a newer leader, or that there is none, before that leader has announced itself.
         ReplicaView view = replica.AdvertisedView;
-        LedBy known = view.Leader == env.Node ? new LedBy(view.Leader, view.Epoch) { Lagging = replica.Lagging }
+        LedBy known = view.Leader == self.Id ? new LedBy(view.Leader, view.Epoch) { Lagging = replica.Lagging }
             : view.Leader == led.Node && view.Epoch == led.Epoch ? led
             : new LedBy(view.Leader, view.Epoch);
         return PlaceOf(topic, partition.Index, known);
@@ -49,7 +49,7 @@ internal sealed class TopicLocator(ReplicaEnvironment env, ClusterView cluster)
 
     /// <summary>The leader's in-sync replicas, minus unreachable nodes: this node detects a failed peer sooner.</summary>
     private IReadOnlyList<NodeId> InSync(IReadOnlyList<NodeId> replicas, LedBy led) =>
-        led.Lagging.Count == 0 && env.Peers.CountReachable(replicas) == replicas.Count
+        led.Lagging.Count == 0 && peers.CountReachable(replicas) == replicas.Count
             ? replicas
-            : [.. replicas.Where(node => node == led.Node || (!led.Lagging.Contains(node) && env.Peers.IsReachable(node)))];
+            : [.. replicas.Where(node => node == led.Node || (!led.Lagging.Contains(node) && peers.IsReachable(node)))];
 }

@@ -3,7 +3,7 @@ using LogBroker.Protocol;
 namespace LogBroker.Cluster;
 
 /// <summary>Allows a setting of <see cref="ClusterFeature.TopicSettings"/> only if every node supports it.</summary>
-internal sealed class TopicSettingsGate(ReplicaEnvironment env, ClusterFeatures features)
+internal sealed class TopicSettingsGate(LocalNode self, ClusterFeatures features)
 {
     /// <summary>Enables the feature if needed and returns the topic to commit. Call within <see cref="Controller.Run{T}"/>.</summary>
     /// <param name="topic">The topic with its new, valid configuration.</param>
@@ -40,7 +40,7 @@ internal sealed class TopicSettingsGate(ReplicaEnvironment env, ClusterFeatures 
         // Older versions accept compression.type, so programs that set it must keep working during an upgrade.
         if (!validateOnly)
         {
-            BrokerLog.CompressionTypeIgnored(env.Log, topic.Name, refusal.Message);
+            BrokerLog.CompressionTypeIgnored(self.Log, topic.Name, refusal.Message);
         }
 
         return topic;

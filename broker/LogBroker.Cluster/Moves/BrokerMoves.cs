@@ -8,7 +8,8 @@ namespace LogBroker.Cluster;
 /// Invariant: the first record rules out a downgrade (R44), so a rejected or no-op request writes none.
 /// </summary>
 internal sealed class BrokerMoves(
-    ReplicaEnvironment env, ClusterView cluster, Controller controller, ClusterFeatures features, LeaderLoads loads, MoveReports reports)
+    LocalNode self, PeerRouter peers, ClusterView cluster, Controller controller, ClusterFeatures features, LeaderLoads loads,
+    MoveReports reports)
     : IMoves
 {
     /// <inheritdoc/>
@@ -16,7 +17,7 @@ internal sealed class BrokerMoves(
 
     /// <inheritdoc/>
     public Task<BrokerError?> AddNode(NodeId node, string peerAddress, CancellationToken cancellation) =>
-        Change(map => env.IsAlone ? MoveErrors.Alone(env.Node) : NodeChanges.Add(map, node, peerAddress), cancellation);
+        Change(map => self.IsAlone ? MoveErrors.Alone(self.Id) : NodeChanges.Add(map, node, peerAddress), cancellation);
 
     /// <inheritdoc/>
     public Task<Result<MovePlan>> RemoveNode(NodeId node, bool moveReplicas, bool validateOnly, CancellationToken cancellation) =>
@@ -50,7 +51,7 @@ internal sealed class BrokerMoves(
         }
 
         LoadRound round = await loads.Query(onlyMoving: false, cancellation);
-        ClusterMap map = ClusterMap.Of(env, cluster);
+        ClusterMap map = ClusterMap.Of(self, peers, cluster);
         ClusterLayout layout = map.Layout(loads.SizesBy(round));
         Result<MoveDecision> decided = PartitionChanges.Plan(map, layout, request);
         return decided.IsOk ? MovePlanner.Describe(layout, decided.Value.Wanted) : decided.Error;
@@ -65,7 +66,7 @@ internal sealed class BrokerMoves(
     {
         Result<bool> changed = await controller.RunOnView<bool>(cancellation, async () =>
         {
-            ClusterMap map = ClusterMap.Of(env, cluster);
+            ClusterMap map = ClusterMap.Of(self, peers, cluster);
             return await Commit(map, decide(map), validateOnly: false) is { } error ? error : true;
         });
         return changed.Error;
@@ -78,7 +79,7 @@ internal sealed class BrokerMoves(
         LoadRound round = cluster.IsController ? await loads.Query(onlyMoving: false, cancellation) : new LoadRound([], []);
         return await controller.RunOnView<MovePlan>(cancellation, async () =>
         {
-            ClusterMap map = ClusterMap.Of(env, cluster);
+            ClusterMap map = ClusterMap.Of(self, peers, cluster);
             ClusterLayout layout = map.Layout(loads.SizesBy(round));
             Result<MoveDecision> decided = decide(map, layout);
             return await Commit(map, decided, validateOnly) is { } error ? error : MovePlanner.Describe(layout, decided.Value.Wanted);
@@ -92,8 +93,8 @@ internal sealed class BrokerMoves(
             return decided.Error;
         }
 
-        BrokerError? error = env.IsAlone
-            ? MoveErrors.Alone(env.Node)
+        BrokerError? error = self.IsAlone
+            ? MoveErrors.Alone(self.Id)
             : cluster.Metadata.CheckSize(records) ?? features.Refusal(ClusterFeature.Membership);
         if (error is not null || validateOnly)
         {
@@ -103,7 +104,7 @@ internal sealed class BrokerMoves(
         error = await features.CommitInTurn(ClusterFeature.Membership) ?? await controller.CommitAndHost(records);
         if (error is null)
         {
-            MoveLog.Committed(env.Log, cluster.Metadata.State, records);
+            MoveLog.Committed(self.Log, cluster.Metadata.State, records);
         }
 
         return error;

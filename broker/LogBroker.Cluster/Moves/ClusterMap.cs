@@ -28,7 +28,7 @@ internal sealed record ClusterMap(TopicCatalog Topics, MemberList Members, IRead
     public IEnumerable<PartitionInfo> Moving => Topics.Topics.SelectMany(PartitionInfo.MovingOf);
 
     /// <summary>Takes a snapshot of this node's metadata cache. Thread-safe.</summary>
-    public static ClusterMap Of(ReplicaEnvironment env, ClusterView cluster)
+    public static ClusterMap Of(LocalNode self, PeerRouter peers, ClusterView cluster)
     {
         MemberList members = cluster.MemberList;
         Dictionary<NodeId, NodeRecord> registered = cluster.Nodes.ToDictionary(n => n.Node);
@@ -38,11 +38,11 @@ internal sealed record ClusterMap(TopicCatalog Topics, MemberList Members, IRead
                 m.Node,
                 m.PeerAddress,
                 registered.GetValueOrDefault(m.Node),
-                env.Peers.IsReachable(m.Node),
+                peers.IsReachable(m.Node),
                 members.Leaving.Contains(m.Node),
                 cluster.IsDraining(m.Node))),
         ];
-        return new ClusterMap(cluster.Hosted.Catalog, members, nodes, env.Settings.Cluster?.MetadataVoters ?? 1);
+        return new ClusterMap(cluster.Hosted.Catalog, members, nodes, self.Settings.Cluster?.MetadataVoters ?? 1);
     }
 
     public MapNode? Find(NodeId node) => Nodes.FirstOrDefault(n => n.Node == node);

@@ -6,13 +6,13 @@ namespace LogBroker.Cluster;
 internal sealed record ClusterCondition(ClusterLayout Layout, string? Trouble);
 
 /// <summary>Collects the state of the cluster from all partition leaders. Owns nothing. Thread-safe.</summary>
-internal sealed class ClusterSurvey(ReplicaEnvironment env, ClusterView cluster, LeaderLoads loads)
+internal sealed class ClusterSurvey(LocalNode self, PeerRouter peers, ClusterView cluster, LeaderLoads loads)
 {
     /// <summary>Takes one round trip, or a timeout if a node does not respond.</summary>
     public async Task<ClusterCondition> Take(CancellationToken cancellation)
     {
         LoadRound round = await loads.Query(onlyMoving: false, cancellation);
-        ClusterMap map = ClusterMap.Of(env, cluster);
+        ClusterMap map = ClusterMap.Of(self, peers, cluster);
         return new ClusterCondition(map.Layout(loads.SizesBy(round)), cluster.NotReady?.Message ?? TroubleOf(map, round));
     }
 

@@ -4,7 +4,7 @@ namespace LogBroker.Cluster;
 
 /// <summary>
 /// Adapts internal partitions to the remaining nodes. The metadata log gets the largest odd number of voters up to its limit (R43).
-/// Partitions of the offsets topic grow the same way up to their default replication factor, and shrink only if there are too few
+/// Other internal partitions grow the same way up to their default replication factor, and shrink only if there are too few
 /// nodes. Replicas stay in place where possible. New ones prefer reachable nodes, then other racks. Pure.
 /// </summary>
 internal static class InternalReplicas
@@ -43,7 +43,7 @@ internal static class InternalReplicas
 
         int count = partition.IsMetadata ? Odd(Math.Min(map.MetadataVoters, seats.Length))
             : nodes.Count > seats.Length ? Odd(seats.Length)
-            : Math.Max(nodes.Count, Odd(Math.Min(OffsetsTopic.ReplicasMax, seats.Length)));
+            : Math.Max(nodes.Count, Odd(Math.Min(ReplicationFactors.Internal, seats.Length)));
         List<MapNode> chosen = [.. nodes.Select(n => Array.Find(seats, s => s.Node == n)).OfType<MapNode>()];
 
         // An unreachable node that is only in an earlier target has no replica yet: keep it only if there is no better node.

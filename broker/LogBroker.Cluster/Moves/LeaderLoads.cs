@@ -11,7 +11,7 @@ internal sealed record LoadRound(Dictionary<PartitionId, PartitionLoad> Partitio
 /// Requests the sizes and reassignment progress of the partitions that other nodes lead, and responds to such requests. Messages may be
 /// lost, so the requester waits up to a timeout and uses what has arrived. Thread-safe.
 /// </summary>
-internal sealed class LeaderLoads(ReplicaEnvironment env, ClusterView cluster, TickWatches watches)
+internal sealed class LeaderLoads(LocalNode self, PeerRouter peers, ClusterView cluster, TickWatches watches)
 {
     private const int WaitMsMax = 1_500;
 
@@ -23,7 +23,7 @@ internal sealed class LeaderLoads(ReplicaEnvironment env, ClusterView cluster, T
     public async Task<LoadRound> Query(bool onlyMoving, CancellationToken cancellation)
     {
         NodeId[] asked = [.. cluster.Nodes.Where(ShouldQuery).Select(n => n.Node)];
-        var round = new LoadRound(Own(onlyMoving).ToDictionary(l => l.Partition), [env.Node]);
+        var round = new LoadRound(Own(onlyMoving).ToDictionary(l => l.Partition), [self.Id]);
         long number;
         lock (_lock)
         {
@@ -35,7 +35,7 @@ internal sealed class LeaderLoads(ReplicaEnvironment env, ClusterView cluster, T
         {
             foreach (NodeId node in asked)
             {
-                env.Peers.Send(node, new LoadsAsked(number, onlyMoving));
+                peers.Send(node, new LoadsAsked(number, onlyMoving));
             }
 
             await watches.Until(() => HasAll(round, asked), WaitMsMax).WaitAsync(cancellation);
@@ -53,7 +53,7 @@ internal sealed class LeaderLoads(ReplicaEnvironment env, ClusterView cluster, T
     /// <summary>The size of a partition: as reported by its leader, else that of the local replica, else 0.</summary>
     public Func<PartitionId, long> SizesBy(LoadRound round)
     {
-        Dictionary<PartitionId, long> here = env.Peers.All().ToDictionary(r => r.Id, r => r.Log.SizeBytes);
+        Dictionary<PartitionId, long> here = peers.All().ToDictionary(r => r.Id, r => r.Log.SizeBytes);
         return id => round.Partitions.GetValueOrDefault(id)?.Bytes ?? here.GetValueOrDefault(id);
     }
 
@@ -63,7 +63,7 @@ internal sealed class LeaderLoads(ReplicaEnvironment env, ClusterView cluster, T
         PartitionLoad[][] parts = [.. Own(asked.OnlyMoving).Chunk(LoadsTold.LoadsMax).DefaultIfEmpty([])];
         for (int i = 0; i < parts.Length; i++)
         {
-            env.Peers.Send(to, new LoadsTold(asked.Round, parts[i], IsLast: i == parts.Length - 1));
+            peers.Send(to, new LoadsTold(asked.Round, parts[i], IsLast: i == parts.Length - 1));
         }
     }
 
@@ -90,17 +90,17 @@ internal sealed class LeaderLoads(ReplicaEnvironment env, ClusterView cluster, T
     }
 
     private bool ShouldQuery(NodeRecord node) =>
-        node.Node != env.Node && env.Peers.IsReachable(node.Node) && node.Reads(ClusterFeature.Membership);
+        node.Node != self.Id && peers.IsReachable(node.Node) && node.Reads(ClusterFeature.Membership);
 
     private bool HasAll(LoadRound round, NodeId[] asked)
     {
         lock (_lock)
         {
-            return asked.All(n => round.Responded.Contains(n) || !env.Peers.IsReachable(n));
+            return asked.All(n => round.Responded.Contains(n) || !peers.IsReachable(n));
         }
     }
 
-    private IEnumerable<PartitionLoad> Own(bool onlyMoving) => env.Peers.All()
-        .Where(r => r.View.Leader == env.Node && (!onlyMoving || r.Move is not null))
+    private IEnumerable<PartitionLoad> Own(bool onlyMoving) => peers.All()
+        .Where(r => r.View.Leader == self.Id && (!onlyMoving || r.Move is not null))
         .Select(r => new PartitionLoad(r.Id, r.Log.SizeBytes, r.View.Serves && r.Progress.All(p => p.IsInSync), r.Move));
 }

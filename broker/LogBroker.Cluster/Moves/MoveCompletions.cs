@@ -7,7 +7,7 @@ namespace LogBroker.Cluster;
 /// (<see cref="NodeChanges.FollowUp"/>). Everything is either in the metadata or reported again, so a new controller needs no state from
 /// the old one, and failed work is dropped. Thread-safe; one task runs at a time.
 /// </summary>
-internal sealed class MoveCompletions(ReplicaEnvironment env, IBrokerThreads threads, ClusterView cluster, Controller controller)
+internal sealed class MoveCompletions(LocalNode self, PeerRouter peers, IBrokerThreads threads, ClusterView cluster, Controller controller)
 {
     /// <summary>Few enough to fit the smallest metadata log segment, however long their replica lists are.</summary>
     private const int BatchRecordsMax = 200;
@@ -102,7 +102,7 @@ internal sealed class MoveCompletions(ReplicaEnvironment env, IBrokerThreads thr
         }
 
         long upTo = cluster.HostedUpTo.Value;
-        ClusterMap map = ClusterMap.Of(env, cluster);
+        ClusterMap map = ClusterMap.Of(self, peers, cluster);
         BrokerError? error = await Commit(NodeChanges.FollowUp(map).Records(map));
         if (error is null)
         {
@@ -124,7 +124,7 @@ internal sealed class MoveCompletions(ReplicaEnvironment env, IBrokerThreads thr
                 return error;
             }
 
-            MoveLog.Committed(env.Log, cluster.Metadata.State, batch);
+            MoveLog.Committed(self.Log, cluster.Metadata.State, batch);
         }
 
         return null;

@@ -6,7 +6,7 @@ namespace LogBroker.Cluster;
 /// Lists the reassignments that this node knows of. Leaders report their progress; without a report, this node explains what blocks the
 /// reassignment. Works without a controller. Owns nothing. Thread-safe.
 /// </summary>
-internal sealed class MoveReports(ReplicaEnvironment env, ClusterView cluster, LeaderLoads loads, TickWatches watches)
+internal sealed class MoveReports(LocalNode self, PeerRouter peers, ClusterView cluster, LeaderLoads loads, TickWatches watches)
 {
     /// <summary>For how long a move is listed after it has ended: ten minutes.</summary>
     private const long EndedMsMax = 600_000;
@@ -23,8 +23,8 @@ internal sealed class MoveReports(ReplicaEnvironment env, ClusterView cluster, L
 
         bool isMoving = cluster.Hosted.Catalog.Topics.SelectMany(PartitionInfo.MovingOf).Any();
         LoadRound round = isMoving ? await loads.Query(onlyMoving: true, cancellation) : new LoadRound([], []);
-        ClusterMap map = ClusterMap.Of(env, cluster);
-        long nowMs = env.WallClockMs;
+        ClusterMap map = ClusterMap.Of(self, peers, cluster);
+        long nowMs = self.WallClockMs;
         PartitionMove[] moves =
         [
             .. map.Topics.Topics.SelectMany(t => t.Assignments.Keys.Order().Select(i => new PartitionInfo(t, i)))
@@ -42,7 +42,7 @@ internal sealed class MoveReports(ReplicaEnvironment env, ClusterView cluster, L
             return cluster.NotReady ?? new BrokerError(ErrorCode.Busy, "the metadata of the cluster is being read; try again");
         }
 
-        bool IsOther() => env.IsAlone || cluster.Metadata.Replica.View.Leader != env.Node;
+        bool IsOther() => self.IsAlone || cluster.Metadata.Replica.View.Leader != self.Id;
         bool serves = await watches.Until(() => IsOther() || cluster.Metadata.Replica.View.Serves, ViewWaitMs).WaitAsync(cancellation);
         Offset committed = cluster.Metadata.Replica.Log.Bounds.HighWatermark;
         return serves && await watches.Until(() => IsOther() || cluster.HostedUpTo >= committed, ViewWaitMs).WaitAsync(cancellation)
@@ -54,7 +54,7 @@ internal sealed class MoveReports(ReplicaEnvironment env, ClusterView cluster, L
     {
         HostedPartition? hosted = cluster.Hosted.Find(partition);
         NodeId leader = (hosted?.Replica?.View ?? hosted?.Elsewhere?.View)?.Leader ?? NodeId.None;
-        leader = leader != NodeId.None && env.Peers.IsReachable(leader) ? leader : NodeId.None;
+        leader = leader != NodeId.None && peers.IsReachable(leader) ? leader : NodeId.None;
         if (partition.Target is not { } target)
         {
             IReadOnlyList<NodeId> before = partition.Assignments.Before;
@@ -82,7 +82,7 @@ internal sealed class MoveReports(ReplicaEnvironment env, ClusterView cluster, L
     {
         if (leader == NodeId.None)
         {
-            NodeId[] unreachable = [.. partition.Nodes.Union(partition.Wanted).Where(n => !env.Peers.IsReachable(n))];
+            NodeId[] unreachable = [.. partition.Nodes.Union(partition.Wanted).Where(n => !peers.IsReachable(n))];
             return unreachable.Length == 0
                 ? "the partition has no leader: one is being elected"
                 : $"the partition has no leader, and {Named(unreachable)} {(unreachable.Length == 1 ? "is" : "are")} unreachable";

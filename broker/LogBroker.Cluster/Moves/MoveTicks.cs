@@ -7,7 +7,8 @@ namespace LogBroker.Cluster;
 /// the tick thread. Checks only replicas with a pending reassignment, so it costs nothing when there is none.
 /// </summary>
 internal sealed class MoveTicks(
-    ReplicaEnvironment env, IBrokerThreads threads, ChangeLock changes, ClusterView cluster, TopicHosting hosting, MoveCompletions endings)
+    LocalNode self, PeerRouter peers, IBrokerThreads threads, ChangeLock changes, ClusterView cluster, TopicHosting hosting,
+    MoveCompletions endings)
 {
     private const int RepeatTicks = 10;
     private const int RetryTicks = 100;
@@ -73,13 +74,13 @@ internal sealed class MoveTicks(
 
         foreach (ReportedVoters[] some in outcomes.Chunk(VotersTold.OutcomesMax))
         {
-            if (controller == env.Node)
+            if (controller == self.Id)
             {
                 endings.Take(some);
             }
             else
             {
-                env.Peers.Send(controller, new VotersTold(some));
+                peers.Send(controller, new VotersTold(some));
             }
         }
     }

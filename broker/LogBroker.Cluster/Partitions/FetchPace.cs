@@ -30,7 +30,7 @@ internal sealed class FetchPace(ReplicaContext replica, LearnerPace throttle)
 
     private bool IsAheadOfDisk()
     {
-        if (_portionBytes == 0 || _portionBytes < replica.Env.Settings.Cluster!.FetchBytesMax)
+        if (_portionBytes == 0 || _portionBytes < replica.Self.Settings.Cluster!.FetchBytesMax)
         {
             return false;
         }

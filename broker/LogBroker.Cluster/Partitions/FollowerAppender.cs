@@ -7,15 +7,14 @@ namespace LogBroker.Cluster;
 
 /// <summary>
 /// Applies the leader's log to a follower: appends entries (R16), and removes what the leader lacks by truncation (R17) or by a reset to
-/// the leader's log start (R26). Propagates each change to producer state, parked fetches and the materialized table. Owned by the
-/// partition's loop.
+/// the leader's log start (R26). Propagates each change to producer state, parked fetches and the hooks. Owned by the partition's loop.
 /// </summary>
 internal sealed class FollowerAppender(
     ReplicaContext replica,
     ReplicaProducers producers,
     SentProducers sentProducers,
     ReplicaReads reads,
-    ReplicaTable table,
+    ReplicaConsistency consistency,
     FollowerLag distance,
     ReplicaLogStart logStart,
     PeerFaults faults,
@@ -40,7 +39,7 @@ internal sealed class FollowerAppender(
         {
             replica.Core.EntriesAppended(result, NoMarkers, replica.Core.End, isRefused: false);
             distance.OnResponse(result.HighWatermark);
-            table.OnEntries([]);
+            consistency.OnEntries([]);
             return true;
         }
 
@@ -59,17 +58,16 @@ internal sealed class FollowerAppender(
             return;
         }
 
-        bool mayLose = replica.Core.CountsAppended;
-        TableView? ahead = mayLose && table.ViewIfUsed is { } view && (view.Applied < Offset.Zero || view.Applied > end) ? view : null;
-        ahead?.Suspend();
+        ReplicaHooks? losing = replica.Core.CountsAppended ? replica.Hooks : null; // only a memory topic loses committed records
+        losing?.Each(hook => hook.BeforeTruncate(end));
         if (!replica.Log.Truncate(at.Epoch, at.Offset))
         {
             return; // it is damaged, and will be healed
         }
 
-        ahead?.Rebuild();
+        losing?.Each(hook => hook.AfterTruncate(end));
         LogBounds bounds = replica.Log.Bounds;
-        BrokerLog.Truncated(replica.Env.Log, replica.Name.ToString(), before.ToString(), bounds.Appended.ToString());
+        BrokerLog.Truncated(replica.Self.Log, replica.Name.ToString(), before.ToString(), bounds.Appended.ToString());
         producers.Truncate(bounds.End);
         reads.Truncate(bounds.End);
         replica.Core.Truncated(bounds.Appended, bounds.Durable);
@@ -78,18 +76,18 @@ internal sealed class FollowerAppender(
     /// <summary>Empties the log and restarts it at the leader's log start (R26), with the voter sets of that epoch (R31).</summary>
     public void Reset(LogPosition start, VoterLists? lists)
     {
-        BrokerLog.Reset(replica.Env.Log, replica.Name.ToString(), replica.Log.Bounds.Appended.ToString(), start.ToString());
+        BrokerLog.Reset(replica.Self.Log, replica.Name.ToString(), replica.Log.Bounds.Appended.ToString(), start.ToString());
         if (sentProducers.Take(start.Offset) is { } sent)
         {
             producers.Store(sent, ProducerSnapshot.UpToOf(sent)); // durable with the reset
         }
 
         distance.Forget();
-        table.ViewIfUsed?.Suspend();
+        replica.Hooks.Each(static hook => hook.BeforeTruncate(Offset.None));
         replica.Log.Reset(start, lists);
         producers.Forget(start.Offset);
         replica.Core.ResetDone(start);
-        table.ViewIfUsed?.Rebuild();
+        replica.Hooks.Each(static hook => hook.AfterTruncate(Offset.None));
     }
 
     /// <summary>
@@ -99,7 +97,7 @@ internal sealed class FollowerAppender(
     /// </summary>
     public void GiveUp(bool isWhole)
     {
-        BrokerLog.GivenUp(replica.Env.Log, replica.Name.ToString(), replica.Log.Bounds.Appended.ToString());
+        BrokerLog.GivenUp(replica.Self.Log, replica.Name.ToString(), replica.Log.Bounds.Appended.ToString());
         replica.Log.GiveUp(isWhole);
     }
 
@@ -108,7 +106,7 @@ internal sealed class FollowerAppender(
         ImmutableArray<EpochRow> before = replica.Log.Epochs.Markers;
         Offset from = replica.Log.Bounds.End;
         ReplicationOutcome outcome = replica.Log.AppendReplicated(
-            items.Memory, replica.Core.Epoch, replica.Env.WallClockMs, appendedMs > 0 ? appendedMs : null, result.HighWatermark);
+            items.Memory, replica.Core.Epoch, replica.Self.WallClockMs, appendedMs > 0 ? appendedMs : null, result.HighWatermark);
         ImmutableArray<EpochRow> rows = replica.Log.Epochs.Markers;
         if (outcome.Error is { } error)
         {
@@ -122,7 +120,7 @@ internal sealed class FollowerAppender(
         bool hasMarker = rows.Length > before.Length;
         replica.Core.EntriesAppended(result, hasMarker ? [.. rows.Skip(before.Length)] : NoMarkers, end, outcome.Error is not null);
         distance.OnResponse(result.HighWatermark);
-        table.OnEntries(items.Span);
+        consistency.OnEntries(items.Span);
         replica.Env.Metrics.ReplicatedBytes.Add(items.Length);
         pace.OnReceived(items.Length, result.HighWatermark);
         if (end > from)

@@ -23,10 +23,10 @@ internal sealed class FollowerLag(ReplicaContext replica)
     /// Milliseconds since this replica last knew that it had reached its leader's high watermark; 0 while it has. A leader may have been
     /// deposed without knowing it, so it counts from its last confirmed contact with a majority (R7).
     /// </summary>
-    public long BehindMs => replica.View.Leader == replica.Env.Node
-        ? MajoritySilentMs(replica.Lists, replica.Env.RunningMs)
+    public long BehindMs => replica.View.Leader == replica.Self.Id
+        ? MajoritySilentMs(replica.Lists, replica.Self.RunningMs)
         : Volatile.Read(ref _isAtEnd) && replica.HasLeader ? 0
-        : Math.Max(1, replica.Env.RunningMs - Volatile.Read(ref _atEndMs));
+        : Math.Max(1, replica.Self.RunningMs - Volatile.Read(ref _atEndMs));
 
     /// <summary>Records the high watermark of a fetch response.</summary>
     public void OnResponse(Offset highWatermark)
@@ -41,7 +41,7 @@ internal sealed class FollowerLag(ReplicaContext replica)
         if (isThere)
         {
             Volatile.Write(ref _hasReachedEnd, true);
-            Volatile.Write(ref _atEndMs, replica.Env.RunningMs);
+            Volatile.Write(ref _atEndMs, replica.Self.RunningMs);
         }
     }
 
@@ -59,7 +59,7 @@ internal sealed class FollowerLag(ReplicaContext replica)
     {
         if (_isAtEnd && replica.HasLeader)
         {
-            Volatile.Write(ref _atEndMs, replica.Env.RunningMs);
+            Volatile.Write(ref _atEndMs, replica.Self.RunningMs);
         }
     }
 
@@ -68,7 +68,7 @@ internal sealed class FollowerLag(ReplicaContext replica)
     {
         Volatile.Write(ref _isAtEnd, false);
         Volatile.Write(ref _hasReachedEnd, true);
-        Volatile.Write(ref _atEndMs, replica.Env.RunningMs);
+        Volatile.Write(ref _atEndMs, replica.Self.RunningMs);
     }
 
     /// <summary>Called after the log was reset.</summary>

@@ -12,10 +12,9 @@ namespace LogBroker.Cluster;
 internal sealed class Leadership(
     ReplicaContext replica,
     ReplicaProducers producers,
-    AppendConditions conditions,
     ReplicaReads reads,
     PendingAcks acks,
-    ReplicaTable table,
+    ReplicaConsistency consistency,
     ReplicaLogStart logStart,
     FollowerLag distance)
 {
@@ -100,7 +99,7 @@ internal sealed class Leadership(
 
         replica.HasServed = false;
         _isDeletingFirst = false;
-        conditions.Forget();
+        Array.ForEach(replica.Hooks.Checks, static check => check.Forget());
         Progress.Forget();
         acks.FailAll("leadership was lost");
         logStart.OnLeadershipLost();
@@ -115,7 +114,7 @@ internal sealed class Leadership(
 
     private void AppendMarker(EpochRow marker)
     {
-        BrokerError? error = replica.Log.AppendMarker(marker.Epoch, replica.Env.WallClockMs, marker.Lists);
+        BrokerError? error = replica.Log.AppendMarker(marker.Epoch, replica.Self.WallClockMs, marker.Lists);
         if (error is not null)
         {
             PublishError(error); // the marker was not written, so the epoch has not started; retried at the next tick
@@ -132,7 +131,7 @@ internal sealed class Leadership(
     private void StartServing()
     {
         producers.Commit(replica.Core.HighWatermark);
-        table.OnCaughtUp();
+        consistency.OnCaughtUp();
         if (producers.Recover() is { } error)
         {
             PublishError(error);
@@ -148,8 +147,8 @@ internal sealed class Leadership(
 
         replica.HasServed = true;
         distance.OnAllCommitted();
-        conditions.Begin();
-        replica.Publish(new ReplicaView(replica.Env.Node, replica.Core.Epoch, true, "") { ServesSince = replica.Core.Epoch });
+        Array.ForEach(replica.Hooks.Checks, static check => check.Begin());
+        replica.Publish(new ReplicaView(replica.Self.Id, replica.Core.Epoch, true, "") { ServesSince = replica.Core.Epoch });
         _served.TrySetResult();
         reads.Waiters.WakeAll();
     }

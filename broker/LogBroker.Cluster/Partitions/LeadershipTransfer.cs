@@ -43,16 +43,16 @@ internal sealed class LeadershipTransfer(ReplicaContext replica)
                 return;
             }
 
-            Start(new Wish(to, replica.Env.RunningMs + waitMs, must, done));
+            Start(new Wish(to, replica.Self.RunningMs + waitMs, must, done));
         });
         return done.Task;
     }
 
     /// <summary>Like <see cref="Begin"/>, for a serving leader, on its loop. It stays leader if the successor is too slow.</summary>
-    public void BeginNow(NodeId to, int waitMs) => Start(new Wish(to, replica.Env.RunningMs + waitMs, Must: false, Done: null));
+    public void BeginNow(NodeId to, int waitMs) => Start(new Wish(to, replica.Self.RunningMs + waitMs, Must: false, Done: null));
 
     /// <summary>Holds incoming batches for a short time, because this replica was elected but does not serve yet.</summary>
-    public void HoldUntilServing() => _holdUntilMs = replica.Env.RunningMs + HoldMsMax;
+    public void HoldUntilServing() => _holdUntilMs = replica.Self.RunningMs + HoldMsMax;
 
     /// <summary>True while batches must wait in the queue.</summary>
     public bool IsHolding()
@@ -64,7 +64,7 @@ internal sealed class LeadershipTransfer(ReplicaContext replica)
 
         bool isBeginning = replica.Core.IsLeader && !replica.HasServed;
         bool isSettled = _pending is null && replica.Core.Leader != NodeId.None && !isBeginning;
-        if (isSettled || replica.Env.RunningMs >= untilMs || replica.Life != ReplicaLife.Running)
+        if (isSettled || replica.Self.RunningMs >= untilMs || replica.Life != ReplicaLife.Running)
         {
             _holdUntilMs = null;
         }
@@ -89,7 +89,7 @@ internal sealed class LeadershipTransfer(ReplicaContext replica)
         {
             NodeId to = transfer.To != NodeId.None ? transfer.To : replica.Core.CaughtUpPeer;
             hasAll = to != NodeId.None && replica.Core.IsCaughtUp(to) && replica.Core.HighWatermark == replica.Core.End;
-            if (!hasAll && replica.Env.RunningMs < transfer.UntilMs)
+            if (!hasAll && replica.Self.RunningMs < transfer.UntilMs)
             {
                 return false;
             }

@@ -7,7 +7,7 @@ namespace LogBroker.Cluster;
 /// case the replica stops appends, waits up to a timeout for the successor to catch up, and resigns (R18). Its only state is the tick
 /// count; all but <see cref="Tick"/> may be called on any thread.
 /// </summary>
-internal sealed class Leaderships(ReplicaEnvironment env, ClusterView cluster, Controller controller, TickWatches watches)
+internal sealed class Leaderships(LocalNode self, PeerRouter peers, ClusterView cluster, Controller controller, TickWatches watches)
 {
     /// <summary>How long a request waits for a leader to be elected, in milliseconds.</summary>
     public const int LeaderWaitMs = 3_000;
@@ -23,14 +23,14 @@ internal sealed class Leaderships(ReplicaEnvironment env, ClusterView cluster, C
     /// <summary>Transfers all leaderships before the node stops. Does nothing in a single-node cluster.</summary>
     public async Task ResignAll(CancellationToken cancellation)
     {
-        if (env.IsAlone)
+        if (self.IsAlone)
         {
             return;
         }
 
-        long startedMs = env.RunningMs;
-        env.Peers.Leave();
-        PartitionReplica[] led = [.. env.Peers.All().Where(r => r.View.Leader == env.Node)];
+        long startedMs = self.RunningMs;
+        peers.Leave();
+        PartitionReplica[] led = [.. peers.All().Where(r => r.View.Leader == self.Id)];
         Task<bool>[] leaving = [.. led.Select(r => r.Leave(NodeId.None, LeaveWaitMs, must: true))];
         await Waiting.All(leaving).WaitAsync(cancellation);
 
@@ -38,7 +38,7 @@ internal sealed class Leaderships(ReplicaEnvironment env, ClusterView cluster, C
         await watches.Until(() => led.All(r => r.View.Leader != NodeId.None), SuccessorWaitMs).WaitAsync(cancellation);
         if (leaving.Length > 0)
         {
-            BrokerLog.LeadershipsTransferred(env.Log, leaving.Length, env.RunningMs - startedMs, leaving.Count(l => !l.Result));
+            BrokerLog.LeadershipsTransferred(self.Log, leaving.Length, self.RunningMs - startedMs, leaving.Count(l => !l.Result));
         }
     }
 
@@ -66,38 +66,38 @@ internal sealed class Leaderships(ReplicaEnvironment env, ClusterView cluster, C
                 $"node {target} holds no replica of partition {partition}; its replicas are on the nodes {voters}");
         }
 
-        if (target == env.Node)
+        if (target == self.Id)
         {
             return target;
         }
 
-        if (env.Peers.Liveness?.IsLeaving(target) == true)
+        if (peers.Liveness?.IsLeaving(target) == true)
         {
             return new BrokerError(
-                ErrorCode.Timeout, $"node {target} is stopping; node {env.Node} still leads partition {partition}");
+                ErrorCode.Timeout, $"node {target} is stopping; node {self.Id} still leads partition {partition}");
         }
 
-        if (env.Peers.Liveness?.ConditionOf(target) == NodeCondition.Sick)
+        if (peers.Liveness?.ConditionOf(target) == NodeCondition.Sick)
         {
             return new BrokerError(
-                ErrorCode.Timeout, $"the disk of node {target} is full or hangs; node {env.Node} still leads partition {partition}");
+                ErrorCode.Timeout, $"the disk of node {target} is full or hangs; node {self.Id} still leads partition {partition}");
         }
 
         // Pause producers only for a target that is nearly caught up; otherwise they would wait in vain.
-        if (!env.Peers.IsReachable(target)
+        if (!peers.IsReachable(target)
             || !await watches.Until(() => !IsFarBehind(replica, target), LeaveWaitMs).WaitAsync(cancellation)
             || !await replica.Leave(target, LeaveWaitMs, must: false).WaitAsync(cancellation))
         {
             return new BrokerError(
-                ErrorCode.Timeout, $"node {target} did not catch up on partition {partition} in time; node {env.Node} still leads it");
+                ErrorCode.Timeout, $"node {target} did not catch up on partition {partition} in time; node {self.Id} still leads it");
         }
 
         NodeId next = NodeId.None;
-        bool IsLedElsewhere() => (next = replica.View.Leader) != NodeId.None && next != env.Node;
+        bool IsLedElsewhere() => (next = replica.View.Leader) != NodeId.None && next != self.Id;
         if (!await watches.Until(IsLedElsewhere, LeaderWaitMs).WaitAsync(cancellation))
         {
             return new BrokerError(
-                ErrorCode.Timeout, $"node {env.Node} resigned partition {partition} to node {target}, but no other node took over in time");
+                ErrorCode.Timeout, $"node {self.Id} resigned partition {partition} to node {target}, but no other node took over in time");
         }
 
         return next;
@@ -106,12 +106,12 @@ internal sealed class Leaderships(ReplicaEnvironment env, ClusterView cluster, C
     /// <summary>See <see cref="IBroker.SetDraining"/>.</summary>
     public async ValueTask<BrokerError?> SetDraining(NodeId node, bool isDraining, CancellationToken cancellation)
     {
-        if (env.IsAlone && !isDraining && node == env.Node)
+        if (self.IsAlone && !isDraining && node == self.Id)
         {
             return null; // a single node is never draining
         }
 
-        if (env.IsAlone)
+        if (self.IsAlone)
         {
             string why = isDraining
                 ? "a single-node cluster cannot be drained: no other node could lead"
@@ -146,14 +146,14 @@ internal sealed class Leaderships(ReplicaEnvironment env, ClusterView cluster, C
     /// <summary>Moves a few leaderships off a draining node, or back to stable preferred leaders. On the tick thread.</summary>
     public void Tick()
     {
-        if (++_ticks % BalanceTicks != 0 || env.Peers.Liveness is not { } liveness || liveness.IsLeaving(env.Node))
+        if (++_ticks % BalanceTicks != 0 || peers.Liveness is not { } liveness || liveness.IsLeaving(self.Id))
         {
             return;
         }
 
-        bool isDraining = cluster.IsDraining(env.Node);
+        bool isDraining = cluster.IsDraining(self.Id);
         int moves = 0;
-        foreach (PartitionReplica replica in env.Peers.All())
+        foreach (PartitionReplica replica in peers.All())
         {
             if (!replica.View.Serves || moves >= MovesPerPass)
             {
@@ -177,7 +177,7 @@ internal sealed class Leaderships(ReplicaEnvironment env, ClusterView cluster, C
     {
         IReadOnlyList<NodeId> wanted = replica.Topic.TargetOf(replica.Index)?.Nodes ?? replica.Voters;
         IEnumerable<NodeId> successors = replica.Lists.IsJoint ? []
-            : wanted.Contains(env.Node) ? replica.Voters.Intersect(wanted)
+            : wanted.Contains(self.Id) ? replica.Voters.Intersect(wanted)
             : replica.Voters.OrderBy(v => !wanted.Contains(v));
         return successors.FirstOrDefault(v => !cluster.IsDraining(v) && MayLead(replica, v), NodeId.None);
     }
@@ -186,7 +186,7 @@ internal sealed class Leaderships(ReplicaEnvironment env, ClusterView cluster, C
     private NodeId PreferredIfDue(PartitionReplica replica, NodeLiveness liveness)
     {
         NodeId preferred = replica.Voters[0];
-        bool isDue = preferred != env.Node
+        bool isDue = preferred != self.Id
             && !replica.IsMoving
             && !cluster.IsDraining(preferred)
             && liveness.ConditionOf(preferred) == NodeCondition.Healthy
@@ -199,8 +199,8 @@ internal sealed class Leaderships(ReplicaEnvironment env, ClusterView cluster, C
         replica.Progress.Any(p => p.Node == node && p is { IsInSync: false, LagRecords: > ProgressWatch.InSyncLagRecords });
 
     private bool MayLead(PartitionReplica replica, NodeId node) =>
-        env.Peers.IsReachable(node)
-        && !env.Peers.Liveness!.IsLeaving(node)
-        && env.Peers.Liveness.ConditionOf(node) != NodeCondition.Sick
+        peers.IsReachable(node)
+        && !peers.Liveness!.IsLeaving(node)
+        && peers.Liveness.ConditionOf(node) != NodeCondition.Sick
         && replica.Progress.Any(p => p.Node == node && p.IsInSync);
 }

@@ -34,10 +34,10 @@ internal static class MinInSyncReplicas
         return count >= required;
     }
 
-    private static bool Has(ReplicaContext replica, NodeId voter, Offset next) => voter == replica.Env.Node
+    private static bool Has(ReplicaContext replica, NodeId voter, Offset next) => voter == replica.Self.Id
         ? replica.Core.CountsAppended || replica.Core.Durable.Offset >= next
         : replica.Core.FindPeer(voter)?.Counted >= next;
 
-    private static bool IsAvailable(ReplicaContext replica, NodeId voter) => voter == replica.Env.Node
+    private static bool IsAvailable(ReplicaContext replica, NodeId voter) => voter == replica.Self.Id
         || (replica.Env.Peers.IsReachable(voter) && replica.Core.FindPeer(voter) is not { HasFetched: true, IsReadmitted: false });
 }

@@ -115,42 +115,6 @@ internal static class PartitionErrors
         ("expected", expected.ToString(CultureInfo.InvariantCulture)),
         ("actual", actual.ToString()));
 
-    public static BrokerError KeyVersionMismatch(TopicPartition partition, long expected, long actual) => With(
-        Named(
-            partition,
-            ErrorCode.KeyVersionMismatch,
-            actual < 0
-                ? $"partition {partition} has no record of the key, and one at offset {expected} was expected; nothing was written"
-                : expected < 0
-                    ? $"partition {partition} has a record of the key at offset {actual}, and none was expected; nothing was written"
-                    : $"the key's newest record in partition {partition} has offset {actual}, not {expected}; nothing was written"),
-        ("expected", expected.ToString(CultureInfo.InvariantCulture)),
-        ("actual", actual.ToString(CultureInfo.InvariantCulture)));
-
-    public static BrokerError NotATable(TopicPartition partition) => Named(
-        partition,
-        ErrorCode.NotATable,
-        $"topic {ShownValue.Of(partition.Topic)} is not compacted, so it has no newest record of a key; "
-            + "cleanup.policy must have compact");
-
-    public static BrokerError NotOneKey(TopicPartition partition, int records) => Named(
-        partition,
-        ErrorCode.InvalidArgument,
-        $"expected_key_version: the batch must have exactly one record, with a key; it has {records}");
-
-    public static BrokerError TableBehind(TopicPartition partition, TableView table)
-    {
-        TableFreshness freshness = table.Freshness;
-        return With(
-            Named(
-                partition,
-                ErrorCode.Busy,
-                $"the table of partition {partition} is at offset {freshness.Applied} of {freshness.HighWatermark}"
-                    + (table.Fault is { } fault ? $": it cannot apply its log: {fault}" : " and is catching up")),
-            ("applied", freshness.Applied.ToString()),
-            ("highWatermark", freshness.HighWatermark.ToString()));
-    }
-
     /// <summary>Returns null if the caller's epoch is current, or one that this leader has served without interruption (R33).</summary>
     public static BrokerError? CheckEpoch(TopicPartition partition, Epoch requested, ReplicaView view)
     {
@@ -191,7 +155,7 @@ internal static class PartitionErrors
         ("offset", offset.ToString()),
         ("nextOffset", end.ToString()));
 
-    private static BrokerError Named(TopicPartition partition, ErrorCode code, string message) => new(code, message)
+    public static BrokerError Named(TopicPartition partition, ErrorCode code, string message) => new(code, message)
     {
         Metadata = new Dictionary<string, string>
         {
@@ -200,7 +164,7 @@ internal static class PartitionErrors
         },
     };
 
-    private static BrokerError With(BrokerError error, params ReadOnlySpan<(string Key, string Value)> more)
+    public static BrokerError With(BrokerError error, params ReadOnlySpan<(string Key, string Value)> more)
     {
         var metadata = new Dictionary<string, string>(error.Metadata);
         foreach ((string key, string value) in more)

@@ -3,7 +3,7 @@ using LogBroker.Protocol;
 namespace LogBroker.Cluster;
 
 /// <summary>Looks up partition leaders and waits for elections in progress. Stateless and thread-safe.</summary>
-internal sealed class PartitionLookup(ReplicaEnvironment env, ClusterView cluster, TickWatches watches)
+internal sealed class PartitionLookup(PeerRouter peers, ClusterView cluster, TickWatches watches)
 {
     /// <summary>See <see cref="IBroker.Find"/>.</summary>
     public KnownPartition Find(TopicPartition name)
@@ -15,7 +15,7 @@ internal sealed class PartitionLookup(ReplicaEnvironment env, ClusterView cluste
             return new KnownPartition(NodeId.None, Epoch.None, Offset.None);
         }
 
-        bool isHeard = view.Leader != NodeId.None && env.Peers.IsReachable(view.Leader);
+        bool isHeard = view.Leader != NodeId.None && peers.IsReachable(view.Leader);
         Offset logStart = partition!.Replica?.Log.Bounds.LogStart ?? Offset.None;
         return new KnownPartition(isHeard ? view.Leader : NodeId.None, view.Epoch, logStart);
     }

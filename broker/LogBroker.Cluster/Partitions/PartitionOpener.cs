@@ -6,13 +6,13 @@ namespace LogBroker.Cluster;
 /// <summary>
 /// Opens this node's partitions: recovers the log, determines the replica's directory id and whether it may vote, and registers it with
 /// <see cref="PeerRouter"/>. Logs are opened in parallel; all shared state is synchronized here.
-/// Invariants: a replica that gives up its vote, or is created for a reassignment, stores that before it is opened; and its state machine
-/// is attached before its first poll.
+/// Invariants: a replica that gives up its vote, or is created for a reassignment, stores that before it is opened; and its hooks
+/// are attached before its first poll.
 /// </summary>
 internal sealed class PartitionOpener(
-    ReplicaEnvironment env, IBrokerThreads threads, DataDirectory directory, NodeCoordinators coordinators)
+    ReplicaEnvironment env, IBrokerThreads threads, DataDirectory directory, List<IReplicaPlugin> plugins)
 {
-    private readonly ReplicaIdentities _identities = new(env, directory);
+    private readonly ReplicaIdentities _identities = new(env.Self, env.Logs, directory);
     private int _opened;
 
     /// <summary>Recovers one partition. A full disk postpones it; damage quarantines it.</summary>
@@ -24,7 +24,7 @@ internal sealed class PartitionOpener(
         var partition = new PartitionInfo(topic, index);
         if (!IsHere(partition))
         {
-            return HostedPartition.Remote(id, env);
+            return HostedPartition.Remote(id, env.Peers, env.ClientAddressOf);
         }
 
         string path;
@@ -35,7 +35,7 @@ internal sealed class PartitionOpener(
         }
         catch (DiskException e) when (e is DiskFullException or DiskBusyException)
         {
-            BrokerLog.NotHosted(env.Log, name.ToString(), e.Message);
+            BrokerLog.NotHosted(env.Self.Log, name.ToString(), e.Message);
             return new HostedPartition(index, null, null, e.Message);
         }
 
@@ -44,13 +44,13 @@ internal sealed class PartitionOpener(
         scannedBytes = opening.Report.ScannedBytes;
         if (opening.Damage is { IsTransient: true } full)
         {
-            BrokerLog.NotHosted(env.Log, name.ToString(), full.ToString());
+            BrokerLog.NotHosted(env.Self.Log, name.ToString(), full.ToString());
             return new HostedPartition(index, null, null, full.ToString()); // retried until there is free space
         }
 
         if (opening.Log is not { } log)
         {
-            BrokerLog.Quarantined(env.Log, name.ToString(), opening.Damage!.ToString());
+            BrokerLog.Quarantined(env.Self.Log, name.ToString(), opening.Damage!.ToString());
             return new HostedPartition(index, null, opening.Damage, opening.Damage.ToString());
         }
 
@@ -59,7 +59,7 @@ internal sealed class PartitionOpener(
         int number = Interlocked.Increment(ref _opened) - 1;
         IReadOnlyList<NodeId> voters = topic.Placements[index].Nodes;
         var replica = new PartitionReplica(env, threads.SchedulerOf(number), number, topic, index, log, identity, voters);
-        coordinators.Attach(replica);
+        plugins.ForEach(plugin => plugin.Attach(replica));
         env.Peers.Add(replica);
         return new HostedPartition(index, replica, null, "");
     }
@@ -110,7 +110,7 @@ internal sealed class PartitionOpener(
         scans.Moved = null;
         if (progress is not null)
         {
-            BrokerLog.Recovered(env.Log, wanted.Count, bytes, opened.Count(p => p.Damage is not null));
+            BrokerLog.Recovered(env.Self.Log, wanted.Count, bytes, opened.Count(p => p.Damage is not null));
         }
 
         return wanted.Zip(opened).ToDictionary(p => p.First.Id, p => p.Second);
@@ -124,7 +124,7 @@ internal sealed class PartitionOpener(
     {
         foreach (PartitionReplica replica in replicas)
         {
-            if (env.IsAlone)
+            if (env.Self.IsAlone)
             {
                 replica.Tick(isLeaderHeard: false);
             }
@@ -134,7 +134,7 @@ internal sealed class PartitionOpener(
             }
         }
 
-        if (env.IsAlone)
+        if (env.Self.IsAlone)
         {
             await threads.UntilAll([.. replicas.Select(r => r.Served)]);
         }
@@ -145,7 +145,7 @@ internal sealed class PartitionOpener(
     /// <see cref="HostingRule.Deletes"/> removes a replica. Every node hosts the metadata log (R43).
     /// </summary>
     private bool IsHere(PartitionInfo partition) => partition.IsMetadata
-        || partition.Names(env.Node)
+        || partition.Names(env.Self.Id)
         || ((partition.Change != VoterLists.NoChange || _identities.Of(partition).MadeFor != VoterLists.NoChange)
             && _identities.HasFiles(partition));
 
@@ -160,7 +160,7 @@ internal sealed class PartitionOpener(
         {
             var batch = new StateBatch();
             HardStateStore.PutHighWatermark(batch, id, end);
-            env.StoreState(batch, "high watermark of a log that lost its end");
+            env.Logs.StoreState(batch, "high watermark of a log that lost its end");
         }
     }
 
@@ -174,7 +174,7 @@ internal sealed class PartitionOpener(
         if (known is { IsGivenUpInPart: true })
         {
             known = null;
-            env.StoreState(new StateBatch().Delete(StateKey.Of(id, StateKind.HighWatermark)), "high watermark of lost records");
+            env.Logs.StoreState(new StateBatch().Delete(StateKey.Of(id, StateKind.HighWatermark)), "high watermark of lost records");
         }
 
         LogOpenOptions options = OptionsOf(id);
@@ -186,14 +186,14 @@ internal sealed class PartitionOpener(
         }
 
         LogDamage damage = known ?? tried!.Damage!;
-        if (env.IsAlone || damage.IsTransient)
+        if (env.Self.IsAlone || damage.IsTransient)
         {
             return tried!;
         }
 
         if (!damage.IsGivenUp)
         {
-            BrokerLog.Healing(env.Log, name.ToString(), damage.ToString());
+            BrokerLog.Healing(env.Self.Log, name.ToString(), damage.ToString());
         }
 
         GiveUpVote(id, ref identity);
@@ -231,18 +231,18 @@ internal sealed class PartitionOpener(
         identity = _identities.NewIdentity(identity.MadeFor);
         var batch = new StateBatch();
         ReplicaIdentityStore.Put(batch, id, identity);
-        env.StoreState(batch, "new identity of a damaged partition");
+        env.Logs.StoreState(batch, "new identity of a damaged partition");
     }
 
     // A single node wrote every epoch marker itself: a marker above the stored epoch means that the state store is older than the log.
     private LogOpenOptions OptionsOf(PartitionId id) =>
-        new(env.WallClockMs, env.IsAlone ? null : HardStateStore.Load(env.Logs.State, id)?.Epoch);
+        new(env.Self.WallClockMs, env.Self.IsAlone ? null : HardStateStore.Load(env.Logs.State, id)?.Epoch);
 
     private void LogTruncation(TopicPartition name, LogOpening opening)
     {
         if (opening.Report.Cut is { } cut)
         {
-            BrokerLog.TailTruncated(env.Log, name.ToString(), cut.File, cut.Position, cut.Reason, opening.Report.CutFiles.Count);
+            BrokerLog.TailTruncated(env.Self.Log, name.ToString(), cut.File, cut.Position, cut.Reason, opening.Report.CutFiles.Count);
         }
     }
 

@@ -8,7 +8,7 @@ namespace LogBroker.Cluster;
 /// the caller's thread, or on <see cref="ColdReads"/> if it would block on the disk; never on a partition's loop. Every slice is either
 /// returned to the caller or disposed here.
 /// </summary>
-internal sealed class PartitionReader(ReplicaEnvironment env, ChangeLock changes, ClusterView cluster)
+internal sealed class PartitionReader(LocalNode self, PeerRouter peers, IBrokerThreads threads, ChangeLock changes, ClusterView cluster)
 {
     /// <summary>Timeout for a leadership check (R29).</summary>
     public static readonly TimeSpan ConfirmTimeMax = TimeSpan.FromSeconds(1);
@@ -28,19 +28,19 @@ internal sealed class PartitionReader(ReplicaEnvironment env, ChangeLock changes
 
         command = Clamp(command);
         FetchAttempt attempt = await ReadOnce(command);
-        long deadlineMs = env.RunningMs + command.WaitMsMax;
+        long deadlineMs = self.RunningMs + command.WaitMsMax;
         while (!attempt.IsFinal && attempt.Bytes < command.BytesMin)
         {
-            long waitMs = deadlineMs - env.RunningMs;
+            long waitMs = deadlineMs - self.RunningMs;
             if (waitMs <= 0 || changes.IsStopping)
             {
                 break;
             }
 
-            if (FetchesParked >= env.Settings.FetchWaitersMax)
+            if (FetchesParked >= self.Settings.FetchWaitersMax)
             {
                 attempt.Answer.Dispose();
-                return PartitionErrors.BusyFetches(env.Settings.FetchWaitersMax);
+                return PartitionErrors.BusyFetches(self.Settings.FetchWaitersMax);
             }
 
             attempt.Answer.Dispose();
@@ -88,7 +88,7 @@ internal sealed class PartitionReader(ReplicaEnvironment env, ChangeLock changes
     private async Task<FetchAttempt> Confirm(FetchCommand command, List<PartitionReplica> leaders)
     {
         Task<bool[]> confirmed = Waiting.All([.. leaders.Select(l => l.ConfirmLeadership())]);
-        bool isConfirmed = await Waiting.InTime(confirmed, ConfirmTimeMax, env.Time) && confirmed.Result.All(c => c);
+        bool isConfirmed = await Waiting.InTime(confirmed, ConfirmTimeMax, self.Time) && confirmed.Result.All(c => c);
         return FetchNow(command, isConfirmed);
     }
 
@@ -103,9 +103,9 @@ internal sealed class PartitionReader(ReplicaEnvironment env, ChangeLock changes
     private async ValueTask<Result<OffsetAnswer>> WithAge(PartitionLog log, OffsetAnswer response)
     {
         long ReadOnce() => FirstRecord.AppendedMsOf(log, response.Offset, log.Bounds.HighWatermark);
-        ColdReads? cold = log.IsProbablyCold(response.Offset, FirstRecord.LookAheadBytes) ? env.Cold : null;
+        ColdReads? cold = log.IsProbablyCold(response.Offset, FirstRecord.LookAheadBytes) ? threads.Cold : null;
         long appendedMs = cold is null ? ReadOnce() : await cold.Run(ReadOnce);
-        return response with { AgeMs = appendedMs > 0 ? Math.Max(0, env.WallClockMs - appendedMs) : 0 };
+        return response with { AgeMs = appendedMs > 0 ? Math.Max(0, self.WallClockMs - appendedMs) : 0 };
     }
 
     private static BrokerError? CheckFetch(FetchCommand command)
@@ -163,11 +163,11 @@ internal sealed class PartitionReader(ReplicaEnvironment env, ChangeLock changes
         IsProbablyCold(command) ? new ValueTask<FetchAttempt>(ReadCold(command)) : ValueTask.FromResult(FetchNow(command));
 
     /// <summary>A separate method, so that only a cold read allocates the closure.</summary>
-    private Task<FetchAttempt> ReadCold(FetchCommand command) => env.Cold!.Run(() => FetchNow(command));
+    private Task<FetchAttempt> ReadCold(FetchCommand command) => threads.Cold!.Run(() => FetchNow(command));
 
     private bool IsProbablyCold(FetchCommand command)
     {
-        if (env.Cold is null)
+        if (threads.Cold is null)
         {
             return false;
         }
@@ -242,7 +242,7 @@ internal sealed class PartitionReader(ReplicaEnvironment env, ChangeLock changes
     private async Task Park(FetchCommand command, long waitMs, CancellationToken cancellation)
     {
         HostedTopics hosted = cluster.Hosted;
-        using var waiter = new FetchWaiter(TimeSpan.FromMilliseconds(waitMs), env.Time, cancellation);
+        using var waiter = new FetchWaiter(TimeSpan.FromMilliseconds(waitMs), self.Time, cancellation);
         var parkedAt = new List<PartitionReplica>(command.Items.Count);
         try
         {
@@ -257,7 +257,7 @@ internal sealed class PartitionReader(ReplicaEnvironment env, ChangeLock changes
                 PartitionReplica replica = partition.Replica!;
                 replica.Reads.Waiters.Add(waiter);
                 parkedAt.Add(replica);
-                if (!replica.View.Serves && !command.AllowsFollower && replica.View.Leader != env.Node)
+                if (!replica.View.Serves && !command.AllowsFollower && replica.View.Leader != self.Id)
                 {
                     waiter.Wake();
                 }
@@ -298,9 +298,9 @@ internal sealed class PartitionReader(ReplicaEnvironment env, ChangeLock changes
     /// <summary>A sick or isolated follower gets no more records, so it serves what it has and then redirects to the leader.</summary>
     private BrokerError? RefusalAtEnd(PartitionReplica replica, in FetchItem wanted)
     {
-        bool getsNoRecords = env.Peers.Liveness?.Condition == NodeCondition.Sick
+        bool getsNoRecords = peers.Liveness?.Condition == NodeCondition.Sick
             || ((cluster.Health.Outdated is not null || cluster.UnreachableLeaders.Length > 0) && !replica.HasLeader);
-        return getsNoRecords && replica.View is var view && view.Leader != env.Node && wanted.Offset >= replica.Log.Bounds.HighWatermark
+        return getsNoRecords && replica.View is var view && view.Leader != self.Id && wanted.Offset >= replica.Log.Bounds.HighWatermark
             ? PartitionErrors.NotLeader(wanted.Partition, view, cluster.ClientAddressOf(view.Leader))
             : null;
     }

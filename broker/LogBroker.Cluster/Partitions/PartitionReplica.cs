@@ -58,18 +58,16 @@ internal sealed class PartitionReplica
         _acks = new PendingAcks(_replica);
         _producers = new ReplicaProducers(_replica);
         _sentProducers = new SentProducers(_replica, _producers);
-        Table = new ReplicaTable(_replica, Lag, _checks);
+        Consistency = new ReplicaConsistency(_replica);
         LogStart = new ReplicaLogStart(_replica, _producers);
-        Compaction = new ReplicaCompaction(_replica, _producers, Table, LogStart);
-        var conditions = new AppendConditions(_replica, Table);
-        _appends = new ReplicaAppends(_replica, _producers, conditions, Reads, _acks);
-        _leadership = new Leadership(_replica, _producers, conditions, Reads, _acks, Table, LogStart, Lag);
+        _appends = new ReplicaAppends(_replica, _producers, Reads, _acks);
+        _leadership = new Leadership(_replica, _producers, Reads, _acks, Consistency, LogStart, Lag);
         _move = new ReplicaMove(_replica, _leadership.Transfer);
         _pace = new FetchPace(_replica, _move.Pace);
-        _appender = new FollowerAppender(_replica, _producers, _sentProducers, Reads, Table, Lag, LogStart, Faults, _pace);
+        _appender = new FollowerAppender(_replica, _producers, _sentProducers, Reads, Consistency, Lag, LogStart, Faults, _pace);
         Outbox = new ReplicaOutbox(_replica, _sentProducers, _move.Copies);
         _vote = new ReplicaVote(_replica, _producers, _sentProducers);
-        _maintenance = new ReplicaMaintenance(_replica, _producers, LogStart, Table);
+        _maintenance = new ReplicaMaintenance(_replica, _producers, LogStart);
         log.FlushListener = Inbox;
         log.RaiseHighWatermark(core.HighWatermark);
     }
@@ -138,8 +136,8 @@ internal sealed class PartitionReplica
     /// <summary>For consumers. Any thread.</summary>
     public ReplicaReads Reads { get; }
 
-    /// <summary>For readers by key. Any thread.</summary>
-    public ReplicaTable Table { get; }
+    /// <summary>Tells whether a compacted log is complete. Any thread.</summary>
+    public ReplicaConsistency Consistency { get; }
 
     /// <summary>How far this replica lags its leader. Any thread.</summary>
     public FollowerLag Lag { get; }
@@ -147,8 +145,8 @@ internal sealed class PartitionReplica
     /// <summary>For deletions of records. Any thread.</summary>
     public ReplicaLogStart LogStart { get; }
 
-    /// <summary>For the cleaner. Any thread.</summary>
-    public ReplicaCompaction Compaction { get; }
+    /// <summary>The state of idempotent producers. Loop only.</summary>
+    public ReplicaProducers Producers => _producers;
 
     /// <summary>Sends messages to other replicas. Loop only.</summary>
     public ReplicaOutbox Outbox { get; }
@@ -156,15 +154,13 @@ internal sealed class PartitionReplica
     /// <summary>Counts and logs invalid messages from other replicas. Loop only.</summary>
     public PeerFaults Faults { get; }
 
-    /// <summary>The state machine built on this partition's records; set before the first poll.</summary>
-    public IReplicaStateMachine? Companion
-    {
-        get => _replica.Companion;
-        set => _replica.Companion = value;
-    }
+    /// <summary>Everything that follows this replica's log and leadership.</summary>
+    public ReplicaHooks Hooks => _replica.Hooks;
 
-    /// <summary>Called on the loop whenever the high watermark advances.</summary>
-    public Action? HighWatermarkMoved { get; set; }
+    /// <summary>The state that the replica shares with its components and hooks.</summary>
+    public ReplicaContext Context => _replica;
+
+    public LocalNode Self => _replica.Self;
 
     /// <summary>Completes when the replica first serves, or has published why it cannot.</summary>
     public Task Served => _leadership.Served;
@@ -235,7 +231,7 @@ internal sealed class PartitionReplica
 
         _replica.Topic = topic;
         Log.Config = topic.Config;
-        Table.ViewIfUsed?.Advance();
+        Hooks.Each(static hook => hook.OnConfigured());
         bool countsAppended = topic.Config.Durability == TopicDurability.Memory;
         if (Core.CountsAppended && !countsAppended)
         {
@@ -326,7 +322,7 @@ internal sealed class PartitionReplica
 
         _sentProducers.Drop();
         Turns.RunPosted();
-        Companion?.Work();
+        Hooks.Each(static hook => hook.OnPoll());
         if (!_leadership.IsHolding())
         {
             _appends.AppendWaiting();
@@ -429,7 +425,7 @@ internal sealed class PartitionReplica
 
             if (ready.Persist is { } state && !isClosing)
             {
-                _replica.Env.HardStates.Request(this, state);
+                _replica.Env.Threads.HardStates.Request(this, state);
             }
 
             if (ready.Truncate is { } cut)
@@ -462,8 +458,7 @@ internal sealed class PartitionReplica
                 Log.RaiseHighWatermark(highWatermark);
                 _producers.Commit(highWatermark);
                 Reads.ShowVisible(highWatermark);
-                Table.ViewIfUsed?.Advance();
-                HighWatermarkMoved?.Invoke();
+                Hooks.Each(static hook => hook.OnCommitted());
             }
 
             Outbox.Send(ready.Messages);

@@ -6,7 +6,7 @@ namespace LogBroker.Cluster;
 /// Routes produced batches to their partitions: runs the checks that need no queue on the caller's thread, then passes the batch to the
 /// replica. Stateless; allocates nothing for an accepted batch. Records rejections in <see cref="EarlierRefusals"/>.
 /// </summary>
-internal sealed class PartitionWriter(ReplicaEnvironment env, ChangeLock changes, ClusterView cluster, ClusterFeatures features)
+internal sealed class PartitionWriter(EarlierRefusals refusals, ChangeLock changes, ClusterView cluster, ClusterFeatures features)
 {
     /// <summary>See <see cref="IBroker.Produce"/>.</summary>
     public ValueTask Produce(in ProduceCommand command, BatchBuffer batch, IProduceCallback sink)
@@ -93,7 +93,7 @@ internal sealed class PartitionWriter(ReplicaEnvironment env, ChangeLock changes
         ProducerBatch producer = ProducerBatch.OfHeader(batch);
         if (producer.Id.IsSome)
         {
-            env.Refusals.Add(sink, partition, producer);
+            refusals.Add(sink, partition, producer);
         }
     }
 }

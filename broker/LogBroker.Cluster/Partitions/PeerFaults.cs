@@ -33,19 +33,19 @@ internal sealed class PeerFaults(ReplicaContext replica)
         bool isImplausible = core.ImplausibleEpochs != _implausibleEpochs;
         (_implausibleEpochs, _breaches) = (core.ImplausibleEpochs, core.Violations);
         replica.Env.Metrics.PeerViolations.Add(1);
-        if (replica.Env.RunningMs < _violationQuietUntilMs)
+        if (replica.Self.RunningMs < _violationQuietUntilMs)
         {
             return;
         }
 
-        _violationQuietUntilMs = replica.Env.RunningMs + ViolationQuietMs;
+        _violationQuietUntilMs = replica.Self.RunningMs + ViolationQuietMs;
         if (isImplausible)
         {
-            BrokerLog.ImplausibleEpoch(replica.Env.Log, from.Value, replica.Name.ToString());
+            BrokerLog.ImplausibleEpoch(replica.Self.Log, from.Value, replica.Name.ToString());
         }
         else
         {
-            BrokerLog.ProtocolViolation(replica.Env.Log, from.Value, replica.Name.ToString(), _breaches);
+            BrokerLog.ProtocolViolation(replica.Self.Log, from.Value, replica.Name.ToString(), _breaches);
         }
     }
 
@@ -53,15 +53,15 @@ internal sealed class PeerFaults(ReplicaContext replica)
     public void OnEntriesRefused(NodeId leader, BrokerError error)
     {
         ItemsRefused++;
-        if (_refusal == (leader, error.Code) && replica.Env.RunningMs < _refusalQuietUntilMs)
+        if (_refusal == (leader, error.Code) && replica.Self.RunningMs < _refusalQuietUntilMs)
         {
             _refusalsUnlogged++;
             return;
         }
 
         _refusal = (leader, error.Code);
-        _refusalQuietUntilMs = replica.Env.RunningMs + RefusalQuietMs;
-        BrokerLog.EntriesRefused(replica.Env.Log, replica.Name.ToString(), leader.Value, error.Message, _refusalsUnlogged);
+        _refusalQuietUntilMs = replica.Self.RunningMs + RefusalQuietMs;
+        BrokerLog.EntriesRefused(replica.Self.Log, replica.Name.ToString(), leader.Value, error.Message, _refusalsUnlogged);
         _refusalsUnlogged = 0;
     }
 }

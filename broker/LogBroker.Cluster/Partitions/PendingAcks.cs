@@ -28,7 +28,7 @@ internal sealed class PendingAcks(ReplicaContext replica)
             ReachedDurability? reached = ack.Error is null ? ReachedFor(ack) : null;
             if (ack.Error is null ? reached is null : !IsConfirmed(ack))
             {
-                nowMs = nowMs < 0 ? replica.Env.RunningMs : nowMs;
+                nowMs = nowMs < 0 ? replica.Self.RunningMs : nowMs;
                 bool isStopped = replica.Life == ReplicaLife.Stopped;
                 bool lacksReplicas = ack is { Error: null, Acks: RequiredAcks.Quorum } && !MinInSyncReplicas.AreAvailable(replica);
                 if (nowMs < ack.DeadlineMs && !isStopped && !lacksReplicas)

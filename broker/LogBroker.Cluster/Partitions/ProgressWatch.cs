@@ -52,7 +52,7 @@ internal sealed class ProgressWatch(ReplicaContext replica)
     public void Update()
     {
         RaftCore core = replica.Core;
-        NodeId self = replica.Env.Node;
+        NodeId self = replica.Self.Id;
         if (!core.HoldsLeadership)
         {
             _replicas = [];
@@ -64,7 +64,7 @@ internal sealed class ProgressWatch(ReplicaContext replica)
             return;
         }
 
-        long nowMs = replica.Env.RunningMs;
+        long nowMs = replica.Self.RunningMs;
         var progress = new List<ReplicaProgress>(replica.Voters.Count) { new(self, true, 0, 0, core.IsReadmitted) };
         foreach (Progress peer in core.Peers.Where(p => p.IsVoter))
         {

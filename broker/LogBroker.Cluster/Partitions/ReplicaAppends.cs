@@ -10,14 +10,13 @@ namespace LogBroker.Cluster;
 /// each batch, appends the accepted ones in one write, and queues an acknowledgement for each, in order. Nothing is allocated per batch:
 /// lists and buffers are reused between polls.
 /// </summary>
-internal sealed class ReplicaAppends(
-    ReplicaContext replica, ReplicaProducers producers, AppendConditions conditions, ReplicaReads reads, PendingAcks acks)
+internal sealed class ReplicaAppends(ReplicaContext replica, ReplicaProducers producers, ReplicaReads reads, PendingAcks acks)
 {
     /// <summary>A larger batch is written by the loop, while its caller receives and checks the next one.</summary>
     private const int InlineBytesMax = 16 * 1024;
 
     private readonly ProduceQueue _queue = new(
-        replica.Env.Settings.ProduceQueueBytesMax, replica.Env.Settings.ProduceQueueBatchesMax, replica.Env.Budget);
+        replica.Self.Settings.ProduceQueueBytesMax, replica.Self.Settings.ProduceQueueBatchesMax, replica.Env.Budget);
 
     // The group that is being appended, owned by the loop.
     private readonly List<ProduceEntry> _taken = [];
@@ -37,7 +36,7 @@ internal sealed class ReplicaAppends(
             LeaderEpoch = command.LeaderEpoch,
             ExpectedOffset = command.ExpectedOffset,
             ExpectedKeyVersion = command.ExpectedKeyVersion,
-            DeadlineMs = replica.Env.RunningMs + command.TimeoutMs,
+            DeadlineMs = replica.Self.RunningMs + command.TimeoutMs,
             Producer = ProducerBatch.None,
         };
         BatchRules rules = RulesOf(topic, command);
@@ -82,7 +81,7 @@ internal sealed class ReplicaAppends(
         while (true)
         {
             _taken.Clear();
-            _queue.Take(_taken, replica.Env.Settings.GroupAppendBytesMax);
+            _queue.Take(_taken, replica.Self.Settings.GroupAppendBytesMax);
             if (_taken.Count == 0)
             {
                 return;
@@ -140,11 +139,11 @@ internal sealed class ReplicaAppends(
 
     private long TimestampMsMin(TopicConfig config) => config.TimestampBehindMsMax == long.MaxValue
         ? long.MinValue
-        : replica.Env.WallClockMs - config.TimestampBehindMsMax;
+        : replica.Self.WallClockMs - config.TimestampBehindMsMax;
 
     private long TimestampMsMax(TopicConfig config)
     {
-        long nowMs = replica.Env.WallClockMs;
+        long nowMs = replica.Self.WallClockMs;
         return nowMs + Math.Min(config.TimestampAheadMsMax, long.MaxValue - nowMs);
     }
 
@@ -156,8 +155,8 @@ internal sealed class ReplicaAppends(
         int bytes = 0;
         int records = 0;
         Offset next = replica.Core.End;
-        long nowMs = replica.Env.RunningMs;
-        long wallClockMs = replica.Env.WallClockMs;
+        long nowMs = replica.Self.RunningMs;
+        long wallClockMs = replica.Self.WallClockMs;
         foreach (ref ProduceEntry entry in CollectionsMarshal.AsSpan(_taken))
         {
             PendingAck ack = Validate(entry, next, nowMs, wallClockMs);
@@ -242,7 +241,11 @@ internal sealed class ReplicaAppends(
         ack.BaseOffset = next;
         ack.NextOffset = next + new RecordBatch(entry.Buffer.Span).LastOffsetDelta + 1;
         ack.AppendTimeMs = replica.Topic.Config.TimestampType == TopicTimestampType.LogAppendTime ? wallClockMs : -1;
-        conditions.OnAccepted(entry, ack);
+        foreach (IAppendCheck check in replica.Hooks.Checks)
+        {
+            check.OnAccepted(entry, ack);
+        }
+
         if (hasProducer)
         {
             producers.Table.Append(entry.Producer, ack.BaseOffset, ack.NextOffset, ack.LeaderEpoch, ack.AppendTimeMs, nowMs);
@@ -333,7 +336,14 @@ internal sealed class ReplicaAppends(
 
     private void CheckConditions(in ProduceEntry entry, Offset next, ref PendingAck ack)
     {
-        ack.Error = conditions.Validate(entry, next);
+        ack.Error = entry.ExpectedOffset is { } expected && expected != next.Value
+            ? PartitionErrors.OffsetMismatch(replica.Name, expected, next)
+            : null;
+        foreach (IAppendCheck check in replica.Hooks.Checks)
+        {
+            ack.Error ??= check.Validate(entry, next);
+        }
+
         if (ack.Error is { Code: ErrorCode.OffsetMismatch or ErrorCode.KeyVersionMismatch })
         {
             RequireLeadershipCheck(ref ack);
@@ -353,11 +363,11 @@ internal sealed class ReplicaAppends(
     /// <summary>Writes the group. Batches that the log rejects fail, as do their duplicates and batches validated against them.</summary>
     private void Write(int batches, int bytes, int records)
     {
-        AppendOutcome outcome = replica.Log.Append(_batches.AsSpan(0, batches), replica.Core.Epoch, replica.Env.WallClockMs);
+        AppendOutcome outcome = replica.Log.Append(_batches.AsSpan(0, batches), replica.Core.Epoch, replica.Self.WallClockMs);
         Array.Clear(_batches, 0, batches);
         if (outcome.Error is not null)
         {
-            conditions.Forget(); // they may include batches that the log rejected
+            Array.ForEach(replica.Hooks.Checks, static check => check.Forget()); // they may include batches that the log rejected
         }
 
         Offset end = replica.Log.Bounds.End;

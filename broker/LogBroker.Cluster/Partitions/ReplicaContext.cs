@@ -20,6 +20,8 @@ internal sealed class ReplicaContext(
 
     public ReplicaEnvironment Env => env;
 
+    public LocalNode Self { get; } = env.Self;
+
     public ReplicaScheduler Turns => turns;
 
     public PartitionLog Log => log;
@@ -65,8 +67,7 @@ internal sealed class ReplicaContext(
     /// <summary>The label of this topic's metrics.</summary>
     public required KeyValuePair<string, object?> TopicTag { get; init; }
 
-    /// <summary>The state machine built on this partition's records; set before the first poll.</summary>
-    public IReplicaStateMachine? Companion { get; set; }
+    public ReplicaHooks Hooks { get; } = new();
 
     /// <summary>The leader state published to other threads.</summary>
     public ReplicaView View => Volatile.Read(ref _view);
@@ -88,7 +89,7 @@ internal sealed class ReplicaContext(
 
     /// <summary>True when this replica serves, or follows a reachable leader.</summary>
     public bool HasLeader => View is var view
-        && (view.Serves || (view.Leader != NodeId.None && view.Leader != env.Node && env.Peers.IsReachable(view.Leader)));
+        && (view.Serves || (view.Leader != NodeId.None && view.Leader != env.Self.Id && env.Peers.IsReachable(view.Leader)));
 
     /// <summary>
     /// Publishes a new leader state. Peers learn from it what this node leads, so every change must be published (R28). An unchanged state
@@ -103,10 +104,7 @@ internal sealed class ReplicaContext(
 
         Volatile.Write(ref _view, view);
         env.Peers.OnLeaderStateChanged();
-        if (Companion is not null)
-        {
-            turns.Schedule();
-        }
+        Hooks.Each(static hook => hook.OnLeaderChanged());
     }
 
     /// <summary>Publishes the core's voter sets if an epoch marker has changed them.</summary>
@@ -120,21 +118,10 @@ internal sealed class ReplicaContext(
     }
 
     /// <summary>Includes the log in the next group commit.</summary>
-    public void RequestFlush() => env.Flushes.Request(log);
+    public void RequestFlush() => env.Threads.Flushes.Request(log);
 
     /// <summary>Writes to the state store. A write that fails ends the process.</summary>
-    public void WriteState(StateBatch batch, bool sync)
-    {
-        try
-        {
-            env.Logs.State.Write(batch, sync);
-        }
-        catch (DiskException e)
-        {
-            env.Logs.Fatal.Fail($"state of partition {Name}", e);
-            throw;
-        }
-    }
+    public void WriteState(StateBatch batch, bool sync) => env.Logs.StoreState(batch, $"state of partition {Name}", sync);
 
     /// <summary>The error for a leader-only request, or null if this replica may serve it.</summary>
     /// <param name="view">The leader state on which the response is based.</param>
@@ -155,7 +142,7 @@ internal sealed class ReplicaContext(
     /// </summary>
     public BrokerError? RefusalOfRead(ReplicaView view, Epoch asked, bool allowsFollower)
     {
-        bool mayRead = view.Serves || view.Leader == env.Node || (allowsFollower && Life == ReplicaLife.Running);
+        bool mayRead = view.Serves || view.Leader == env.Self.Id || (allowsFollower && Life == ReplicaLife.Running);
         return !mayRead || log.Damage is not null ? RefusalOfLeader(view, asked) : PartitionErrors.CheckEpoch(Name, asked, view);
     }
 

@@ -7,17 +7,17 @@ namespace LogBroker.Cluster;
 /// Writes the identities of replicas that are not open: before one is created for a reassignment (R37) or deleted (R39). Stateless; never
 /// called concurrently for the same partition. Failure policy: a failed write terminates the process.
 /// </summary>
-internal sealed class ReplicaIdentities(ReplicaEnvironment env, DataDirectory directory)
+internal sealed class ReplicaIdentities(LocalNode self, LogEnvironment logs, DataDirectory directory)
 {
     /// <summary>The identity of this node's replica: the stored one, or else the one from the partition's initial voters.</summary>
     public ReplicaIdentity Of(PartitionInfo partition) =>
-        ReplicaIdentityStore.Load(env.Logs.State, partition.Id, env.Node, env.Disk, partition.Topic.VotersOf(partition.Index));
+        ReplicaIdentityStore.Load(logs.State, partition.Id, self.Id, self.Disk, partition.Topic.VotersOf(partition.Index));
 
     public bool HasFiles(PartitionInfo partition) =>
-        env.Logs.Disk.DirectoryExists(directory.PathOf(partition.Topic.Name, partition.Topic.Id, partition.Index));
+        logs.Disk.DirectoryExists(directory.PathOf(partition.Topic.Name, partition.Topic.Id, partition.Index));
 
     /// <summary>A new identity, for a replica that has promised nothing and has no vote.</summary>
-    public ReplicaIdentity NewIdentity(long madeFor) => new(new DirectoryId(env.Settings.NewId()), IsReadmitted: false, madeFor);
+    public ReplicaIdentity NewIdentity(long madeFor) => new(new DirectoryId(self.Settings.NewId()), IsReadmitted: false, madeFor);
 
     /// <summary>Durably stores these replicas' reassignment ids. A new replica has no vote, even if it was an initial voter.</summary>
     /// <exception cref="DiskException">The disk is full or busy; nothing was stored.</exception>
@@ -26,10 +26,10 @@ internal sealed class ReplicaIdentities(ReplicaEnvironment env, DataDirectory di
         var batch = new StateBatch();
         foreach (PartitionInfo partition in partitions)
         {
-            long change = HostingRule.WantedFor(partition, env.Node);
+            long change = HostingRule.WantedFor(partition, self.Id);
             if (change != VoterLists.NoChange && Of(partition) is var identity && identity.MadeFor < change && !HasOnlyFiles(partition))
             {
-                bool isNew = !partition.Nodes.Contains(env.Node) && ReplicaIdentityStore.Find(env.Logs.State, partition.Id) is null;
+                bool isNew = !partition.Nodes.Contains(self.Id) && ReplicaIdentityStore.Find(logs.State, partition.Id) is null;
                 ReplicaIdentityStore.Put(batch, partition.Id, isNew ? NewIdentity(change) : identity with { MadeFor = change });
             }
         }
@@ -37,7 +37,7 @@ internal sealed class ReplicaIdentities(ReplicaEnvironment env, DataDirectory di
         if (batch.Count > 0)
         {
             RaiseFormat();
-            env.StoreState(batch, "identity of new replicas");
+            logs.StoreState(batch, "identity of new replicas");
         }
     }
 
@@ -53,7 +53,7 @@ internal sealed class ReplicaIdentities(ReplicaEnvironment env, DataDirectory di
             ReplicaIdentityStore.Put(batch, partition.Id, NewIdentity(Of(partition).MadeFor));
         }
 
-        env.StoreState(batch, "identity of replicas that have moved away");
+        logs.StoreState(batch, "identity of replicas that have moved away");
     }
 
     /// <summary>Call before storing an identity with a reassignment id (R44).</summary>
@@ -66,7 +66,7 @@ internal sealed class ReplicaIdentities(ReplicaEnvironment env, DataDirectory di
         }
         catch (DiskFailedException e)
         {
-            env.Logs.Fatal.Fail("format version of the data directory", e);
+            logs.Fatal.Fail("format version of the data directory", e);
             throw;
         }
     }
@@ -75,7 +75,7 @@ internal sealed class ReplicaIdentities(ReplicaEnvironment env, DataDirectory di
     /// True if the state store was lost. A stored identity would hide that from a sole voter, which must restore its own vote (R40), so
     /// such a replica gets its reassignment id after it is opened.
     /// </summary>
-    private bool HasOnlyFiles(PartitionInfo partition) => ReplicaIdentityStore.Find(env.Logs.State, partition.Id) is null
-        && HardStateStore.Load(env.Logs.State, partition.Id) is null
+    private bool HasOnlyFiles(PartitionInfo partition) => ReplicaIdentityStore.Find(logs.State, partition.Id) is null
+        && HardStateStore.Load(logs.State, partition.Id) is null
         && HasFiles(partition);
 }

@@ -72,7 +72,7 @@ internal sealed class ReplicaInbox(ReplicaContext replica) : IFlushListener
     public void LinkUp(NodeId peer)
     {
         NodeId leader = replica.View.Leader; // may be outside the voter sets known here, and may have learners
-        if (!replica.Voters.Contains(peer) && leader != peer && leader != replica.Env.Node)
+        if (!replica.Voters.Contains(peer) && leader != peer && leader != replica.Self.Id)
         {
             return;
         }

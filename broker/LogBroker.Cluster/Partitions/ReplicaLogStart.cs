@@ -53,7 +53,7 @@ internal sealed class ReplicaLogStart(ReplicaContext replica, ReplicaProducers p
                 return;
             }
 
-            _trims.Add(new TrimRequest(wanted, replica.Env.RunningMs + TrimMsMax, done));
+            _trims.Add(new TrimRequest(wanted, replica.Self.RunningMs + TrimMsMax, done));
             if (wanted > replica.Core.Durable.Offset)
             {
                 replica.RequestFlush();
@@ -101,7 +101,7 @@ internal sealed class ReplicaLogStart(ReplicaContext replica, ReplicaProducers p
     /// <summary>Advances the log start as far as retention requires.</summary>
     public void Retain()
     {
-        Offset start = replica.Log.RetentionStart(replica.Env.DeletionClockMs);
+        Offset start = replica.Log.RetentionStart(replica.Self.DeletionClockMs);
         if (start > replica.Core.LogStart)
         {
             _ = TryAdvance(start);
@@ -169,7 +169,7 @@ internal sealed class ReplicaLogStart(ReplicaContext replica, ReplicaProducers p
             {
                 done.SetResult(replica.Core.LogStart);
             }
-            else if (replica.Env.RunningMs >= deadlineMs)
+            else if (replica.Self.RunningMs >= deadlineMs)
             {
                 done.SetResult(isHere
                     ? PartitionErrors.TrimUnknown(replica.Name, before, "a majority did not have it in time")

@@ -3,7 +3,7 @@ using LogBroker.Storage;
 namespace LogBroker.Cluster;
 
 /// <summary>A replica's periodic maintenance: retention, expiry, snapshots and hints. Owned by the partition's loop.</summary>
-internal sealed class ReplicaMaintenance(ReplicaContext replica, ReplicaProducers producers, ReplicaLogStart logStart, ReplicaTable table)
+internal sealed class ReplicaMaintenance(ReplicaContext replica, ReplicaProducers producers, ReplicaLogStart logStart)
 {
     public void Maintain()
     {
@@ -24,7 +24,7 @@ internal sealed class ReplicaMaintenance(ReplicaContext replica, ReplicaProducer
         }
 
         producers.SnapshotIfDue();
-        table.ViewIfUsed?.SweepIfDue();
+        replica.Hooks.Each(static hook => hook.Maintain());
 
         // A memory topic is flushed only for retention, which deletes nothing that is not durable.
         if (replica.Core.CountsAppended && replica.Log.IsDirty)

@@ -87,7 +87,7 @@ internal sealed class ReplicaOutbox(ReplicaContext replica, SentProducers produc
 
         long lacking = replica.Core.End - peer.Position.Offset;
         bool isCatchUp = lacking > CatchUpRecords || lacking * _recordBytes > CatchUpBytes;
-        ClusterSettings settings = replica.Env.Settings.Cluster!;
+        ClusterSettings settings = replica.Self.Settings.Cluster!;
         int bytesMax = copies.BytesAllowed(peer, settings.FetchBytesMax);
         if (bytesMax == 0)
         {
@@ -103,10 +103,10 @@ internal sealed class ReplicaOutbox(ReplicaContext replica, SentProducers produc
         if (isCatchUp && bytesMax == settings.FetchBytesMax)
         {
             // Only after the capacity check, so that a follower that must wait takes no share.
-            bytesMax = copies.BytesAllowed(peer, replica.Env.CatchUps.BytesMax(peer.Voter, replica.Id, settings, replica.Env.RunningMs));
+            bytesMax = copies.BytesAllowed(peer, replica.Env.CatchUps.BytesMax(peer.Voter, replica.Id, settings, replica.Self.RunningMs));
         }
 
-        if (isCatchUp && replica.Env.Cold is { } cold)
+        if (isCatchUp && replica.Env.Threads.Cold is { } cold)
         {
             ReadCold(cold, peer, bytesMax);
             return;
@@ -148,7 +148,7 @@ internal sealed class ReplicaOutbox(ReplicaContext replica, SentProducers produc
     private void EndColdRead(in ColdRead request, Exception why)
     {
         _isColdReading = false;
-        BrokerLog.CatchUpUnreadable(replica.Env.Log, replica.Name.ToString(), request.Position.ToString(), request.To.Value, why);
+        BrokerLog.CatchUpUnreadable(replica.Self.Log, replica.Name.ToString(), request.Position.ToString(), request.To.Value, why);
         replica.Core.PeerLost(request.To);
     }
 

@@ -29,7 +29,7 @@ internal sealed class ReplicaReads(ReplicaContext replica)
     {
         (ReplicaView view, LogBounds bounds) = OfOneEpoch();
         BrokerError? error = replica.RefusalOfRead(view, item.LeaderEpoch, command.AllowsFollower);
-        if (error is null && view.Leader != replica.Env.Node && view.Leader != NodeId.None)
+        if (error is null && view.Leader != replica.Self.Id && view.Leader != NodeId.None)
         {
             _hasServedAsFollower = true;
         }
@@ -39,7 +39,7 @@ internal sealed class ReplicaReads(ReplicaContext replica)
         {
             error = PartitionErrors.OutOfRange(replica.Name, item.Offset.Value, bounds.LogStart, bounds.HighWatermark);
         }
-        else if (error is null && item.Offset > bounds.End && view.Leader == replica.Env.Node)
+        else if (error is null && item.Offset > bounds.End && view.Leader == replica.Self.Id)
         {
             error = replica.Voters.Count == 1 || (isConfirmed && view.Serves)
                 ? PartitionErrors.OutOfRange(replica.Name, item.Offset.Value, bounds.LogStart, bounds.HighWatermark)

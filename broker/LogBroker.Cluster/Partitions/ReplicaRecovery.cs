@@ -16,7 +16,7 @@ internal static class ReplicaRecovery
         ReplicaEnvironment env, PartitionLog log, ReplicaIdentity identity, IReadOnlyList<NodeId> voters, TopicInfo topic)
     {
         VoterLists lists = log.Epochs.LastLists ?? VoterLists.Of(voters);
-        if (identity.IsReadmitted || log.Epochs.Last == Epoch.None || !lists.IsOnly(env.Node))
+        if (identity.IsReadmitted || log.Epochs.Last == Epoch.None || !lists.IsOnly(env.Self.Id))
         {
             return identity;
         }
@@ -31,7 +31,7 @@ internal static class ReplicaRecovery
         identity = identity with { IsReadmitted = true };
         var batch = new StateBatch();
         ReplicaIdentityStore.Put(batch, log.Id, identity);
-        env.StoreState(batch, "vote of the only voter of a partition");
+        env.Logs.StoreState(batch, "vote of the only voter of a partition");
         return identity;
     }
 
@@ -68,14 +68,14 @@ internal static class ReplicaRecovery
 
     private static RaftConfig ConfigOf(ReplicaEnvironment env, PartitionId id, ReplicaIdentity identity, IReadOnlyList<NodeId> voters)
     {
-        var config = new RaftConfig(env.Node, identity.Directory, voters, identity.IsReadmitted) { MadeFor = identity.MadeFor };
-        return env.Settings.Cluster is not { } cluster ? config : config with
+        var config = new RaftConfig(env.Self.Id, identity.Directory, voters, identity.IsReadmitted) { MadeFor = identity.MadeFor };
+        return env.Self.Settings.Cluster is not { } cluster ? config : config with
         {
             ElectionTicksMin = cluster.ElectionTicksMin,
             ElectionTicksMax = cluster.ElectionTicksMax,
             RecoveryEpoch = RecoveryMark.Load(env.Logs.State, RecoveryMark.KeyOf(id)).Epoch,
             RaiseTicks = 60_000 / cluster.TickMs,
-            Seed = LedDigest.Of([new LedPartition(id, new Epoch(env.Node.Value))]) ^ cluster.Seed,
+            Seed = LedDigest.Of([new LedPartition(id, new Epoch(env.Self.Id.Value))]) ^ cluster.Seed,
         };
     }
 
@@ -83,6 +83,6 @@ internal static class ReplicaRecovery
     private static HardState? StoredState(ReplicaEnvironment env, PartitionLog log)
     {
         HardState? stored = HardStateStore.Load(env.Logs.State, log.Id);
-        return env.Settings.Cluster is null && stored?.Epoch < log.Epochs.Last ? null : stored;
+        return env.Self.Settings.Cluster is null && stored?.Epoch < log.Epochs.Last ? null : stored;
     }
 }

@@ -1,4 +1,5 @@
 using LogBroker.Protocol;
+using LogBroker.Storage;
 
 namespace LogBroker.Cluster;
 
@@ -7,7 +8,8 @@ namespace LogBroker.Cluster;
 /// posts to the replicas' loops; longer work is started as a separate task.
 /// </summary>
 internal sealed class ReplicaTicks(
-    ReplicaEnvironment env, IBrokerThreads threads, ChangeLock changes, ClusterView cluster, TopicHosting hosting, DiskRenewal renewal)
+    LocalNode self, LogEnvironment logs, PeerRouter peers, IBrokerThreads threads, ChangeLock changes, ClusterView cluster,
+    TopicHosting hosting, DiskRenewal renewal)
 {
     private const int RefreshTicks = 64;
     private const int ProgressTicks = 20;
@@ -26,8 +28,8 @@ internal sealed class ReplicaTicks(
     public void Tick()
     {
         _ticks++;
-        PartitionReplica[] all = env.Peers.All();
-        IReadOnlyList<NodeId>? heard = env.Peers.Liveness?.ReachablePeers;
+        PartitionReplica[] all = peers.All();
+        IReadOnlyList<NodeId>? heard = peers.Liveness?.ReachablePeers;
         bool areOthersHeard = !ReferenceEquals(heard, _heard);
         if (areOthersHeard || !ReferenceEquals(all, _all))
         {
@@ -35,9 +37,9 @@ internal sealed class ReplicaTicks(
             _awake.Wake(all);
         }
 
-        bool maySpeak = env.Peers.MayParticipate;
+        bool maySpeak = peers.MayParticipate;
         _awake.Visit(replica => Tick(replica, maySpeak, areOthersHeard));
-        if (maySpeak && !env.IsAlone && _ticks % SweepTicks == 0)
+        if (maySpeak && !self.IsAlone && _ticks % SweepTicks == 0)
         {
             Sweep(all);
         }
@@ -47,8 +49,8 @@ internal sealed class ReplicaTicks(
     public void Maintain()
     {
         DropExpiredMappings();
-        long nowMs = env.RunningMs;
-        if (nowMs - _maintainedMs < env.Settings.RetentionCheckMs)
+        long nowMs = self.RunningMs;
+        if (nowMs - _maintainedMs < self.Settings.RetentionCheckMs)
         {
             return;
         }
@@ -60,7 +62,7 @@ internal sealed class ReplicaTicks(
             replica.Maintain();
         }
 
-        env.Logs.DeletedSegments.Sweep();
+        logs.DeletedSegments.Sweep();
         if (hosted.Topics.Any(t => t.Partitions.Any(p => p.IsMissing)))
         {
             threads.Start(() => changes.Run(() => hosting.Reconcile()));
@@ -70,13 +72,13 @@ internal sealed class ReplicaTicks(
     /// <summary>Unmaps on the thread pool, so that no heartbeat is late. A simulated broker has only one thread.</summary>
     private void DropExpiredMappings()
     {
-        if (env.Cold is null)
+        if (threads.Cold is null)
         {
-            env.Logs.Mappings.DropExpired();
+            logs.Mappings.DropExpired();
         }
-        else if (_unmapping.IsCompleted && env.Logs.Mappings.HasExpired)
+        else if (_unmapping.IsCompleted && logs.Mappings.HasExpired)
         {
-            _unmapping = Task.Run(env.Logs.Mappings.DropExpired);
+            _unmapping = Task.Run(logs.Mappings.DropExpired);
         }
     }
 
@@ -84,7 +86,7 @@ internal sealed class ReplicaTicks(
     private bool Tick(PartitionReplica replica, bool maySpeak, bool areOthersHeard)
     {
         ReplicaView view = replica.View;
-        bool isTickDue = maySpeak && (env.IsAlone ? !view.Serves : NeedsTick(replica, view) || (areOthersHeard && replica.IsMoving));
+        bool isTickDue = maySpeak && (self.IsAlone ? !view.Serves : NeedsTick(replica, view) || (areOthersHeard && replica.IsMoving));
         bool hasPending = replica.HasPending;
         if (isTickDue)
         {
@@ -95,8 +97,8 @@ internal sealed class ReplicaTicks(
             replica.Schedule(); // lets pending requests time out
         }
 
-        bool isProgressDue = !env.IsAlone && view.Leader == env.Node && replica.IsProgressDue;
-        if (maySpeak && !env.IsAlone && !HealIfDamaged(replica) && isProgressDue && (_ticks + replica.Number) % ProgressTicks == 0)
+        bool isProgressDue = !self.IsAlone && view.Leader == self.Id && replica.IsProgressDue;
+        if (maySpeak && !self.IsAlone && !HealIfDamaged(replica) && isProgressDue && (_ticks + replica.Number) % ProgressTicks == 0)
         {
             replica.UpdateProgress();
         }
@@ -106,9 +108,9 @@ internal sealed class ReplicaTicks(
 
     private bool NeedsTick(PartitionReplica replica, ReplicaView view) => replica.NeedsTick
         || !IsLeaderHeard(view)
-        || (view.Leader == env.Node && env.Peers.CountReachable(replica.Voters) < replica.Voters.Count);
+        || (view.Leader == self.Id && peers.CountReachable(replica.Voters) < replica.Voters.Count);
 
-    private bool IsLeaderHeard(ReplicaView view) => view.Leader != NodeId.None && env.Peers.IsReachable(view.Leader);
+    private bool IsLeaderHeard(ReplicaView view) => view.Leader != NodeId.None && peers.IsReachable(view.Leader);
 
     /// <summary>
     /// Handles events that wake no replica: damage found by a reader, and silently lost messages. All fetches to one leader are resent in
@@ -119,7 +121,7 @@ internal sealed class ReplicaTicks(
         foreach (PartitionReplica replica in all)
         {
             NodeId leader = replica.View.Leader;
-            bool follows = leader != NodeId.None && leader != env.Node;
+            bool follows = leader != NodeId.None && leader != self.Id;
             if (!HealIfDamaged(replica) && follows && (_ticks + ((long)leader.Value * SweepTicks)) % RefreshTicks == 0)
             {
                 replica.Refresh();

@@ -24,7 +24,7 @@ internal sealed class ReplicaVote(ReplicaContext replica, ReplicaProducers produ
 
         replica.WriteState(batch, sync: true);
         replica.Core.ReadmissionStored();
-        BrokerLog.Readmitted(replica.Env.Log, replica.Name.ToString());
+        BrokerLog.Readmitted(replica.Self.Log, replica.Name.ToString());
     }
 
     /// <summary>
@@ -43,7 +43,7 @@ internal sealed class ReplicaVote(ReplicaContext replica, ReplicaProducers produ
             }
 
             Write(Math.Max(change, _written.MadeFor));
-            replica.Env.HardStates.RequestSync(() => replica.Turns.Post(() =>
+            replica.Env.Threads.HardStates.RequestSync(() => replica.Turns.Post(() =>
             {
                 _madeFor = Math.Max(change, _madeFor);
                 replica.Core.KeptFor(_madeFor);

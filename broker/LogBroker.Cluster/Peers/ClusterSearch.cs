@@ -13,7 +13,8 @@ internal sealed class ClusterSearch
     private const int LostTicks = 20;
     private const int AddressTicks = 200;
 
-    private readonly ReplicaEnvironment _env;
+    private readonly LocalNode _self;
+    private readonly PeerRouter _peers;
     private readonly ClusterView _cluster;
     private readonly HashSet<ClusterNode> _loggedAddresses = [];
     private long _ticks;
@@ -22,19 +23,18 @@ internal sealed class ClusterSearch
     private bool _hasArrived;
     private bool _hasReachedController;
 
-    public ClusterSearch(ReplicaEnvironment env, ClusterView cluster)
+    public ClusterSearch(LocalNode self, PeerRouter peers, ClusterView cluster)
     {
-        _env = env;
-        _cluster = cluster;
-        if (!env.IsAlone)
+        (_self, _peers, _cluster) = (self, peers, cluster);
+        if (!self.IsAlone)
         {
             cluster.Obstacle = Obstacle();
         }
     }
 
-    private ClusterSettings Settings => _env.Settings.Cluster!;
+    private ClusterSettings Settings => _self.Settings.Cluster!;
 
-    private KnownNodes Nodes => _env.Peers.Nodes!;
+    private KnownNodes Nodes => _peers.Nodes!;
 
     public void Tick()
     {
@@ -57,7 +57,7 @@ internal sealed class ClusterSearch
         }
 
         NodeId controller = _cluster.MetadataIfFormed?.Replica.View.Leader ?? NodeId.None;
-        if (controller != NodeId.None && _env.Peers.IsReachable(controller))
+        if (controller != NodeId.None && _peers.IsReachable(controller))
         {
             _lostTicks = 0;
             LogNonMembersOnce(roster);
@@ -72,7 +72,7 @@ internal sealed class ClusterSearch
     {
         foreach (string address in addresses.Where(a => a != Nodes.Peers.OwnAddress))
         {
-            _env.Peers.Probe(address);
+            _peers.Probe(address);
         }
     }
 
@@ -80,9 +80,9 @@ internal sealed class ClusterSearch
     {
         if (Nodes.Roster is not { } roster)
         {
-            return Nodes.Excluding?.RefusalOf(_env.Node, _env.Directory) ?? (Settings.Join.Count == 0
+            return Nodes.Excluding?.RefusalOf(_self.Id, _self.Directory) ?? (Settings.Join.Count == 0
                 ? null
-                : $"node {_env.Node} is waiting to join a cluster, and has no response from {string.Join(", ", Settings.Join)} yet");
+                : $"node {_self.Id} is waiting to join a cluster, and has no response from {string.Join(", ", Settings.Join)} yet");
         }
 
         if (Nodes.IsRemoved)
@@ -92,7 +92,7 @@ internal sealed class ClusterSearch
 
         if (Nodes.Recovery.Request is { } request)
         {
-            return $"{RecoveryState.WaitingMessage(_env.Node)} {string.Join(',', request.Survivors)}; its log says what it waits for";
+            return $"{RecoveryState.WaitingMessage(_self.Id)} {string.Join(',', request.Survivors)}; its log says what it waits for";
         }
 
         // A replica that has just found its leader has no high watermark yet, and would mistake its empty log for the complete one.
@@ -100,29 +100,29 @@ internal sealed class ClusterSearch
             && (!roster.IsChangeable || (metadata.Applied.Value >= roster.Version && IsRegistered)));
         return _hasArrived || (!roster.IsChangeable && Settings.Join.Count == 0)
             ? null
-            : $"the metadata of the cluster is not known yet: node {_env.Node} reads it from the controller";
+            : $"the metadata of the cluster is not known yet: node {_self.Id} reads it from the controller";
     }
 
-    private bool IsRegistered => _cluster.Nodes.Any(n => n.Node == _env.Node && n.Directory == _env.Directory);
+    private bool IsRegistered => _cluster.Nodes.Any(n => n.Node == _self.Id && n.Directory == _self.Directory);
 
     private void LogRefusal()
     {
-        if (Nodes.Excluding is { } excluding && excluding.RefusalOf(_env.Node, _env.Directory) is { } refusal && refusal != _loggedRefusal)
+        if (Nodes.Excluding is { } excluding && excluding.RefusalOf(_self.Id, _self.Directory) is { } refusal && refusal != _loggedRefusal)
         {
             _loggedRefusal = refusal;
-            MembershipLog.NotAdmitted(_env.Log, excluding.Cluster.ToString(), refusal);
+            MembershipLog.NotAdmitted(_self.Log, excluding.Cluster.ToString(), refusal);
         }
     }
 
     /// <summary>Warns of a node that has moved and has not announced that here.</summary>
     private void LogOutdatedAddresses(Roster roster)
     {
-        foreach (ClusterNode node in Settings.Nodes.Where(n => !_env.Peers.IsReachable(n.Node) && Nodes.Peers.MovedTo(n.Node) is null))
+        foreach (ClusterNode node in Settings.Nodes.Where(n => !_peers.IsReachable(n.Node) && Nodes.Peers.MovedTo(n.Node) is null))
         {
             string logged = roster.AddressOf(node.Node);
             if (logged.Length > 0 && logged != node.PeerAddress && _loggedAddresses.Add(node with { PeerAddress = logged }))
             {
-                MembershipLog.OtherAddress(_env.Log, node.Node.Value, node.PeerAddress, logged);
+                MembershipLog.OtherAddress(_self.Log, node.Node.Value, node.PeerAddress, logged);
             }
         }
     }
@@ -138,7 +138,7 @@ internal sealed class ClusterSearch
         _hasReachedController = true;
         foreach (ClusterNode node in Settings.Nodes.Where(n => !roster.Has(n.Node) && !roster.IsRemoved(n.Node, default)))
         {
-            MembershipLog.ConfiguredNonMember(_env.Log, node.Node.Value, node.Node.Value, node.PeerAddress);
+            MembershipLog.ConfiguredNonMember(_self.Log, node.Node.Value, node.Node.Value, node.PeerAddress);
         }
     }
 }

@@ -7,7 +7,7 @@ namespace LogBroker.Cluster;
 /// Forwards listener requests to other nodes and serves theirs. Messages may be lost, so every request has a timeout. Nothing is
 /// resent, because a request may not be idempotent. Thread-safe.
 /// </summary>
-internal sealed class NodeCalls(ReplicaEnvironment env, ChangeLock changes) : INodeCalls
+internal sealed class NodeCalls(LocalNode self, PeerRouter peers, ChangeLock changes) : INodeCalls
 {
     private const int WaitMsMax = 15_000;
     private const int InFlightMax = 64;
@@ -27,18 +27,18 @@ internal sealed class NodeCalls(ReplicaEnvironment env, ChangeLock changes) : IN
                     + $"at most {INodeCalls.RequestBytesMax}; split the request, or send it to that node");
         }
 
-        if (env.IsAlone || !env.Peers.IsReachable(node))
+        if (self.IsAlone || !peers.IsReachable(node))
         {
             return new BrokerError(ErrorCode.NotLeader, $"node {node} must handle this request, but is unreachable");
         }
 
-        Guid id = env.Settings.NewId();
+        Guid id = self.Settings.NewId();
         var response = new TaskCompletionSource<ReadOnlyMemory<byte>>(TaskCreationOptions.RunContinuationsAsynchronously);
         _waiting[id] = response;
         try
         {
-            env.Peers.Send(node, new DoorAsked(id, request));
-            return await response.Task.WaitAsync(TimeSpan.FromMilliseconds(WaitMsMax), env.Time, cancellation);
+            peers.Send(node, new DoorAsked(id, request));
+            return await response.Task.WaitAsync(TimeSpan.FromMilliseconds(WaitMsMax), self.Time, cancellation);
         }
         catch (TimeoutException)
         {
@@ -65,7 +65,7 @@ internal sealed class NodeCalls(ReplicaEnvironment env, ChangeLock changes) : IN
         }
         else
         {
-            env.Peers.Send(from, new DoorAnswered(asked.Id, ReadOnlyMemory<byte>.Empty));
+            peers.Send(from, new DoorAnswered(asked.Id, ReadOnlyMemory<byte>.Empty));
         }
     }
 
@@ -84,13 +84,13 @@ internal sealed class NodeCalls(ReplicaEnvironment env, ChangeLock changes) : IN
         // Requests over the limit are dropped: the sender retries or reports an unknown outcome.
         if (Interlocked.Increment(ref _inFlight) <= InFlightMax)
         {
-            using var timeout = new CancellationTokenSource(TimeSpan.FromMilliseconds(WaitMsMax), env.Time);
+            using var timeout = new CancellationTokenSource(TimeSpan.FromMilliseconds(WaitMsMax), self.Time);
             try
             {
                 ReadOnlyMemory<byte> bytes = await response(asked.Question, timeout.Token);
                 if (!changes.IsStopping)
                 {
-                    env.Peers.Send(from, new DoorAnswered(asked.Id, bytes));
+                    peers.Send(from, new DoorAnswered(asked.Id, bytes));
                 }
             }
             catch (OperationCanceledException)

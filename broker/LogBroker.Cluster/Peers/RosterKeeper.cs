@@ -10,20 +10,21 @@ namespace LogBroker.Cluster;
 /// A list is used before it is stored. After a crash the node has an older one, which any peer brings up to date.
 /// </summary>
 internal sealed class RosterKeeper(
-    ReplicaEnvironment env, IBrokerThreads threads, DataDirectory directory, ChangeLock changes, ClusterView cluster)
+    LocalNode self, LogEnvironment logs, PeerRouter peers, IBrokerThreads threads, DataDirectory directory, ChangeLock changes,
+    ClusterView cluster)
 {
     private const int RetryTicks = 20;
 
     // Written while _isBusy is set, and read by the ticks while it is not.
     private (object? Members, object? Removed, bool IsInUse) _followed;
     private Roster? _seen;
-    private Roster? _sent = env.Peers.Nodes?.Roster;
+    private Roster? _sent = peers.Nodes?.Roster;
     private bool _isUnstored;
     private bool _hasEnded;
     private volatile bool _isBusy;
     private long _ticks;
 
-    private KnownNodes Nodes => env.Peers.Nodes!;
+    private KnownNodes Nodes => peers.Nodes!;
 
     private bool IsInUse => cluster.FeaturesInUse.Contains(ClusterFeature.Membership);
 
@@ -67,14 +68,14 @@ internal sealed class RosterKeeper(
     /// <exception cref="DiskException">The file system refused.</exception>
     public void Store(Roster roster)
     {
-        if (roster.IsChangeable || roster.Restores > 0 || roster.FencedAt != Epoch.None || env.Settings.Cluster!.Join.Count > 0)
+        if (roster.IsChangeable || roster.Restores > 0 || roster.FencedAt != Epoch.None || self.Settings.Cluster!.Join.Count > 0)
         {
-            RosterFile.Write(env.Logs.Disk, directory, roster);
+            RosterFile.Write(logs.Disk, directory, roster);
         }
 
-        if (roster.Recovery != RecoveryMark.Load(env.Logs.State, RecoveryMark.NodeKey))
+        if (roster.Recovery != RecoveryMark.Load(logs.State, RecoveryMark.NodeKey))
         {
-            env.StoreState(new StateBatch().Put(RecoveryMark.NodeKey, roster.Recovery.ToValue()), "last recovery of the cluster");
+            logs.StoreState(new StateBatch().Put(RecoveryMark.NodeKey, roster.Recovery.ToValue()), "last recovery of the cluster");
         }
     }
 
@@ -102,8 +103,8 @@ internal sealed class RosterKeeper(
         {
             _hasEnded = true;
             string why = Nodes.WhyRemoved!;
-            MembershipLog.Removed(env.Log, why);
-            env.Settings.Cluster!.Removed(why);
+            MembershipLog.Removed(self.Log, why);
+            self.Settings.Cluster!.Removed(why);
         }
 
         _isBusy = false;
@@ -135,7 +136,7 @@ internal sealed class RosterKeeper(
         }
         catch (DiskException e)
         {
-            env.Logs.Fatal.Fail("the list of the cluster's nodes", e);
+            logs.Fatal.Fail("the list of the cluster's nodes", e);
             throw;
         }
     }
@@ -143,11 +144,11 @@ internal sealed class RosterKeeper(
     /// <summary>Most peers also read it from the metadata log, but not one that is waiting for its directory to be confirmed.</summary>
     private void Broadcast(Roster roster)
     {
-        MembershipLog.Members(env.Log, string.Join(", ", roster.Members.Select(m => $"{m.Node} at {m.PeerAddress}")));
-        env.Peers.Require(ClusterFeature.Membership);
+        MembershipLog.Members(self.Log, string.Join(", ", roster.Members.Select(m => $"{m.Node} at {m.PeerAddress}")));
+        peers.Require(ClusterFeature.Membership);
         foreach (ClusterNode peer in Nodes.Peers.Others)
         {
-            env.Peers.Send(peer.Node, new RosterTold(roster));
+            peers.Send(peer.Node, new RosterTold(roster));
         }
     }
 }

@@ -13,7 +13,6 @@ namespace LogBroker.Cluster;
 /// </summary>
 internal sealed class ReplicaProducers(ReplicaContext replica)
 {
-    private const int ReplayBytesMax = 1024 * 1024;
 
     /// <summary>Batches of idempotent producers that were replicated and are not committed yet, in log order.</summary>
     private readonly Queue<ReplicatedBatch> _replicated = new();
@@ -81,7 +80,7 @@ internal sealed class ReplicaProducers(ReplicaContext replica)
             if (_upTo is { } covered && batch.BaseOffset >= covered)
             {
                 _table.Append(
-                    batch.Producer, batch.BaseOffset, batch.NextOffset, batch.LeaderEpoch, batch.AppendTimeMs, replica.Env.RunningMs);
+                    batch.Producer, batch.BaseOffset, batch.NextOffset, batch.LeaderEpoch, batch.AppendTimeMs, replica.Self.RunningMs);
             }
         }
 
@@ -154,7 +153,7 @@ internal sealed class ReplicaProducers(ReplicaContext replica)
     }
 
     /// <summary>Removes producers that have been idle for the expiry time.</summary>
-    public void Expire() => _table.Expire(replica.Env.RunningMs);
+    public void Expire() => _table.Expire(replica.Self.RunningMs);
 
     /// <summary>
     /// Snapshots everything that the table covers, and stores it once the log is committed and durable that far. An earlier offset cannot
@@ -162,7 +161,7 @@ internal sealed class ReplicaProducers(ReplicaContext replica)
     /// </summary>
     public void SnapshotIfDue()
     {
-        if (_bytesSinceSnapshot >= replica.Env.Settings.SnapshotIntervalBytes)
+        if (_bytesSinceSnapshot >= replica.Self.Settings.SnapshotIntervalBytes)
         {
             TakeSnapshot();
         }
@@ -199,7 +198,7 @@ internal sealed class ReplicaProducers(ReplicaContext replica)
         Offset? covered = hasServed ? bounds.End : _upTo;
         if (covered is { } upTo && replica.Log.Damage is null && bounds.Flushed >= upTo && bounds.HighWatermark >= upTo)
         {
-            Store(ProducerSnapshot.Write(_table, upTo, replica.Env.RunningMs), upTo);
+            Store(ProducerSnapshot.Write(_table, upTo, replica.Self.RunningMs), upTo);
         }
     }
 
@@ -252,7 +251,7 @@ internal sealed class ReplicaProducers(ReplicaContext replica)
             return null; // the snapshot comes with the readmission, and until then this replica does not lead
         }
 
-        long nowMs = replica.Env.RunningMs;
+        long nowMs = replica.Self.RunningMs;
         Offset? covered = snapshot is null ? null : ProducerSnapshot.Read(snapshot, _table, bounds.HighWatermark, nowMs);
         _storedUpTo = covered ?? Offset.None;
         Offset at = Offset.Max(covered ?? Offset.Zero, bounds.LogStart);
@@ -274,7 +273,7 @@ internal sealed class ReplicaProducers(ReplicaContext replica)
     }
 
     private static ProducerTable NewTable(ReplicaContext replica) =>
-        new(replica.Env.Settings.ProducersPerPartitionMax, replica.Env.Settings.ProducerExpiryMs);
+        new(replica.Self.Settings.ProducersPerPartitionMax, replica.Self.Settings.ProducerExpiryMs);
 
     private static long AppendTimeOf(in RecordBatch batch) =>
         batch.TimestampType == TimestampType.LogAppendTime ? batch.MaxTimestampMs : -1;
@@ -284,7 +283,7 @@ internal sealed class ReplicaProducers(ReplicaContext replica)
         if (_snapshot is null && Recover() is null && _upTo is { } covered)
         {
             _snapshotUpTo = replica.HasServed ? replica.Core.End : covered;
-            _snapshot = ProducerSnapshot.Write(_table, _snapshotUpTo, replica.Env.RunningMs);
+            _snapshot = ProducerSnapshot.Write(_table, _snapshotUpTo, replica.Self.RunningMs);
             _bytesSinceSnapshot = 0;
         }
     }
@@ -300,34 +299,24 @@ internal sealed class ReplicaProducers(ReplicaContext replica)
 
     private BrokerError? Replay(Offset at, Offset end, long nowMs)
     {
-        var header = new byte[BatchHeader.Bytes];
-        while (at < end)
+        BrokerError? error = LogReplayer.Run(replica.Log, ref at, end, (batches, _, _) =>
         {
-            Result<LogSlice> read = replica.Log.Read(at, end, ReplayBytesMax);
-            if (!read.IsOk)
+            for (ReadOnlySpan<byte> rest = batches.Span; !rest.IsEmpty;)
             {
-                return read.Error;
-            }
-
-            using LogSlice slice = read.Value;
-            Invariant.Require(slice.Length > 0);
-            for (int position = 0; position < slice.Length;)
-            {
-                slice.CopyTo(position, header);
-                var batch = new RecordBatch(header);
+                var batch = new RecordBatch(rest[..BatchHeader.Bytes]);
                 if (batch.ProducerId.IsSome)
                 {
                     _table.Append(
                         ProducerBatch.Of(batch), batch.BaseOffset, batch.NextOffset, batch.LeaderEpoch, AppendTimeOf(batch), nowMs);
                 }
 
-                position += batch.TotalBytes;
+                rest = rest[batch.TotalBytes..];
             }
 
             _table.Commit(int.MaxValue);
-            at = slice.NextOffset;
-        }
-
-        return null;
+            return null;
+        });
+        Invariant.Require(error is not null || at >= end);
+        return error;
     }
 }

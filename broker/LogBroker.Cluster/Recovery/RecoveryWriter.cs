@@ -6,7 +6,8 @@ using RecoveryDecision = LogBroker.Protocol.Peer.V1.RecoveryDecision;
 namespace LogBroker.Cluster;
 
 /// <summary>Applies a decision on one survivor (R47, R48), before any replica runs. Idempotent: repeated after a crash.</summary>
-internal sealed class RecoveryWriter(ReplicaEnvironment env, DataDirectory directory, SurvivingLogs logs, RecoveryDecision decision)
+internal sealed class RecoveryWriter(
+    LocalNode self, LogEnvironment logs, DataDirectory directory, SurvivingLogs surviving, RecoveryDecision decision)
 {
     /// <summary>Few enough for the smallest segments of the metadata log, whatever the size of their voter sets.</summary>
     private const int BatchRecordsMax = 200;
@@ -18,17 +19,17 @@ internal sealed class RecoveryWriter(ReplicaEnvironment env, DataDirectory direc
     {
         directory.RaiseFormatTo(MetaFile.RecoveryFormatVersion);
         SetOrphansAside();
-        RecoveryDecision.Types.Partition[] continued = [.. decision.Partitions.Where(p => p.Source == env.Node.Value)];
+        RecoveryDecision.Types.Partition[] continued = [.. decision.Partitions.Where(p => p.Source == self.Id.Value)];
         foreach (RecoveryDecision.Types.Partition empty in continued.Where(p => p.End == 0))
         {
             // A log whose files were removed loses its vote when it is first opened, so that must happen before it gets one.
-            logs.Use(empty.Partition(), (_, _) => { });
+            surviving.Use(empty.Partition(), (_, _) => { });
         }
 
         StoreVotes();
         foreach (RecoveryDecision.Types.Partition partition in continued)
         {
-            logs.Use(partition.Partition(), (log, _) => Continue(log, partition));
+            surviving.Use(partition.Partition(), (log, _) => Continue(log, partition));
         }
 
         IEnumerable<ClusterNode> survivors = decision.Survivors.Select(s => new ClusterNode(new NodeId(s.NodeId), s.PeerAddress));
@@ -39,8 +40,8 @@ internal sealed class RecoveryWriter(ReplicaEnvironment env, DataDirectory direc
             Recovery = _mark,
             FencedAt = Epoch.None,
         };
-        env.StoreState(new StateBatch().Put(RecoveryMark.NodeKey, _mark.ToValue()), "recovery from a lost majority");
-        RosterFile.Write(env.Logs.Disk, directory, roster);
+        logs.StoreState(new StateBatch().Put(RecoveryMark.NodeKey, _mark.ToValue()), "recovery from a lost majority");
+        RosterFile.Write(logs.Disk, directory, roster);
         return roster;
     }
 
@@ -48,11 +49,11 @@ internal sealed class RecoveryWriter(ReplicaEnvironment env, DataDirectory direc
     private void SetOrphansAside()
     {
         HashSet<PartitionId> recovered = [.. decision.Partitions.Select(p => p.Partition())];
-        foreach ((PartitionDirectory found, PartitionId? id) in logs.Directories)
+        foreach ((PartitionDirectory found, PartitionId? id) in surviving.Directories)
         {
             if (id is not { } known || !(recovered.Contains(known) || decision.DeletedTopics.Contains(known.Topic.Value.ToBytes())))
             {
-                RecoveryLog.Orphaned(env.Log, found.Path, directory.SetAside(found, id, env.Logs.State, _mark.Epoch));
+                RecoveryLog.Orphaned(self.Log, found.Path, directory.SetAside(found, id, logs.State, _mark.Epoch));
             }
         }
     }
@@ -64,22 +65,22 @@ internal sealed class RecoveryWriter(ReplicaEnvironment env, DataDirectory direc
         foreach (RecoveryDecision.Types.Partition partition in decision.Partitions)
         {
             PartitionId id = partition.Partition();
-            bool isVoter = partition.Voters.Contains(env.Node.Value);
+            bool isVoter = partition.Voters.Contains(self.Id.Value);
             long madeFor = isVoter && id != MetadataLog.PartitionId ? decision.Change() : VoterLists.NoChange;
-            ReplicaIdentityStore.Put(batch, id, new ReplicaIdentity(new DirectoryId(env.Settings.NewId()), isVoter, madeFor));
+            ReplicaIdentityStore.Put(batch, id, new ReplicaIdentity(new DirectoryId(self.Settings.NewId()), isVoter, madeFor));
             if (isVoter)
             {
                 HardStateStore.Put(batch, id, new HardState(_mark.Epoch, NodeId.None, default));
                 batch.Put(RecoveryMark.KeyOf(id), _mark.ToValue());
             }
 
-            if (partition.Diverging.Contains(env.Node.Value))
+            if (partition.Diverging.Contains(self.Id.Value))
             {
-                RestoredCluster.ForgetCommitted(env.Logs.State, StateKey.OfPartition(id), batch);
+                RestoredCluster.ForgetCommitted(logs.State, StateKey.OfPartition(id), batch);
             }
         }
 
-        env.StoreState(batch, "votes of recovered partitions");
+        logs.StoreState(batch, "votes of recovered partitions");
     }
 
     private void Continue(PartitionLog log, RecoveryDecision.Types.Partition partition)
@@ -94,13 +95,14 @@ internal sealed class RecoveryWriter(ReplicaEnvironment env, DataDirectory direc
 
         if (!hasRow)
         {
-            SurvivingLogs.Require(log.AppendMarker(_mark.Epoch, env.WallClockMs, VoterLists.Of(partition.VoterIds(), decision.Change())));
+            SurvivingLogs.Require(log.AppendMarker(_mark.Epoch, self.WallClockMs, VoterLists.Of(partition.VoterIds(), decision.Change())));
         }
 
         if (log.Id == MetadataLog.PartitionId)
         {
             int written = (int)(log.Bounds.End.Value - partition.End);
-            foreach (MetadataRecord[] records in RecoveredMetadata.RecordsOf(decision, logs.Metadata).Skip(written).Chunk(BatchRecordsMax))
+            foreach (MetadataRecord[] records in RecoveredMetadata.RecordsOf(decision, surviving.Metadata).Skip(written)
+                .Chunk(BatchRecordsMax))
             {
                 Append(log, records);
             }
@@ -108,13 +110,13 @@ internal sealed class RecoveryWriter(ReplicaEnvironment env, DataDirectory direc
 
         if (partition.LostMajority)
         {
-            RecoveryLog.TailLost(env.Log, logs.NameOf(log.Id).ToString(), partition.End);
+            RecoveryLog.TailLost(self.Log, surviving.NameOf(log.Id).ToString(), partition.End);
         }
     }
 
     private void Append(PartitionLog log, MetadataRecord[] records)
     {
-        long nowMs = env.WallClockMs;
+        long nowMs = self.WallClockMs;
         using var builder = new BatchBuilder(Limits.BatchBytesDefault);
         Invariant.Require(records.All(record => builder.TryAppend(nowMs, OptionalBytes.Null, record.Write())));
         SurvivingLogs.Require(log.Append([builder.Finish().ToArray()], _mark.Epoch, nowMs).Error);

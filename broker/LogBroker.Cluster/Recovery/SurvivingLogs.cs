@@ -11,17 +11,18 @@ internal sealed class RecoveryException(string message) : Exception(message);
 /// <summary>The logs on a survivor's disk while no replica is open. Each is opened for one use, and closed cleanly.</summary>
 internal sealed class SurvivingLogs
 {
-    private readonly ReplicaEnvironment _env;
+    private readonly LocalNode _self;
+    private readonly LogEnvironment _logs;
     private readonly DataDirectory _directory;
     private readonly PartitionOpener _opener;
     private readonly Dictionary<PartitionId, string> _paths = [];
 
     /// <summary>Reads the node's metadata log up to an offset, committed or not, and finds the partition of each directory.</summary>
-    public SurvivingLogs(ReplicaEnvironment env, DataDirectory directory, PartitionOpener opener, Offset metadataLimit)
+    public SurvivingLogs(LocalNode self, LogEnvironment logs, DataDirectory directory, PartitionOpener opener, Offset metadataLimit)
     {
-        (_env, _directory, _opener) = (env, directory, opener);
+        (_self, _logs, _directory, _opener) = (self, logs, directory, opener);
         Metadata = new MetadataState(
-            env.Settings.TopicDefaults, MetadataLog.TopicWith(env.Settings.MetadataSegmentBytes, directory.Meta.FormedWith));
+            self.Settings.TopicDefaults, MetadataLog.TopicWith(self.Settings.MetadataSegmentBytes, directory.Meta.FormedWith));
         Use(MetadataLog.PartitionId, (log, _) =>
         {
             log.RaiseHighWatermark(log.Bounds.End); // only lets it be read; it is not stored
@@ -30,7 +31,7 @@ internal sealed class SurvivingLogs
         });
 
         // The state store may know replicas whose record this metadata log has lost; another survivor may have that record.
-        ILookup<(string, int), PartitionId> stored = env.Logs.State.Scan(StateKey.OfPartitions())
+        ILookup<(string, int), PartitionId> stored = _logs.State.Scan(StateKey.OfPartitions())
             .Where(entry => StateKey.KindOf(entry.Key) == StateKind.HardState)
             .Select(entry => StateKey.PartitionOf(entry.Key))
             .ToLookup(id => (id.Topic.Short, id.Index));
@@ -73,7 +74,7 @@ internal sealed class SurvivingLogs
                 Use(id, (log, identity) => entry.Replica = ReplicaOf(log, identity));
             }
 
-            int seen = Math.Max(entry.Replica?.Epoch ?? 0, HardStateStore.Load(_env.Logs.State, id)?.Epoch.Value ?? 0);
+            int seen = Math.Max(entry.Replica?.Epoch ?? 0, HardStateStore.Load(_logs.State, id)?.Epoch.Value ?? 0);
             report.Epoch = Math.Max(report.Epoch, seen);
             report.Partitions.Add(entry);
         }
@@ -87,8 +88,8 @@ internal sealed class SurvivingLogs
         TopicInfo? topic = Metadata.Topic(id.Topic);
         string path = _paths.GetValueOrDefault(id)
             ?? _directory.CreatePartition(topic?.Name ?? throw new RecoveryException($"the files of {id} are gone"), id.Topic, id.Index);
-        ReplicaIdentity identity = ReplicaIdentityStore.Load(_env.Logs.State, id, _env.Node, _env.Disk, FormingOf(id));
-        LogOpening opening = _opener.OpenLastCopy(topic?.Config ?? _env.Settings.TopicDefaults, id, path, NameOf(id), ref identity);
+        ReplicaIdentity identity = ReplicaIdentityStore.Load(_logs.State, id, _self.Id, _self.Disk, FormingOf(id));
+        LogOpening opening = _opener.OpenLastCopy(topic?.Config ?? _self.Settings.TopicDefaults, id, path, NameOf(id), ref identity);
         using PartitionLog log = opening.Log ?? throw new RecoveryException(RefusalOf(opening.Damage!, path));
         log.MayUseHeadroom = true;
         use(log, identity);

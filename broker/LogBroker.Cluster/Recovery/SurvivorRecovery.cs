@@ -11,16 +11,12 @@ namespace LogBroker.Cluster;
 /// out, and only then opens its replicas. The survivor with the lowest id decides. All work runs under <see cref="ChangeLock"/>.
 /// </summary>
 internal sealed class SurvivorRecovery(
-    ReplicaEnvironment env,
-    IBrokerThreads threads,
-    DataDirectory directory,
-    ChangeLock changes,
-    PartitionOpener opener,
-    MetadataFollower metadata)
+    LocalNode self, LogEnvironment logs, PeerRouter peers, IBrokerThreads threads, DataDirectory directory, ChangeLock changes,
+    PartitionOpener opener, MetadataFollower metadata)
 {
     private const int RepeatTicks = 20;
 
-    private readonly RecoveryFiles _files = new(env.Logs.Disk, directory.Path);
+    private readonly RecoveryFiles _files = new(logs.Disk, directory.Path);
     private readonly SortedDictionary<int, RecoveryReport> _reports = [];
     private readonly Lock _lock = new(); // for the reports, which come on the transport's threads
     private volatile RecoveryDecision? _received;
@@ -28,7 +24,7 @@ internal sealed class SurvivorRecovery(
     private string? _lastReason;
     private long _ticks;
 
-    private KnownNodes Nodes => env.Peers.Nodes!;
+    private KnownNodes Nodes => peers.Nodes!;
 
     /// <summary>Runs on the tick thread.</summary>
     public void Tick()
@@ -45,7 +41,7 @@ internal sealed class SurvivorRecovery(
     {
         if (Nodes.Recovery.Decision is { } decision && decision.IsFor(report.Request.Id))
         {
-            env.Peers.Send(from, new RecoveryDecided(decision));
+            peers.Send(from, new RecoveryDecided(decision));
         }
         else if (Nodes.Recovery.Request is not null)
         {
@@ -75,7 +71,7 @@ internal sealed class SurvivorRecovery(
         {
             if (e.Message != _lastReason)
             {
-                RecoveryLog.Waits(env.Log, _lastReason = e.Message);
+                RecoveryLog.Waits(self.Log, _lastReason = e.Message);
             }
 
             _isWorking = false;
@@ -83,28 +79,28 @@ internal sealed class SurvivorRecovery(
         }
         catch (DiskException e)
         {
-            env.Logs.Fatal.Fail("recovery from a lost majority", e);
+            logs.Fatal.Fail("recovery from a lost majority", e);
             throw;
         }
 
         if (await metadata.Begin(null, CancellationToken.None) is { } error)
         {
-            BrokerLog.MetadataUnreadable(env.Log, error.Message);
+            BrokerLog.MetadataUnreadable(self.Log, error.Message);
         }
     }
 
     /// <exception cref="RecoveryException">A report is missing, or another survivor decides.</exception>
     private RecoveryDecision Decide(RecoveryRequest request)
     {
-        if (!ReportsOf(request).TryGetValue(env.Node.Value, out RecoveryReport? own))
+        if (!ReportsOf(request).TryGetValue(self.Id.Value, out RecoveryReport? own))
         {
-            own = new SurvivingLogs(env, directory, opener, new Offset(long.MaxValue)).Report(request, Nodes.Roster!.FencedAt);
-            Take(env.Node, own);
+            own = new SurvivingLogs(self, logs, directory, opener, new Offset(long.MaxValue)).Report(request, Nodes.Roster!.FencedAt);
+            Take(self.Id, own);
         }
 
-        foreach (int other in request.Survivors.Where(survivor => survivor != env.Node.Value))
+        foreach (int other in request.Survivors.Where(survivor => survivor != self.Id.Value))
         {
-            env.Peers.Send(new NodeId(other), new RecoveryReported(own));
+            peers.Send(new NodeId(other), new RecoveryReported(own));
         }
 
         Dictionary<int, RecoveryReport> reports = ReportsOf(request);
@@ -124,8 +120,8 @@ internal sealed class SurvivorRecovery(
             }
         }
 
-        return request.Survivors[0] == env.Node.Value
-            ? RecoveryPlanner.Decide(reports, Nodes.AddressOf, env.Settings.NewId())
+        return request.Survivors[0] == self.Id.Value
+            ? RecoveryPlanner.Decide(reports, Nodes.AddressOf, self.Settings.NewId())
             : throw new RecoveryException($"node {request.Survivors[0]} has not decided yet");
     }
 
@@ -147,11 +143,11 @@ internal sealed class SurvivorRecovery(
     private void CarryOut(RecoveryDecision decision)
     {
         // The source of the metadata may have continued its log before a crash.
-        var limit = new Offset(decision.Partitions[0].Source == env.Node.Value ? decision.Change() : long.MaxValue);
-        var logs = new SurvivingLogs(env, directory, opener, limit);
-        Roster roster = new RecoveryWriter(env, directory, logs, decision).Write(Nodes.Roster!);
+        var limit = new Offset(decision.Partitions[0].Source == self.Id.Value ? decision.Change() : long.MaxValue);
+        var surviving = new SurvivingLogs(self, logs, directory, opener, limit);
+        Roster roster = new RecoveryWriter(self, logs, directory, surviving, decision).Write(Nodes.Roster!);
         _files.DeleteRequest();
         Nodes.Recovered(roster);
-        RecoveryLog.Recovered(env.Log, decision.Partitions.Count, decision.Epoch, decision.Partitions.Count(p => p.LostMajority));
+        RecoveryLog.Recovered(self.Log, decision.Partitions.Count, decision.Epoch, decision.Partitions.Count(p => p.LostMajority));
     }
 }

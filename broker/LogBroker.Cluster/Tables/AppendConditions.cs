@@ -4,25 +4,18 @@ using LogBroker.Storage;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// Validates conditional appends: an expected offset or an expected key version. The leader checks them in queue order, just before the
-/// append and after the producer's sequence, so a retry of a batch that succeeded is recognized as a duplicate. A key's newest record is in
-/// the tail (keys appended since the first condition), or else in the table view. Owned by the partition's loop.
+/// Validates appends that expect a key version. The leader checks them after the producer's sequence, so a retry of a batch that succeeded
+/// is recognized as a duplicate. A key's newest record is in the tail (keys appended since the first condition), or else in the table view.
+/// Owned by the partition's loop.
 /// </summary>
-internal sealed class AppendConditions(ReplicaContext replica, ReplicaTable table)
+internal sealed class AppendConditions(PartitionReplica replica, ReplicaTable table, TableHost host) : IAppendCheck
 {
     private TailKeys? _tail; // of this leadership, since the first condition on a key
     private bool _checksKeys;
 
-    /// <summary>Returns an error if the batch may not be appended at this offset, else null.</summary>
-    public BrokerError? Validate(in ProduceEntry entry, Offset next)
-    {
-        if (entry.ExpectedOffset is { } expected && expected != next.Value)
-        {
-            return PartitionErrors.OffsetMismatch(replica.Name, expected, next);
-        }
-
-        return entry.ExpectedKeyVersion is { } version ? RefusalOfKey(entry, version, next) : null;
-    }
+    /// <inheritdoc/>
+    public BrokerError? Validate(in ProduceEntry entry, Offset next) =>
+        entry.ExpectedKeyVersion is { } version ? RefusalOfKey(entry, version, next) : null;
 
     /// <summary>Tracks an accepted batch, so that later conditions in the same append group see it.</summary>
     public void OnAccepted(in ProduceEntry entry, in PendingAck ack)
@@ -55,7 +48,7 @@ internal sealed class AppendConditions(ReplicaContext replica, ReplicaTable tabl
     {
         if (!replica.Topic.Config.IsCompacted)
         {
-            return PartitionErrors.NotATable(replica.Name);
+            return TableErrors.NotATable(replica.Name);
         }
 
         using var memory = new RecordMemory();
@@ -65,7 +58,7 @@ internal sealed class AppendConditions(ReplicaContext replica, ReplicaTable tabl
             || !reader.MoveNext()
             || reader.Current.Key is not { } key)
         {
-            return PartitionErrors.NotOneKey(replica.Name, entry.RecordsCount);
+            return TableErrors.NotOneKey(replica.Name, entry.RecordsCount);
         }
 
         TableView view = table.View;
@@ -74,31 +67,31 @@ internal sealed class AppendConditions(ReplicaContext replica, ReplicaTable tabl
         if (!view.IsReady || view.Applied < _tail.From)
         {
             view.Advance();
-            return PartitionErrors.TableBehind(replica.Name, view);
+            return TableErrors.TableBehind(replica.Name, view);
         }
 
         try
         {
             long actual = VersionOf(view, _tail, key);
-            return actual == expected ? null : PartitionErrors.KeyVersionMismatch(replica.Name, expected, actual);
+            return actual == expected ? null : TableErrors.KeyVersionMismatch(replica.Name, expected, actual);
         }
         catch (Exception e) when (e is IOException or ObjectDisposedException)
         {
-            return PartitionErrors.TableBehind(replica.Name, view);
+            return TableErrors.TableBehind(replica.Name, view);
         }
     }
 
     /// <summary>Uses the deletion clock, so a forward clock jump expires no key: a write allowed by that would be permanent.</summary>
     private long VersionOf(TableView view, TailKeys tail, ReadOnlyMemory<byte> key)
     {
-        long nowMs = replica.Env.DeletionClockMs;
+        long nowMs = replica.Self.DeletionClockMs;
         tail.Forget(view.Applied);
         if (tail.TryFind(key, out TailKey newest))
         {
             return !newest.IsTombstone && view.IsVisible(newest.Offset, newest.TimestampMs, nowMs) ? newest.Offset : -1;
         }
 
-        ITableStore store = replica.Env.Tables.Store ?? throw new ObjectDisposedException(nameof(TableHost));
+        ITableStore store = host.Store ?? throw new ObjectDisposedException(nameof(TableHost));
         return view.Find(store, key, nowMs).Offset;
     }
 }

@@ -4,17 +4,18 @@ namespace LogBroker.Cluster;
 
 /// <summary>
 /// Serves one compacted partition as a table: creates its materialized view on the first read by key, and decides whether this replica may
-/// serve reads from it. A compacted log may lack a key's older record before the newer one has arrived; that cannot happen from
-/// <see cref="ConsistentFrom"/> on.
-/// Any thread, except <see cref="OnEntries"/> and <see cref="OnCaughtUp"/>, which belong to the partition's loop.
+/// serve reads from it. Any thread, except for the hook's methods.
 /// </summary>
-internal sealed class ReplicaTable(ReplicaContext replica, FollowerLag distance, LeadershipChecks checks)
+internal sealed class ReplicaTable(PartitionReplica replica, TableHost host) : IReplicaHook
 {
     private TableView? _view;
-    private long _consistentFrom = long.MaxValue;
+    private TableView? _suspended;
 
     /// <summary>The view, if the partition was read by key since it was opened; else null.</summary>
     public TableView? ViewIfUsed => Volatile.Read(ref _view);
+
+    /// <inheritdoc/>
+    public Offset? Applied => ViewIfUsed?.Applied;
 
     /// <summary>The view, created on demand. It may still be lagging.</summary>
     public TableView View
@@ -26,7 +27,7 @@ internal sealed class ReplicaTable(ReplicaContext replica, FollowerLag distance,
                 return view;
             }
 
-            var made = new TableView(replica.Env, replica, this, distance);
+            var made = new TableView(replica, host);
             TableView? other = Interlocked.CompareExchange(ref _view, made, null);
             if (other is null)
             {
@@ -37,30 +38,25 @@ internal sealed class ReplicaTable(ReplicaContext replica, FollowerLag distance,
         }
     }
 
-    /// <summary>
-    /// The offset from which a view is consistent. Before it, compaction may have removed records in favor of a newer one that this replica
-    /// lacks or does not know to be committed. Greater than any offset until the replica has all committed records.
-    /// </summary>
-    public Offset ConsistentFrom => Offset.Max(
-        new Offset(Volatile.Read(ref _consistentFrom)), Offset.Min(replica.Log.SupersededUpto, replica.Log.Bounds.End));
+    public static ReplicaTable Of(PartitionReplica replica) => replica.Hooks.Find<ReplicaTable>()!;
 
     /// <summary>Returns an error if this replica cannot serve table reads now, else null.</summary>
     public BrokerError? Refusal(bool allowsFollower)
     {
         if (!replica.Topic.Config.IsCompacted)
         {
-            return PartitionErrors.NotATable(replica.Name);
+            return TableErrors.NotATable(replica.Name);
         }
 
         ReplicaView view = replica.View;
-        BrokerError? error = replica.RefusalOfRead(view, Epoch.None, allowsFollower);
-        if (error is not null || view.Leader == replica.Env.Node || distance.HasReachedEnd)
+        BrokerError? error = replica.Context.RefusalOfRead(view, Epoch.None, allowsFollower);
+        if (error is not null || view.Leader == replica.Self.Id || replica.Lag.HasReachedEnd)
         {
             return error;
         }
 
-        RequestWatermark();
-        return replica.NotLeader(view with { Detail = "this replica has not reached the end of its leader's log yet" });
+        replica.Consistency.RequestWatermark();
+        return replica.Context.NotLeader(view with { Detail = "this replica has not reached the end of its leader's log yet" });
     }
 
     /// <summary>
@@ -70,10 +66,10 @@ internal sealed class ReplicaTable(ReplicaContext replica, FollowerLag distance,
     /// <param name="timeMax">The timeout for the leadership check, and again for the view.</param>
     public async Task<BrokerError?> CatchUp(TimeSpan timeMax)
     {
-        Task<bool> confirmed = checks.Request();
-        if (!await Waiting.InTime(confirmed, timeMax, replica.Env.Time) || !confirmed.Result)
+        Task<bool> confirmed = replica.ConfirmLeadership();
+        if (!await Waiting.InTime(confirmed, timeMax, replica.Self.Time) || !confirmed.Result)
         {
-            return replica.NotLeader(replica.View with { Detail = "its leader could not confirm its leadership" });
+            return replica.Context.NotLeader(replica.View with { Detail = "its leader could not confirm its leadership" });
         }
 
         bool knowsAll = replica.View.Serves;
@@ -83,58 +79,27 @@ internal sealed class ReplicaTable(ReplicaContext replica, FollowerLag distance,
         }
 
         Task<bool> reached = View.Reached(replica.Log.Bounds.HighWatermark);
-        return await Waiting.InTime(reached, timeMax, replica.Env.Time) && reached.Result
+        return await Waiting.InTime(reached, timeMax, replica.Self.Time) && reached.Result
             ? null
-            : PartitionErrors.TableBehind(replica.Name, View);
+            : TableErrors.TableBehind(replica.Name, View);
     }
 
-    /// <summary>Requests the leader's high watermark if this follower does not know that it has all committed records.</summary>
-    public void RequestWatermark() => replica.Turns.Post(() =>
+    /// <inheritdoc/>
+    public void OnCommitted() => ViewIfUsed?.Advance();
+
+    /// <inheritdoc/>
+    public void OnConfigured() => ViewIfUsed?.Advance();
+
+    /// <inheritdoc/>
+    public void Maintain() => ViewIfUsed?.SweepIfDue();
+
+    /// <inheritdoc/>
+    public void BeforeTruncate(Offset end)
     {
-        if (replica.Life == ReplicaLife.Running && !replica.Core.IsLeader && _consistentFrom == long.MaxValue)
-        {
-            replica.Core.AskForWatermark();
-        }
-    });
-
-    /// <summary>Handles entries from the leader (none if caught up). Compacted entries may lack earlier records.</summary>
-    public void OnEntries(ReadOnlySpan<byte> entries)
-    {
-        if (!replica.Topic.Config.IsCompacted)
-        {
-            return;
-        }
-
-        if (HasCompacted(entries))
-        {
-            Volatile.Write(ref _consistentFrom, long.MaxValue);
-        }
-
-        if (replica.Core.HasAllCommitted && _consistentFrom == long.MaxValue)
-        {
-            OnCaughtUp();
-        }
+        _suspended = ViewIfUsed is { } view && (view.Applied < Offset.Zero || view.Applied > end) ? view : null;
+        _suspended?.Suspend();
     }
 
-    /// <summary>Records that this replica has all committed records, up to its known high watermark.</summary>
-    public void OnCaughtUp()
-    {
-        Volatile.Write(ref _consistentFrom, replica.Core.HighWatermark.Value);
-        ViewIfUsed?.Advance();
-    }
-
-    private static bool HasCompacted(ReadOnlySpan<byte> entries)
-    {
-        while (!entries.IsEmpty && RecordBatch.TryParse(entries, Limits.BatchBytesMax, out RecordBatch batch) == BatchFault.None)
-        {
-            if (batch.IsCompacted)
-            {
-                return true;
-            }
-
-            entries = entries[batch.TotalBytes..];
-        }
-
-        return false;
-    }
+    /// <inheritdoc/>
+    public void AfterTruncate(Offset end) => (end == Offset.None ? ViewIfUsed : _suspended)?.Rebuild();
 }

@@ -3,15 +3,15 @@ using LogBroker.Storage;
 
 namespace LogBroker.Cluster;
 
-/// <summary>Holds the store for a node's table views, opened on first use, and schedules work on them. Thread-safe.</summary>
-internal sealed class TableHost(Func<ITableStore> open, IBrokerThreads threads) : IDisposable
+/// <summary>Attaches a table to each replica, holds their store, opened on first use, and schedules their work. Thread-safe.</summary>
+internal sealed class TableHost(Func<ITableStore> open, IBrokerThreads threads, ClusterView cluster, ClusterMetrics metrics)
+    : IReplicaPlugin, IDisposable
 {
     private readonly Lock _gate = new();
     private ITableStore? _store;
     private bool _isClosed;
 
-    /// <summary>Returns false for deleted topics, whose data is dropped when the store opens.</summary>
-    public Func<TopicId, bool> IsKnown { get; set; } = static _ => true;
+    public ClusterMetrics Metrics => metrics;
 
     /// <summary>The store; null when the node is stopping.</summary>
     /// <exception cref="DiskException">It cannot be opened.</exception>
@@ -31,29 +31,16 @@ internal sealed class TableHost(Func<ITableStore> open, IBrokerThreads threads) 
         return Task.CompletedTask;
     });
 
-    /// <summary>Drops a deleted topic's data. If the store is not open, that happens when it opens.</summary>
-    public void Forget(TopicId topic, int partitions)
+    /// <inheritdoc/>
+    public void Attach(PartitionReplica replica)
     {
-        if (Volatile.Read(ref _store) is not { } store)
-        {
-            return;
-        }
-
-        try
-        {
-            for (int i = 0; i < partitions; i++)
-            {
-                Drop(store, new PartitionId(topic, i));
-            }
-        }
-        catch (DiskException)
-        {
-            // Swept at the next opening: the topic is unknown then.
-        }
+        var table = new ReplicaTable(replica, this);
+        replica.Hooks.Add(table);
+        replica.Hooks.Checks = [.. replica.Hooks.Checks, new AppendConditions(replica, table, this)];
     }
 
     /// <summary>Drops a deleted replica's data. Leftovers are never mistaken for the view of a recreated replica.</summary>
-    public void Forget(PartitionId partition)
+    public void OnDeleted(PartitionId partition)
     {
         try
         {
@@ -64,7 +51,7 @@ internal sealed class TableHost(Func<ITableStore> open, IBrokerThreads threads) 
         }
         catch (DiskException)
         {
-            // This only wastes space, until the topic is deleted.
+            // This only wastes space: the data of unknown topics is dropped when the store opens.
         }
     }
 
@@ -92,7 +79,7 @@ internal sealed class TableHost(Func<ITableStore> open, IBrokerThreads threads) 
             foreach ((byte[] key, _) in store.Scan(TableKeys.Marks, [], int.MaxValue, long.MaxValue))
             {
                 PartitionId partition = TableKeys.PartitionOf(key);
-                if (!IsKnown(partition.Topic))
+                if (cluster.Hosted.Catalog.Find(partition.Topic) is null)
                 {
                     Drop(store, partition);
                 }

@@ -7,7 +7,7 @@ namespace LogBroker.Cluster;
 /// Reads compacted topics by key from the views of this node's replicas. Stateless; runs on the caller's thread. Waits at most
 /// <see cref="CatchUpMax"/> for a view to become ready or for a leadership check.
 /// </summary>
-internal sealed class TableReader(ReplicaEnvironment env, ChangeLock changes, ClusterView cluster)
+internal sealed class TableReader(LocalNode self, TableHost host, ChangeLock changes, ClusterView cluster)
 {
     /// <summary>The timeout for a leadership check, and again for the view to catch up.</summary>
     private static readonly TimeSpan CatchUpMax = TimeSpan.FromSeconds(2);
@@ -23,8 +23,7 @@ internal sealed class TableReader(ReplicaEnvironment env, ChangeLock changes, Cl
 
         BrokerError? error = Find(query.Partition, query.AllowsFollower && !query.Linearizable, out PartitionReplica replica);
         return error is not null ? ValueTask.FromResult<Result<TableGetResult>>(error)
-            : query.Linearizable || !replica.Table.View.IsReady
-                ? new ValueTask<Result<TableGetResult>>(GetLater(replica, query, cancellation))
+            : MustWait(replica, query.Linearizable) ? new ValueTask<Result<TableGetResult>>(GetLater(replica, query, cancellation))
             : ValueTask.FromResult(GetNow(replica, query));
     }
 
@@ -39,9 +38,11 @@ internal sealed class TableReader(ReplicaEnvironment env, ChangeLock changes, Cl
 
         BrokerError? error = Find(query.Partition, query.AllowsFollower && !query.Linearizable, out PartitionReplica replica);
         return error is not null ? ValueTask.FromResult<Result<TablePage>>(error)
-            : query.Linearizable || !replica.Table.View.IsReady ? new ValueTask<Result<TablePage>>(ScanLater(replica, query, cancellation))
+            : MustWait(replica, query.Linearizable) ? new ValueTask<Result<TablePage>>(ScanLater(replica, query, cancellation))
             : ValueTask.FromResult(ScanNow(replica, query));
     }
+
+    private static bool MustWait(PartitionReplica replica, bool isLinearizable) => isLinearizable || !ReplicaTable.Of(replica).View.IsReady;
 
     private BrokerError? Find(TopicPartition name, bool allowsFollower, out PartitionReplica replica)
     {
@@ -62,7 +63,7 @@ internal sealed class TableReader(ReplicaEnvironment env, ChangeLock changes, Cl
         }
 
         replica = partition.Replica!;
-        return replica.Table.Refusal(allowsFollower);
+        return ReplicaTable.Of(replica).Refusal(allowsFollower);
     }
 
     private async Task<Result<TableGetResult>> GetLater(PartitionReplica replica, TableGet query, CancellationToken cancellation) =>
@@ -76,30 +77,30 @@ internal sealed class TableReader(ReplicaEnvironment env, ChangeLock changes, Cl
         cancellation.ThrowIfCancellationRequested();
         if (isLinearizable)
         {
-            return await replica.Table.CatchUp(CatchUpMax);
+            return await ReplicaTable.Of(replica).CatchUp(CatchUpMax);
         }
 
-        Task<bool> ready = replica.Table.View.Reached(Offset.Zero);
+        Task<bool> ready = ReplicaTable.Of(replica).View.Reached(Offset.Zero);
         if (!ready.IsCompleted)
         {
-            replica.Table.RequestWatermark();
+            replica.Consistency.RequestWatermark();
         }
 
-        return await Waiting.InTime(ready, CatchUpMax, env.Time) && ready.Result
+        return await Waiting.InTime(ready, CatchUpMax, self.Time) && ready.Result
             ? null
-            : PartitionErrors.TableBehind(replica.Name, replica.Table.View);
+            : TableErrors.TableBehind(replica.Name, ReplicaTable.Of(replica).View);
     }
 
     private Result<TableGetResult> GetNow(PartitionReplica replica, TableGet query)
     {
         try
         {
-            if (env.Tables.Store is not { } store)
+            if (host.Store is not { } store)
             {
                 return PartitionErrors.ShuttingDown(query.Partition);
             }
 
-            TableView table = replica.Table.View;
+            TableView table = ReplicaTable.Of(replica).View;
             TableFreshness freshness = table.Freshness;
             var entries = new TableRecord[query.Keys.Count];
             long bytes = 0;
@@ -117,10 +118,10 @@ internal sealed class TableReader(ReplicaEnvironment env, ChangeLock changes, Cl
 
             if (!table.IsReady)
             {
-                return PartitionErrors.TableBehind(query.Partition, table); // the log was reset during the read
+                return TableErrors.TableBehind(query.Partition, table); // the log was reset during the read
             }
 
-            env.Metrics.TableGets.Add(entries.Length, replica.TopicTag);
+            host.Metrics.TableGets.Add(entries.Length, replica.TopicTag);
             return new TableGetResult(entries, freshness);
         }
         catch (ObjectDisposedException)
@@ -137,19 +138,19 @@ internal sealed class TableReader(ReplicaEnvironment env, ChangeLock changes, Cl
     {
         try
         {
-            if (env.Tables.Store is not { } store)
+            if (host.Store is not { } store)
             {
                 return PartitionErrors.ShuttingDown(query.Partition);
             }
 
-            TableView table = replica.Table.View;
+            TableView table = ReplicaTable.Of(replica).View;
             TablePage page = table.Scan(store, query.Prefix.Span, query.After, query.EntriesMax);
             if (!table.IsReady)
             {
-                return PartitionErrors.TableBehind(query.Partition, table);
+                return TableErrors.TableBehind(query.Partition, table);
             }
 
-            env.Metrics.TableScans.Add(1, replica.TopicTag);
+            host.Metrics.TableScans.Add(1, replica.TopicTag);
             return page;
         }
         catch (ObjectDisposedException)

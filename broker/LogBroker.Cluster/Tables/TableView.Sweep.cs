@@ -33,7 +33,7 @@ internal sealed partial class TableView
         }
     }
 
-    private bool IsSweepDue => Entries > 0 && env.RunningMs >= Volatile.Read(ref _sweepDueMs)
+    private bool IsSweepDue => Entries > 0 && replica.Self.RunningMs >= Volatile.Read(ref _sweepDueMs)
         && (replica.Topic.Config.TableTtlMs >= 0 || replica.Log.Bounds.LogStart > _sweptFrom);
 
     /// <summary>Sweeps the next page. Returns true if there are more pages.</summary>
@@ -53,7 +53,7 @@ internal sealed partial class TableView
         }
 
         // The deletion clock keeps entries that a clock jump hides only temporarily.
-        long nowMs = env.DeletionClockMs;
+        long nowMs = replica.Self.DeletionClockMs;
         var changes = new StateBatch();
         long ttlMs = _ttlMs; // the TTL that the view was checked against; the config may change at any moment
         long clearedBelowMs = _clearedBelowMs;
@@ -89,7 +89,7 @@ internal sealed partial class TableView
         }
 
         _sweptFrom = replica.Log.Bounds.LogStart;
-        _sweepBeganMs = env.RunningMs;
+        _sweepBeganMs = replica.Self.RunningMs;
         _sweepAfter = [];
         return true;
     }
@@ -97,13 +97,13 @@ internal sealed partial class TableView
     private void EndSweep()
     {
         _sweepAfter = null;
-        long tookMs = env.RunningMs - _sweepBeganMs;
-        Volatile.Write(ref _sweepDueMs, env.RunningMs + Math.Max(SweepRestMsMin, tookMs * RestPerWork));
+        long tookMs = replica.Self.RunningMs - _sweepBeganMs;
+        Volatile.Write(ref _sweepDueMs, replica.Self.RunningMs + Math.Max(SweepRestMsMin, tookMs * RestPerWork));
     }
 
     /// <summary>True if this TTL makes swept records visible again, so that the view must be rebuilt from the log.</summary>
     private bool HasClearedWhatIsShown(long ttlMs, long clearedBelowMs) =>
-        clearedBelowMs > long.MinValue && (ttlMs < 0 || env.WallClockMs - ttlMs < clearedBelowMs);
+        clearedBelowMs > long.MinValue && (ttlMs < 0 || replica.Self.WallClockMs - ttlMs < clearedBelowMs);
 
     private static bool IsExpired(long timestampMs, long nowMs, long ttlMs) => ttlMs >= 0 && nowMs - timestampMs > ttlMs;
 

@@ -13,10 +13,8 @@ namespace LogBroker.Cluster;
 /// Ownership: one run at a time updates it (<see cref="Advance"/>), on any thread; readers use the store and the published fields.
 /// Failure policy: after a disk error the view stays where it is, and the next trigger retries.
 /// </summary>
-internal sealed partial class TableView(
-    ReplicaEnvironment env, ReplicaContext replica, ReplicaTable table, FollowerLag distance)
+internal sealed partial class TableView(PartitionReplica replica, TableHost host)
 {
-    private const int SliceBytesMax = 1024 * 1024;
     private const int ScanBytesMax = 256 * 1024;
     private const int ScanEntriesMax = 1_000;
 
@@ -44,7 +42,7 @@ internal sealed partial class TableView(
     /// </summary>
     public bool IsReady => !_isSuspended && _isReady && IsConsistent && Volatile.Read(ref _ttlMs) == replica.Topic.Config.TableTtlMs;
 
-    private bool IsConsistent => Applied >= table.ConsistentFrom || IsLogEmpty;
+    private bool IsConsistent => Applied >= replica.Consistency.From || IsLogEmpty;
 
     private bool IsLogEmpty => replica.Log.Bounds is var bounds && bounds.End <= bounds.LogStart;
 
@@ -60,8 +58,8 @@ internal sealed partial class TableView(
             Offset applied = Offset.Max(Applied, Offset.Zero);
             long sinceMs = Volatile.Read(ref _behindSinceMs);
             Offset highWatermark = replica.Log.Bounds.HighWatermark;
-            long behindMs = applied >= highWatermark ? 0 : Math.Max(1, sinceMs == 0 ? 1 : env.RunningMs - sinceMs);
-            return new TableFreshness(applied, highWatermark, Math.Max(behindMs, distance.BehindMs));
+            long behindMs = applied >= highWatermark ? 0 : Math.Max(1, sinceMs == 0 ? 1 : replica.Self.RunningMs - sinceMs);
+            return new TableFreshness(applied, highWatermark, Math.Max(behindMs, replica.Lag.BehindMs));
         }
     }
 
@@ -71,7 +69,7 @@ internal sealed partial class TableView(
         TrackLag();
         if (Interlocked.Increment(ref _wanted) == 1)
         {
-            env.Tables.Start(Run);
+            host.Start(Run);
         }
     }
 
@@ -116,7 +114,7 @@ internal sealed partial class TableView(
 
     /// <summary>The newest record of a key, as of the applied offset. Any thread.</summary>
     /// <exception cref="DiskException">The disk could not be read.</exception>
-    public TableRecord Find(ITableStore store, ReadOnlyMemory<byte> key) => Find(store, key, env.WallClockMs);
+    public TableRecord Find(ITableStore store, ReadOnlyMemory<byte> key) => Find(store, key, replica.Self.WallClockMs);
 
     /// <summary>The same, with the given time deciding what has expired.</summary>
     public TableRecord Find(ITableStore store, ReadOnlyMemory<byte> key, long nowMs)
@@ -136,7 +134,7 @@ internal sealed partial class TableView(
     public TablePage Scan(ITableStore store, ReadOnlySpan<byte> prefix, ReadOnlyMemory<byte>? after, long entriesMax)
     {
         TableFreshness freshness = Freshness;
-        long nowMs = env.WallClockMs;
+        long nowMs = replica.Self.WallClockMs;
         int count = (int)Math.Min(entriesMax, ScanEntriesMax);
         byte[] from = after is { } key ? TableKeys.Entry(replica.Id, key.Span) : [];
         IReadOnlyList<KeyValuePair<byte[], byte[]>> page =
@@ -171,7 +169,7 @@ internal sealed partial class TableView(
         bool hasMore = Step();
         if (hasMore || Interlocked.Add(ref _wanted, -seen) != 0)
         {
-            env.Tables.Start(Run);
+            host.Start(Run);
         }
     }
 
@@ -180,7 +178,7 @@ internal sealed partial class TableView(
     {
         try
         {
-            if (env.Tables.Store is not { } store)
+            if (host.Store is not { } store)
             {
                 return false;
             }
@@ -206,7 +204,7 @@ internal sealed partial class TableView(
     {
         if (fault is not null && _fault is null)
         {
-            BrokerLog.TableFailed(env.Log, replica.Name.ToString(), fault);
+            BrokerLog.TableFailed(replica.Self.Log, replica.Name.ToString(), fault);
         }
 
         _fault = fault;
@@ -248,8 +246,8 @@ internal sealed partial class TableView(
         _tombstonesDropped = replica.Log.TombstonesDroppedUpTo;
         LogBounds bounds = replica.Log.Bounds;
         TableMark? stored = _mustRebuild ? null : TableKeys.MarkOf(store.Get(TableKeys.Mark(replica.Id)));
-        if (stored is { } mark && mark.Replica == MarkedReplica && IsOf(mark.Applied, bounds) && HasMissedNoDeletion(mark, bounds)
-            && !HasClearedWhatIsShown(ttlMs, mark.ClearedBelowMs))
+        if (stored is { } mark && mark.Replica == MarkedReplica && LogReplayer.CanResume(replica.Log, bounds, mark.Applied)
+            && HasMissedNoDeletion(mark, bounds) && !HasClearedWhatIsShown(ttlMs, mark.ClearedBelowMs))
         {
             _epoch = mark.Applied.Epoch;
             _clearedBelowMs = mark.ClearedBelowMs;
@@ -269,33 +267,23 @@ internal sealed partial class TableView(
             _epoch = bounds.Start.Epoch;
             Volatile.Write(ref _entries, 0);
             Volatile.Write(ref _applied, bounds.LogStart.Value);
-            env.Metrics.TableRebuilds.Add(1);
-            BrokerLog.TableRebuilding(env.Log, replica.Name.ToString(), bounds.LogStart.Value, bounds.HighWatermark.Value);
+            host.Metrics.TableRebuilds.Add(1);
+            BrokerLog.TableRebuilding(replica.Self.Log, replica.Name.ToString(), bounds.LogStart.Value, bounds.HighWatermark.Value);
         }
 
         _isLoaded = true;
     }
 
     private DirectoryId MarkedReplica =>
-        replica.Identity is { MadeFor: not VoterLists.NoChange } made && made.Directory != env.Disk ? made.Directory : default;
-
-    private bool IsOf(LogPosition applied, LogBounds bounds)
-    {
-        if (applied.Offset < bounds.LogStart || applied.Offset > bounds.End)
-        {
-            return false;
-        }
-
-        Epoch there = applied.Offset == bounds.LogStart ? bounds.Start.Epoch : replica.Log.Epochs.At(applied.Offset - 1);
-        return there == applied.Epoch;
-    }
+        replica.Context.Identity is { MadeFor: not VoterLists.NoChange } made && made.Directory != replica.Self.Disk
+            ? made.Directory : default;
 
     /// <summary>
     /// Compaction drops a tombstone <c>delete.retention.ms</c> after first seeing it, so a view that was offline longer would keep the key.
     /// The log tracks its own dropped tombstones; for those that other replicas dropped earlier, the view's age decides.
     /// </summary>
     private bool HasMissedNoDeletion(in TableMark mark, LogBounds bounds) => mark.Applied.Offset >= _tombstonesDropped
-        && (mark.Applied.Offset >= bounds.End || env.WallClockMs - mark.WrittenAtMs < replica.Topic.Config.DeleteRetentionMs);
+        && (mark.Applied.Offset >= bounds.End || replica.Self.WallClockMs - mark.WrittenAtMs < replica.Topic.Config.DeleteRetentionMs);
 
     /// <summary>True if a compaction planned before this view existed removed a tombstone that the view has not applied.</summary>
     private bool HasJustMissedADeletion(Offset applied)
@@ -325,41 +313,30 @@ internal sealed partial class TableView(
             return false;
         }
 
-        Result<LogSlice> read = replica.Log.Read(applied, bounds.HighWatermark, SliceBytesMax);
-        if (!read.IsOk)
+        Result<int> bytes = LogReplayer.Step(replica.Log, applied, bounds.HighWatermark, (batches, _, next) =>
         {
-            bool isTrimmed = read.Error.Code == ErrorCode.OffsetOutOfRange && replica.Log.Bounds.LogStart > applied;
-            fault = isTrimmed ? null : read.Error.Message;
-            return isTrimmed;
-        }
-
-        using LogSlice slice = read.Value;
-        if (slice.Length == 0)
-        {
-            return false; // the log is closed
-        }
-
-        if (HasJustMissedADeletion(applied))
-        {
-            lock (_waiters)
+            if (HasJustMissedADeletion(applied))
             {
-                (_mustRebuild, _isReady) = (true, false);
+                lock (_waiters)
+                {
+                    (_mustRebuild, _isReady) = (true, false);
+                }
+
+                return null;
             }
 
-            return true;
-        }
-
-        using SliceMemory batches = slice.Open();
-        try
-        {
-            Apply(store, batches.Bytes, slice.NextOffset);
-        }
-        finally
-        {
-            _fold.Clear();
-        }
-
-        return true;
+            try
+            {
+                Apply(store, batches, next);
+                return null;
+            }
+            finally
+            {
+                _fold.Clear();
+            }
+        });
+        fault = bytes.Error?.Message;
+        return bytes.IsOk && (bytes.Value > 0 || replica.Log.Bounds.LogStart > applied);
     }
 
     private void Apply(ITableStore store, ReadOnlyMemory<byte> batches, Offset next)
@@ -367,7 +344,7 @@ internal sealed partial class TableView(
         _fold.Fold(batches);
         if (_fold.Unreadable > 0)
         {
-            BrokerLog.TableSkipped(env.Log, replica.Name.ToString(), _fold.Unreadable, next.Value);
+            BrokerLog.TableSkipped(replica.Self.Log, replica.Name.ToString(), _fold.Unreadable, next.Value);
         }
 
         var changes = new StateBatch();
@@ -402,7 +379,7 @@ internal sealed partial class TableView(
     private void PutMark(StateBatch changes, LogPosition applied, long entries, long clearedBelowMs) =>
         changes.Put(
             TableKeys.Mark(replica.Id),
-            TableKeys.MarkValue(new TableMark(applied, entries, env.WallClockMs, clearedBelowMs, MarkedReplica)));
+            TableKeys.MarkValue(new TableMark(applied, entries, replica.Self.WallClockMs, clearedBelowMs, MarkedReplica)));
 
     /// <summary>Completes the waiters whose offset the view has reached.</summary>
     private void CompleteWaiters()
@@ -432,7 +409,7 @@ internal sealed partial class TableView(
     {
         if (Applied < replica.Log.Bounds.HighWatermark)
         {
-            Interlocked.CompareExchange(ref _behindSinceMs, Math.Max(1, env.RunningMs), 0);
+            Interlocked.CompareExchange(ref _behindSinceMs, Math.Max(1, replica.Self.RunningMs), 0);
         }
     }
 }

@@ -65,4 +65,18 @@ public sealed class LogEnvironment
 
     /// <summary>Where recovery and damage are reported.</summary>
     public ILogger Log { get; init; } = NullLogger.Instance;
+
+    /// <summary>Writes to the state store. A failure ends the process with <paramref name="what"/> as the cause.</summary>
+    public void StoreState(StateBatch batch, string what, bool sync = true)
+    {
+        try
+        {
+            State.Write(batch, sync);
+        }
+        catch (DiskException e)
+        {
+            Fatal.Fail(what, e);
+            throw;
+        }
+    }
 }

@@ -178,7 +178,7 @@ internal sealed class SimGroup(SimCluster cluster, string name)
             return null;
         }
 
-        ReplicaView? view = topic.Partitions[GroupIds.PartitionOf(name, topic.Partitions.Length)].Replica?.View;
+        ReplicaView? view = topic.Partitions[CoordinatorKeys.PartitionOf(name, topic.Partitions.Length)].Replica?.View;
         return view is { Serves: true } ? view.Epoch.Value : null;
     }
 

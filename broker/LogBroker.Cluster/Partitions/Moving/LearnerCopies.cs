@@ -105,7 +105,7 @@ internal sealed class LearnerCopies(ReplicaContext replica)
         }
 
         MoveThrottle throttle = replica.Env.Learners.Sent;
-        long nowMs = replica.Env.RunningMs;
+        long nowMs = replica.Self.RunningMs;
         Copy copy = CopyOf(peer.Voter);
         copy.Ticket ??= throttle.Charge(0, rate, nowMs);
         if (throttle.IsPaid(copy.Ticket.Value, rate, nowMs))
@@ -129,7 +129,7 @@ internal sealed class LearnerCopies(ReplicaContext replica)
         _sentBytes += bytes;
         if (!replica.IsMetadata && replica.Env.MoveBytesPerSecond() is > 0 and var rate)
         {
-            CopyOf(peer.Voter).Ticket = replica.Env.Learners.Sent.Charge(bytes, rate, replica.Env.RunningMs);
+            CopyOf(peer.Voter).Ticket = replica.Env.Learners.Sent.Charge(bytes, rate, replica.Self.RunningMs);
         }
     }
 
@@ -161,7 +161,7 @@ internal sealed class LearnerCopies(ReplicaContext replica)
     {
         if (!_copies.TryGetValue(node, out Copy? copy))
         {
-            _copies.Add(node, copy = new Copy { MovedAtMs = replica.Env.RunningMs });
+            _copies.Add(node, copy = new Copy { MovedAtMs = replica.Self.RunningMs });
         }
 
         return copy;

@@ -19,7 +19,7 @@ internal sealed class LearnerPace(ReplicaContext replica)
         long rate = Rate();
         if (rate > 0)
         {
-            _ticket = replica.Env.Learners.Fetched.Charge(bytes, rate, replica.Env.RunningMs);
+            _ticket = replica.Env.Learners.Fetched.Charge(bytes, rate, replica.Self.RunningMs);
             IsWaiting = true;
         }
     }
@@ -30,7 +30,7 @@ internal sealed class LearnerPace(ReplicaContext replica)
         if (IsWaiting)
         {
             long rate = Rate();
-            IsWaiting = rate > 0 && !replica.Env.Learners.Fetched.IsPaid(_ticket, rate, replica.Env.RunningMs);
+            IsWaiting = rate > 0 && !replica.Env.Learners.Fetched.IsPaid(_ticket, rate, replica.Self.RunningMs);
         }
     }
 
@@ -47,7 +47,7 @@ internal sealed class LearnerPace(ReplicaContext replica)
         }
 
         bool mayBeVoter = (core.IsReadmitted && (core.IsVoter || core.Table.LastEpoch < core.Epoch))
-            || replica.Topic.NodesOf(replica.Index).Contains(replica.Env.Node);
+            || replica.Topic.NodesOf(replica.Index).Contains(replica.Self.Id);
         return mayBeVoter ? 0 : replica.Env.MoveBytesPerSecond();
     }
 }

@@ -39,7 +39,7 @@ internal sealed class MoveReport(ReplicaContext replica, LearnerCopies copies)
     private sealed record Shown(MoveProgress Progress, long SinceMs);
 
     /// <summary>Null while nothing moves. Any thread.</summary>
-    public MoveProgress? Progress => _shown is { } shown ? shown.Progress with { StateMs = replica.Env.RunningMs - shown.SinceMs } : null;
+    public MoveProgress? Progress => _shown is { } shown ? shown.Progress with { StateMs = replica.Self.RunningMs - shown.SinceMs } : null;
 
     /// <summary>True while there is a move to show. Any thread.</summary>
     public bool IsShown => _shown is not null;
@@ -84,7 +84,7 @@ internal sealed class MoveReport(ReplicaContext replica, LearnerCopies copies)
         MoveCause.LearnerMissing => $"node {node} has not started copying",
         MoveCause.LearnerStalled => $"node {node} has stopped accepting records; its disk may be full"
             + (Throttle > 0 ? ", or other moves use up its throttle" : ""),
-        MoveCause.NoTurn => $"node {replica.Env.Node} copies {CopySlots.CopiesMax} other partitions first",
+        MoveCause.NoTurn => $"node {replica.Self.Id} copies {CopySlots.CopiesMax} other partitions first",
         MoveCause.Copying => ThrottleTooLow() ?? $"the log is being copied to {Learners(target)}{Throttled()}",
         MoveCause.LearnerNotReady => $"node {node} has the log, and is about to get its vote and the last records",
         MoveCause.StayerUnfit => $"the nodes {Listed(target.Nodes)} have no majority without node {node}, which is "
@@ -100,7 +100,7 @@ internal sealed class MoveReport(ReplicaContext replica, LearnerCopies copies)
         long throttle = Throttle;
         long written = throttle > 0 && copies.WrittenBytesPerSecond > 0 ? replica.Env.Learners.Slots.WrittenBytesPerSecond : 0;
         return written < throttle || written == 0 ? null
-            : $"the throttle of {Rate(throttle)} is below the {Rate(written)} of new records that node {replica.Env.Node} has to copy, "
+            : $"the throttle of {Rate(throttle)} is below the {Rate(written)} of new records that node {replica.Self.Id} has to copy, "
                 + "so the copy never ends; raise it with: logbroker cluster throttle RATE";
     }
 

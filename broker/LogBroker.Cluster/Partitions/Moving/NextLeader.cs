@@ -8,7 +8,7 @@ internal static class NextLeader
     /// <summary>The first reachable target node, voters first, as in <see cref="VoterChange"/>. None if the leader stays.</summary>
     public static NodeId Of(ReplicaContext replica, ReplicaAssignment target)
     {
-        if (target.Nodes.Contains(replica.Env.Node))
+        if (target.Nodes.Contains(replica.Self.Id))
         {
             return NodeId.None;
         }

@@ -31,5 +31,5 @@ internal sealed class ProducersFirst(ReplicaContext replica)
     }
 
     private bool WasWrittenLately() =>
-        replica.Core.End > Offset.Zero && replica.Env.WallClockMs - replica.Log.AppendedMsOf(replica.Core.End - 1, 0) < LatelyMs;
+        replica.Core.End > Offset.Zero && replica.Self.WallClockMs - replica.Log.AppendedMsOf(replica.Core.End - 1, 0) < LatelyMs;
 }

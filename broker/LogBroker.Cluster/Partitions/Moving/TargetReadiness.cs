@@ -47,7 +47,7 @@ internal sealed class TargetReadiness(ReplicaContext replica, LearnerCopies copi
     }
 
     /// <summary>True for a voter that is reachable, has its vote and is in sync.</summary>
-    public bool IsFit(NodeId voter) => voter == replica.Env.Node
+    public bool IsFit(NodeId voter) => voter == replica.Self.Id
         || (replica.Env.Peers.IsReachable(voter) && replica.Core.FindPeer(voter) is { IsReadmitted: true } peer && peer.Counted >= _goal);
 
     /// <summary>A learner of the metadata partition is never deleted, so its reassignment id does not matter.</summary>

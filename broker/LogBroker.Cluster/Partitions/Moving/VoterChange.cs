@@ -68,7 +68,7 @@ internal sealed class VoterChange
 
         _settled = SettledAs(target);
         _replica.NextLeader = NextLeader.Of(_replica, target);
-        long nowMs = _replica.Env.RunningMs;
+        long nowMs = _replica.Self.RunningMs;
         bool wasLeader = core.IsLeader;
         (MoveCause cause, NodeId node) = _settled is null ? Advance(target, nowMs) : (MoveCause.Telling, NodeId.None);
         _report.Show(cause, node, target, nowMs);
@@ -157,7 +157,7 @@ internal sealed class VoterChange
             return obstacle;
         }
 
-        bool handsOver = !target.Nodes.Contains(_replica.Env.Node) && _handedOver.Epoch != _replica.Core.Epoch;
+        bool handsOver = !target.Nodes.Contains(_replica.Self.Id) && _handedOver.Epoch != _replica.Core.Epoch;
         NodeId stayer = handsOver ? target.Nodes.FirstOrDefault(n => readiness.IsFit(n) && MayLead(n), NodeId.None) : NodeId.None;
         return stayer != NodeId.None ? HandOverTo(stayer, nowMs) : Renew(new VoterLists(lists.Voters, target.Nodes, target.Change));
     }
@@ -165,14 +165,14 @@ internal sealed class VoterChange
     /// <summary>Leaves a joint configuration for the target, or else for the old set. The leader must be in that set (R33).</summary>
     private (MoveCause, NodeId) Finish(VoterLists lists, ReplicaAssignment target, long nowMs)
     {
-        if (VoterSets.AreSame(lists.Next, target.Nodes) && lists.Next.Contains(_replica.Env.Node) && _producersFirst.Holds(nowMs))
+        if (VoterSets.AreSame(lists.Next, target.Nodes) && lists.Next.Contains(_replica.Self.Id) && _producersFirst.Holds(nowMs))
         {
             return (MoveCause.Changing, NodeId.None);
         }
 
         bool isOneOfThem = VoterSets.AreSame(lists.Next, target.Nodes) || VoterSets.AreSame(lists.Voters, target.Nodes);
         VoterLists next = isOneOfThem ? VoterLists.Of(target.Nodes, target.Change) : lists with { Next = [] };
-        if (next.Contains(_replica.Env.Node))
+        if (next.Contains(_replica.Self.Id))
         {
             return Renew(next);
         }

@@ -8,7 +8,7 @@ public sealed class ThreeNodesClassicTests
 {
     private const string Group = "readers";
 
-    private static readonly TopicPartition Place = new(OffsetsTopic.Name, GroupIds.PartitionOf(Group, 3));
+    private static readonly TopicPartition Place = new(OffsetsTopic.Name, CoordinatorKeys.PartitionOf(Group, 3));
 
     [Fact]
     public async Task TheNextCoordinatorGoesOnWithTheSameGenerationAndMembers()

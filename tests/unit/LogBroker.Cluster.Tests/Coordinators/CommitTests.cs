@@ -78,7 +78,7 @@ public sealed class CommitTests
         await using TestBroker broker = await Open();
         IGroups groups = broker.Broker.Groups;
         await groups.CommitOk(Group, "t", 0, 1);
-        int partition = GroupIds.PartitionOf(Group, 2);
+        int partition = CoordinatorKeys.PartitionOf(Group, 2);
         long before = broker.Partition(OffsetsTopic.Name, partition).SizeBytes;
         var answers = new List<BrokerError?>();
         GroupCoordinator here = broker.Broker.Coordinators.ElementAt(partition);
@@ -101,7 +101,7 @@ public sealed class CommitTests
     public async Task WhatWaitsAtACoordinatorIsBounded()
     {
         await using TestBroker broker = await Open(s => s with { Groups = s.Groups with { WaitingBytesMax = 1_000 } });
-        GroupCoordinator here = broker.Broker.Coordinators.ElementAt(GroupIds.PartitionOf(Group, 2));
+        GroupCoordinator here = broker.Broker.Coordinators.ElementAt(CoordinatorKeys.PartitionOf(Group, 2));
         TopicId topic = broker.Broker.Topics.Find("t")!.Id;
         var answers = new List<BrokerError?>();
         for (int i = 0; i < 100; i++)
@@ -247,9 +247,9 @@ public sealed class CommitTests
     [Fact]
     public void PartitionsAreKafkas()
     {
-        Assert.Equal(0, GroupIds.PartitionOf("polygenelubricants", 50)); // Java's hash of it is Int32.MinValue
-        Assert.Equal(Math.Abs("hello".Aggregate(0, (h, c) => (31 * h) + c)) % 50, GroupIds.PartitionOf("hello", 50));
-        Assert.Equal(99162322 % 50, GroupIds.PartitionOf("hello", 50));
+        Assert.Equal(0, CoordinatorKeys.PartitionOf("polygenelubricants", 50)); // Java's hash of it is Int32.MinValue
+        Assert.Equal(Math.Abs("hello".Aggregate(0, (h, c) => (31 * h) + c)) % 50, CoordinatorKeys.PartitionOf("hello", 50));
+        Assert.Equal(99162322 % 50, CoordinatorKeys.PartitionOf("hello", 50));
     }
 
     private static ErrorCode? Ended(IGroups groups, string group)

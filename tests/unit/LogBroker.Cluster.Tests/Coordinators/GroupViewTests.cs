@@ -39,7 +39,7 @@ public sealed class GroupViewTests
         }
 
         await broker.Restart();
-        GroupCoordinator coordinator = broker.Broker.Coordinators.ElementAt(GroupIds.PartitionOf(Group, 2));
+        GroupCoordinator coordinator = broker.Broker.Coordinators.ElementAt(CoordinatorKeys.PartitionOf(Group, 2));
         BrokerError? early = null;
         coordinator.Offsets.Fetch(Group, "", -1, null, stored => early = stored.Error);
         broker.Pump();

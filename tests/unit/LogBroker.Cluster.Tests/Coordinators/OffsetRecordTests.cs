@@ -26,7 +26,7 @@ public sealed class OffsetRecordTests
     {
         var partition = new TopicPartition("topic", 70_000);
         Assert.Equal(partition, OffsetRecord.PartitionOf(OffsetRecord.Key("grüppe", partition)));
-        Assert.Equal((OffsetRecord.KeyVersion, "grüppe"), OffsetRecord.HeadOf(OffsetRecord.Key("grüppe", partition)));
+        Assert.Equal((OffsetRecord.KeyVersion, "grüppe"), CoordinatorKeys.HeadOf(OffsetRecord.Key("grüppe", partition)));
         foreach (string text in new[] { metadata, metadata + new string('x', 4_000) })
         {
             var entry = new CommittedEntry(long.MaxValue, 7, text, 1, Topic);

@@ -9,7 +9,7 @@ public sealed class ThreeNodesGroupTests
 {
     private const string Group = "readers";
 
-    private static readonly TopicPartition Place = new(OffsetsTopic.Name, GroupIds.PartitionOf(Group, 3));
+    private static readonly TopicPartition Place = new(OffsetsTopic.Name, CoordinatorKeys.PartitionOf(Group, 3));
 
     [Fact]
     public async Task EveryNodeNamesTheSameCoordinatorAndOthersRefuse()

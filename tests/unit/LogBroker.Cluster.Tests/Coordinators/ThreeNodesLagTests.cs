@@ -11,7 +11,7 @@ public sealed class ThreeNodesLagTests
     private const string Group = "readers";
     private const string Lag = "logbroker_consumer_group_lag";
 
-    private static readonly TopicPartition Place = new(OffsetsTopic.Name, GroupIds.PartitionOf(Group, 3));
+    private static readonly TopicPartition Place = new(OffsetsTopic.Name, CoordinatorKeys.PartitionOf(Group, 3));
 
     [Theory]
     [InlineData(1)]

@@ -9,7 +9,7 @@ public sealed class RenewalTests
     private const string Group = "readers";
 
     private static readonly TopicPartition Data = new("t", 0);
-    private static readonly TopicPartition Place = new(OffsetsTopic.Name, GroupIds.PartitionOf(Group, 3));
+    private static readonly TopicPartition Place = new(OffsetsTopic.Name, CoordinatorKeys.PartitionOf(Group, 3));
 
     [Fact]
     public async Task ProducersReadersAndMembersNoticeNothingWhileVotersGoAndCome()

@@ -11,10 +11,10 @@ internal readonly record struct RecordToWrite(byte[] Key, byte[]? Value)
     public long Bytes => OverheadBytes + Key.Length + (Value?.Length ?? 0);
 }
 
-/// <summary>Records of one group that commit atomically: they are never split across batches. Owned by the coordinator.</summary>
-internal sealed class GroupChange(CoordinatedGroup group, IReadOnlyList<RecordToWrite> records)
+/// <summary>Records of one entity that commit atomically: they are never split across batches. Owned by the coordinator.</summary>
+internal sealed class CoordinatorWrite(CoordinatedEntity entity, IReadOnlyList<RecordToWrite> records)
 {
-    public CoordinatedGroup Group => group;
+    public CoordinatedEntity Entity => entity;
 
     public IReadOnlyList<RecordToWrite> Records => records;
 
@@ -26,7 +26,7 @@ internal sealed class GroupChange(CoordinatedGroup group, IReadOnlyList<RecordTo
     /// <summary>Completion callback: receives null, or why the commit is not confirmed. Called at most once.</summary>
     public Action<BrokerError?>? Callback { get; set; }
 
-    /// <summary>Sends messages to members once the records are committed.</summary>
+    /// <summary>Sends messages to clients once the records are committed.</summary>
     public List<Action> Notifications { get; } = [];
 
     /// <summary>When the request fails with OutcomeUnknown, in milliseconds of monotonic time.</summary>

@@ -5,23 +5,20 @@ using LogBroker.Storage;
 
 namespace LogBroker.Cluster;
 
-/// <summary>A live record of a group: the newest of its key.</summary>
+/// <summary>The newest record of a key.</summary>
 /// <param name="Key">The key as it is in the log.</param>
 /// <param name="Value">The value; never a tombstone.</param>
 /// <param name="TimestampMs">The record's time.</param>
 internal readonly record struct LiveRecord(byte[] Key, byte[] Value, long TimestampMs);
 
 /// <summary>
-/// Materializes the live records of one <c>__consumer_offsets</c> partition in the state store. A checkpoint offset is written in the same
-/// batch, so a restart or takeover reads only the log after it. Every replica keeps a view, so a new leader has little to read. It holds
-/// only committed records and is never rolled back; after a crash it resumes from an earlier offset. Owned by the partition's poll.
+/// Materializes the live records of a coordinator's partition in the state store. A checkpoint offset is written in the same batch, so a
+/// restart or takeover reads only the log after it. Every replica keeps such a view, so a new leader has little to read. It holds only
+/// committed records and is never rolled back; after a crash it resumes from an earlier offset. Owned by the partition's poll.
 /// Failure policy: a failed write ends the process; unreadable records are reported at takeover.
 /// </summary>
-internal sealed class GroupView(ReplicaEnvironment env, PartitionReplica replica)
+internal sealed class CoordinatorStore(PartitionReplica replica)
 {
-    /// <summary>Bytes of log that one step reads.</summary>
-    public const int StepBytesMax = 1024 * 1024;
-
     private const long TrustMsMax = 12L * 3600 * 1000;
     private const long ClockSlackMs = 60_000;
 
@@ -41,7 +38,7 @@ internal sealed class GroupView(ReplicaEnvironment env, PartitionReplica replica
     /// <summary>True when the view has all committed records.</summary>
     public bool IsCaughtUp => _upTo is { } upTo && upTo >= replica.Log.Bounds.HighWatermark;
 
-    /// <summary>Reads up to <see cref="StepBytesMax"/> bytes, or one batch, toward the high watermark. Returns any read error.</summary>
+    /// <summary>Applies one slice of the log toward the high watermark. Returns any read error.</summary>
     /// <param name="isLeading">True when the high watermark is known to cover everything that was ever committed.</param>
     public BrokerError? Step(bool isLeading)
     {
@@ -55,29 +52,9 @@ internal sealed class GroupView(ReplicaEnvironment env, PartitionReplica replica
             return null;
         }
 
-        Result<LogSlice> read = replica.Log.Read(at, bounds.HighWatermark, StepBytesMax);
-        if (!read.IsOk)
-        {
-            return read.Error;
-        }
-
-        using LogSlice slice = read.Value;
-        if (slice.Length == 0)
-        {
-            return null; // the log is closed
-        }
-
-        var bytes = new byte[slice.Length];
-        slice.CopyTo(0, bytes);
-        _batch.Clear();
-        if (Take(bytes, at) is { } error)
-        {
-            return error;
-        }
-
-        Write(slice.NextOffset);
-        StepBytes = slice.Length;
-        return null;
+        Result<int> bytes = LogReplayer.Step(replica.Log, at, bounds.HighWatermark, Apply);
+        StepBytes = bytes.IsOk ? bytes.Value : 0;
+        return bytes.Error;
     }
 
     /// <summary>
@@ -98,7 +75,7 @@ internal sealed class GroupView(ReplicaEnvironment env, PartitionReplica replica
 
         if (!HasAll(upTo))
         {
-            replica.Table.RequestWatermark();
+            replica.Consistency.RequestWatermark();
             return false;
         }
 
@@ -109,39 +86,41 @@ internal sealed class GroupView(ReplicaEnvironment env, PartitionReplica replica
 
     /// <summary>True when nothing is known to be committed at or after the offset.</summary>
     private bool HasAll(Offset upTo) => upTo == replica.Log.Bounds.HighWatermark
-        && (replica.View.Serves || (replica.View.Leader != env.Node && replica.Lag.BehindMs == 0));
+        && (replica.View.Serves || (replica.View.Leader != replica.Self.Id && replica.Lag.BehindMs == 0));
 
-    /// <summary>All live records, those of one group together.</summary>
+    /// <summary>All live records, those of one entity together.</summary>
     public IEnumerable<LiveRecord> All() => Under([]);
 
-    /// <summary>The live records of a group.</summary>
-    public IEnumerable<LiveRecord> Of(string group)
+    /// <summary>The live records of an entity.</summary>
+    public IEnumerable<LiveRecord> Of(string id)
     {
-        byte[] name = Encoding.UTF8.GetBytes(group);
+        byte[] name = Encoding.UTF8.GetBytes(id);
         var prefix = new byte[2 + name.Length];
         BinaryPrimitives.WriteInt16BigEndian(prefix, (short)name.Length);
         name.CopyTo(prefix, 2);
         return Under(prefix);
     }
 
-    private IEnumerable<LiveRecord> Under(ReadOnlySpan<byte> prefix) => env.Logs.State
+    private IEnumerable<LiveRecord> Under(ReadOnlySpan<byte> prefix) => State
         .Scan(StateKey.Of(replica.Id, StateKind.GroupRecord, prefix))
         .Select(pair => new LiveRecord(
             RecordKeyOf(pair.Key.AsSpan(StateKey.Of(replica.Id, StateKind.GroupRecord).Length)),
             pair.Value[TimeBytes..],
             BinaryPrimitives.ReadInt64BigEndian(pair.Value)));
 
+    private IStateStore State => replica.Context.Env.Logs.State;
+
     /// <summary>Time since the view was last confirmed current. A timestamp in the future counts as infinitely old.</summary>
-    private long AgeMs => env.WallClockMs - _asOfMs is >= -ClockSlackMs and var ageMs ? ageMs : long.MaxValue;
+    private long AgeMs => replica.Self.WallClockMs - _asOfMs is >= -ClockSlackMs and var ageMs ? ageMs : long.MaxValue;
 
     private void Open(LogBounds bounds, bool isLeading)
     {
         if (_upTo is null)
         {
-            byte[]? mark = env.Logs.State.Get(StateKey.Of(replica.Id, StateKind.GroupsUpTo));
+            byte[]? mark = State.Get(StateKey.Of(replica.Id, StateKind.GroupsUpTo));
             bool isMark = mark is { Length: MarkBytes };
             _upTo = new Offset(isMark ? BinaryPrimitives.ReadInt64BigEndian(mark) : 0);
-            _asOfMs = isMark ? BinaryPrimitives.ReadInt64BigEndian(mark.AsSpan(8)) : env.WallClockMs;
+            _asOfMs = isMark ? BinaryPrimitives.ReadInt64BigEndian(mark.AsSpan(8)) : replica.Self.WallClockMs;
         }
 
         bool isOld = _upTo > Offset.Zero && AgeMs > TrustMs; // regardless of the high watermark, which may not be known yet
@@ -151,53 +130,43 @@ internal sealed class GroupView(ReplicaEnvironment env, PartitionReplica replica
         }
     }
 
-    /// <summary>Puts the records from an offset on into the batch.</summary>
-    private BrokerError? Take(ReadOnlyMemory<byte> batches, Offset from)
+    private BrokerError? Apply(ReadOnlyMemory<byte> batches, Offset from, Offset next)
     {
-        while (!batches.IsEmpty)
+        _batch.Clear();
+        BrokerError? error = LogReplayer.EachRecord(batches, from, Put);
+        if (error is null)
         {
-            BrokerError? error = RecordReader.TryOpen(batches, Limits.BatchBytesMax, out RecordReader reader);
-            while (error is null && reader.MoveNext())
-            {
-                LogRecord record = reader.Current;
-                if (record.Offset < from || record.Key is not { } key || OffsetRecord.HeadOf(key.Span) is null)
-                {
-                    continue; // already applied, or not a group record (only the broker writes here)
-                }
-
-                Put(key.Span, record);
-            }
-
-            if ((error ?? reader.Error) is { } damage)
-            {
-                return damage;
-            }
-
-            batches = batches[reader.TotalBytes..];
+            Write(next);
         }
 
-        return null;
+        return error;
     }
 
-    private void Put(ReadOnlySpan<byte> key, in LogRecord record)
+    private BrokerError? Put(LogRecord record)
     {
-        byte[] stateKey = StateKey.Of(replica.Id, StateKind.GroupRecord, SuffixOf(key));
+        if (record.Key is not { } key || CoordinatorKeys.HeadOf(key.Span) is null)
+        {
+            return null; // not written by a coordinator
+        }
+
+        byte[] stateKey = StateKey.Of(replica.Id, StateKind.GroupRecord, SuffixOf(key.Span));
         if (record.Value is not { } value)
         {
             _batch.Delete(stateKey);
-            return;
+            return null;
         }
 
         var stored = new byte[TimeBytes + value.Length];
         BinaryPrimitives.WriteInt64BigEndian(stored, record.TimestampMs);
         value.Span.CopyTo(stored.AsSpan(TimeBytes));
         _batch.Put(stateKey, stored);
+        return null;
     }
 
     private void Forget()
     {
         _batch.Clear();
-        foreach (KeyValuePair<byte[], byte[]> pair in env.Logs.State.Scan(StateKey.Of(replica.Id, StateKind.GroupRecord)))
+        foreach (KeyValuePair<byte[], byte[]> pair in State.Scan(StateKey.Of(replica.Id, StateKind.GroupRecord)))
         {
             _batch.Delete(pair.Key);
         }
@@ -210,27 +179,18 @@ internal sealed class GroupView(ReplicaEnvironment env, PartitionReplica replica
     {
         if (upTo == Offset.Zero || HasAll(upTo))
         {
-            _asOfMs = env.WallClockMs; // earlier tombstones were applied, or their keys will not be read
+            _asOfMs = replica.Self.WallClockMs; // earlier tombstones were applied, or their keys will not be read
         }
 
         var mark = new byte[MarkBytes];
         BinaryPrimitives.WriteInt64BigEndian(mark, upTo.Value);
         BinaryPrimitives.WriteInt64BigEndian(mark.AsSpan(8), _asOfMs);
         _batch.Put(StateKey.Of(replica.Id, StateKind.GroupsUpTo), mark);
-        try
-        {
-            env.Logs.State.Write(_batch, sync: false);
-        }
-        catch (DiskException e)
-        {
-            env.Logs.Fatal.Fail($"groups of partition {replica.Name}", e);
-            throw;
-        }
-
+        replica.Context.WriteState(_batch, sync: false);
         _upTo = upTo;
     }
 
-    /// <summary>Moves the key's version after the group id, so that a group's records form one range.</summary>
+    /// <summary>Moves the key's version after the id, so that an entity's records form one range.</summary>
     private static byte[] SuffixOf(ReadOnlySpan<byte> key)
     {
         int head = 4 + BinaryPrimitives.ReadInt16BigEndian(key[2..]);
@@ -239,7 +199,7 @@ internal sealed class GroupView(ReplicaEnvironment env, PartitionReplica replica
 
     private static byte[] RecordKeyOf(ReadOnlySpan<byte> suffix)
     {
-        int groupBytes = 2 + BinaryPrimitives.ReadInt16BigEndian(suffix);
-        return [.. suffix.Slice(groupBytes, 2), .. suffix[..groupBytes], .. suffix[(groupBytes + 2)..]];
+        int idBytes = 2 + BinaryPrimitives.ReadInt16BigEndian(suffix);
+        return [.. suffix.Slice(idBytes, 2), .. suffix[..idBytes], .. suffix[(idBytes + 2)..]];
     }
 }

@@ -4,20 +4,16 @@ using LogBroker.Protocol;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// Writes group changes through the replica's produce path, and calls back when a majority has them. One batch is in flight at a time:
-/// later changes go into the next batch, so a rejected batch leaves no gap. Owned by the partition's poll.
+/// Writes a coordinator's changes through the replica's produce path, and calls back when a majority has them. One batch is in flight
+/// at a time: later changes go into the next batch, so a rejected batch leaves no gap. Owned by the partition's poll.
 /// </summary>
-/// <param name="env">Services shared by all replicas.</param>
-/// <param name="replica">The partition's replica.</param>
-/// <param name="groups">The groups.</param>
-/// <param name="lost">Unloads the groups when the in-memory state is ahead of what is known to be committed.</param>
-internal sealed class GroupWriter(ReplicaEnvironment env, PartitionReplica replica, ServedGroups groups, Action lost) : IProduceCallback
+internal sealed class CoordinatorWriter(CoordinatorRuntime runtime, PartitionReplica replica, long waitingBytesMax) : IProduceCallback
 {
     private const int BatchBytesAim = 1024 * 1024;
     private const int RetryMs = 100;
 
-    private readonly Queue<GroupChange> _waiting = new();
-    private readonly List<GroupChange> _inFlight = [];
+    private readonly Queue<CoordinatorWrite> _waiting = new();
+    private readonly List<CoordinatorWrite> _inFlight = [];
     private long _waitingBytes; // queued and in flight
     private long _retryAtMs;
 
@@ -25,12 +21,12 @@ internal sealed class GroupWriter(ReplicaEnvironment env, PartitionReplica repli
     public bool IsWriting => _inFlight.Count > 0;
 
     /// <summary>In-flight and queued changes, in order.</summary>
-    public IEnumerable<GroupChange> Uncommitted => _inFlight.Concat(_waiting);
+    public IEnumerable<CoordinatorWrite> Uncommitted => _inFlight.Concat(_waiting);
 
     /// <summary>Handles the result of the in-flight batch. Runs in the partition's poll.</summary>
     public void Completed(ulong correlationId, in ProduceOutcome outcome)
     {
-        GroupChange[] changes = [.. _inFlight];
+        CoordinatorWrite[] changes = [.. _inFlight];
         _inFlight.Clear();
         _waitingBytes -= changes.Sum(c => c.Bytes);
         switch (outcome.Error?.Code)
@@ -38,7 +34,7 @@ internal sealed class GroupWriter(ReplicaEnvironment env, PartitionReplica repli
             case null:
                 Committed(changes);
                 break;
-            case ErrorCode.Busy or ErrorCode.DiskFull when groups.IsServing:
+            case ErrorCode.Busy or ErrorCode.DiskFull when runtime.IsServing:
                 TryAgain(changes);
                 break;
             default:
@@ -50,41 +46,40 @@ internal sealed class GroupWriter(ReplicaEnvironment env, PartitionReplica repli
     }
 
     /// <summary>Queues a change for the next batch. Returns an error if it is too large for a batch.</summary>
-    public BrokerError? Write(GroupChange change)
+    public BrokerError? Write(CoordinatorWrite change)
     {
-        Invariant.Require(groups.IsServing);
+        Invariant.Require(runtime.IsServing);
         long bytesMax = TopicConfigKeys.BatchBytesMaxOf(replica.Topic.Config) - BatchHeader.Bytes;
         if (change.Bytes > bytesMax)
         {
-            return GroupErrors.TooLarge(change.Group.Id, change.Bytes, bytesMax);
+            return runtime.Kind.TooLarge(change.Entity.Id, change.Bytes, bytesMax);
         }
 
-        change.Group.Pending.Enqueue(change);
-        change.Group.Newest = change;
+        change.Entity.Pending.Enqueue(change);
+        change.Entity.Newest = change;
         _waiting.Enqueue(change);
         _waitingBytes += change.Bytes;
-        groups.WakeAt(change.DeadlineMs);
+        runtime.WakeAt(change.DeadlineMs);
         return null;
     }
 
     /// <summary>Returns a Busy error while the queue is full, else null.</summary>
-    public BrokerError? BusyError(string group) => _waitingBytes >= env.Settings.Groups.WaitingBytesMax
-        ? GroupErrors.Busy(group, _waitingBytes, env.Settings.Groups.WaitingBytesMax)
-        : null;
+    public BrokerError? BusyError(string id) =>
+        _waitingBytes >= waitingBytesMax ? runtime.Kind.Busy(id, _waitingBytes, waitingBytesMax) : null;
 
     /// <summary>Submits the next batch if changes are queued and none is in flight.</summary>
     public void Append()
     {
-        if (_inFlight.Count > 0 || _waiting.Count == 0 || env.RunningMs < _retryAtMs)
+        if (_inFlight.Count > 0 || _waiting.Count == 0 || replica.Self.RunningMs < _retryAtMs)
         {
             return;
         }
 
         int bytesMax = TopicConfigKeys.BatchBytesMaxOf(replica.Topic.Config);
         long bytes = BatchHeader.Bytes;
-        long nowMs = env.WallClockMs;
+        long nowMs = replica.Self.WallClockMs;
         using var builder = new BatchBuilder(bytesMax);
-        while (_waiting.TryPeek(out GroupChange? change)
+        while (_waiting.TryPeek(out CoordinatorWrite? change)
             && (_inFlight.Count == 0 || bytes + change.Bytes <= Math.Min(bytesMax, BatchBytesAim)))
         {
             _waiting.Dequeue();
@@ -97,19 +92,19 @@ internal sealed class GroupWriter(ReplicaEnvironment env, PartitionReplica repli
         }
 
         // No timeout: the outcome is known only once the batch commits or leadership is lost.
-        var command = new ProduceCommand(replica.Name, 0, RequiredAcks.Quorum, int.MaxValue, groups.Epoch);
+        var command = new ProduceCommand(replica.Name, 0, RequiredAcks.Quorum, int.MaxValue, runtime.Epoch);
         var batch = BatchBuffer.CopyOf(new ReadOnlySequence<byte>(builder.Finish()));
         _ = replica.Produce(command, batch, this, isInternal: true);
     }
 
-    private void Committed(GroupChange[] changes)
+    private void Committed(CoordinatorWrite[] changes)
     {
-        bool isOurs = groups.IsServing;
-        foreach (GroupChange change in changes)
+        bool isOurs = runtime.IsServing;
+        foreach (CoordinatorWrite change in changes)
         {
             if (isOurs)
             {
-                Invariant.Require(change.Group.Pending.Dequeue() == change);
+                Invariant.Require(change.Entity.Pending.Dequeue() == change);
                 change.Apply?.Invoke();
             }
 
@@ -117,52 +112,52 @@ internal sealed class GroupWriter(ReplicaEnvironment env, PartitionReplica repli
             change.Notifications.ForEach(notify => notify());
             if (isOurs)
             {
-                groups.RemoveIfUnused(change.Group);
+                runtime.Coordinator.OnCommitted(change.Entity);
             }
         }
 
-        groups.IsChanged = true;
+        runtime.IsChanged = true;
     }
 
     /// <summary>Requeues a rejected batch. None of it was written, and nothing was submitted after it.</summary>
-    private void TryAgain(GroupChange[] changes)
+    private void TryAgain(CoordinatorWrite[] changes)
     {
-        GroupChange[] later = [.. _waiting];
+        CoordinatorWrite[] later = [.. _waiting];
         _waiting.Clear();
-        foreach (GroupChange change in changes.Concat(later))
+        foreach (CoordinatorWrite change in changes.Concat(later))
         {
             _waiting.Enqueue(change);
         }
 
         _waitingBytes += changes.Sum(c => c.Bytes);
 
-        _retryAtMs = env.RunningMs + RetryMs;
-        groups.WakeAt(_retryAtMs);
+        _retryAtMs = replica.Self.RunningMs + RetryMs;
+        runtime.WakeAt(_retryAtMs);
     }
 
-    /// <summary>Handles lost leadership: the groups are unloaded, and the next leader reloads them.</summary>
-    private void Lost(GroupChange[] changes, BrokerError error)
+    /// <summary>Handles lost leadership: the state is ahead of what is known to be committed, so it is unloaded.</summary>
+    private void Lost(CoordinatorWrite[] changes, BrokerError error)
     {
-        foreach (GroupChange change in changes)
+        foreach (CoordinatorWrite change in changes)
         {
             bool isUnknown = error.Code == ErrorCode.OutcomeUnknown;
             change.Complete(isUnknown
-                ? GroupErrors.OutcomeUnknown(change.Group.Id, "the leadership was lost")
-                : groups.RefusalBy(replica.View, change.Group.Id));
+                ? runtime.Kind.OutcomeUnknown(change.Entity.Id, "the leadership was lost")
+                : runtime.Redirect(change.Entity.Id));
         }
 
-        if (groups.Stage != CoordinatorStage.Unloaded)
+        if (runtime.Stage != CoordinatorStage.Unloaded)
         {
-            lost();
+            runtime.Unload();
         }
     }
 
     /// <summary>Fails all queued changes; nothing more is written.</summary>
     public void FailQueued()
     {
-        foreach (GroupChange change in _waiting)
+        foreach (CoordinatorWrite change in _waiting)
         {
-            change.Complete(groups.WhyNotServed(change.Group.Id));
+            change.Complete(runtime.WhyNotServed(change.Entity.Id));
         }
 
         _waiting.Clear();
@@ -172,16 +167,16 @@ internal sealed class GroupWriter(ReplicaEnvironment env, PartitionReplica repli
     /// <summary>Fails requests that timed out, and recomputes the next wake-up time.</summary>
     public void CheckTimers(long nowMs)
     {
-        groups.WakeAtMs = nowMs < _retryAtMs ? _retryAtMs : long.MaxValue;
-        foreach (GroupChange change in Uncommitted)
+        runtime.WakeAtMs = nowMs < _retryAtMs ? _retryAtMs : long.MaxValue;
+        foreach (CoordinatorWrite change in Uncommitted)
         {
             if (change.Callback is not null && nowMs >= change.DeadlineMs)
             {
-                change.Complete(GroupErrors.OutcomeUnknown(change.Group.Id, "is not yet replicated to a majority"));
+                change.Complete(runtime.Kind.OutcomeUnknown(change.Entity.Id, "is not yet replicated to a majority"));
             }
             else if (change.Callback is not null)
             {
-                groups.WakeAt(change.DeadlineMs);
+                runtime.WakeAt(change.DeadlineMs);
             }
         }
     }
