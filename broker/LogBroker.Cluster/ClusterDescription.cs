@@ -50,10 +50,24 @@ public sealed record ClusterPartition(
     PartitionState State,
     string Detail);
 
-/// <summary>A replica's progress, as its leader sees it.</summary>
-/// <param name="Node">The replica.</param>
-/// <param name="IsInSync">True when it is reachable, has a vote, and lags by at most 10,000 records or less than two seconds.</param>
-/// <param name="LagRecords">Records of the leader that it has not reported as durable.</param>
-/// <param name="LagMs">Milliseconds since it was last caught up with the leader; 0 when it is caught up.</param>
-/// <param name="IsReadmitted">False while it is a wiped replica without a vote.</param>
-public sealed record ReplicaProgress(NodeId Node, bool IsInSync, long LagRecords, long LagMs, bool IsReadmitted);
+/// <summary>A node that clients can be sent to.</summary>
+/// <param name="Node">The node.</param>
+/// <param name="KafkaAddress">HOST:PORT advertised to Kafka clients; "" for a node that they cannot reach.</param>
+/// <param name="Rack">Its rack, or "".</param>
+/// <param name="Listeners">The advertised addresses of its named listeners.</param>
+public sealed record BrokerNode(NodeId Node, string KafkaAddress, string Rack, ListenerAddresses Listeners = default);
+
+/// <summary>Counts and health of a node at a moment.</summary>
+public sealed record BrokerStatus(
+    int Topics,
+    int Partitions,
+    int PartitionsLeaderless,
+    int PartitionsQuarantined,
+    long LogBytes,
+    long DiskFreeBytes,
+    long DiskTotalBytes,
+    bool DiskFull)
+{
+    /// <summary>Partitions led here with replicas that are not in sync.</summary>
+    public int PartitionsUnderReplicated { get; init; }
+}

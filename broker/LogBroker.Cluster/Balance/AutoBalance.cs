@@ -45,7 +45,7 @@ internal sealed class AutoBalance(LocalNode self, IBrokerThreads threads, Cluste
             ClusterCondition condition = await survey.Take(CancellationToken.None);
             _calmSinceMs = condition.Trouble is null ? _calmSinceMs ?? self.RunningMs : null;
             if (self.RunningMs - _calmSinceMs >= CalmMs
-                && MovePlanner.NextStep(condition.Layout, p => p.Topic != MetadataLog.TopicName) is { } step)
+                && MovePlanner.NextStep(condition.Layout, p => p.Topic != MetadataPartition.TopicName) is { } step)
             {
                 // A rejection (for example because of an older node) changes nothing; retry after the next stable minute.
                 _moved = step.Partition;

@@ -214,7 +214,7 @@ internal sealed class BrokerGroups(
         Task<bool> confirmed = replica.ConfirmLeadership();
         await threads.Until(confirmed);
         long end = replica.Log.Bounds.HighWatermark.Value;
-        return await Waiting.InTime(confirmed, PartitionReader.ConfirmTimeMax, self.Time) && confirmed.Result && offset > end
+        return await Waiting.InTime(confirmed, LeadershipChecks.TimeMax, self.Time) && confirmed.Result && offset > end
             ? GroupErrors.BadOffset(name, offset, end, $"is beyond its end {end}")
             : null;
     }

@@ -95,7 +95,7 @@ internal sealed class DiskRenewal(
         if (opened.Replica is { } replica)
         {
             await opener.Lead([replica]);
-            if (topic.Info.Id == MetadataLog.TopicId)
+            if (topic.Info.Id == MetadataPartition.TopicId)
             {
                 metadata.ResumeWith(replica);
             }

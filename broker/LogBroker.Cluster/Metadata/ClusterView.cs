@@ -110,7 +110,7 @@ internal sealed class ClusterView
             }
 
             return _wasCaughtUp ? null : PartitionErrors.NotLeader(
-                new TopicPartition(MetadataLog.TopicName, 0), view with { Detail = "the metadata of the cluster is not known yet" });
+                new TopicPartition(MetadataPartition.TopicName, 0), view with { Detail = "the metadata of the cluster is not known yet" });
         }
     }
 

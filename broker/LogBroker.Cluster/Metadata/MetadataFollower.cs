@@ -16,14 +16,14 @@ internal sealed class MetadataFollower(
     /// <summary>Opens the metadata log and the partitions it lists. A single-node cluster waits until all are serving.</summary>
     public async Task<BrokerError?> Begin(IProgress<RecoveryProgress>? progress, CancellationToken cancellation)
     {
-        TopicInfo topic = MetadataLog.TopicWith(
+        TopicInfo topic = MetadataPartition.TopicWith(
             self.Settings.MetadataSegmentBytes, self.IsAlone ? [new FormedVoter(self.Id, self.Directory)] : directory.Meta.FormedWith);
         HostedPartition partition = opener.Open(topic, 0, out _);
         if (partition.Replica is not { } replica)
         {
             return partition.IsMissing
                 ? new BrokerError(ErrorCode.DiskFull, partition.Detail)
-                : partition.Refusal(new TopicPartition(MetadataLog.TopicName, 0));
+                : partition.Refusal(new TopicPartition(MetadataPartition.TopicName, 0));
         }
 
         var metadata = new MetadataLog(replica, threads, self.Settings);
@@ -32,7 +32,7 @@ internal sealed class MetadataFollower(
         {
             return new BrokerError(
                 logs.Space.IsFull ? ErrorCode.DiskFull : ErrorCode.Internal,
-                $"{MetadataLog.TopicName} is not available: {replica.View.Detail}");
+                $"{MetadataPartition.TopicName} is not available: {replica.View.Detail}");
         }
 
         if (metadata.CatchUp() is { } error)

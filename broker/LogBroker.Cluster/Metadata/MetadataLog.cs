@@ -15,28 +15,6 @@ internal sealed class MetadataLog(PartitionReplica replica, IBrokerThreads threa
     /// <summary>Timeout for a majority to commit a change. A single-node cluster waits only for its disk.</summary>
     private const int CommitMsMax = 10_000;
 
-    /// <summary>Name of the topic.</summary>
-    public const string TopicName = "__cluster_metadata";
-
-    /// <summary>Its id, the same in every cluster.</summary>
-    public static TopicId TopicId { get; } = new(new Guid("00000000-0000-0000-0000-00000000006d"));
-
-    /// <summary>Its only partition.</summary>
-    public static PartitionId PartitionId => new(TopicId, 0);
-
-    /// <summary>The metadata topic: unlimited retention, small segments, durable, initially placed on the founders.</summary>
-    public static TopicInfo TopicWith(int segmentBytesMax, IReadOnlyList<FormedVoter> founders) => new(
-        TopicName,
-        TopicId,
-        1,
-        founders.Count,
-        new Dictionary<string, string>(),
-        new TopicConfig { RetentionMs = -1, SegmentBytesMax = segmentBytesMax, SegmentAgeMsMax = long.MaxValue },
-        "")
-    {
-        Placements = [new PartitionPlacement(founders)],
-    };
-
     private Offset _applied;
 
     /// <summary>The replica of the log on this node.</summary>
@@ -89,7 +67,7 @@ internal sealed class MetadataLog(PartitionReplica replica, IBrokerThreads threa
     {
         bool hasAll = records.All(record => builder.TryAppend(nowMs, OptionalBytes.Null, record.Write()));
         batch = hasAll ? builder.Finish() : default;
-        int bytesMax = Math.Min(Limits.BatchBytesDefault, TopicConfigKeys.BatchBytesMaxOf(replica.Topic.Config));
+        int bytesMax = Math.Min(Limits.BatchBytesDefault, replica.Topic.Config.AppendBytesMax);
         return hasAll && batch.Length <= bytesMax
             ? null
             : new BrokerError(

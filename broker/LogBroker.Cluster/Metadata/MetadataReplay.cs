@@ -21,7 +21,7 @@ internal static class MetadataReplay
             Result<MetadataRecord> read = MetadataRecord.Read(value, features);
             if (!read.IsOk)
             {
-                return read.Error with { Message = $"{MetadataLog.TopicName} offset {record.Offset}: {read.Error.Message}" };
+                return read.Error with { Message = $"{MetadataPartition.TopicName} offset {record.Offset}: {read.Error.Message}" };
             }
 
             state.Apply(read.Value, record.Offset.Value, record.TimestampMs);

@@ -12,7 +12,7 @@ internal readonly record struct PartitionInfo(TopicInfo Topic, int Index)
     public TopicPartition Name => new(Topic.Name, Index);
 
     /// <summary>True for the partition of the metadata log itself.</summary>
-    public bool IsMetadata => Topic.Id == MetadataLog.TopicId;
+    public bool IsMetadata => Topic.Id == MetadataPartition.TopicId;
 
     public PartitionAssignments Assignments => Topic.Assignments.GetValueOrDefault(Index) ?? PartitionAssignments.None;
 

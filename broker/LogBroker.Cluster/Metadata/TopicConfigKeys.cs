@@ -202,9 +202,6 @@ public static class TopicConfigKeys
         return faults.Count == 0 ? config : InvalidConfig(faults);
     }
 
-    /// <summary>The batch size limit: max.message.bytes, or what fits into a segment after its epoch marker if less.</summary>
-    public static int BatchBytesMaxOf(TopicConfig config) => Math.Min(config.BatchBytesMax, config.SegmentBytesMax - EpochRow.Bytes);
-
     /// <summary>The key of this name, or null.</summary>
     public static TopicConfigKey? Find(string key) => All.FirstOrDefault(k => k.Key == key);
 

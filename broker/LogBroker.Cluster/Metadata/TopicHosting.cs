@@ -114,7 +114,7 @@ internal sealed class TopicHosting(
     {
         MetadataState state = cluster.Metadata.State;
         var known = state.Catalog.Topics.Select(t => DataDirectory.NameOf(t.Name, t.Id)).ToHashSet(StringComparer.Ordinal);
-        known.Add(DataDirectory.NameOf(MetadataLog.TopicName, MetadataLog.TopicId));
+        known.Add(DataDirectory.NameOf(MetadataPartition.TopicName, MetadataPartition.TopicId));
         var deleted = state.Deleted.ToDictionary(t => DataDirectory.NameOf(t.Value, t.Key), t => t.Key, StringComparer.Ordinal);
         foreach (string name in directory.ListPartitions().Select(p => p.TopicDirectory).Distinct(StringComparer.Ordinal))
         {

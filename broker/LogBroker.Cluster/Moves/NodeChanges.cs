@@ -146,7 +146,7 @@ internal static class NodeChanges
     private static MetadataRecord.NodeRemoved Removal(ClusterMap map, MapNode node) => new(
         node.Node,
         node.Registered?.Directory
-            ?? map.Topics.Find(MetadataLog.TopicId)!.VotersOf(0).FirstOrDefault(v => v.Node == node.Node).Directory);
+            ?? map.Topics.Find(MetadataPartition.TopicId)!.VotersOf(0).FirstOrDefault(v => v.Node == node.Node).Directory);
 
     private static bool CanBeDialed(string address)
     {

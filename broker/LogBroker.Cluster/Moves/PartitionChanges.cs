@@ -80,7 +80,7 @@ internal static class PartitionChanges
         var topics = request.Topics.ToHashSet(StringComparer.Ordinal);
         bool MayMove(TopicPartition name) => topics.Count > 0 ? topics.Contains(name.Topic)
             : request.Replicas > 0 ? !TopicName.IsInternal(name.Topic)
-            : name.Topic != MetadataLog.TopicName;
+            : name.Topic != MetadataPartition.TopicName;
         IReadOnlyList<WantedNodes> wanted = MovePlanner.Even(layout, MayMove, request.Replicas);
         Dictionary<TopicPartition, int> counts = wanted.ToDictionary(w => w.Partition, w => w.Nodes.Count);
         foreach (LayoutPartition partition in layout.Partitions.Where(p => MayMove(p.Name)))

@@ -6,6 +6,9 @@ namespace LogBroker.Cluster;
 /// </summary>
 internal sealed class LeadershipChecks(ReplicaContext replica)
 {
+    /// <summary>How long a reader waits for a check (R29).</summary>
+    public static readonly TimeSpan TimeMax = TimeSpan.FromSeconds(1);
+
     private readonly List<(long Round, TaskCompletionSource<bool> Done)> _waiting = [];
 
     /// <summary>Returns true once leadership is confirmed, false if this replica is not the leader or steps down.</summary>

@@ -39,3 +39,9 @@ internal sealed class PartitionLookup(PeerRouter peers, ClusterView cluster, Tic
             : error.Code == ErrorCode.NotLeader && partition?.Elsewhere is null;
     }
 }
+
+/// <summary>A partition as a node knows it.</summary>
+/// <param name="Leader">Its leader, if reachable, or none.</param>
+/// <param name="LeaderEpoch">The epoch of the last leader that is known.</param>
+/// <param name="LogStart">The first offset kept; <see cref="Offset.None"/> on a node without a replica.</param>
+public readonly record struct KnownPartition(NodeId Leader, Epoch LeaderEpoch, Offset LogStart);

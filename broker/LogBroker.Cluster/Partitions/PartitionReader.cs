@@ -10,9 +10,6 @@ namespace LogBroker.Cluster;
 /// </summary>
 internal sealed class PartitionReader(LocalNode self, PeerRouter peers, IBrokerThreads threads, ChangeLock changes, ClusterView cluster)
 {
-    /// <summary>Timeout for a leadership check (R29).</summary>
-    public static readonly TimeSpan ConfirmTimeMax = TimeSpan.FromSeconds(1);
-
     private int _fetchesParked;
 
     /// <summary>Fetches that wait for data.</summary>
@@ -88,7 +85,7 @@ internal sealed class PartitionReader(LocalNode self, PeerRouter peers, IBrokerT
     private async Task<FetchAttempt> Confirm(FetchCommand command, List<PartitionReplica> leaders)
     {
         Task<bool[]> confirmed = Waiting.All([.. leaders.Select(l => l.ConfirmLeadership())]);
-        bool isConfirmed = await Waiting.InTime(confirmed, ConfirmTimeMax, self.Time) && confirmed.Result.All(c => c);
+        bool isConfirmed = await Waiting.InTime(confirmed, LeadershipChecks.TimeMax, self.Time) && confirmed.Result.All(c => c);
         return FetchNow(command, isConfirmed);
     }
 

@@ -128,3 +128,11 @@ internal sealed class ProgressWatch(ReplicaContext replica)
         return new ReplicaProgress(peer.Voter, isInSync, lag, lagMs, !isWiped);
     }
 }
+
+/// <summary>A replica's progress, as its leader sees it.</summary>
+/// <param name="Node">The replica.</param>
+/// <param name="IsInSync">True when it is reachable, has a vote, and lags by at most 10,000 records or less than two seconds.</param>
+/// <param name="LagRecords">Records of the leader that it has not reported as durable.</param>
+/// <param name="LagMs">Milliseconds since it was last caught up with the leader; 0 when it is caught up.</param>
+/// <param name="IsReadmitted">False while it is a wiped replica without a vote.</param>
+public sealed record ReplicaProgress(NodeId Node, bool IsInSync, long LagRecords, long LagMs, bool IsReadmitted);

@@ -21,7 +21,7 @@ internal static class Recompression
 
         using var memory = new RecordMemory();
         if (!BatchRecompressor.TryConvert(sent, codec, topic.Config.CompressionLevel, memory, out ReadOnlyMemory<byte> converted)
-            || converted.Length > TopicConfigKeys.BatchBytesMaxOf(topic.Config))
+            || converted.Length > topic.Config.AppendBytesMax)
         {
             return false;
         }

@@ -127,7 +127,7 @@ internal sealed class ReplicaAppends(ReplicaContext replica, ReplicaProducers pr
     }
 
     private BatchRules RulesOf(TopicInfo topic, in ProduceCommand command) => new(
-        TopicConfigKeys.BatchBytesMaxOf(topic.Config),
+        topic.Config.AppendBytesMax,
         topic.Config.TimestampType == TopicTimestampType.LogAppendTime ? TimestampType.LogAppendTime : TimestampType.CreateTime,
         TimestampMsMin(topic.Config),
         TimestampMsMax(topic.Config),

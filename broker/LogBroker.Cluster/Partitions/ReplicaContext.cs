@@ -41,7 +41,7 @@ internal sealed class ReplicaContext(
     public PartitionId Id => log.Id;
 
     /// <summary>True for the replica of the metadata partition, whose learners never wait (R43).</summary>
-    public bool IsMetadata => log.Id.Topic == MetadataLog.TopicId;
+    public bool IsMetadata => log.Id.Topic == MetadataPartition.TopicId;
 
     /// <summary>Bytes that producers have appended since the replica was opened. Loop only.</summary>
     public long AppendedBytes { get; set; }

@@ -23,7 +23,7 @@ internal static class ReplicaRecovery
 
         IStateStore state = env.Logs.State;
         bool isStateLost = HardStateStore.Load(state, log.Id) is null && state.Get(StateKey.Of(log.Id, StateKind.ReplicaIdentity)) is null;
-        if (!isStateLost || (topic.Id != MetadataLog.TopicId && topic.AssignmentOf(log.Id.Index).Change > lists.Change))
+        if (!isStateLost || (topic.Id != MetadataPartition.TopicId && topic.AssignmentOf(log.Id.Index).Change > lists.Change))
         {
             return identity;
         }

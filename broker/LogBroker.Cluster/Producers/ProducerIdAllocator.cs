@@ -67,3 +67,6 @@ internal sealed class ProducerIdAllocator(ClusterView cluster, Controller contro
         return id.Value > 0 && id.Value < cluster.Metadata.State.NextProducerId.Value && !isYetToCome;
     }
 }
+
+/// <summary>A producer id and its epoch.</summary>
+public readonly record struct ProducerIdentity(ProducerId Id, short Epoch);

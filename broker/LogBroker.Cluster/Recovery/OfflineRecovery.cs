@@ -30,7 +30,7 @@ public sealed class OfflineRecovery(IDisk disk, string path)
             return Refusal($"{path} does not belong to a cluster, so it has no majority to lose: start the node as it is");
         }
 
-        var metadata = new MetadataState(new TopicConfig(), MetadataLog.TopicWith(Limits.SegmentBytesDefault, meta.FormedWith));
+        var metadata = new MetadataState(new TopicConfig(), MetadataPartition.TopicWith(Limits.SegmentBytesDefault, meta.FormedWith));
         var files = DataDirectory.ListPartitions(disk, path).ToDictionary(p => new TopicPartition(p.TopicDirectory, p.Index), p => p.Path);
         if (Replay(metadata, files.GetValueOrDefault(DirectoryOf(metadata.Partitions.First()))) is { } unreadable)
         {

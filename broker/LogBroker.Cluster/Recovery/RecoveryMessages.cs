@@ -19,12 +19,12 @@ public static class RecoveryMessages
     /// <summary>True for a report with well-formed ids and a replica of the metadata log.</summary>
     public static bool IsValid(RecoveryReport report) => report.Request?.Id.Length == IdBytes
         && report.Partitions.All(p => p.TopicId.Length == IdBytes)
-        && report.Partitions.Any(p => p.Partition() == MetadataLog.PartitionId && p is { IsKnown: true, Replica: not null });
+        && report.Partitions.Any(p => p.Partition() == MetadataPartition.PartitionId && p is { IsKnown: true, Replica: not null });
 
     /// <summary>True for a decision with well-formed ids and voters, which begins with the metadata partition.</summary>
     public static bool IsValid(RecoveryDecision decision) => decision.Id.Length == IdBytes
         && decision.Partitions.All(p => p.TopicId.Length == IdBytes && p.Voters.Contains(p.Source))
-        && decision.Partitions.FirstOrDefault()?.Partition() == MetadataLog.PartitionId;
+        && decision.Partitions.FirstOrDefault()?.Partition() == MetadataPartition.PartitionId;
 
     internal static PartitionId Partition(this RecoveryReport.Types.Partition entry) => new(new TopicId(entry.TopicId.ToId()), entry.Index);
 

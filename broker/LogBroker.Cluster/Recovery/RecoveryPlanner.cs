@@ -18,7 +18,7 @@ internal static class RecoveryPlanner
             .SelectMany(r => r.Value.Partitions.Where(p => p.Replica is not null).Select(p => new Held(p.Partition(), r.Key, p.Replica)))
             .OrderByDescending(held => (held.Replica.Epoch, held.Replica.End, held.Replica.HasVote, -held.Node))
             .ToLookup(held => held.Partition);
-        int metadataSource = replicas[MetadataLog.PartitionId].First().Node;
+        int metadataSource = replicas[MetadataPartition.PartitionId].First().Node;
         RecoveryReport metadata = reports[metadataSource];
         return new RecoveryDecision
         {
@@ -38,7 +38,7 @@ internal static class RecoveryPlanner
             Partitions =
             {
                 metadata.Partitions.Where(p => p.IsKnown)
-                    .OrderBy(p => p.Partition() != MetadataLog.PartitionId)
+                    .OrderBy(p => p.Partition() != MetadataPartition.PartitionId)
                     .Select(p => Decide([.. replicas[p.Partition()].DefaultIfEmpty(new(p.Partition(), metadataSource, new Replica()))])),
             },
             DeletedTopics = { metadata.DeletedTopics.Intersect(replicas.Select(held => held.Key.Topic.Value.ToBytes())) },

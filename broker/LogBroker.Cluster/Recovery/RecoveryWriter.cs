@@ -66,7 +66,7 @@ internal sealed class RecoveryWriter(
         {
             PartitionId id = partition.Partition();
             bool isVoter = partition.Voters.Contains(self.Id.Value);
-            long madeFor = isVoter && id != MetadataLog.PartitionId ? decision.Change() : VoterLists.NoChange;
+            long madeFor = isVoter && id != MetadataPartition.PartitionId ? decision.Change() : VoterLists.NoChange;
             ReplicaIdentityStore.Put(batch, id, new ReplicaIdentity(new DirectoryId(self.Settings.NewId()), isVoter, madeFor));
             if (isVoter)
             {
@@ -98,7 +98,7 @@ internal sealed class RecoveryWriter(
             SurvivingLogs.Require(log.AppendMarker(_mark.Epoch, self.WallClockMs, VoterLists.Of(partition.VoterIds(), decision.Change())));
         }
 
-        if (log.Id == MetadataLog.PartitionId)
+        if (log.Id == MetadataPartition.PartitionId)
         {
             int written = (int)(log.Bounds.End.Value - partition.End);
             foreach (MetadataRecord[] records in RecoveredMetadata.RecordsOf(decision, surviving.Metadata).Skip(written)

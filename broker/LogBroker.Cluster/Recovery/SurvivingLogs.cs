@@ -22,8 +22,8 @@ internal sealed class SurvivingLogs
     {
         (_self, _logs, _directory, _opener) = (self, logs, directory, opener);
         Metadata = new MetadataState(
-            self.Settings.TopicDefaults, MetadataLog.TopicWith(self.Settings.MetadataSegmentBytes, directory.Meta.FormedWith));
-        Use(MetadataLog.PartitionId, (log, _) =>
+            self.Settings.TopicDefaults, MetadataPartition.TopicWith(self.Settings.MetadataSegmentBytes, directory.Meta.FormedWith));
+        Use(MetadataPartition.PartitionId, (log, _) =>
         {
             log.RaiseHighWatermark(log.Bounds.End); // only lets it be read; it is not stored
             Offset from = log.Bounds.LogStart;

@@ -49,7 +49,7 @@ internal sealed class CoordinatorWriter(CoordinatorRuntime runtime, PartitionRep
     public BrokerError? Write(CoordinatorWrite change)
     {
         Invariant.Require(runtime.IsServing);
-        long bytesMax = TopicConfigKeys.BatchBytesMaxOf(replica.Topic.Config) - BatchHeader.Bytes;
+        long bytesMax = replica.Topic.Config.AppendBytesMax - BatchHeader.Bytes;
         if (change.Bytes > bytesMax)
         {
             return runtime.Kind.TooLarge(change.Entity.Id, change.Bytes, bytesMax);
@@ -75,7 +75,7 @@ internal sealed class CoordinatorWriter(CoordinatorRuntime runtime, PartitionRep
             return;
         }
 
-        int bytesMax = TopicConfigKeys.BatchBytesMaxOf(replica.Topic.Config);
+        int bytesMax = replica.Topic.Config.AppendBytesMax;
         long bytes = BatchHeader.Bytes;
         long nowMs = replica.Self.WallClockMs;
         using var builder = new BatchBuilder(bytesMax);

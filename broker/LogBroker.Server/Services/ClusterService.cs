@@ -67,7 +67,7 @@ internal sealed class ClusterService(IBroker broker, NodeFacts facts)
         {
             Name = topic.Name,
             TopicId = topic.Id.ToString(),
-            MessageBytesMax = (int)Math.Min(TopicConfigKeys.BatchBytesMaxOf(topic.Config), facts.BatchBytesMax),
+            MessageBytesMax = (int)Math.Min(topic.Config.AppendBytesMax, facts.BatchBytesMax),
         };
         foreach (var partition in topic.Partitions)
         {

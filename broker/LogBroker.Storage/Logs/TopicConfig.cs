@@ -58,6 +58,9 @@ public sealed record TopicConfig
     /// <summary>max.message.bytes: largest batch, header included.</summary>
     public int BatchBytesMax { get; init; } = Limits.BatchBytesDefault;
 
+    /// <summary>The batch size limit: max.message.bytes, or what fits into a segment after its epoch marker if less.</summary>
+    public int AppendBytesMax => Math.Min(BatchBytesMax, SegmentBytesMax - EpochRow.Bytes);
+
     /// <summary>message.timestamp.type.</summary>
     public TopicTimestampType TimestampType { get; init; }
 

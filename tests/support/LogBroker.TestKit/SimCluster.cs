@@ -14,7 +14,7 @@ internal sealed class SimCluster
     /// <summary>As in a real cluster.</summary>
     public const int FetchBytesUsual = 1024 * 1024;
 
-    public const string MetadataTopic = MetadataLog.TopicName;
+    public const string MetadataTopic = MetadataPartition.TopicName;
 
     private readonly SimRandom _ids;
     private Offset _membersAt;

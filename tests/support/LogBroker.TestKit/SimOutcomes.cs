@@ -13,7 +13,7 @@ internal static class SimOutcomes
     /// <summary>What is missing, in one sentence; null when nothing is.</summary>
     public static string? WhyNotReached(SimCluster cluster)
     {
-        SimPartition? metadata = cluster.Checks.Find(new TopicPartition(MetadataLog.TopicName, 0));
+        SimPartition? metadata = cluster.Checks.Find(new TopicPartition(MetadataPartition.TopicName, 0));
         foreach (SimNode node in cluster.InService)
         {
             if (node.Broker is not { IsFormed: true } broker || broker.Cluster.Metadata.Applied != metadata?.CommittedEnd)
@@ -55,7 +55,7 @@ internal static class SimOutcomes
             return $"{inForce} are in force, and the members are {string.Join(',', cluster.Members)}";
         }
 
-        bool isDue = inForce.Contains(node.Id) || topic.Name == MetadataLog.TopicName;
+        bool isDue = inForce.Contains(node.Id) || topic.Name == MetadataPartition.TopicName;
         bool hasFiles = node.Disk.PeekHasDirectory($"/data/topics/{DataDirectory.NameOf(topic.Name, topic.Id)}/{hosted.Index}");
         return isDue == hasFiles && isDue == (hosted.Replica is not null)
             ? null

@@ -62,7 +62,7 @@ public sealed class MetadataRecordTests
     public void RecordsAddUpToTopics()
     {
         var state = new MetadataState(
-            new TopicConfig(), MetadataLog.TopicWith(Limits.SegmentBytesMin, [new FormedVoter(new NodeId(1), default)]));
+            new TopicConfig(), MetadataPartition.TopicWith(Limits.SegmentBytesMin, [new FormedVoter(new NodeId(1), default)]));
         foreach (MetadataRecord record in All[..3])
         {
             state.Apply(record, 0, 0);

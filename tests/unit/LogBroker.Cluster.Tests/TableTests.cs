@@ -57,7 +57,7 @@ public sealed class TableTests
         Assert.Equal(ErrorCode.LimitExceeded, await CodeOf(new TableGet(Table, keys)));
         Assert.Equal(ErrorCode.UnknownTopicOrPartition, await CodeOf(new TableGet(new TopicPartition("t", 9), [])));
         Assert.Equal(ErrorCode.UnknownTopicOrPartition, await CodeOf(new TableGet(new TopicPartition("u", 0), [])));
-        Assert.Equal(ErrorCode.InternalTopic, await CodeOf(new TableGet(new TopicPartition(MetadataLog.TopicName, 0), [])));
+        Assert.Equal(ErrorCode.InternalTopic, await CodeOf(new TableGet(new TopicPartition(MetadataPartition.TopicName, 0), [])));
         var scan = new TableScan(Table, default, default) { EntriesMax = 0 };
         Assert.Equal(ErrorCode.InvalidArgument, (await broker.Broker.ScanTable(scan, CancellationToken.None)).Error!.Code);
     }

@@ -193,7 +193,7 @@ internal sealed class ThreeNodes : IAsyncDisposable
         BrokerError? error = null;
         await Until(async () =>
         {
-            error = await ask(Brokers[await UntilLed(new TopicPartition(MetadataLog.TopicName, 0))]!);
+            error = await ask(Brokers[await UntilLed(new TopicPartition(MetadataPartition.TopicName, 0))]!);
             return error?.Code is not (ErrorCode.NotLeader or ErrorCode.OutcomeUnknown or ErrorCode.Busy);
         });
         return error;

@@ -150,7 +150,7 @@ internal static class GroupTester
     {
         while (!(await cluster.Brokers[asked]!.Groups.FindCoordinator(group, TestContext.Current.CancellationToken)).IsOk)
         {
-            await cluster.UntilLed(new TopicPartition(MetadataLog.TopicName, 0));
+            await cluster.UntilLed(new TopicPartition(MetadataPartition.TopicName, 0));
         }
 
         await cluster.Until(() => cluster.Brokers.All(b => b!.Topics.Find(OffsetsTopic.Name) is not null));

@@ -172,7 +172,7 @@ public sealed class ThreeNodesGroupTests
         }
 
         await cluster.Until(() => cluster.Brokers.All(b => b!.Topics.Find("t") is not null));
-        int asked = (await cluster.UntilLed(new TopicPartition(MetadataLog.TopicName, 0)) + 1) % 3; // which has to ask the controller
+        int asked = (await cluster.UntilLed(new TopicPartition(MetadataPartition.TopicName, 0)) + 1) % 3; // which has to ask the controller
         await cluster.Coordinate(Group, Place, asked);
         return cluster;
     }

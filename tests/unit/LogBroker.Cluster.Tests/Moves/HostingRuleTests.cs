@@ -60,7 +60,7 @@ public sealed class HostingRuleTests
     [Fact]
     public void TheMetadataLogIsNeverDeleted()
     {
-        _script.Commit(_script.Reassign(MetadataLog.TopicName, 0, 2));
+        _script.Commit(_script.Reassign(MetadataPartition.TopicName, 0, 2));
         _script.EndMoves();
         Assert.False(HostingRule.Deletes(_script.Metadata, new NodeId(1), None, null));
     }

@@ -12,7 +12,7 @@ internal sealed class MetadataScript
     public MetadataScript(int founders)
     {
         FormedVoter[] voters = [.. Enumerable.Range(1, founders).Select(n => new FormedVoter(new NodeId(n), DirectoryOf(n)))];
-        State = new MetadataState(new TopicConfig(), MetadataLog.TopicWith(Limits.SegmentBytesMin, voters));
+        State = new MetadataState(new TopicConfig(), MetadataPartition.TopicWith(Limits.SegmentBytesMin, voters));
         Array.ForEach(voters, v => Register(v.Node.Value));
     }
 

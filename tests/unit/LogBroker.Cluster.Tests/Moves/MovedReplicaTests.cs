@@ -242,7 +242,7 @@ public sealed class MovedReplicaTests
     {
         host.Kill(LossMode.KeepAll);
         var batch = new StateBatch();
-        HardStateStore.PutHighWatermark(batch, new PartitionId(MetadataLog.TopicId, 0), known);
+        HardStateStore.PutHighWatermark(batch, new PartitionId(MetadataPartition.TopicId, 0), known);
         host.State.Write(batch, sync: true);
         host.Start();
     }

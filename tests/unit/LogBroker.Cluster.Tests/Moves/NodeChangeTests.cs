@@ -148,7 +148,7 @@ public sealed class NodeChangeTests
     {
         var script = new MetadataScript(3);
         script.Join(4);
-        script.Commit(script.Reassign(MetadataLog.TopicName, 0, 4));
+        script.Commit(script.Reassign(MetadataPartition.TopicName, 0, 4));
         script.EndMoves();
         Assert.Equal("4", Text(script.Metadata.Wanted));
         script.Join(5);
