@@ -1,6 +1,6 @@
 using System.Net;
 using BenchmarkDotNet.Attributes;
-using LogBroker.Cluster;
+using LogBroker.Metadata;
 using LogBroker.Protocol;
 using LogBroker.Server;
 using Microsoft.Extensions.Logging.Abstractions;

@@ -1,9 +1,9 @@
 using System.Net;
 using System.Net.Sockets;
 using BenchmarkDotNet.Attributes;
-using LogBroker.Cluster;
 using LogBroker.Protocol;
 using LogBroker.Raft;
+using LogBroker.Replication;
 using LogBroker.Server;
 using LogBroker.Storage;
 using Microsoft.Extensions.Logging.Abstractions;

@@ -1,5 +1,5 @@
 using System.CommandLine;
-using LogBroker.Cluster;
+using LogBroker.Metadata;
 
 namespace LogBroker.Server;
 

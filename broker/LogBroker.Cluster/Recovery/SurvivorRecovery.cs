@@ -85,7 +85,7 @@ internal sealed class SurvivorRecovery(
 
         if (await metadata.Begin(null, CancellationToken.None) is { } error)
         {
-            BrokerLog.MetadataUnreadable(self.Log, error.Message);
+            ControlLog.MetadataUnreadable(self.Log, error.Message);
         }
     }
 

@@ -1,5 +1,5 @@
 using System.Net;
-using LogBroker.Cluster;
+using LogBroker.Metadata;
 using LogBroker.Storage;
 
 namespace LogBroker.Server;

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Net;
-using LogBroker.Cluster;
 using LogBroker.Protocol;
+using LogBroker.Replication;
 
 namespace LogBroker.Server;
 

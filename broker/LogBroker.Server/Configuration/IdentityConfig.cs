@@ -1,5 +1,5 @@
 using System.Text.RegularExpressions;
-using LogBroker.Cluster;
+using LogBroker.Metadata;
 using LogBroker.Protocol;
 
 namespace LogBroker.Server;

@@ -1,6 +1,6 @@
 using System.Net;
 using System.Runtime.CompilerServices;
-using LogBroker.Cluster;
+using LogBroker.Metadata;
 using LogBroker.Protocol;
 using LogBroker.WebConsole;
 using Microsoft.AspNetCore.Http;

@@ -1,5 +1,5 @@
 using System.Net;
-using LogBroker.Cluster;
+using LogBroker.Metadata;
 using LogBroker.Protocol;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;

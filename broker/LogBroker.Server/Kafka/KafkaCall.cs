@@ -1,6 +1,6 @@
 using System.Threading.Tasks.Sources;
-using LogBroker.Cluster;
 using LogBroker.Kafka;
+using LogBroker.Replication;
 
 namespace LogBroker.Server;
 

@@ -1,6 +1,7 @@
 using System.Globalization;
 using LogBroker.Cluster;
 using LogBroker.Protocol;
+using LogBroker.Replication;
 
 namespace LogBroker.Server;
 

@@ -1,6 +1,6 @@
 using System.Net;
-using LogBroker.Cluster;
 using LogBroker.Protocol;
+using LogBroker.Replication;
 
 namespace LogBroker.Server;
 

@@ -1,6 +1,6 @@
 using System.Net;
-using LogBroker.Cluster;
 using LogBroker.Protocol;
+using LogBroker.Replication;
 using LogBroker.Rpc.Server;
 using Microsoft.Extensions.Logging;
 

@@ -1,6 +1,6 @@
 using Google.Protobuf;
-using LogBroker.Cluster;
 using LogBroker.Protocol;
+using LogBroker.Replication;
 using Wire = LogBroker.Protocol.Peer.V1;
 using WireVoter = LogBroker.Protocol.Peer.V1.ClusterOffered.Types.Voter;
 

@@ -1,5 +1,6 @@
-using LogBroker.Cluster;
+using LogBroker.Metadata;
 using LogBroker.Protocol;
+using LogBroker.Replication;
 using Wire = LogBroker.Protocol.Peer.V1;
 using WireMove = LogBroker.Protocol.Peer.V1.LoadsTold.Types.Move;
 

@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using System.Security.Cryptography;
-using LogBroker.Cluster;
 using LogBroker.Protocol;
+using LogBroker.Replication;
 using Wire = LogBroker.Protocol.Peer.V1;
 
 namespace LogBroker.Server;

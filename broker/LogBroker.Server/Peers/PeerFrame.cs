@@ -1,7 +1,7 @@
 using Google.Protobuf;
-using LogBroker.Cluster;
 using LogBroker.Protocol;
 using LogBroker.Raft;
+using LogBroker.Replication;
 
 namespace LogBroker.Server;
 

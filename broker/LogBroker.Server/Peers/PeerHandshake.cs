@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
 using Google.Protobuf;
-using LogBroker.Cluster;
 using LogBroker.Protocol;
+using LogBroker.Replication;
 using LogBroker.Rpc;
 using Wire = LogBroker.Protocol.Peer.V1;
 

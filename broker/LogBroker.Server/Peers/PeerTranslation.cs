@@ -1,7 +1,8 @@
 using Google.Protobuf;
-using LogBroker.Cluster;
+using LogBroker.Metadata;
 using LogBroker.Protocol;
 using LogBroker.Raft;
+using LogBroker.Replication;
 using Wire = LogBroker.Protocol.Peer.V1;
 
 namespace LogBroker.Server;

@@ -1,5 +1,6 @@
-using LogBroker.Cluster;
+using LogBroker.Metadata;
 using LogBroker.Protocol;
+using LogBroker.Replication;
 using Microsoft.Extensions.Logging;
 
 namespace LogBroker.Server;

@@ -2,6 +2,7 @@ using Google.Protobuf;
 using LogBroker.Cluster;
 using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
+using LogBroker.Replication;
 using LogBroker.Storage;
 
 namespace LogBroker.Server;

@@ -1,4 +1,6 @@
 using LogBroker.Cluster;
+using LogBroker.Coordinators;
+using LogBroker.Metadata;
 using LogBroker.Protocol;
 
 namespace LogBroker.Server;

@@ -1,5 +1,5 @@
 using System.Net;
-using LogBroker.Cluster;
+using LogBroker.Metadata;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.Logging;

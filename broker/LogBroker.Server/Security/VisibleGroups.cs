@@ -1,4 +1,4 @@
-using LogBroker.Cluster;
+using LogBroker.Coordinators;
 using LogBroker.Protocol;
 
 namespace LogBroker.Server;

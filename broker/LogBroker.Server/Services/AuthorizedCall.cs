@@ -1,5 +1,6 @@
 using Grpc.Core;
 using LogBroker.Cluster;
+using LogBroker.Metadata;
 using LogBroker.Protocol;
 using LogBroker.Rpc.Server;
 using Microsoft.AspNetCore.Http;

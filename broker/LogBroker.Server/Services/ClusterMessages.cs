@@ -1,6 +1,7 @@
-using LogBroker.Cluster;
+using LogBroker.Metadata;
 using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
+using LogBroker.Replication;
 
 namespace LogBroker.Server;
 

@@ -1,8 +1,10 @@
 using System.Globalization;
 using Grpc.Core;
 using LogBroker.Cluster;
+using LogBroker.Metadata;
 using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
+using LogBroker.Replication;
 using LogBroker.Rpc.Server;
 
 namespace LogBroker.Server;

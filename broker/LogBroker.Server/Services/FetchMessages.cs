@@ -1,9 +1,9 @@
 using System.Buffers;
 using System.IO.Pipelines;
 using Google.Protobuf;
-using LogBroker.Cluster;
 using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
+using LogBroker.Replication;
 using LogBroker.Rpc;
 using LogBroker.Storage;
 

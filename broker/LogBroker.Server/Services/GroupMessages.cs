@@ -1,4 +1,5 @@
-using LogBroker.Cluster;
+using LogBroker.Coordinators;
+using LogBroker.Metadata;
 using LogBroker.Protocol;
 using Wire = LogBroker.Protocol.V1;
 

@@ -1,5 +1,6 @@
 using Grpc.Core;
 using LogBroker.Cluster;
+using LogBroker.Coordinators;
 using LogBroker.Protocol;
 using LogBroker.Rpc.Server;
 using Wire = LogBroker.Protocol.V1;

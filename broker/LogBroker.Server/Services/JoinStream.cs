@@ -1,7 +1,8 @@
 using System.Threading.Channels;
 using Grpc.Core;
-using LogBroker.Cluster;
+using LogBroker.Coordinators;
 using LogBroker.Protocol;
+using LogBroker.Replication;
 using Wire = LogBroker.Protocol.V1;
 
 namespace LogBroker.Server;

@@ -2,8 +2,9 @@ using System.Collections.Concurrent;
 using LogBroker.Cluster;
 using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
+using LogBroker.Replication;
 using LogBroker.Rpc;
-using RequiredAcks = LogBroker.Cluster.RequiredAcks;
+using RequiredAcks = LogBroker.Replication.RequiredAcks;
 
 namespace LogBroker.Server;
 

@@ -1,4 +1,5 @@
 using LogBroker.Cluster;
+using LogBroker.Metadata;
 using LogBroker.Protocol;
 
 namespace LogBroker.Server;

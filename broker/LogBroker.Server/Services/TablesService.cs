@@ -4,6 +4,7 @@ using LogBroker.Cluster;
 using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
 using LogBroker.Rpc.Server;
+using LogBroker.Views;
 using WireFreshness = LogBroker.Protocol.V1.TableFreshness;
 
 namespace LogBroker.Server;

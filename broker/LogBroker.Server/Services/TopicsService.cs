@@ -1,6 +1,7 @@
 using System.Text;
 using Grpc.Core;
 using LogBroker.Cluster;
+using LogBroker.Metadata;
 using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
 using LogBroker.Rpc.Server;

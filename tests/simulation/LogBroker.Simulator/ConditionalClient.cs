@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using LogBroker.Cluster;
 using LogBroker.Protocol;
 using LogBroker.TestKit;
 

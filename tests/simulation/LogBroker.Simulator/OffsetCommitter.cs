@@ -1,5 +1,4 @@
 using System.Globalization;
-using LogBroker.Cluster;
 using LogBroker.Protocol;
 using LogBroker.TestKit;
 

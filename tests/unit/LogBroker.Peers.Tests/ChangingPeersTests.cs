@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
-using LogBroker.Cluster;
 using LogBroker.Protocol;
+using LogBroker.Replication;
 using LogBroker.Rpc;
 using LogBroker.Server;
 

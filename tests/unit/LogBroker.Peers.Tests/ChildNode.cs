@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
-using LogBroker.Cluster;
 using LogBroker.Protocol;
+using LogBroker.Replication;
 
 namespace LogBroker.Peers.Tests;
 

@@ -1,7 +1,7 @@
 using System.Net;
 using Google.Protobuf;
-using LogBroker.Cluster;
 using LogBroker.Protocol;
+using LogBroker.Replication;
 using LogBroker.Rpc;
 using LogBroker.Rpc.Server;
 using LogBroker.Server;

@@ -1,6 +1,6 @@
 using Google.Protobuf;
-using LogBroker.Cluster;
 using LogBroker.Protocol;
+using LogBroker.Replication;
 using LogBroker.Rpc;
 using LogBroker.Server;
 using Microsoft.Extensions.Time.Testing;

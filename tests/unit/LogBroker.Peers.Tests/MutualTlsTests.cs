@@ -1,6 +1,6 @@
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
-using LogBroker.Cluster;
+using LogBroker.Replication;
 using LogBroker.Server;
 using LogBroker.TestTools;
 using Microsoft.Extensions.Logging.Abstractions;

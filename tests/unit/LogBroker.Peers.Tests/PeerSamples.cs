@@ -1,6 +1,7 @@
-using LogBroker.Cluster;
+using LogBroker.Metadata;
 using LogBroker.Protocol;
 using LogBroker.Raft;
+using LogBroker.Replication;
 using LogBroker.Storage;
 
 namespace LogBroker.Peers.Tests;

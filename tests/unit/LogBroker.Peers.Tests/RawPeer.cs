@@ -1,8 +1,8 @@
 using System.Buffers;
 using Google.Protobuf;
 using Google.Protobuf.WellKnownTypes;
-using LogBroker.Cluster;
 using LogBroker.Protocol;
+using LogBroker.Replication;
 using LogBroker.Rpc;
 using LogBroker.Server;
 using Wire = LogBroker.Protocol.Peer.V1;

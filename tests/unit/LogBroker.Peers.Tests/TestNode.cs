@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Net;
-using LogBroker.Cluster;
 using LogBroker.Protocol;
+using LogBroker.Replication;
 using LogBroker.Server;
 using LogBroker.Testing;
 

@@ -1,5 +1,6 @@
 using LogBroker.Cluster;
 using LogBroker.Kafka;
+using LogBroker.Metadata;
 using LogBroker.Protocol;
 using static LogBroker.Kafka.AlterPartitionReassignmentsResponse;
 

@@ -1,5 +1,5 @@
-using LogBroker.Cluster;
 using LogBroker.Kafka;
+using LogBroker.Metadata;
 using LogBroker.Protocol;
 
 namespace LogBroker.Server;

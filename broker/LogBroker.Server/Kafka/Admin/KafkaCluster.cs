@@ -1,6 +1,8 @@
 using LogBroker.Cluster;
 using LogBroker.Kafka;
+using LogBroker.Metadata;
 using LogBroker.Protocol;
+using LogBroker.Replication;
 
 namespace LogBroker.Server;
 

@@ -1,4 +1,4 @@
-using LogBroker.Cluster;
+using LogBroker.Metadata;
 
 namespace LogBroker.Server;
 

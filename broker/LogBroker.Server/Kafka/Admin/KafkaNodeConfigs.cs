@@ -1,6 +1,9 @@
 using System.Globalization;
 using LogBroker.Cluster;
+using LogBroker.Coordinators;
+using LogBroker.Metadata;
 using LogBroker.Protocol;
+using LogBroker.Replication;
 
 namespace LogBroker.Server;
 

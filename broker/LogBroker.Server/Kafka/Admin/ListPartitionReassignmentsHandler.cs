@@ -1,6 +1,7 @@
-using LogBroker.Cluster;
 using LogBroker.Kafka;
+using LogBroker.Metadata;
 using LogBroker.Protocol;
+using LogBroker.Replication;
 using static LogBroker.Kafka.ListPartitionReassignmentsResponse;
 
 namespace LogBroker.Server;

@@ -1,5 +1,5 @@
 using System.Globalization;
-using LogBroker.Cluster;
+using LogBroker.Metadata;
 using LogBroker.Protocol;
 
 namespace LogBroker.Server;

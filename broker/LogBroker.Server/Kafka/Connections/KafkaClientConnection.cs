@@ -1,8 +1,8 @@
 using System.Buffers;
 using System.Net.Sockets;
-using LogBroker.Cluster;
 using LogBroker.Kafka;
 using LogBroker.Protocol;
+using LogBroker.Replication;
 using Microsoft.Extensions.Logging;
 
 namespace LogBroker.Server;

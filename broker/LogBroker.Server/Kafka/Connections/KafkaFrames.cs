@@ -1,8 +1,8 @@
 using System.Buffers.Binary;
 using System.Net.Sockets;
 using System.Runtime.CompilerServices;
-using LogBroker.Cluster;
 using LogBroker.Kafka;
+using LogBroker.Replication;
 
 namespace LogBroker.Server;
 

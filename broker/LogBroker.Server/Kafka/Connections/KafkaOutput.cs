@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
-using LogBroker.Cluster;
 using LogBroker.Kafka;
+using LogBroker.Replication;
 using LogBroker.Storage;
 
 namespace LogBroker.Server;

@@ -1,7 +1,8 @@
 using System.Runtime.InteropServices;
-using LogBroker.Cluster;
 using LogBroker.Kafka;
+using LogBroker.Metadata;
 using LogBroker.Protocol;
+using LogBroker.Replication;
 
 namespace LogBroker.Server;
 

@@ -1,6 +1,7 @@
 using LogBroker.Cluster;
 using LogBroker.Kafka;
 using LogBroker.Protocol;
+using LogBroker.Replication;
 
 namespace LogBroker.Server;
 

@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using LogBroker.Cluster;
 using LogBroker.Kafka;
 using LogBroker.Protocol;
+using LogBroker.Replication;
 
 namespace LogBroker.Server;
 

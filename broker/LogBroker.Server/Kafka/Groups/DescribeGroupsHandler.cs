@@ -1,4 +1,5 @@
 using LogBroker.Cluster;
+using LogBroker.Coordinators;
 using LogBroker.Kafka;
 using LogBroker.Protocol;
 

@@ -1,5 +1,7 @@
 using LogBroker.Cluster;
+using LogBroker.Coordinators;
 using LogBroker.Kafka;
+using LogBroker.Metadata;
 using LogBroker.Protocol;
 
 namespace LogBroker.Server;

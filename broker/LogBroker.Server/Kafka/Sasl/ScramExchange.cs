@@ -2,7 +2,7 @@ using System.Buffers.Text;
 using System.Net;
 using System.Security.Cryptography;
 using System.Text;
-using LogBroker.Cluster;
+using LogBroker.Metadata;
 
 namespace LogBroker.Server;
 

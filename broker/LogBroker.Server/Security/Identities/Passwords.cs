@@ -1,6 +1,6 @@
 using System.Net;
 using System.Security.Cryptography;
-using LogBroker.Cluster;
+using LogBroker.Metadata;
 using LogBroker.Protocol;
 
 namespace LogBroker.Server;

@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 using System.Numerics;
 using System.Security.Cryptography;
 using System.Text;
-using LogBroker.Cluster;
+using LogBroker.Metadata;
 
 namespace LogBroker.Server;
 

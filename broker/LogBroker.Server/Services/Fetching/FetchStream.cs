@@ -2,6 +2,7 @@ using Grpc.Core;
 using LogBroker.Cluster;
 using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
+using LogBroker.Replication;
 using LogBroker.Rpc.Server;
 using AsyncSignal = LogBroker.Rpc.AsyncSignal;
 

@@ -1,7 +1,7 @@
 using System.Globalization;
-using LogBroker.Cluster;
 using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
+using LogBroker.Replication;
 
 namespace LogBroker.Server;
 

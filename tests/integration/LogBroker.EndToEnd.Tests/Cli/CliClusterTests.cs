@@ -206,7 +206,7 @@ public sealed class CliClusterTests : IAsyncLifetime
         }
     }
 
-    private static LogBroker.Cluster.ClusterDescription Deaf(LogBroker.Cluster.ClusterDescription cluster) => cluster with
+    private static LogBroker.Metadata.ClusterDescription Deaf(LogBroker.Metadata.ClusterDescription cluster) => cluster with
     {
         Nodes = [.. cluster.Nodes.Select(n => n.Node.Value == 2 ? n with { IsHeard = false, SilentMs = 3_000 } : n)],
     };

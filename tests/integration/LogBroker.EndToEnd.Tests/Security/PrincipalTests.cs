@@ -1,5 +1,5 @@
 using System.Security.Cryptography.X509Certificates;
-using LogBroker.Cluster;
+using LogBroker.Metadata;
 using LogBroker.Protocol;
 using LogBroker.Server;
 using Microsoft.Extensions.Logging.Abstractions;

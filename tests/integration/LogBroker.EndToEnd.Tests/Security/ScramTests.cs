@@ -1,6 +1,6 @@
 using System.Net;
 using System.Text;
-using LogBroker.Cluster;
+using LogBroker.Metadata;
 using LogBroker.Server;
 using Microsoft.Extensions.Time.Testing;
 

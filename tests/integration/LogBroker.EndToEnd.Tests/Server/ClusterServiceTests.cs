@@ -1,4 +1,4 @@
-using LogBroker.Cluster;
+using LogBroker.Metadata;
 using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
 using LogBroker.Rpc;

@@ -2,6 +2,7 @@ using System.Reflection;
 using LogBroker.Cluster;
 using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
+using LogBroker.Replication;
 using LogBroker.Rpc;
 using LogBroker.Server;
 using LogBroker.Storage;

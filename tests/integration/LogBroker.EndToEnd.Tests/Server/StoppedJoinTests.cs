@@ -1,6 +1,7 @@
 using Grpc.Core;
-using LogBroker.Cluster;
+using LogBroker.Coordinators;
 using LogBroker.Protocol.V1;
+using LogBroker.Replication;
 using LogBroker.Server;
 
 namespace LogBroker.EndToEnd.Tests;

@@ -1,8 +1,12 @@
 using LogBroker.Cluster;
+using LogBroker.Coordinators;
+using LogBroker.Metadata;
 using LogBroker.Protocol;
+using LogBroker.Replication;
 using LogBroker.Rpc;
 using LogBroker.Rpc.Server;
 using LogBroker.Server;
+using LogBroker.Views;
 
 namespace LogBroker.EndToEnd.Tests;
 

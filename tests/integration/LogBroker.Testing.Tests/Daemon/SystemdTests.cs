@@ -2,7 +2,7 @@ using System.Collections;
 using System.Net.Sockets;
 using System.Text;
 using Grpc.HealthCheck;
-using LogBroker.Cluster;
+using LogBroker.Metadata;
 using LogBroker.Server;
 
 namespace LogBroker.Testing.Tests.Daemon;

@@ -1,6 +1,7 @@
 using System.Buffers;
 using LogBroker.Cluster;
 using LogBroker.Kafka;
+using LogBroker.Metadata;
 using LogBroker.Protocol;
 using LogBroker.Server;
 using LogBroker.TestKit;

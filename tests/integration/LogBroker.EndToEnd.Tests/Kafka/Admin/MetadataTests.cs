@@ -1,5 +1,5 @@
-using LogBroker.Cluster;
 using LogBroker.Kafka;
+using LogBroker.Metadata;
 
 namespace LogBroker.EndToEnd.Tests;
 

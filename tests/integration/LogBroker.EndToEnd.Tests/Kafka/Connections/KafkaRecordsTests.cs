@@ -1,10 +1,10 @@
 using System.Buffers;
 using System.Collections.Concurrent;
 using System.Runtime.InteropServices;
-using LogBroker.Cluster;
 using LogBroker.Kafka;
 using LogBroker.KafkaWire;
 using LogBroker.Protocol;
+using LogBroker.Replication;
 using LogBroker.Server;
 using LogBroker.Storage;
 

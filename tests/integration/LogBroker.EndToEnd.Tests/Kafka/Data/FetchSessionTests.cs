@@ -1,6 +1,6 @@
-using LogBroker.Cluster;
 using LogBroker.Kafka;
 using LogBroker.Protocol;
+using LogBroker.Replication;
 using LogBroker.Server;
 using LogBroker.Storage;
 using Microsoft.Extensions.Time.Testing;

@@ -1,0 +1,68 @@
+using LogBroker.Kafka;
+
+namespace LogBroker.Coordinators;
+
+/// <summary>
+/// An input to a classic group machine. Each request has a unique positive id and gets exactly one <see cref="ClassicResponse"/>, possibly
+/// much later. Immutable.
+/// </summary>
+public abstract record ClassicEvent
+{
+    /// <summary>A member joins or rejoins.</summary>
+    /// <param name="Ask">The request id.</param>
+    /// <param name="Join">The request; its group and host are already validated.</param>
+    /// <param name="NewId">A never-used member id, assigned if the request has none.</param>
+    public sealed record Joined(long Ask, ClassicJoin Join, string NewId) : ClassicEvent;
+
+    /// <summary>A SyncGroup request. The leader's carries the assignments of all members.</summary>
+    public sealed record Synced(long Ask, ClassicSync Sync) : ClassicEvent;
+
+    /// <summary>A member sent a heartbeat.</summary>
+    public sealed record Heartbeat(long Ask, ClassicIdentity Member, int Generation) : ClassicEvent;
+
+    /// <summary>Members leave.</summary>
+    public sealed record Left(long Ask, IReadOnlyList<ClassicIdentity> Members) : ClassicEvent;
+
+    /// <summary>The time of <see cref="ClassicEffects.WakeAtMs"/> has come. Too early or too often is harmless.</summary>
+    public sealed record TimePassed : ClassicEvent;
+}
+
+/// <summary>The response to a request. Immutable.</summary>
+public abstract record ClassicResponse(long Ask)
+{
+    /// <summary>A JoinGroup response.</summary>
+    public sealed record Joined(long Ask, ClassicJoined Value) : ClassicResponse(Ask);
+
+    /// <summary>A SyncGroup response.</summary>
+    public sealed record Synced(long Ask, ClassicSynced Value) : ClassicResponse(Ask);
+
+    /// <summary>A LeaveGroup response, with a code for each member.</summary>
+    public sealed record Left(long Ask, KafkaError[] Members) : ClassicResponse(Ask);
+
+    /// <summary>A bare error code, for heartbeats and rejected requests.</summary>
+    public sealed record Code(long Ask, KafkaError Error) : ClassicResponse(Ask);
+}
+
+/// <summary>
+/// The actions that a coordinator must carry out after an event. Responses are sent after earlier ones and, if the group's record is
+/// written, once a majority has it. Reusable across events. Not thread-safe.
+/// </summary>
+public sealed class ClassicEffects
+{
+    /// <summary>True if the group's record must be written, as <see cref="ClassicGroupMachine.RecordAt"/> returns it now.</summary>
+    public bool Writes { get; set; }
+
+    /// <summary>Then send these responses.</summary>
+    public List<ClassicResponse> Responses { get; } = [];
+
+    /// <summary>When to apply <see cref="ClassicEvent.TimePassed"/> (slightly later is fine); null if no timer is pending.</summary>
+    public long? WakeAtMs { get; set; }
+
+    /// <summary>Empties it for the next event.</summary>
+    public void Clear()
+    {
+        Responses.Clear();
+        Writes = false;
+        WakeAtMs = null;
+    }
+}

@@ -1,0 +1,55 @@
+using LogBroker.Kafka;
+using LogBroker.Protocol;
+
+namespace LogBroker.Coordinators;
+
+/// <content>Conversion to the consumer protocol.</content>
+public sealed partial class ClassicGroupMachine
+{
+    /// <summary>
+    /// Returns the records of a consumer-protocol group with the same members and assignments. Returns null if the protocol type is not
+    /// "consumer", a member's metadata or assignment is unreadable, or two members share a partition.
+    /// </summary>
+    public IReadOnlyList<GroupRecord>? ToConsumerGroup(GroupTopics topics)
+    {
+        if (_generation == 0)
+        {
+            return []; // no member has an assignment yet; they rejoin
+        }
+
+        var owned = new HashSet<PartitionId>();
+        var seats = new List<(ClassicMember Member, ConsumerProtocolSubscription Says, GroupPartitionSet Held)>();
+        foreach (ClassicMember member in _members.Values)
+        {
+            byte[] metadata = member.Protocols.Count == 0 ? [] : member.MetadataFor(_protocol ?? member.Protocols[0].Name);
+            if (_protocolType != ConsumerProtocol.Type
+                || ConsumerProtocol.SubscriptionOf(metadata) is not { } subscription
+                || ConsumerProtocol.AssignmentOf(member.Assignment) is not { } assignment)
+            {
+                return null;
+            }
+
+            GroupPartitionSet held = ConsumerProtocol.PartitionsOf(assignment, topics);
+            if (held.Any(p => !owned.Add(p)))
+            {
+                return null;
+            }
+
+            seats.Add((member, subscription, held));
+        }
+
+        var records = new List<GroupRecord> { new GroupRecord.EpochSet(_group, _generation, 0) };
+        foreach ((ClassicMember member, ConsumerProtocolSubscription subscription, GroupPartitionSet held) in seats)
+        {
+            // Partitions that it owned but was not assigned again are not released until it rejoins.
+            GroupPartitionSet leaving = GroupPartitionSet.Of(ConsumerProtocol.OwnedBy(subscription, topics).Where(owned.Add));
+            GroupMemberState state = leaving.Count > 0 ? GroupMemberState.Revoking : GroupMemberState.Stable;
+            records.Add(new GroupRecord.MemberKnown(_group, member.Id, ConsumerProtocol.FactsOf(member, subscription)));
+            records.Add(new GroupRecord.TargetSet(_group, member.Id, held));
+            records.Add(new GroupRecord.CurrentSet(_group, member.Id, _generation, _generation, state, held, leaving));
+        }
+
+        records.Add(new GroupRecord.TargetEpochSet(_group, _generation));
+        return records;
+    }
+}

@@ -1,0 +1,268 @@
+using LogBroker.Kafka;
+
+namespace LogBroker.Coordinators;
+
+/// <content>Joins, syncs, heartbeats and leaves.</content>
+public sealed partial class ClassicGroupMachine
+{
+    private void Join(ClassicEvent.Joined e)
+    {
+        ClassicJoin join = e.Join;
+        if (ValidateJoin(join) is not KafkaError.None and var error)
+        {
+            Respond(e.Ask, error);
+            return;
+        }
+
+        if (join.Member.MemberId.Length == 0)
+        {
+            JoinWithoutId(e);
+            return;
+        }
+
+        if (join.Member.InstanceId is null && _givenIds.Remove(join.Member.MemberId))
+        {
+            Add(e, join.Member.MemberId);
+            return;
+        }
+
+        error = Find(join.Member, out ClassicMember member);
+        if (error != KafkaError.None)
+        {
+            Respond(e.Ask, error);
+            return;
+        }
+
+        JoinAgain(e, member);
+    }
+
+    private KafkaError ValidateJoin(ClassicJoin join)
+    {
+        if (join.SessionTimeoutMs < _limits.TimeoutMsMin || join.SessionTimeoutMs > _limits.TimeoutMsMax)
+        {
+            return KafkaError.InvalidSessionTimeout;
+        }
+
+        bool isKnown = _members.ContainsKey(join.Member.MemberId)
+            || (join.Member.InstanceId is { } instanceId && _instances.ContainsKey(instanceId));
+        if (!isKnown && _members.Count >= _limits.MembersMax)
+        {
+            return KafkaError.GroupMaxSizeReached;
+        }
+
+        bool fits = join.ProtocolType.Length > 0 && join.Protocols.Count > 0 && (_members.Count == 0
+            || (join.ProtocolType == _protocolType && join.Protocols.Any(p => _knownBy.GetValueOrDefault(p.Name) == _members.Count)));
+        return fits ? KafkaError.None : KafkaError.InconsistentGroupProtocol;
+    }
+
+    private void JoinWithoutId(ClassicEvent.Joined e)
+    {
+        ClassicJoin join = e.Join;
+        if (join.Member.InstanceId is { } instanceId && _instances.TryGetValue(instanceId, out ClassicMember? earlier))
+        {
+            ReplaceStatic(earlier, e);
+        }
+        else if (join.TakesMemberIdFirst && join.Member.InstanceId is null)
+        {
+            // If the response is lost, the client rejoins without the id. So only a client that has seen its id becomes a member.
+            _givenIds[e.NewId] = _nowMs + join.SessionTimeoutMs;
+            WakeAt(_nowMs + join.SessionTimeoutMs);
+            _effects.Responses.Add(new ClassicResponse.Joined(e.Ask, new ClassicJoined(KafkaError.MemberIdRequired, e.NewId)));
+        }
+        else
+        {
+            Add(e, e.NewId);
+        }
+    }
+
+    private void Add(ClassicEvent.Joined e, string id)
+    {
+        var member = new ClassicMember(id, e.Join.Member.InstanceId);
+        member.Update(e.Join);
+        _hasNewcomer |= _isDelayed;
+        _protocolType = e.Join.ProtocolType;
+        Enter(member);
+        HoldJoin(member, e.Ask);
+        Rebalance();
+    }
+
+    /// <summary>Handles a known member's join. If it only missed the last response, that is resent without a rebalance.</summary>
+    private void JoinAgain(ClassicEvent.Joined e, ClassicMember member)
+    {
+        bool hasNews = !member.HasProtocols(e.Join.Protocols);
+        bool isLeader = member.Id == _leaderId;
+        CountProtocols(member, -1);
+        member.Update(e.Join);
+        CountProtocols(member, 1);
+        if (hasNews || State == ClassicGroupState.PreparingRebalance || (isLeader && State == ClassicGroupState.Stable))
+        {
+            HoldJoin(member, e.Ask);
+            Rebalance();
+            return;
+        }
+
+        RenewSession(member);
+        _effects.Responses.Add(new ClassicResponse.Joined(e.Ask, JoinedOf(member)));
+    }
+
+    /// <summary>
+    /// Replaces a static member that restarted under a new id. It keeps its assignment, with no rebalance unless its subscription or the
+    /// protocol changed. The old id is fenced.
+    /// </summary>
+    private void ReplaceStatic(ClassicMember earlier, ClassicEvent.Joined e)
+    {
+        bool wasLeader = earlier.Id == _leaderId;
+        bool hadProtocol = earlier.Protocols.Any(p => p.Name == _protocol);
+        IEnumerable<string>? topicsBefore = _protocolType == ConsumerProtocol.Type && hadProtocol ? TopicsOf(earlier) : null;
+        Remove(earlier, KafkaError.FencedInstanceId);
+        var member = new ClassicMember(e.NewId, earlier.InstanceId) { Assignment = earlier.Assignment, HasSynced = earlier.HasSynced };
+        member.Update(e.Join);
+        Enter(member);
+        _leaderId = wasLeader ? member.Id : _leaderId;
+        bool wantsTheSame = topicsBefore is null || (TopicsOf(member) is { } topics && topicsBefore.ToHashSet().SetEquals(topics));
+        if (State != ClassicGroupState.Stable || ChooseProtocol() != _protocol || !wantsTheSame)
+        {
+            HoldJoin(member, e.Ask);
+            Rebalance();
+            return;
+        }
+
+        RenewSession(member);
+        _effects.Writes = true;
+        ClassicJoined joined = JoinedOf(member);
+        if (wasLeader)
+        {
+            // It must not assign: a newer client is told to skip that, and an older one that another member leads.
+            joined = e.Join.MaySkipAssignment
+                ? joined with { SkipsAssignment = true }
+                : joined with { Leader = earlier.Id, Members = [] };
+        }
+
+        _effects.Responses.Add(new ClassicResponse.Joined(e.Ask, joined));
+    }
+
+    private void HoldJoin(ClassicMember member, long requestId)
+    {
+        Release(member, KafkaError.RebalanceInProgress); // the client has abandoned its earlier request
+        member.JoinRequest = requestId;
+        _joiningCount++;
+        RenewSession(member);
+    }
+
+    private ClassicJoined JoinedOf(ClassicMember member) => new(KafkaError.None, member.Id)
+    {
+        Generation = _generation,
+        ProtocolType = _protocolType,
+        Protocol = _protocol,
+        Leader = _leaderId ?? "",
+        Members = member.Id != _leaderId
+            ? []
+            : [.. _members.Values.Select(m => (new ClassicIdentity(m.Id, m.InstanceId), m.MetadataFor(_protocol)))],
+    };
+
+    private void Sync(ClassicEvent.Synced e)
+    {
+        ClassicSync sync = e.Sync;
+        KafkaError error = Find(sync.Member, out ClassicMember member);
+        bool isOfAnother = (sync.ProtocolType is { } type && type != _protocolType) || (sync.Protocol is { } name && name != _protocol);
+        error = error != KafkaError.None ? error
+            : sync.Generation != _generation ? KafkaError.IllegalGeneration
+            : isOfAnother ? KafkaError.InconsistentGroupProtocol
+            : State == ClassicGroupState.PreparingRebalance ? KafkaError.RebalanceInProgress
+            : KafkaError.None;
+        if (error != KafkaError.None)
+        {
+            Respond(e.Ask, error);
+            return;
+        }
+
+        member.HasSynced = true;
+        RenewSession(member);
+        if (State == ClassicGroupState.Stable)
+        {
+            Give(member, e.Ask);
+            return;
+        }
+
+        Release(member, KafkaError.RebalanceInProgress);
+        member.SyncRequest = e.Ask;
+        if (member.Id == _leaderId)
+        {
+            Assign(sync.Assignments);
+        }
+    }
+
+    /// <summary>Applies the leader's assignments. A member that it omitted gets an empty one.</summary>
+    private void Assign(IReadOnlyList<(string MemberId, byte[] Assignment)> assignments)
+    {
+        Dictionary<string, byte[]> given = new(assignments.Count, StringComparer.Ordinal);
+        foreach ((string id, byte[] assignment) in assignments)
+        {
+            given[id] = assignment;
+        }
+
+        State = ClassicGroupState.Stable;
+        _effects.Writes = true;
+        foreach (ClassicMember member in _members.Values)
+        {
+            member.Assignment = given.GetValueOrDefault(member.Id) ?? [];
+            if (member.SyncRequest != 0)
+            {
+                Give(member, member.SyncRequest);
+                member.SyncRequest = 0;
+                RenewSession(member);
+            }
+        }
+    }
+
+    private void Give(ClassicMember member, long requestId) => _effects.Responses.Add(
+        new ClassicResponse.Synced(requestId, new ClassicSynced(KafkaError.None, _protocolType, _protocol, member.Assignment)));
+
+    private KafkaError OnHeartbeat(ClassicEvent.Heartbeat heartbeat)
+    {
+        KafkaError error = Find(heartbeat.Member, out ClassicMember member);
+        if (error != KafkaError.None || heartbeat.Generation != _generation)
+        {
+            return error != KafkaError.None ? error : KafkaError.IllegalGeneration;
+        }
+
+        RenewSession(member);
+        return State == ClassicGroupState.PreparingRebalance ? KafkaError.RebalanceInProgress : KafkaError.None;
+    }
+
+    private void Leave(ClassicEvent.Left left)
+    {
+        var codes = new KafkaError[left.Members.Count];
+        bool hasLeft = false;
+        for (int i = 0; i < codes.Length; i++)
+        {
+            ClassicIdentity identity = left.Members[i];
+            if (identity.InstanceId is null && _givenIds.Remove(identity.MemberId))
+            {
+                hasLeft = true;
+                continue;
+            }
+
+            codes[i] = Find(identity, out ClassicMember member);
+            if (codes[i] == KafkaError.None || (codes[i] == KafkaError.FencedInstanceId && identity.MemberId.Length == 0))
+            {
+                codes[i] = KafkaError.None; // an operator names static members by their instance id alone
+                Remove(member, KafkaError.UnknownMemberId);
+                hasLeft = true;
+            }
+        }
+
+        _effects.Responses.Add(new ClassicResponse.Left(left.Ask, codes));
+        if (hasLeft)
+        {
+            Rebalance();
+        }
+    }
+
+    /// <summary>Renews the member's session.</summary>
+    private void RenewSession(ClassicMember member)
+    {
+        member.LastSeenMs = _nowMs;
+        WakeAt(_nowMs + member.SessionTimeoutMs);
+    }
+}

@@ -1,0 +1,223 @@
+using LogBroker.Kafka;
+
+namespace LogBroker.Coordinators;
+
+/// <content>Rebalance phases and their deadlines.</content>
+public sealed partial class ClassicGroupMachine
+{
+    /// <summary>The next timer check, no later than the earliest deadline.</summary>
+    private long _wakeAtMs = long.MaxValue;
+
+    /// <summary>The deadline of the current phase: first for all members to join, then for all to sync.</summary>
+    private long _phaseEndsMs = long.MaxValue;
+
+    private long _phaseBeganMs;
+
+    /// <summary>True during the initial rebalance delay, which lets members that start together share a generation.</summary>
+    private bool _isDelayed;
+
+    /// <summary>How much longer new members may extend the initial delay.</summary>
+    private long _delayLeftMs;
+
+    private bool _hasNewcomer;
+    private bool _isStarted;
+
+    private int RebalanceTimeoutMs => _members.Count == 0 ? 0 : _members.Values.Max(m => m.RebalanceTimeoutMs);
+
+    /// <summary>Starts a rebalance after members or subscriptions changed. The join phase ends as soon as all have joined.</summary>
+    private void Rebalance()
+    {
+        if (State == ClassicGroupState.Empty && _members.Count == 0)
+        {
+            return; // only a pending member id was dropped
+        }
+
+        if (State != ClassicGroupState.PreparingRebalance)
+        {
+            Prepare();
+        }
+
+        if (!_isDelayed && _joiningCount == _members.Count && _givenIds.Count == 0)
+        {
+            EndJoin();
+        }
+    }
+
+    private void Prepare()
+    {
+        _isDelayed = State == ClassicGroupState.Empty && _limits.InitialDelayMs > 0;
+        State = ClassicGroupState.PreparingRebalance;
+        _phaseBeganMs = _nowMs;
+        foreach (ClassicMember member in _members.Values.Where(m => m.SyncRequest != 0))
+        {
+            Respond(member.SyncRequest, KafkaError.RebalanceInProgress);
+            member.SyncRequest = 0;
+            RenewSession(member);
+        }
+
+        long delayMs = _isDelayed ? Math.Min(_limits.InitialDelayMs, RebalanceTimeoutMs) : RebalanceTimeoutMs;
+        _delayLeftMs = RebalanceTimeoutMs - delayMs;
+        _hasNewcomer = false;
+        _phaseEndsMs = _nowMs + delayMs;
+        WakeAt(_phaseEndsMs);
+    }
+
+    /// <summary>Starts the next generation with the members that joined, plus static members, which stay while they restart.</summary>
+    private void EndJoin()
+    {
+        _isDelayed = false;
+        foreach (ClassicMember member in _members.Values.Where(m => m is { JoinRequest: 0, InstanceId: null }).ToArray())
+        {
+            Remove(member, KafkaError.UnknownMemberId);
+        }
+
+        if (_members.Count > 0 && _joiningCount == 0)
+        {
+            _phaseEndsMs = _nowMs + RebalanceTimeoutMs; // no leader yet: wait until a member rejoins or sessions expire
+            WakeAt(_phaseEndsMs);
+            return;
+        }
+
+        _generation++;
+        Rebalances++;
+        if (_members.Count == 0)
+        {
+            (State, _protocol, _leaderId, _phaseEndsMs) = (ClassicGroupState.Empty, null, null, long.MaxValue);
+            _effects.Writes = true;
+            return;
+        }
+
+        if (_leaderId is null || _members.GetValueOrDefault(_leaderId) is not { JoinRequest: > 0 })
+        {
+            _leaderId = _members.Values.First(m => m.JoinRequest != 0).Id;
+        }
+
+        _protocol = ChooseProtocol();
+        State = ClassicGroupState.CompletingRebalance;
+        _phaseBeganMs = _nowMs;
+        _phaseEndsMs = _nowMs + RebalanceTimeoutMs;
+        WakeAt(_phaseEndsMs);
+        foreach (ClassicMember member in _members.Values)
+        {
+            member.HasSynced = false;
+            if (member.JoinRequest != 0)
+            {
+                _effects.Responses.Add(new ClassicResponse.Joined(member.JoinRequest, JoinedOf(member)));
+                member.JoinRequest = 0;
+                RenewSession(member);
+            }
+        }
+
+        _joiningCount = 0;
+    }
+
+    /// <summary>Each member votes for its preferred protocol among those that all members support.</summary>
+    private string? ChooseProtocol() => _members.Values
+        .Select(m => m.Protocols.Select(p => p.Name).FirstOrDefault(name => _knownBy.GetValueOrDefault(name) == _members.Count))
+        .OfType<string>()
+        .CountBy(name => name, StringComparer.Ordinal)
+        .OrderByDescending(votes => votes.Value)
+        .ThenBy(votes => votes.Key, StringComparer.Ordinal)
+        .Select(votes => votes.Key)
+        .FirstOrDefault();
+
+    private void WakeAt(long atMs) => _wakeAtMs = Math.Min(_wakeAtMs, atMs);
+
+    private void Start()
+    {
+        if (!_isStarted)
+        {
+            _isStarted = true;
+            RestartSessions();
+        }
+    }
+
+    /// <summary>Restarts all sessions, because no heartbeat could be received while the coordinator was absent or stalled.</summary>
+    private void RestartSessions()
+    {
+        foreach (ClassicMember member in _members.Values)
+        {
+            RenewSession(member);
+        }
+    }
+
+    private void CheckTimers()
+    {
+        if (_nowMs < _wakeAtMs)
+        {
+            return;
+        }
+
+        long lateMs = _nowMs - _wakeAtMs;
+        if (lateMs > _limits.StallMs)
+        {
+            RestartSessions();
+            _phaseEndsMs = _phaseEndsMs == long.MaxValue ? long.MaxValue : _phaseEndsMs + lateMs;
+        }
+
+        bool anyExpired = ForgetGivenIds();
+        foreach (ClassicMember member in _members.Values.Where(IsExpired).ToArray())
+        {
+            Remove(member, KafkaError.UnknownMemberId);
+            anyExpired = true;
+        }
+
+        if (anyExpired)
+        {
+            Rebalance();
+        }
+
+        while (_phaseEndsMs <= _nowMs)
+        {
+            EndPhase(); // the next one may end immediately if no member is left
+        }
+
+        WakeForTheNext();
+    }
+
+    private bool IsExpired(ClassicMember member) => !member.IsWaiting && member.LastSeenMs + member.SessionTimeoutMs <= _nowMs;
+
+    private bool ForgetGivenIds()
+    {
+        string[] late = [.. _givenIds.Where(g => g.Value <= _nowMs).Select(g => g.Key)];
+        Array.ForEach(late, id => _givenIds.Remove(id));
+        return late.Length > 0;
+    }
+
+    private void EndPhase()
+    {
+        if (_isDelayed && _hasNewcomer && _delayLeftMs > 0)
+        {
+            long delayMs = Math.Min(_limits.InitialDelayMs, _delayLeftMs);
+            (_hasNewcomer, _delayLeftMs, _phaseEndsMs) = (false, _delayLeftMs - delayMs, _nowMs + delayMs);
+        }
+        else if (State == ClassicGroupState.PreparingRebalance)
+        {
+            EndJoin();
+        }
+        else
+        {
+            _phaseEndsMs = long.MaxValue;
+            ClassicMember[] late = [.. _members.Values.Where(m => !m.HasSynced)];
+            Array.ForEach(late, m => Remove(m, KafkaError.UnknownMemberId));
+            if (late.Length > 0)
+            {
+                Rebalance();
+            }
+        }
+    }
+
+    private void WakeForTheNext()
+    {
+        _wakeAtMs = _phaseEndsMs;
+        foreach (long untilMs in _givenIds.Values)
+        {
+            WakeAt(untilMs);
+        }
+
+        foreach (ClassicMember member in _members.Values.Where(m => !m.IsWaiting))
+        {
+            WakeAt(member.LastSeenMs + member.SessionTimeoutMs);
+        }
+    }
+}

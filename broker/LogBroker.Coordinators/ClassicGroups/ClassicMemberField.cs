@@ -1,0 +1,48 @@
+namespace LogBroker.Coordinators;
+
+/// <summary>
+/// The tagged field by which Kafka marks a classic member in a record of key 5: a 1, i32 session timeout, and an array of name, metadata
+/// and tags. A 0 alone means that the member is not classic. Pure.
+/// </summary>
+internal static class ClassicMemberField
+{
+    public static byte[] Write(GroupMemberFacts facts)
+    {
+        var to = new GroupFieldWriter();
+        to.Length(1);
+        to.Int32(facts.SessionTimeoutMs);
+        to.Count(facts.ClassicProtocols.Length);
+        foreach (ClassicProtocol protocol in facts.ClassicProtocols)
+        {
+            to.String(protocol.Name);
+            to.Bytes(protocol.Metadata);
+            to.NoTags();
+        }
+
+        to.NoTags();
+        return to.ToArray();
+    }
+
+    /// <summary>False for a member of another protocol, and for malformed bytes.</summary>
+    public static bool TryRead(ReadOnlySpan<byte> field, out ClassicProtocol[] protocols)
+    {
+        protocols = [];
+        var reader = new GroupFieldReader(field);
+        if (reader.Length() != 1)
+        {
+            return false;
+        }
+
+        _ = reader.Int32();
+        var read = new List<ClassicProtocol>();
+        for (int left = reader.Count(); left > 0 && !reader.IsShort; left--)
+        {
+            read.Add(new ClassicProtocol(reader.String() ?? "", reader.Bytes()));
+            reader.SkipTags();
+        }
+
+        reader.SkipTags();
+        protocols = reader.IsExact ? [.. read] : [];
+        return reader.IsExact;
+    }
+}

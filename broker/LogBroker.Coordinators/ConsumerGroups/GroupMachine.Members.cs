@@ -1,0 +1,414 @@
+using System.Text.RegularExpressions;
+using LogBroker.Protocol;
+
+namespace LogBroker.Coordinators;
+
+/// <content>Joins, heartbeats and leaves.</content>
+public sealed partial class GroupMachine
+{
+    /// <summary>
+    /// Opens a stream for a new member, one that reconnects with its epoch, or one that rejoins with epoch 0. The member's record is always
+    /// appended, so a majority confirms every response, even on a coordinator that does not know it was replaced.
+    /// </summary>
+    private BrokerError? Join(GroupEvent.MemberJoined join)
+    {
+        Result<GroupMemberFacts> checkedFacts = join.Facts is { } known ? known : GroupChecks.Facts(join, _limits);
+        if (!checkedFacts.IsOk)
+        {
+            return checkedFacts.Error;
+        }
+
+        GroupMemberFacts facts = checkedFacts.Value;
+        Result<GroupSubscription> subscription = SubscriptionOf(facts);
+        if (!subscription.IsOk)
+        {
+            return subscription.Error;
+        }
+
+        GroupMember? member = _members.GetValueOrDefault(join.MemberId);
+        BrokerError? refusal = member is null ? ValidateNew(join, facts) : ValidateRejoin(member, join, facts);
+        if (refusal is not null)
+        {
+            return refusal;
+        }
+
+        member ??= _instances.TryGetValue(facts.InstanceId, out GroupMember? earlier)
+            ? ReplaceStatic(earlier, join.MemberId, facts, subscription.Value)
+            : Add(join.MemberId, facts, subscription.Value);
+        Update(member, facts, subscription.Value);
+        member.Attempt = join.Attempt;
+        Open(member, join.Stream, join.MemberEpoch == 0 ? GroupPartitionSet.Empty : join.Held);
+        return null;
+    }
+
+    private BrokerError? ValidateNew(GroupEvent.MemberJoined join, GroupMemberFacts facts)
+    {
+        if (_instances.TryGetValue(facts.InstanceId, out GroupMember? holder) && !holder.IsAway)
+        {
+            // A newly started member replaces its predecessor, which was presumably killed. A member that was in the group before is itself
+            // the predecessor: letting it reclaim the instance id would make the two fence each other forever.
+            return facts.Protocol == MemberProtocol.Consumer && !holder.IsClassic ? InUse(holder)
+                : join.MemberEpoch > 0 || join.HadPlace ? Replaced(join.MemberId, holder.Id, facts.InstanceId)
+                : null;
+        }
+
+        if (join.MemberEpoch > 0)
+        {
+            return Unknown(join.MemberId);
+        }
+
+        if (holder is not null)
+        {
+            return null;
+        }
+
+        return _members.Count < _limits.MembersMax
+            ? null
+            : Error(ErrorCode.GroupFull, $"has {_members.Count} members; the limit is {_limits.MembersMax}");
+    }
+
+    private BrokerError? ValidateRejoin(GroupMember member, GroupEvent.MemberJoined join, GroupMemberFacts facts)
+    {
+        if (facts.InstanceId != member.Facts.InstanceId)
+        {
+            return Error(
+                ErrorCode.InvalidArgument,
+                $"has member {ShownValue.Of(member.Id)} with instance_id {ShownValue.Of(member.Facts.InstanceId)}, which cannot become "
+                + ShownValue.Of(facts.InstanceId));
+        }
+
+        if (join.Attempt > 0 && join.Attempt <= member.Attempt)
+        {
+            // Its owned partitions predate the later stream, on which it may have been assigned more.
+            return Error(ErrorCode.FencedMemberEpoch, $"has a later stream of member {ShownValue.Of(member.Id)}: {member.Attempt}");
+        }
+
+        if (join.MemberEpoch == 0)
+        {
+            return null;
+        }
+
+        return member.IsAway
+            ? Error(ErrorCode.FencedMemberEpoch, $"recorded that {ShownValue.Of(member.Id)} left; it must rejoin with epoch 0")
+            : ValidateEpoch(member, join.MemberEpoch) ?? ValidateHeld(member, join.Held);
+    }
+
+    /// <summary>
+    /// Rejects an epoch above the member's, which was never issued. A lower one means that the member has not seen the latest message yet,
+    /// which is harmless as long as it owns every partition that it reports.
+    /// </summary>
+    private BrokerError? ValidateEpoch(GroupMember member, int epoch) =>
+        epoch <= member.Epoch
+            ? null
+            : Error(
+                ErrorCode.FencedMemberEpoch,
+                $"has member {ShownValue.Of(member.Id)} in epoch {member.Epoch}, not yet in {epoch}",
+                ("memberEpoch", Text(member.Epoch)));
+
+    private BrokerError? ValidateHeld(GroupMember member, GroupPartitionSet held)
+    {
+        GroupPartitionSet foreign = held.Except(member.Assigned);
+        foreign = foreign.Count == 0 ? foreign : foreign.Except(member.Pending);
+        return foreign.Count == 0
+            ? null
+            : Error(
+                ErrorCode.FencedMemberEpoch,
+                $"has member {ShownValue.Of(member.Id)} in epoch {member.Epoch} without {ShowPartitions(foreign)}, which it claims to own",
+                ("memberEpoch", Text(member.Epoch)));
+    }
+
+    private GroupMember Add(string memberId, GroupMemberFacts facts, GroupSubscription subscription)
+    {
+        var member = new GroupMember(_group, memberId, facts, subscription);
+        subscription.MembersCount++;
+        _subscriptions[subscription.Key] = subscription;
+        _members.Add(memberId, member);
+        if (member.IsStatic)
+        {
+            _instances.Add(facts.InstanceId, member);
+        }
+
+        _isChanged = true;
+        _areTopicsToCheck = true;
+        return member;
+    }
+
+    /// <summary>Rejects the newcomer, like Kafka, whose clients do not report whether they were just started.</summary>
+    private BrokerError InUse(GroupMember holder) => Error(
+        ErrorCode.UnreleasedInstanceId,
+        $"has member {ShownValue.Of(holder.Id)} with instance_id {ShownValue.Of(holder.Facts.InstanceId)}, which is freed when it leaves "
+        + $"or sends no heartbeat for {holder.Facts.SessionTimeoutMs} ms");
+
+    private BrokerError Replaced(string memberId, string newerId, string instanceId) => Error(
+        ErrorCode.UnreleasedInstanceId,
+        $"has replaced member {ShownValue.Of(memberId)} with {ShownValue.Of(newerId)}, which was started later with the same "
+        + $"instance_id {ShownValue.Of(instanceId)}; each live member needs an instance_id of its own");
+
+    /// <summary>
+    /// Replaces a static member that returned under a new id. It inherits the assignment and the target, so nothing else moves. The old
+    /// member is fenced if still connected, and its partitions pending revocation are released.
+    /// </summary>
+    private GroupMember ReplaceStatic(GroupMember earlier, string memberId, GroupMemberFacts facts, GroupSubscription subscription)
+    {
+        if (earlier.Stream != 0)
+        {
+            BrokerError error = Replaced(earlier.Id, memberId, facts.InstanceId);
+            _effects.Send.Add(new MemberMessage.Fenced(earlier.Id, earlier.Stream, error));
+        }
+
+        ReleasePartitions(earlier, earlier.Pending);
+        bool wasChanged = _isChanged;
+        Drop(earlier);
+        GroupMember member = Add(memberId, earlier.Facts, earlier.Subscription);
+        _isChanged = wasChanged;
+        member.Assigned = earlier.Assigned;
+        member.Target = earlier.Target;
+        member.HasTarget = earlier.HasTarget;
+        foreach (PartitionId partition in member.Assigned)
+        {
+            _owners[partition] = member;
+        }
+
+        foreach (PartitionId partition in member.Target)
+        {
+            _targetOwners[partition] = member;
+        }
+
+        if (member.HasTarget)
+        {
+            _effects.Append.Add(new GroupRecord.TargetSet(_group, memberId, member.Target));
+        }
+
+        return member;
+    }
+
+    private void Update(GroupMember member, GroupMemberFacts facts, GroupSubscription subscription)
+    {
+        if (member.Subscription.Key != subscription.Key)
+        {
+            Release(member.Subscription);
+            subscription.MembersCount++;
+            _subscriptions[subscription.Key] = subscription;
+            member.Subscription = subscription;
+            _areTopicsToCheck = true;
+            _isChanged = true;
+        }
+
+        _isChanged |= facts.Rack != member.Facts.Rack || facts.Assignor != member.Facts.Assignor;
+        member.Facts = facts;
+        _effects.Append.Add(new GroupRecord.MemberKnown(_group, member.Id, facts));
+    }
+
+    private void Open(GroupMember member, long stream, GroupPartitionSet held)
+    {
+        if (member.Stream != 0 && member.Stream != stream)
+        {
+            BrokerError error = Error(ErrorCode.FencedMemberEpoch, $"has another stream of member {ShownValue.Of(member.Id)} now");
+            _effects.Send.Add(new MemberMessage.Fenced(member.Id, member.Stream, error));
+        }
+
+        if (member.IsAway)
+        {
+            member.MoveTo(0);
+        }
+
+        member.Stream = stream;
+        member.Number = 0;
+        member.Sent = null;
+        member.HeldAtOpen = held;
+        (member.HasRequest, member.MustRejoin) = (true, false);
+        member.LastSeenMs = _nowMs;
+        Schedule(member);
+        ReleasePartitions(member, member.Pending.Except(held));
+        Touch(member);
+    }
+
+    private BrokerError? OnHeartbeat(GroupEvent.HeartbeatReceived heartbeat)
+    {
+        GroupMember? member = _members.GetValueOrDefault(heartbeat.MemberId);
+        if (member is null || member.IsAway)
+        {
+            return Unknown(heartbeat.MemberId);
+        }
+
+        if (member.Stream != heartbeat.Stream)
+        {
+            return Error(ErrorCode.FencedMemberEpoch, $"has another stream of member {ShownValue.Of(member.Id)} now");
+        }
+
+        BrokerError? refusal = ValidateEpoch(member, heartbeat.MemberEpoch)
+            ?? (heartbeat.Held is null ? null : ValidateHeld(member, heartbeat.Held));
+        if (refusal is not null)
+        {
+            return refusal;
+        }
+
+        member.LastSeenMs = _nowMs;
+        if (member.IsClassic)
+        {
+            RequestRejoin(member);
+            return null;
+        }
+
+        member.HasRequest = true;
+        if (!IsAtTarget(member))
+        {
+            Touch(member);
+        }
+
+        if (heartbeat.Held is not null && heartbeat.Seen == member.Number && member.Number > 0)
+        {
+            // It has seen the assignment without these, so it cannot reacquire them. An older heartbeat may have crossed an assignment.
+            ReleasePartitions(member, member.Pending.Except(heartbeat.Held));
+            ResendIfIncomplete(member, heartbeat.Held);
+        }
+
+        return null;
+    }
+
+    /// <summary>Makes a classic member rejoin, through its heartbeat response, within its rebalance timeout.</summary>
+    private void RequestRejoin(GroupMember member)
+    {
+        if (!member.MustRejoin && MustRejoin(member))
+        {
+            member.RevokingSinceMs = member.Pending.Count > 0 ? member.RevokingSinceMs : _nowMs;
+            member.MustRejoin = true;
+            Schedule(member);
+        }
+    }
+
+    /// <summary>
+    /// Resends the assignment to a member that has seen it but lacked part of it in two consecutive heartbeats. It lost those partitions
+    /// locally, and otherwise they would stay unread.
+    /// </summary>
+    private void ResendIfIncomplete(GroupMember member, GroupPartitionSet held)
+    {
+        member.BeatsLacking = member.Assigned.Except(held).Count > 0 ? member.BeatsLacking + 1 : 0;
+        if (member.BeatsLacking >= 2)
+        {
+            member.BeatsLacking = 0;
+            member.Sent = null;
+            Touch(member);
+        }
+    }
+
+    private void AckHeartbeat(string memberId, long stream)
+    {
+        GroupMember? member = _members.GetValueOrDefault(memberId);
+        if (member is not null && member.Stream == stream && !_effects.Send.Any(m => m.Stream == stream))
+        {
+            member.HasRequest = false;
+            _effects.Send.Add(new MemberMessage.Alive(memberId, stream, member.Epoch));
+        }
+    }
+
+    private BrokerError? Leave(GroupEvent.MemberLeft left)
+    {
+        GroupMember? member = _members.GetValueOrDefault(left.MemberId);
+        if (member is null || (member.IsAway && left.IsTemporary))
+        {
+            return Unknown(left.MemberId);
+        }
+
+        if (!member.IsAway && ValidateEpoch(member, left.MemberEpoch) is { } refusal)
+        {
+            return refusal;
+        }
+
+        if (member.Stream != 0)
+        {
+            _effects.Send.Add(new MemberMessage.Ended(member.Id, member.Stream));
+        }
+
+        if (!left.IsTemporary || !member.IsStatic)
+        {
+            Remove(member);
+            return null;
+        }
+
+        // It owns nothing now: partitions pending revocation are released, and assigned ones are reserved for it.
+        member.MoveTo(GroupMember.AwayEpoch);
+        member.State = GroupMemberState.Stable;
+        member.Stream = 0;
+        member.HeldAtOpen = null;
+        member.LastSeenMs = _nowMs;
+        ReleasePartitions(member, member.Pending);
+        Touch(member);
+        return null;
+    }
+
+    private void Close(GroupEvent.StreamClosed closed)
+    {
+        if (_members.TryGetValue(closed.MemberId, out GroupMember? member) && member.Stream == closed.Stream)
+        {
+            member.Stream = 0;
+            member.HeldAtOpen = null;
+        }
+    }
+
+    /// <summary>Removes a member and releases all its partitions.</summary>
+    private void Remove(GroupMember member)
+    {
+        Drop(member);
+        Free(member.Assigned.Union(member.Pending));
+        _isChanged = true;
+    }
+
+    /// <summary>Removes a member from the indexes and writes its tombstones. The caller handles its partitions.</summary>
+    private void Drop(GroupMember member)
+    {
+        member.IsGone = true;
+        _dropped.Add(member);
+        _members.Remove(member.Id);
+        _touched.Remove(member.Id);
+        _instances.Remove(member.Facts.InstanceId);
+        Release(member.Subscription);
+        foreach (PartitionId partition in member.Target)
+        {
+            if (_targetOwners.GetValueOrDefault(partition) == member)
+            {
+                _targetOwners.Remove(partition);
+            }
+        }
+
+        foreach (short key in (short[])[8, 7, 5])
+        {
+            _effects.Append.Add(new GroupRecord.Forgotten(_group, key, member.Id));
+        }
+    }
+
+    private void Release(GroupSubscription subscription)
+    {
+        if (--subscription.MembersCount == 0)
+        {
+            _subscriptions.Remove(subscription.Key);
+        }
+
+        _areTopicsToCheck = true;
+    }
+
+    private Result<GroupSubscription> SubscriptionOf(GroupMemberFacts facts)
+    {
+        if (_subscriptions.TryGetValue(GroupSubscription.KeyOf(facts.Topics, facts.TopicRegex), out GroupSubscription? same))
+        {
+            return same;
+        }
+
+        if (facts.TopicRegex.Length == 0)
+        {
+            return new GroupSubscription(facts.Topics, "", null);
+        }
+
+        HashSet<string> patterns = [.. _subscriptions.Values.Select(s => s.Pattern), facts.TopicRegex];
+        patterns.Remove("");
+        if (patterns.Count > _limits.RegexesPerGroupMax)
+        {
+            return Error(
+                ErrorCode.InvalidSubscription, $"has {patterns.Count - 1} different regular expressions; the limit is "
+                + Text(_limits.RegexesPerGroupMax));
+        }
+
+        Result<Regex> regex = GroupSubscription.Compile(facts.TopicRegex);
+        return regex.IsOk ? new GroupSubscription(facts.Topics, facts.TopicRegex, regex.Value) : regex.Error;
+    }
+}

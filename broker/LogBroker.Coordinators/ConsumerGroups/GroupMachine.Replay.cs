@@ -1,0 +1,126 @@
+using LogBroker.Protocol;
+
+namespace LogBroker.Coordinators;
+
+/// <content>Rebuilds the state from records.</content>
+public sealed partial class GroupMachine
+{
+    /// <summary>
+    /// Takes over from a machine whose last event could not be written. This machine must be freshly built from the earlier records.
+    /// Session and revocation timers continue; otherwise no member would be fenced while no target can be written. Members keep their open
+    /// streams and get their assignment again, because the last message may be lost.
+    /// </summary>
+    /// <param name="earlier">The machine that is ahead of what was written.</param>
+    /// <param name="streams">Each member's open stream and highest assignment number.</param>
+    /// <param name="nowMs">As with <see cref="Apply"/>.</param>
+    /// <param name="assignNotBeforeMs">No target is computed before this time, unless the group is empty.</param>
+    public void ResumeFrom(
+        GroupMachine earlier, IReadOnlyDictionary<string, (long Stream, int Number)> streams, long nowMs, long assignNotBeforeMs)
+    {
+        _nowMs = nowMs;
+        _assignNotBeforeMs = assignNotBeforeMs;
+        _formerTopics = earlier._formerTopics;
+        Rebalances = earlier.Rebalances;
+        _isStarted = true;
+        foreach (GroupMember member in _members.Values)
+        {
+            GroupMember? before = earlier._members.GetValueOrDefault(member.Id) ?? earlier._dropped.Find(m => m.Id == member.Id);
+            member.Attempt = before?.Attempt ?? 0;
+            member.LastSeenMs = before?.LastSeenMs ?? nowMs;
+            member.RevokingSinceMs = before?.RevokingSinceMs ?? nowMs;
+            Schedule(member);
+            if (!member.IsAway && streams.TryGetValue(member.Id, out (long Stream, int Number) open))
+            {
+                (member.Stream, member.Number, member.HasRequest) = (open.Stream, open.Number, true);
+                Touch(member);
+            }
+        }
+    }
+
+    private void Replay(IEnumerable<GroupRecord> records)
+    {
+        var facts = new Dictionary<string, GroupMemberFacts>(StringComparer.Ordinal);
+        var targets = new Dictionary<string, GroupPartitionSet>(StringComparer.Ordinal);
+        var currents = new Dictionary<string, GroupRecord.CurrentSet>(StringComparer.Ordinal);
+        foreach (GroupRecord record in records)
+        {
+            switch (record)
+            {
+                case GroupRecord.EpochSet set:
+                    (_epoch, _topicsHash) = (set.Epoch, set.TopicsHash);
+                    break;
+                case GroupRecord.TopicsKnown known:
+                    _knownTopics = known.Topics;
+                    break;
+                case GroupRecord.MemberKnown known:
+                    facts[known.MemberId] = known.Facts;
+                    break;
+                case GroupRecord.TargetEpochSet set:
+                    _targetEpoch = set.Epoch;
+                    break;
+                case GroupRecord.TargetSet target:
+                    targets[target.MemberId] = target.Partitions;
+                    break;
+                case GroupRecord.CurrentSet current:
+                    currents[current.MemberId] = current;
+                    break;
+                case GroupRecord.Forgotten forgotten:
+                    _ = forgotten.KeyVersion switch
+                    {
+                        5 => facts.Remove(forgotten.MemberId),
+                        7 => targets.Remove(forgotten.MemberId),
+                        8 => currents.Remove(forgotten.MemberId),
+                        _ => ForgetOfGroup(forgotten.KeyVersion),
+                    };
+                    break;
+            }
+        }
+
+        foreach ((string id, GroupMemberFacts of) in facts)
+        {
+            Restore(id, of, targets.GetValueOrDefault(id), currents.GetValueOrDefault(id));
+        }
+    }
+
+    private bool ForgetOfGroup(short keyVersion)
+    {
+        (_epoch, _topicsHash) = keyVersion == 3 ? (0, 0) : (_epoch, _topicsHash);
+        _targetEpoch = keyVersion == 6 ? 0 : _targetEpoch;
+        _knownTopics = keyVersion == 4 ? [] : _knownTopics;
+        return true;
+    }
+
+    private void Restore(string id, GroupMemberFacts facts, GroupPartitionSet? target, GroupRecord.CurrentSet? current)
+    {
+        // If this version rejects a regex that was accepted earlier, the topic names are kept and the regex matches nothing.
+        Result<GroupSubscription> found = SubscriptionOf(facts);
+        GroupSubscription subscription = found.IsOk ? found.Value : new GroupSubscription(facts.Topics, facts.TopicRegex, null);
+        var member = new GroupMember(_group, id, facts, subscription);
+        subscription.MembersCount++;
+        _subscriptions[subscription.Key] = subscription;
+        _members.Add(id, member);
+        if (member.IsStatic)
+        {
+            _instances[facts.InstanceId] = member;
+        }
+
+        if (target is not null)
+        {
+            member.HasTarget = true;
+            member.Target = target;
+            foreach (PartitionId partition in target)
+            {
+                _targetOwners[partition] = member;
+            }
+        }
+
+        if (current is not null)
+        {
+            member.Restore(current);
+            foreach (PartitionId partition in member.Assigned.Concat(member.Pending))
+            {
+                _owners[partition] = member;
+            }
+        }
+    }
+}

@@ -1,0 +1,101 @@
+namespace LogBroker.Coordinators;
+
+/// <summary>
+/// A group metadata record of <c>__consumer_offsets</c> in Kafka's layout (KIP-848). The latest record of each key wins. Keys are
+/// <c>i16 key version</c> and strings as i16 length and UTF-8; values are <c>i16 version = 0</c> and fields as below, where a string
+/// and an array are prefixed with an unsigned varint of length plus 1 (0 is null), and each struct ends with a tagged field count:
+/// <code>
+///   3 group                    i32 group epoch | tag 0: i64 hash of the subscribed topics
+///   4 group                    [uuid topic id, name, i32 partitions, [] racks (not written), tags]
+///   5 group, member            instance id?, rack?, client id, host, [topic], regex?, i32 rebalance timeout ms, assignor? |
+///                              tag 0: classic member metadata (<see cref="ClassicMemberField"/>),
+///                              tag 100: i32 session timeout ms, tag 101: i8 protocol (left out for 0 and for classic members)
+///   6 group                    i32 assignment epoch
+///   7 group, member            target: [uuid topic id, [i32 partition], tags]
+///   8 group, member            i32 epoch, i32 previous epoch, i8 state, assigned: as 7, pending revocation: as 7
+/// </code>
+/// A null value is a tombstone. Unknown tags are skipped; another version of a value is refused. Immutable.
+/// </summary>
+/// <param name="Group">The group's id.</param>
+public abstract partial record GroupRecord(string Group)
+{
+    /// <summary>Key 3: the group's epoch, and a hash of the topics that its members subscribe to.</summary>
+    public sealed record EpochSet(string Group, int Epoch, long TopicsHash) : GroupRecord(Group);
+
+    /// <summary>Key 4: the subscribed topics, kept for log dumps and for the names of deleted topics.</summary>
+    public sealed record TopicsKnown(string Group, IReadOnlyList<GroupTopic> Topics) : GroupRecord(Group);
+
+    /// <summary>Key 5: a member's metadata and subscription.</summary>
+    public sealed record MemberKnown(string Group, string MemberId, GroupMemberFacts Facts) : GroupRecord(Group);
+
+    /// <summary>Key 6: the group epoch for which the targets were computed. Follows the targets in the same append.</summary>
+    public sealed record TargetEpochSet(string Group, int Epoch) : GroupRecord(Group);
+
+    /// <summary>Key 7: a member's target assignment.</summary>
+    public sealed record TargetSet(string Group, string MemberId, GroupPartitionSet Partitions) : GroupRecord(Group);
+
+    /// <summary>Key 8: a member's current assignment.</summary>
+    /// <param name="Group">The group's id.</param>
+    /// <param name="MemberId">The member.</param>
+    /// <param name="Epoch">Its epoch; -2 of a static member that left temporarily.</param>
+    /// <param name="PreviousEpoch">The epoch before.</param>
+    /// <param name="State">Its reconciliation state.</param>
+    /// <param name="Assigned">The partitions that it may read.</param>
+    /// <param name="PendingRevocation">The partitions that it has yet to revoke.</param>
+    public sealed record CurrentSet(
+        string Group,
+        string MemberId,
+        int Epoch,
+        int PreviousEpoch,
+        GroupMemberState State,
+        GroupPartitionSet Assigned,
+        GroupPartitionSet PendingRevocation)
+        : GroupRecord(Group);
+
+    /// <summary>A tombstone.</summary>
+    /// <param name="Group">The group's id.</param>
+    /// <param name="KeyVersion">3 to 8.</param>
+    /// <param name="MemberId">The member, for 5, 7 and 8; else "".</param>
+    public sealed record Forgotten(string Group, short KeyVersion, string MemberId) : GroupRecord(Group);
+}
+
+/// <summary>The metadata that a member sent when it opened its last stream. Immutable.</summary>
+/// <param name="InstanceId">Its static membership id, or "".</param>
+/// <param name="Rack">Its rack, or "".</param>
+/// <param name="ClientId">Its client id, or "".</param>
+/// <param name="Host">The client's address.</param>
+/// <param name="Topics">The topics subscribed to by name, sorted and distinct.</param>
+/// <param name="TopicRegex">Its regular expression, or "".</param>
+/// <param name="Assignor">The preferred assignor, or "".</param>
+/// <param name="SessionTimeoutMs">In milliseconds.</param>
+/// <param name="RebalanceTimeoutMs">In milliseconds.</param>
+public sealed record GroupMemberFacts(
+    string InstanceId,
+    string Rack,
+    string ClientId,
+    string Host,
+    IReadOnlyList<string> Topics,
+    string TopicRegex,
+    string Assignor,
+    int SessionTimeoutMs,
+    int RebalanceTimeoutMs)
+{
+    /// <summary>The protocol that the member uses.</summary>
+    public MemberProtocol Protocol { get; init; }
+
+    /// <summary>A classic member's metadata for each protocol that it supports; else empty.</summary>
+    public ClassicProtocol[] ClassicProtocols { get; init; } = [];
+}
+
+/// <summary>A member's reconciliation state; the numbers are Kafka's.</summary>
+public enum GroupMemberState
+{
+    /// <summary>It owns its target assignment.</summary>
+    Stable = 0,
+
+    /// <summary>It must revoke partitions, and keeps its epoch until it has.</summary>
+    Revoking = 1,
+
+    /// <summary>It is waiting for partitions that other members have not revoked yet.</summary>
+    Waiting = 2,
+}

@@ -1,0 +1,140 @@
+using System.Globalization;
+
+namespace LogBroker.Coordinators;
+
+/// <summary>
+/// Estimates the size of a regular expression with its repetition counts expanded. .NET's non-backtracking automaton grows with that size,
+/// so a few characters could otherwise need gigabytes. Pure.
+/// </summary>
+internal static class GroupRegexSize
+{
+    /// <summary>Returns an upper bound on the expanded characters and classes. Nested counts multiply; adjacent ones add up.</summary>
+    public static long PartsOf(string pattern)
+    {
+        if (HasOddSyntax(pattern))
+        {
+            return BoundOf(pattern);
+        }
+
+        var outside = new Stack<long>();
+        (long total, long last) = (0, 0);
+        for (int at = 0; at < pattern.Length; at++)
+        {
+            switch (pattern[at])
+            {
+                case '(':
+                    outside.Push(total);
+                    (total, last) = (0, 0);
+                    break;
+                case ')' when outside.Count > 0:
+                    last = Math.Clamp(total, 1, int.MaxValue);
+                    total = Math.Min(outside.Pop() + last, int.MaxValue);
+                    break;
+                case '{' when CountAt(pattern, at) is var (count, end) && end > at:
+                    total = Math.Min(total + (last * (count - 1)), int.MaxValue);
+                    last = Math.Min(last * count, int.MaxValue);
+                    at = end;
+                    break;
+                case '*' or '+' or '?' or '|':
+                    break;
+                case '[' when EndOfClass(pattern, at) is var end:
+                    if (end < 0)
+                    {
+                        return BoundOf(pattern);
+                    }
+
+                    at = end;
+                    last = 1;
+                    total++;
+                    break;
+                default:
+                    at = EndOfPart(pattern, at);
+                    last = 1;
+                    total++;
+                    break;
+            }
+        }
+
+        return Math.Min(total + outside.Sum(), int.MaxValue);
+    }
+
+    /// <summary>
+    /// A conservative bound in which every count multiplies the whole pattern. Used when comments, nested classes or control characters
+    /// could hide a brace from this simple parser.
+    /// </summary>
+    private static long BoundOf(string pattern) => Math.Min(pattern.Length * ProductOf(pattern), int.MaxValue);
+
+    private static bool HasOddSyntax(string pattern)
+    {
+        if (pattern.Contains("(?#", StringComparison.Ordinal) || pattern.Contains(@"\c", StringComparison.Ordinal))
+        {
+            return true;
+        }
+
+        for (int at = 0; (at = pattern.IndexOf("(?", at, StringComparison.Ordinal)) >= 0; at += 2)
+        {
+            if (pattern.Skip(at + 2).TakeWhile(c => char.IsAsciiLetter(c) || c == '-').Any(c => c is 'x' or 'X'))
+            {
+                return true; // comments up to the end of a line
+            }
+        }
+
+        return false;
+    }
+
+    private static long ProductOf(string pattern)
+    {
+        long product = 1;
+        for (int at = 0; at < pattern.Length; at++)
+        {
+            product = pattern[at] == '{' ? Math.Min(product * CountAt(pattern, at).Count, int.MaxValue) : product;
+        }
+
+        return product;
+    }
+
+    /// <summary>The larger number of {n}, {n,} or {n,m}, at least 1, and where it ends; an end of 0 where braces are literal.</summary>
+    private static (long Count, int End) CountAt(string pattern, int open)
+    {
+        int close = pattern.IndexOf('}', open);
+        string[] numbers = close < 0 ? [] : pattern[(open + 1)..close].Split(',');
+        bool isCount = numbers.Length is 1 or 2 && numbers[0].Length > 0 && numbers.All(n => n.All(char.IsAsciiDigit));
+        return isCount ? (numbers.Max(NumberOf), close) : (1, 0);
+    }
+
+    private static long NumberOf(string digits) =>
+        digits.Length == 0 ? 1
+        : int.TryParse(digits, NumberStyles.None, CultureInfo.InvariantCulture, out int number) ? Math.Max(number, 1)
+        : int.MaxValue;
+
+    /// <summary>The last character of what begins here: a character, or an escaped one.</summary>
+    private static int EndOfPart(string pattern, int at)
+    {
+        if (pattern[at] != '\\')
+        {
+            return at;
+        }
+
+        bool isCategory = at + 2 < pattern.Length && pattern[at + 1] is 'p' or 'P' && pattern[at + 2] == '{';
+        return isCategory && pattern.IndexOf('}', at) is var close and > 0 ? close : at + 1;
+    }
+
+    /// <summary>The last character of a class; -1 when there may be another one in it.</summary>
+    private static int EndOfClass(string pattern, int open)
+    {
+        int at = open + 1;
+        at += at < pattern.Length && pattern[at] == '^' ? 1 : 0;
+        at += at < pattern.Length && pattern[at] == ']' ? 1 : 0; // a leading ] is literal
+        while (at < pattern.Length && pattern[at] != ']')
+        {
+            if (pattern[at] == '[' && (pattern[at - 1] == '-' || pattern.AsSpan(at).StartsWith("[:")))
+            {
+                return -1;
+            }
+
+            at += pattern[at] == '\\' ? 2 : 1;
+        }
+
+        return at;
+    }
+}

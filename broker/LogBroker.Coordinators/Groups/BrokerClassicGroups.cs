@@ -1,0 +1,108 @@
+using LogBroker.Kafka;
+using LogBroker.Protocol;
+
+namespace LogBroker.Coordinators;
+
+/// <summary>Routes classic-protocol requests to this node's coordinators. Thread-safe.</summary>
+internal sealed class BrokerClassicGroups(ClusterView cluster, ClusterFeatures features, GroupCoordinators coordinators) : IClassicGroups
+{
+    /// <inheritdoc/>
+    public async ValueTask<ClassicJoined> Join(ClassicJoin join, CancellationToken cancellation)
+    {
+        if (await features.Use(ClusterFeature.ClassicGroups, cancellation) is not null)
+        {
+            // Clients retry until the last node is upgraded.
+            return new ClassicJoined(KafkaError.CoordinatorNotAvailable, join.Member.MemberId);
+        }
+
+        ClassicResponse response = coordinators.Find(join.Group, out GroupCoordinator coordinator) is { } error
+            ? Refusal(error)
+            : await coordinators.Host.CallAndWait<ClassicResponse>(answered => coordinator.Classic.Join(join, answered), cancellation);
+        return response is ClassicResponse.Joined joined ? joined.Value : new ClassicJoined(CodeOf(response), join.Member.MemberId);
+    }
+
+    /// <inheritdoc/>
+    public async ValueTask<ClassicSynced> Sync(ClassicSync sync, CancellationToken cancellation)
+    {
+        ClassicResponse response = coordinators.Find(sync.Group, out GroupCoordinator coordinator) is { } error
+            ? Refusal(error)
+            : await coordinators.Host.CallAndWait<ClassicResponse>(answered => coordinator.Classic.Sync(sync, answered), cancellation);
+        return response is ClassicResponse.Synced synced ? synced.Value : new ClassicSynced(CodeOf(response), null, null, []);
+    }
+
+    /// <inheritdoc/>
+    public async ValueTask<KafkaError> Heartbeat(
+        string group, ClassicIdentity member, int generation, CancellationToken cancellation) => CodeOf(
+        coordinators.Find(group, out GroupCoordinator coordinator) is { } error
+            ? Refusal(error)
+            : await coordinators.Host.Call<ClassicResponse>(
+                answered => coordinator.Classic.Heartbeat(group, member, generation, answered), cancellation));
+
+    /// <inheritdoc/>
+    public async ValueTask<(KafkaError Error, KafkaError[] Members)> Leave(
+        string group, IReadOnlyList<ClassicIdentity> members, CancellationToken cancellation)
+    {
+        ClassicResponse response = coordinators.Find(group, out GroupCoordinator coordinator) is { } error
+            ? Refusal(error)
+            : await coordinators.Host.Call<ClassicResponse>(answered => coordinator.Classic.Leave(group, members, answered), cancellation);
+        return response is ClassicResponse.Left left ? (KafkaError.None, left.Members) : (CodeOf(response), []);
+    }
+
+    /// <inheritdoc/>
+    public async ValueTask<(KafkaError Error, KafkaError[] Offsets)> Commit(ClassicCommit commit, CancellationToken cancellation)
+    {
+        if ((coordinators.FindAny(commit.Group, out GroupCoordinator coordinator) ?? BrokerGroups.TooMany("offsets", commit.Offsets.Count))
+            is { } error)
+        {
+            return (CoordinatorErrors.OfCommit(error), []);
+        }
+
+        var errors = new BrokerError?[commit.Offsets.Count];
+        var topics = new TopicId[errors.Length];
+        for (int i = 0; i < errors.Length; i++)
+        {
+            errors[i] = Check(commit.Offsets[i], out topics[i]);
+        }
+
+        KafkaError refused = await coordinators.Host.Call<KafkaError>(
+            answered => coordinator.Offsets.Commit(commit, topics, errors, answered), cancellation);
+        return (refused, refused == KafkaError.None ? [.. errors.Select(CoordinatorErrors.OfCommit)] : []);
+    }
+
+    /// <inheritdoc/>
+    public async ValueTask<(KafkaError Error, KafkaError[] Partitions)> ForgetOffsets(
+        string group, IReadOnlyList<TopicPartition> partitions, CancellationToken cancellation)
+    {
+        if ((coordinators.Find(group, out GroupCoordinator coordinator)
+            ?? BrokerGroups.TooMany("partitions", partitions.Count)) is { } error)
+        {
+            return (CoordinatorErrors.Of(error), []);
+        }
+
+        return await coordinators.Host.Call<(KafkaError, KafkaError[])>(
+            answered => coordinator.Offsets.Forget(group, partitions, answered), cancellation);
+    }
+
+    private static ClassicResponse.Code Refusal(BrokerError error) => new(0, CoordinatorErrors.Of(error));
+
+    private static KafkaError CodeOf(ClassicResponse response) => ((ClassicResponse.Code)response).Error;
+
+    /// <summary>Checks, like Kafka, that the partition exists and the metadata is short enough. Any offset is accepted.</summary>
+    private BrokerError? Check(OffsetToStore offset, out TopicId topic)
+    {
+        topic = default;
+        if (offset.Metadata.Length > BrokerGroups.MetadataBytesMax)
+        {
+            return GroupErrors.MetadataTooLarge(offset.Partition, offset.Metadata.Length, BrokerGroups.MetadataBytesMax);
+        }
+
+        HostedTopic? hosted = cluster.Hosted.Find(offset.Partition.Topic);
+        if (hosted is null || (uint)offset.Partition.Partition >= (uint)hosted.Partitions.Length)
+        {
+            return PartitionErrors.Unknown(offset.Partition, hosted is not null);
+        }
+
+        topic = hosted.Info.Id;
+        return null;
+    }
+}

@@ -1,0 +1,245 @@
+using System.Text;
+using LogBroker.Protocol;
+
+namespace LogBroker.Coordinators;
+
+/// <summary>Validates a listener's group request, posts it to the group's coordinator, and awaits the response. Thread-safe.</summary>
+internal sealed class BrokerGroups(
+    LocalNode self, GroupSettings settings, IBrokerThreads threads, ClusterView cluster, GroupCoordinators coordinators,
+    OffsetsTopicCreation offsetsTopic, TickWatches watches, ClusterFeatures features) : IGroups
+{
+    /// <summary>Maximum size of an offset's metadata, in bytes.</summary>
+    public const int MetadataBytesMax = 4096;
+
+    private const int OffsetsPerCommitMax = 10_000;
+
+    /// <inheritdoc/>
+    public IClassicGroups Classic { get; } = new BrokerClassicGroups(cluster, features, coordinators);
+
+    /// <inheritdoc/>
+    public async ValueTask<Result<CoordinatorLocation>> FindCoordinator(string group, CancellationToken cancellation)
+    {
+        if ((GroupChecks.GroupIdLength(group) ?? cluster.NotReady ?? await offsetsTopic.Ensure(cancellation)) is { } error)
+        {
+            return error;
+        }
+
+        HostedTopic topic = cluster.Hosted.Find(OffsetsTopic.Name)!;
+        int partition = CoordinatorKeys.PartitionOf(group, topic.Partitions.Length);
+        ReplicaView view = await AwaitLeader(partition, cancellation);
+        return view.Leader == NodeId.None
+            ? OffsetsTopic.Kind.NotCoordinator(group, new TopicPartition(OffsetsTopic.Name, partition), view, null)
+            : new CoordinatorLocation(view.Leader, cluster.ClientAddressOf(view.Leader) ?? "", partition, view.Epoch);
+    }
+
+    /// <inheritdoc/>
+    public IMembership Join(MemberOpening opening, IMemberSink sink)
+    {
+        if (coordinators.Find(opening.Group, out GroupCoordinator coordinator) is { } error)
+        {
+            sink.Ended(error);
+            return RefusedMembership.Instance;
+        }
+
+        return coordinator.Members.Join(opening, sink);
+    }
+
+    /// <inheritdoc/>
+    public async ValueTask<Result<MemberHeartbeatResult>> Heartbeat(MemberHeartbeat heartbeat, CancellationToken cancellation)
+    {
+        if (coordinators.Find(heartbeat.Group, out GroupCoordinator coordinator) is { } error)
+        {
+            return error;
+        }
+
+        Task<Result<MemberHeartbeatResult>> response = coordinators.Host.CallAndWait<Result<MemberHeartbeatResult>>(
+            a => coordinator.Heartbeats.Handle(heartbeat, a), cancellation);
+        return await Waiting.InTime(response, TimeSpan.FromMilliseconds(settings.CommitMsMax), self.Time)
+            ? await response
+            : OffsetsTopic.Kind.OutcomeUnknown(heartbeat.Group, "is not yet replicated to a majority");
+    }
+
+    /// <inheritdoc/>
+    public async ValueTask<BrokerError?> Leave(
+        string group, string member, int memberEpoch, bool temporarily, CancellationToken cancellation)
+    {
+        if (coordinators.Find(group, out GroupCoordinator coordinator) is { } error)
+        {
+            return error;
+        }
+
+        return await coordinators.Host.Call<BrokerError?>(
+            response => coordinator.Members.Leave(group, member, memberEpoch, temporarily, response), cancellation);
+    }
+
+    /// <inheritdoc/>
+    public async ValueTask<Result<BrokerError?[]>> Commit(OffsetCommit commit, CancellationToken cancellation)
+    {
+        if ((coordinators.Find(commit.Group, out GroupCoordinator coordinator) ?? TooMany("offsets", commit.Offsets.Count)) is { } error)
+        {
+            return error;
+        }
+
+        var errors = new BrokerError?[commit.Offsets.Count];
+        var topics = new TopicId[errors.Length];
+        for (int i = 0; i < errors.Length; i++)
+        {
+            OffsetToStore offset = commit.Offsets[i];
+            int metadataBytes = Encoding.UTF8.GetByteCount(offset.Metadata);
+            errors[i] = metadataBytes > MetadataBytesMax
+                ? GroupErrors.MetadataTooLarge(offset.Partition, metadataBytes, MetadataBytesMax)
+                : await CheckOffset(offset.Partition, offset.Offset, out topics[i]);
+        }
+
+        BrokerError? refused = await coordinators.Host.Call<BrokerError?>(
+            response => coordinator.Offsets.Commit(commit, topics, errors, response), cancellation);
+        return refused is not null ? refused : (Result<BrokerError?[]>)errors;
+    }
+
+    /// <inheritdoc/>
+    public ValueTask<Result<StoredOffset[]>> FetchCommitted(
+        string group, IReadOnlyList<TopicPartition>? partitions, CancellationToken cancellation) =>
+        FetchCommitted(group, "", -1, partitions, cancellation);
+
+    /// <inheritdoc/>
+    public async ValueTask<Result<StoredOffset[]>> FetchCommitted(
+        string group, string member, int memberEpoch, IReadOnlyList<TopicPartition>? partitions, CancellationToken cancellation)
+    {
+        if ((coordinators.FindAny(group, out GroupCoordinator coordinator) ?? TooMany("partitions", partitions?.Count ?? 0)) is { } error)
+        {
+            return error;
+        }
+
+        // A coordinator that was replaced without knowing it has stale offsets, so it confirms its leadership first.
+        Task<bool> proven = coordinator.Runtime.Replica.ConfirmLeadership();
+        await threads.Until(proven);
+        return await proven.WaitAsync(cancellation)
+            ? await coordinators.Host.Call<Result<StoredOffset[]>>(
+                response => coordinator.Offsets.Fetch(group, member, memberEpoch, partitions, response), cancellation)
+            : coordinator.Runtime.Redirect(group);
+    }
+
+    /// <inheritdoc/>
+    public async ValueTask<IReadOnlyList<GroupListing>> List(CancellationToken cancellation)
+    {
+        var all = new List<GroupListing>();
+        foreach (GroupCoordinator coordinator in coordinators.Host.All)
+        {
+            if (coordinator.Runtime.Replica.AdvertisedView.Serves)
+            {
+                all.AddRange(await coordinators.Host.Call<IReadOnlyList<GroupListing>>(coordinator.Descriptions.List, cancellation));
+            }
+        }
+
+        return [.. all.OrderBy(g => g.Group, StringComparer.Ordinal)];
+    }
+
+    /// <inheritdoc/>
+    public async ValueTask<Result<DescribedGroup>> Describe(string group, CancellationToken cancellation)
+    {
+        if (coordinators.FindAny(group, out GroupCoordinator coordinator) is { } error)
+        {
+            return error;
+        }
+
+        return await coordinators.Host.Call<Result<DescribedGroup>>(
+            response => coordinator.Descriptions.Describe(group, KnownEnd, response), cancellation);
+    }
+
+    /// <inheritdoc/>
+    public async ValueTask<Result<OffsetChange[]>> Alter(
+        string group, IReadOnlyList<OffsetTarget> targets, bool validateOnly, CancellationToken cancellation)
+    {
+        if ((coordinators.Find(group, out GroupCoordinator coordinator) ?? TooMany("targets", targets.Count)) is { } error)
+        {
+            return error;
+        }
+
+        var topics = new TopicId[targets.Count];
+        for (int i = 0; i < topics.Length; i++)
+        {
+            OffsetTarget target = targets[i];
+            if (target.Offset != -1 && await CheckOffset(target.Partition, target.Offset, out topics[i]) is { } bad)
+            {
+                return bad;
+            }
+        }
+
+        return await coordinators.Host.Call<Result<OffsetChange[]>>(
+            response => coordinator.Offsets.Alter(group, targets, topics, validateOnly, response), cancellation);
+    }
+
+    /// <inheritdoc/>
+    public async ValueTask<BrokerError?> Delete(string group, bool validateOnly, CancellationToken cancellation)
+    {
+        if (coordinators.FindAny(group, out GroupCoordinator coordinator) is { } error)
+        {
+            return error;
+        }
+
+        return await coordinators.Host.Call<BrokerError?>(response =>
+            coordinator.Offsets.Delete(group, validateOnly, response), cancellation);
+    }
+
+    /// <summary>Returns an error if a request has too many entries, else null.</summary>
+    public static BrokerError? TooMany(string field, int count) => count <= OffsetsPerCommitMax ? null : new BrokerError(
+        ErrorCode.LimitExceeded, $"{field} has {count} entries, at most {OffsetsPerCommitMax} are allowed");
+
+    /// <summary>
+    /// Returns null if the offset can be committed. An offset past the end is rejected only by a leader that has confirmed its leadership,
+    /// because a lagging replica does not know the end.
+    /// </summary>
+    private ValueTask<BrokerError?> CheckOffset(TopicPartition name, long offset, out TopicId topic)
+    {
+        topic = default;
+        if (offset < 0)
+        {
+            return ValueTask.FromResult<BrokerError?>(GroupErrors.BadOffset(name, offset, long.MaxValue, "is negative"));
+        }
+
+        if (cluster.Hosted.Find(name.Topic) is not { } hosted || (uint)name.Partition >= (uint)hosted.Partitions.Length)
+        {
+            return ValueTask.FromResult<BrokerError?>(PartitionErrors.Unknown(name, cluster.Hosted.Find(name.Topic) is not null));
+        }
+
+        topic = hosted.Info.Id;
+        PartitionReplica? replica = hosted.Partitions[name.Partition].Replica;
+        return replica is not null && replica.View.Serves && offset > replica.Log.Bounds.HighWatermark.Value
+            ? BeyondEnd(replica, name, offset)
+            : ValueTask.FromResult<BrokerError?>(null);
+    }
+
+    private async ValueTask<BrokerError?> BeyondEnd(PartitionReplica replica, TopicPartition name, long offset)
+    {
+        Task<bool> confirmed = replica.ConfirmLeadership();
+        await threads.Until(confirmed);
+        long end = replica.Log.Bounds.HighWatermark.Value;
+        return await Waiting.InTime(confirmed, LeadershipChecks.TimeMax, self.Time) && confirmed.Result && offset > end
+            ? GroupErrors.BadOffset(name, offset, end, $"is beyond its end {end}")
+            : null;
+    }
+
+    /// <summary>Waits, with a timeout, until a partition of the offsets topic has a leader, and returns its leader state.</summary>
+    private async Task<ReplicaView> AwaitLeader(int partition, CancellationToken cancellation)
+    {
+        ReplicaView Now() => cluster.Hosted.Find(OffsetsTopic.Name)?.Partitions[partition] switch
+        {
+            { Replica: { } replica } => replica.AdvertisedView,
+            { Elsewhere: { } elsewhere } => elsewhere.View,
+            { } missing => ReplicaView.Starting with { Detail = missing.Damage?.ToString() ?? missing.Detail },
+            null => ReplicaView.Starting,
+        };
+        if (!self.IsAlone)
+        {
+            await watches.Until(() => Now().Leader != NodeId.None, Leaderships.LeaderWaitMs).WaitAsync(cancellation);
+        }
+
+        return Now();
+    }
+
+    /// <summary>The high watermark of a partition that this node leads; else -1, because a follower may lag far behind.</summary>
+    private long KnownEnd(TopicPartition name) =>
+        cluster.Hosted.Find(name, out HostedPartition partition) is null && partition.Replica is { View.Serves: true } replica
+            ? replica.Log.Bounds.HighWatermark.Value
+            : -1;
+}

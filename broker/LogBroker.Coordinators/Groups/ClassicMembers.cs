@@ -1,0 +1,136 @@
+using LogBroker.Kafka;
+using LogBroker.Protocol;
+
+namespace LogBroker.Coordinators;
+
+/// <summary>
+/// Applies the requests of classic members to their group machines, writes the records, and responds after they commit. A request stays
+/// pending here while the group delays it. Owned by the partition's poll.
+/// </summary>
+internal sealed class ClassicMembers(LocalNode self, CoordinatorRuntime runtime, ServedGroups groups, GroupKinds kinds)
+{
+    private static readonly ClassicEvent TimePassed = new ClassicEvent.TimePassed();
+
+    private readonly ClassicEffects _effects = new();
+    private readonly Dictionary<long, (string Group, Action<ClassicResponse> Answer)> _pending = [];
+    private long _lastRequestId;
+
+    /// <summary>Submits a request to a group, which responds immediately or later.</summary>
+    public void Submit(CoordinatedGroup? group, Func<long, ClassicEvent> request, Action<ClassicResponse> response)
+    {
+        if (group?.Classic is null)
+        {
+            response(new ClassicResponse.Code(0, KafkaError.UnknownMemberId));
+            return;
+        }
+
+        long requestId = ++_lastRequestId;
+        _pending.Add(requestId, (group.Id, response));
+        Dispatch(group, request(requestId));
+        groups.RemoveIfUnused(group);
+    }
+
+    /// <summary>Converts a group to the consumer protocol and makes its members rejoin. On error, nothing changes.</summary>
+    public BrokerError? ConvertToConsumer(CoordinatedGroup group)
+    {
+        if (group.Classic is null)
+        {
+            return null;
+        }
+
+        BrokerError? error = kinds.BecomeConsumer(group);
+        if (error is null)
+        {
+            FailAll(id => id == group.Id, _ => KafkaError.RebalanceInProgress);
+        }
+
+        return error;
+    }
+
+    /// <summary>Restarts session timers: a new coordinator has not received any heartbeats yet.</summary>
+    public void StartTimers()
+    {
+        foreach (CoordinatedGroup group in groups.All.Where(g => g.Classic is { MembersCount: > 0 }).ToArray())
+        {
+            Dispatch(group, TimePassed);
+        }
+    }
+
+    /// <summary>Handles a classic group's expired timer.</summary>
+    public void CheckTimer(CoordinatedGroup group)
+    {
+        Dispatch(group, TimePassed);
+        groups.RemoveIfUnused(group);
+    }
+
+    /// <summary>Fails all pending requests because this node no longer coordinates the groups.</summary>
+    public void FailPending() => FailAll(_ => true, id => CoordinatorErrors.Of(runtime.WhyNotServed(id)));
+
+    /// <summary>Applies an event to a group machine and carries out its effects: first the record, then the responses.</summary>
+    private void Dispatch(CoordinatedGroup group, ClassicEvent happened)
+    {
+        ClassicGroupMachine machine = group.Classic!;
+        _effects.Clear();
+        machine.Apply(happened, self.RunningMs, _effects);
+        group.WakeAtMs = _effects.WakeAtMs ?? long.MaxValue;
+        runtime.WakeAt(group.WakeAtMs);
+        runtime.IsChanged = true;
+        ClassicResponse[] responses = [.. _effects.Responses];
+        if (!_effects.Writes)
+        {
+            if (responses.Length > 0)
+            {
+                group.AfterCommit(() => Respond(responses));
+            }
+
+            return;
+        }
+
+        GroupMetadataValue record = machine.RecordAt(self.WallClockMs);
+        var change = new CoordinatorWrite(group, [new RecordToWrite(ClassicRecord.Key(group.Id), ClassicRecord.Value(record))])
+        {
+            Apply = () => group.EmptySinceMs = self.WallClockMs,
+        };
+        change.Notifications.Add(() => Respond(responses));
+        if (runtime.Writer.Write(change) is { } error)
+        {
+            RollBack(group, error);
+            return;
+        }
+
+        group.ClassicRecord = record;
+    }
+
+    /// <summary>
+    /// Handles a leader's assignment that is too large for a batch. The group resumes from its last record, as after a failover. Pending
+    /// requests fail, and their members rejoin or give up.
+    /// </summary>
+    private void RollBack(CoordinatedGroup group, BrokerError error)
+    {
+        GroupLog.GroupTooLarge(self.Log, group.Id, error.Message);
+        group.Classic = new ClassicGroupMachine(group.Id, groups.Limits, group.ClassicRecord ?? new GroupMetadataValue());
+        FailAll(id => id == group.Id, _ => KafkaError.Unknown);
+        Dispatch(group, TimePassed);
+    }
+
+    private void FailAll(Func<string, bool> isMeant, Func<string, KafkaError> error)
+    {
+        foreach ((long requestId, (string group, Action<ClassicResponse> response)) in _pending.Where(a => isMeant(a.Value.Group))
+            .ToArray())
+        {
+            _pending.Remove(requestId);
+            response(new ClassicResponse.Code(requestId, error(group)));
+        }
+    }
+
+    private void Respond(ClassicResponse[] responses)
+    {
+        foreach (ClassicResponse response in responses)
+        {
+            if (_pending.Remove(response.Ask, out (string Group, Action<ClassicResponse> Answer) waiting))
+            {
+                waiting.Answer(response);
+            }
+        }
+    }
+}

@@ -1,0 +1,72 @@
+namespace LogBroker.Coordinators;
+
+/// <summary>
+/// Routes each classic-protocol request to its group's classic or consumer-protocol machine. Thread-safe; responses are delivered in the
+/// poll.
+/// </summary>
+internal sealed class ClassicRequests(
+    LocalNode self,
+    CoordinatorRuntime runtime,
+    ServedGroups groups,
+    GroupKinds kinds,
+    ClassicMembers classic,
+    AdoptedMembers adopted)
+{
+    public void Join(ClassicJoin join, Action<ClassicResponse> response) => runtime.Post(() =>
+    {
+        if ((runtime.Refusal(join.Group) ?? runtime.Writer.BusyError(join.Group)) is { } error)
+        {
+            response(new ClassicResponse.Code(0, CoordinatorErrors.Of(error)));
+            return;
+        }
+
+        bool isNew = join.Member.MemberId.Length == 0;
+        CoordinatedGroup? group = isNew ? groups.FindOrAdd(join.Group) : groups.Find(join.Group);
+        string id = $"{self.Settings.NewId()}";
+        if (group is { Classic: null, MembersCount: > 0 })
+        {
+            adopted.Join(group, join, id, response);
+            return;
+        }
+
+        if (isNew)
+        {
+            kinds.BecomeClassic(group!);
+        }
+
+        classic.Submit(group, callId => new ClassicEvent.Joined(callId, join, $"{join.Member.InstanceId ?? join.ClientId}-{id}"), response);
+    });
+
+    public void Sync(ClassicSync sync, Action<ClassicResponse> response) =>
+        Route(sync.Group, callId => new ClassicEvent.Synced(callId, sync), group => adopted.Sync(group, sync, response), response);
+
+    public void Heartbeat(string id, ClassicIdentity member, int generation, Action<ClassicResponse> response) => Route(
+        id,
+        callId => new ClassicEvent.Heartbeat(callId, member, generation),
+        group => adopted.Heartbeat(group, member, generation, response),
+        response);
+
+    public void Leave(string id, IReadOnlyList<ClassicIdentity> members, Action<ClassicResponse> response) =>
+        Route(id, callId => new ClassicEvent.Left(callId, members), group => adopted.Leave(group, members, response), response);
+
+    private void Route(
+        string id, Func<long, ClassicEvent> request, Action<CoordinatedGroup> ofAdopted, Action<ClassicResponse> response) =>
+            runtime.Post(() =>
+    {
+        if (runtime.Refusal(id) is { } error)
+        {
+            response(new ClassicResponse.Code(0, CoordinatorErrors.Of(error)));
+            return;
+        }
+
+        CoordinatedGroup? group = groups.Find(id);
+        if (group is { Classic: null, MembersCount: > 0 })
+        {
+            ofAdopted(group);
+        }
+        else
+        {
+            classic.Submit(group, request, response);
+        }
+    });
+}

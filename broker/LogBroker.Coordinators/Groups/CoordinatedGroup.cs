@@ -1,0 +1,125 @@
+using LogBroker.Kafka;
+using LogBroker.Protocol;
+
+namespace LogBroker.Coordinators;
+
+/// <summary>A group's state at its coordinator: machine, offsets and member streams.</summary>
+internal sealed class CoordinatedGroup(string id) : CoordinatedEntity(id)
+{
+    /// <summary>The consumer-protocol machine. It has no members while <see cref="Classic"/> is set.</summary>
+    public required GroupMachine Machine { get; set; }
+
+    /// <summary>The classic-protocol machine; null for a consumer-protocol group or one that only stores offsets.</summary>
+    public ClassicGroupMachine? Classic { get; set; }
+
+    /// <summary>The classic group record most recently submitted for writing, or null.</summary>
+    public GroupMetadataValue? ClassicRecord { get; set; }
+
+    public int MembersCount => Classic?.MembersCount ?? Machine.MembersCount;
+
+    public long Rebalances => Classic?.Rebalances ?? Machine.Rebalances;
+
+    /// <summary>The group as Kafka's tools show it.</summary>
+    public KafkaGroupFacts Kafka => Classic is not null ? Classic.Kafka
+        : Machine.Epoch > 0 ? KafkaGroupFacts.Of(Machine.Phase)
+        : new KafkaGroupFacts(GroupKind.Classic, nameof(ClassicGroupState.Empty), "", "");
+
+    /// <summary>Committed offsets by topic name. The topic id is checked on read, in case the topic was recreated.</summary>
+    public Dictionary<TopicPartition, CommittedEntry> Offsets { get; } = [];
+
+    /// <summary>Time of the last record of the group's epoch: for a group without members, when the last one left. 0 for none.</summary>
+    public long EmptySinceMs { get; set; }
+
+    /// <summary>Open streams by number.</summary>
+    public Dictionary<long, MemberStream> Streams { get; } = [];
+
+    /// <summary>The machine's next timer deadline, in milliseconds of monotonic time.</summary>
+    public long WakeAtMs { get; set; } = long.MaxValue;
+
+    /// <summary>Returns null if the group is empty, else an error that names its members.</summary>
+    public BrokerError? RequireEmpty() => Classic is null ? Machine.RequireEmpty() : Classic.RequireEmpty();
+
+    /// <summary>Returns tombstones for the group's metadata records.</summary>
+    public IReadOnlyList<RecordToWrite> Tombstones()
+    {
+        var effects = new GroupEffects();
+        if (Machine.Epoch > 0)
+        {
+            Machine.Forget(effects);
+        }
+
+        IEnumerable<RecordToWrite> records = effects.Append.Select(r => new RecordToWrite(r.WriteKey(), r.WriteValue()));
+        return ClassicRecord is null ? [.. records] : [.. records, new RecordToWrite(Coordinators.ClassicRecord.Key(Id), null)];
+    }
+
+    /// <summary>
+    /// Returns a test for whether any member subscribes to a topic. Unknown counts as subscribed: while a classic group rebalances, or when
+    /// its members use a custom protocol type.
+    /// </summary>
+    public Func<string, bool> Subscriptions()
+    {
+        if (Classic is null)
+        {
+            return Machine.IsSubscribedTo;
+        }
+
+        bool isSettled = Classic.State is ClassicGroupState.Stable or ClassicGroupState.Empty;
+        IReadOnlySet<string>? topics = isSettled ? Classic.SubscribedTopics() : null;
+        return topic => topics is null || topics.Contains(topic);
+    }
+
+    public GroupDescription DescribeAt(long nowMs, GroupTopics topics) =>
+        Classic is not null ? Classic.DescribeAt(nowMs, topics)
+        : Machine.Epoch > 0 ? Machine.DescribeAt(nowMs)
+        : Machine.DescribeAt(nowMs) with { Kafka = Kafka };
+
+    /// <summary>Validates a commit by Kafka's rules, which let any member commit for any partition.</summary>
+    public KafkaError ValidateCommit(ClassicCommit commit, long nowMs)
+    {
+        if (Classic is not null)
+        {
+            return Classic.ValidateCommit(commit.Member, commit.Generation, nowMs);
+        }
+
+        bool isTooOld = !commit.KnowsEpochs && Machine.Find(commit.Member.MemberId) is { Facts.Protocol: MemberProtocol.Consumer };
+        return commit.Generation < 0 && Machine.MembersCount == 0 ? KafkaError.None
+            : isTooOld ? KafkaError.UnsupportedVersion
+            : Validate(commit.Member, commit.Generation, out _);
+    }
+
+    /// <summary>Checks that a Kafka client belongs to this consumer-protocol group with the given generation or epoch.</summary>
+    public KafkaError Validate(ClassicIdentity identity, int generation, out GroupMember member)
+    {
+        member = null!;
+        if (identity.InstanceId is { } instanceId && Machine.FindInstance(instanceId) is { } holder && holder.Id != identity.MemberId)
+        {
+            return KafkaError.FencedInstanceId;
+        }
+
+        if (Machine.Find(identity.MemberId) is not { IsAway: false } found)
+        {
+            return KafkaError.UnknownMemberId;
+        }
+
+        member = found;
+        if (!found.IsClassic)
+        {
+            return generation == found.Epoch ? KafkaError.None : KafkaError.StaleMemberEpoch;
+        }
+
+        // While its join is pending, the member's epoch may have advanced without its knowledge.
+        return found.HasRequest && (generation == found.Epoch || generation == found.PreviousEpoch) ? KafkaError.RebalanceInProgress
+            : generation == found.Epoch ? KafkaError.None
+            : KafkaError.IllegalGeneration;
+    }
+
+    public void CloseStreams(BrokerError error)
+    {
+        foreach (MemberStream stream in Streams.Values)
+        {
+            stream.End(error);
+        }
+
+        Streams.Clear();
+    }
+}

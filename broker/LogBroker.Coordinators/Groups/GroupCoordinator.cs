@@ -1,0 +1,153 @@
+using LogBroker.Protocol;
+
+namespace LogBroker.Coordinators;
+
+/// <summary>
+/// Coordinates the groups of one <c>__consumer_offsets</c> partition; <see cref="CoordinatorRuntime"/> loads it and writes its records.
+/// Unloading closes the members' streams. They stay in their groups, because the next coordinator reads the same records.
+/// </summary>
+internal sealed class GroupCoordinator : ICoordinator
+{
+    private readonly LocalNode _self;
+    private readonly GroupSettings _settings;
+    private readonly ServedGroups _groups;
+    private readonly ClassicMembers _classic;
+    private readonly TakeoverSummary _takeovers;
+
+    public GroupCoordinator(
+        LocalNode self, GroupSettings settings, ClusterMetrics metrics, CoordinatorRuntime runtime, ServedGroups groups,
+        TakeoverSummary takeovers)
+    {
+        (_self, _settings, Runtime, _groups, _takeovers) = (self, settings, runtime, groups, takeovers);
+        var kinds = new GroupKinds(self, runtime, groups);
+        _classic = new ClassicMembers(self, runtime, groups, kinds);
+        Members = new GroupMembers(self, settings, runtime, groups, _classic);
+        Classic = new ClassicRequests(self, runtime, groups, kinds, _classic, new AdoptedMembers(runtime, groups, Members));
+        Heartbeats = new GroupHeartbeats(runtime, groups, Members);
+        Offsets = new GroupOffsets(self, settings, metrics, runtime, groups);
+        Descriptions = new GroupDescriptions(self, runtime, groups, Offsets);
+    }
+
+    public CoordinatorRuntime Runtime { get; }
+
+    /// <summary>Group membership. Thread-safe.</summary>
+    public GroupMembers Members { get; }
+
+    /// <summary>Members that send <c>ConsumerGroupHeartbeat</c> requests instead of holding a stream. Thread-safe.</summary>
+    public GroupHeartbeats Heartbeats { get; }
+
+    /// <summary>Members that use Kafka's classic protocol. Thread-safe.</summary>
+    public ClassicRequests Classic { get; }
+
+    /// <summary>Committed offsets. Thread-safe.</summary>
+    public GroupOffsets Offsets { get; }
+
+    /// <summary>Group descriptions for operators and metrics. Thread-safe.</summary>
+    public GroupDescriptions Descriptions { get; }
+
+    /// <inheritdoc/>
+    public bool CanLoad => _groups.AreTopicsKnown && _settings.IsReachable();
+
+    /// <summary>Handles a change of topics or partition counts. Any thread.</summary>
+    public void OnTopicsChanged() => Runtime.Post(() =>
+    {
+        if (Runtime.IsServing)
+        {
+            Members.OnTopicsChanged();
+            Offsets.Forget(isExpiry: false);
+        }
+    });
+
+    /// <inheritdoc/>
+    public BrokerError? Load(IEnumerable<LiveRecord> liveRecords)
+    {
+        var records = new Dictionary<CoordinatedGroup, List<GroupRecord>>();
+        int count = 0;
+        foreach (LiveRecord live in liveRecords)
+        {
+            count++;
+            CoordinatedGroup group = _groups.FindOrAdd(CoordinatorKeys.HeadOf(live.Key)!.Value.Id);
+            if (OffsetRecord.PartitionOf(live.Key) is { } partition)
+            {
+                if (OffsetRecord.Read(live.Value) is { } entry)
+                {
+                    group.Offsets[partition] = entry;
+                }
+
+                continue;
+            }
+
+            if (GroupRecord.VersionOf(live.Key) == ClassicRecord.KeyVersion)
+            {
+                if (ClassicRecord.Read(live.Value) is not { } classic)
+                {
+                    return GroupErrors.UnreadableClassic(group.Id);
+                }
+
+                (group.ClassicRecord, group.EmptySinceMs) = (classic, live.TimestampMs);
+                group.Classic = new ClassicGroupMachine(group.Id, _groups.Limits, classic);
+                continue;
+            }
+
+            Result<GroupRecord> record = GroupRecord.Read(live.Key, live.Value, isNull: false);
+            if (!record.IsOk)
+            {
+                return record.Error;
+            }
+
+            if (!records.TryGetValue(group, out List<GroupRecord>? ofGroup))
+            {
+                records.Add(group, ofGroup = []);
+            }
+
+            ofGroup.Add(record.Value);
+            group.EmptySinceMs = record.Value is GroupRecord.EpochSet ? live.TimestampMs : group.EmptySinceMs;
+        }
+
+        foreach (CoordinatedGroup group in _groups.All)
+        {
+            group.Machine = new GroupMachine(group.Id, _groups.Limits, records.GetValueOrDefault(group) ?? []);
+        }
+
+        if (count > 0)
+        {
+            GroupLog.GroupsLoaded(_self.Log, Runtime.Replica.Name.ToString(), _groups.All.Count, count);
+            _takeovers.Add(_groups.All.Count, _self.RunningMs);
+        }
+
+        return null;
+    }
+
+    /// <inheritdoc/>
+    public void OnServing()
+    {
+        Members.StartTimers();
+        _classic.StartTimers();
+        Offsets.Forget(isExpiry: false);
+    }
+
+    /// <inheritdoc/>
+    public void OnLoadFailed(BrokerError error) => GroupLog.GroupsUnreadable(_self.Log, Runtime.Replica.Name.ToString(), error.Message);
+
+    /// <inheritdoc/>
+    public void Unload()
+    {
+        foreach (CoordinatedGroup group in _groups.All)
+        {
+            group.CloseStreams(Runtime.WhyNotServed(group.Id));
+        }
+
+        _classic.FailPending();
+        _groups.Clear();
+        Descriptions.Publish();
+    }
+
+    /// <inheritdoc/>
+    public void OnCommitted(CoordinatedEntity entity) => _groups.RemoveIfUnused((CoordinatedGroup)entity);
+
+    /// <inheritdoc/>
+    public void CheckTimers(long nowMs) => Members.CheckTimers(nowMs);
+
+    /// <inheritdoc/>
+    public void Maintain() => Descriptions.Publish();
+}

@@ -1,0 +1,122 @@
+using LogBroker.Protocol;
+
+namespace LogBroker.Coordinators;
+
+/// <summary>
+/// The group coordinators of this node. Notifies them of topic changes and offset expiry. The tick state belongs to the tick thread; any
+/// thread may use the rest.
+/// </summary>
+internal sealed class GroupCoordinators : IReplicaPlugin
+{
+    private readonly LocalNode _self;
+    private readonly GroupSettings _settings;
+    private readonly ClusterView _cluster;
+    private readonly TakeoverSummary _takeovers;
+    private KnownTopics _topics = new(HostedTopics.None, [], GroupTopics.Empty);
+    private bool _areTopicsKnown;
+
+    // Owned by the tick thread.
+    private GroupTopics _notifiedTopics = GroupTopics.Empty;
+    private long _expiredMs;
+
+    public GroupCoordinators(LocalNode self, GroupSettings settings, ClusterMetrics metrics, IBrokerThreads threads, ClusterView cluster)
+    {
+        (_self, _settings, _cluster, _takeovers) = (self, settings, cluster, new TakeoverSummary(self.Log));
+        Host = new CoordinatorHost<GroupCoordinator>(
+            self, threads, cluster, OffsetsTopic.Kind, settings.WaitingBytesMax,
+            runtime => new GroupCoordinator(self, settings, metrics, runtime, new ServedGroups(settings, cluster, Topics), _takeovers));
+    }
+
+    public CoordinatorHost<GroupCoordinator> Host { get; }
+
+    /// <summary>Finds a group's coordinator, or returns an error if it is not on this node.</summary>
+    public BrokerError? Find(string group, out GroupCoordinator coordinator)
+    {
+        BrokerError? error = FindAny(group, out coordinator);
+        return group.Length == 0 ? GroupChecks.GroupId(group) : error;
+    }
+
+    /// <summary>As <see cref="Find"/>, also for the empty group id. As in Kafka, that group has offsets and never members.</summary>
+    public BrokerError? FindAny(string group, out GroupCoordinator coordinator)
+    {
+        coordinator = null!;
+        return GroupChecks.GroupIdLength(group) ?? Host.Find(group, out coordinator);
+    }
+
+    /// <inheritdoc/>
+    public void Attach(PartitionReplica replica) => Host.Attach(replica);
+
+    /// <summary>Wakes the coordinators that waited for the topics.</summary>
+    public void OnTopicsKnown()
+    {
+        if (!_areTopicsKnown)
+        {
+            Volatile.Write(ref _areTopicsKnown, true);
+            foreach (GroupCoordinator coordinator in Host.All)
+            {
+                coordinator.Runtime.Post(static () => { });
+            }
+        }
+    }
+
+    /// <summary>Runs the coordinators' timers. Costs nothing if groups are not used.</summary>
+    public void Tick()
+    {
+        if (_cluster.Hosted.Find(OffsetsTopic.Name) is null)
+        {
+            return;
+        }
+
+        long nowMs = _self.RunningMs;
+        _takeovers.Tick(nowMs);
+        if (Topics() is { } topics && !ReferenceEquals(topics, _notifiedTopics))
+        {
+            _notifiedTopics = topics;
+            Host.All.ToList().ForEach(coordinator => coordinator.OnTopicsChanged());
+        }
+
+        if (nowMs - _expiredMs >= _settings.OffsetsCheckMs)
+        {
+            _expiredMs = nowMs;
+            Host.All.ToList().ForEach(coordinator => coordinator.Offsets.Expire());
+        }
+
+        Host.Tick();
+    }
+
+    /// <summary>
+    /// Returns the topics as groups see them, as the same object while nothing changes. Null until they are known, so that a starting node
+    /// does not treat a topic it has not loaded yet as deleted. Any thread.
+    /// </summary>
+    private GroupTopics? Topics()
+    {
+        if (!Volatile.Read(ref _areTopicsKnown) || _cluster.NotReady is not null)
+        {
+            return null;
+        }
+
+        KnownTopics known = Volatile.Read(ref _topics);
+        HostedTopics hosted = _cluster.Hosted;
+        NodeRecord[] nodes = _cluster.Nodes;
+        if (ReferenceEquals(hosted, known.Hosted) && ReferenceEquals(nodes, known.Nodes))
+        {
+            return known.Topics;
+        }
+
+        Dictionary<NodeId, string> racks = nodes.Where(n => n.Rack.Length > 0).ToDictionary(n => n.Node, n => n.Rack);
+        var topics = new GroupTopics(hosted.Catalog.Topics.Where(t => !t.IsInternal).Select(t =>
+            new GroupTopic(t.Name, t.Id, t.PartitionCount) { Racks = RacksOf(t, racks) }));
+        Volatile.Write(ref _topics, new KnownTopics(hosted, nodes, topics));
+        return topics;
+    }
+
+    private static IReadOnlyList<IReadOnlyList<string>> RacksOf(TopicInfo topic, Dictionary<NodeId, string> racks) =>
+        racks.Count == 0 ? [] :
+    [
+        .. Enumerable.Range(0, topic.PartitionCount).Select(p => (IReadOnlyList<string>)
+            [.. topic.NodesOf(p).Select(n => racks.GetValueOrDefault(n, "")).Where(r => r.Length > 0).Distinct()]),
+    ];
+
+    /// <summary>The cached topics and the inputs that they were built from.</summary>
+    private sealed record KnownTopics(HostedTopics Hosted, NodeRecord[] Nodes, GroupTopics Topics);
+}

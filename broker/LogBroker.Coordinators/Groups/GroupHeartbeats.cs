@@ -1,0 +1,118 @@
+using LogBroker.Protocol;
+
+namespace LogBroker.Coordinators;
+
+/// <summary>
+/// Serves Kafka's ConsumerGroupHeartbeat. The group machine sees each such member as a stream like any other; the stream lasts across
+/// requests, and its messages become the responses. Thread-safe; responses are delivered in the poll.
+/// </summary>
+internal sealed class GroupHeartbeats(CoordinatorRuntime runtime, ServedGroups groups, GroupMembers members)
+{
+    /// <summary>Handles a request and responds once its changes are committed.</summary>
+    public void Handle(MemberHeartbeat request, Action<Result<MemberHeartbeatResult>> response) => runtime.Post(() =>
+    {
+        CoordinatedGroup? group = groups.Find(request.Group);
+        GroupMember? member = group?.Machine.Find(request.Member);
+        BrokerError? noGroup = group is null && request.MemberEpoch > 0 ? GroupErrors.Unknown(request.Group) : null;
+        if ((runtime.Refusal(request.Group) ?? runtime.Writer.BusyError(request.Group) ?? noGroup
+            ?? Validate(request, member)) is { } error)
+        {
+            response(error);
+            return;
+        }
+
+        MemberStream? stream = member is null ? null : group!.Streams.GetValueOrDefault(member.Stream);
+        if (request.MemberEpoch > 0 && !request.HasFacts && stream?.Sink is HeartbeatSink open)
+        {
+            open.Await(response, request.IsFull);
+            members.OnHeartbeat(stream, request.MemberEpoch, member!.Number, request.Held);
+            return;
+        }
+
+        var sink = new HeartbeatSink();
+        sink.Await(response, request.IsFull);
+        members.Open(new MemberStream(runtime.Replica, members, request.Group, request.Member, sink), OpeningOf(request, member));
+    });
+
+    /// <summary>
+    /// Stricter than the machine, like Kafka: a member may lag one epoch (lost response) only if it reports what it owns.
+    /// </summary>
+    private static BrokerError? Validate(MemberHeartbeat request, GroupMember? member)
+    {
+        if (request.MemberEpoch == 0)
+        {
+            return null;
+        }
+
+        if (member is null || member.IsAway)
+        {
+            return GroupErrors.UnknownMember(request.Group, request.Member);
+        }
+
+        bool isBehind = request.MemberEpoch == member.PreviousEpoch && request.Held is not null;
+        return request.MemberEpoch == member.Epoch || isBehind
+            ? null
+            : GroupErrors.FencedMember(request.Group, request.Member, request.MemberEpoch, member.Epoch);
+    }
+
+    /// <summary>Fields that the request omits keep their stored values.</summary>
+    private static MemberOpening OpeningOf(MemberHeartbeat request, GroupMember? member)
+    {
+        GroupMemberFacts? known = request.MemberEpoch == 0 ? null : member?.Facts;
+        IReadOnlyList<HeldPartitions> all = known is null
+            ? []
+            : [.. member!.Assigned.Union(member.Pending).ByTopic().Select(t => new HeldPartitions("", t.Topic, t.Partitions))];
+        return new MemberOpening(request.Group, request.Member, request.MemberEpoch)
+        {
+            Protocol = MemberProtocol.Consumer,
+            InstanceId = request.InstanceId ?? known?.InstanceId ?? "",
+            Rack = request.Rack ?? known?.Rack ?? "",
+            ClientId = request.ClientId,
+            Address = request.Address,
+            Topics = request.Topics ?? known?.Topics ?? [],
+            TopicRegex = request.TopicRegex ?? known?.TopicRegex ?? "",
+            Assignor = request.Assignor ?? known?.Assignor ?? "",
+            RebalanceTimeoutMs = request.RebalanceTimeoutMs ?? known?.RebalanceTimeoutMs ?? 0,
+            Held = request.Held ?? all,
+        };
+    }
+
+    /// <summary>Keeps a member's latest assignment and responds to its request with it. Runs in the poll.</summary>
+    private sealed class HeartbeatSink : IMemberSink
+    {
+        private MemberMessage.Assigned? _assignment;
+        private bool _isNew;
+        private Action<Result<MemberHeartbeatResult>>? _respond;
+        private bool _isFull;
+
+        /// <summary>Makes the next message respond to this request. An earlier pending request was abandoned by its client.</summary>
+        public void Await(Action<Result<MemberHeartbeatResult>> response, bool isFull)
+        {
+            _respond?.Invoke(new BrokerError(ErrorCode.Timeout, "this heartbeat was superseded by a later one from the same member"));
+            (_respond, _isFull) = (response, isFull);
+        }
+
+        public void Assigned(MemberMessage.Assigned assignment)
+        {
+            (_assignment, _isNew) = (assignment, true);
+            Alive(assignment.Epoch);
+        }
+
+        public void Alive(int memberEpoch)
+        {
+            if (_respond is { } response && _assignment is { } assignment)
+            {
+                _respond = null;
+                response(new MemberHeartbeatResult(
+                    memberEpoch, assignment.HeartbeatIntervalMs, _isNew || _isFull ? assignment.Topics : null));
+                _isNew = false;
+            }
+        }
+
+        public void Ended(BrokerError? error)
+        {
+            _respond?.Invoke(error ?? new BrokerError(ErrorCode.UnknownMember, "the member has left the group"));
+            _respond = null;
+        }
+    }
+}

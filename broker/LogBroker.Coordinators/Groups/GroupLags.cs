@@ -1,0 +1,166 @@
+using System.Collections.Concurrent;
+using System.Diagnostics.Metrics;
+using LogBroker.Protocol;
+using LogBroker.Storage;
+
+namespace LogBroker.Coordinators;
+
+/// <summary>
+/// Reports metrics, about a second old, for the groups that this node coordinates. Only a partition's leader knows its end offset, so
+/// remote partitions use the leader's last report (<see cref="RemoteEnds"/>), and this node serves the same request for others. Runs on
+/// scrape threads and never waits for another node.
+/// </summary>
+internal sealed class GroupLags(
+    LocalNode self, PeerRouter peers, ClusterMetrics metrics, IBrokerThreads threads, ClusterView cluster,
+    GroupCoordinators coordinators)
+{
+    private readonly ConcurrentDictionary<NodeId, bool> _responding = [];
+    private readonly RemoteEnds _remoteEnds = new(self, peers);
+
+    /// <summary>Adds the metrics of groups to those of the broker.</summary>
+    public void Observe()
+    {
+        Meter meter = metrics.Meter;
+        meter.CreateObservableGauge(
+            "logbroker_consumer_group_members", () => OfEachGroup(g => g.Members), null, "Members of a group.");
+        meter.CreateObservableCounter(
+            "logbroker_consumer_group_rebalances_total", () => OfEachGroup(g => g.Rebalances), null,
+            "Target assignment changes since this node became the coordinator.");
+        meter.CreateObservableGauge(
+            "logbroker_consumer_group_lag", LagsByTopic, null,
+            "Records between the committed offset and the end, per topic; counted from the log start for owned partitions with no commit.");
+        meter.CreateObservableGauge(
+            "logbroker_consumer_group_lag_max", () => OfEachGroup(g => GreatestOf(LagsOf(g, withAge: false), l => l.Records)), null,
+            "Records between the committed offset and the end, for the partition with the largest lag.");
+        meter.CreateObservableGauge(
+            "logbroker_consumer_group_lag_seconds",
+            () => OfEachGroup(g => GreatestOf(LagsOf(g, withAge: true), l => l.AgeMs / 1000)), "s",
+            "Time since the oldest record that the group has not committed was appended.");
+    }
+
+    private IEnumerable<GroupSnapshot> Snapshots() => coordinators.Host.All.SelectMany(c => c.Descriptions.Snapshots);
+
+    /// <summary>Returns one series for each group that has a value.</summary>
+    private IEnumerable<Measurement<long>> OfEachGroup(Func<GroupSnapshot, long?> value) =>
+        from g in Snapshots()
+        let known = value(g)
+        where known is not null
+        select new Measurement<long>(known.Value, new KeyValuePair<string, object?>("group", g.Group));
+
+    /// <summary>A topic with any unknown partition lag has no series, because its sum would be too low.</summary>
+    private IEnumerable<Measurement<long>> LagsByTopic() => Snapshots().SelectMany(g => LagsOf(g, withAge: false)
+        .GroupBy(l => l.Topic, StringComparer.Ordinal)
+        .Where(t => t.All(l => l.IsKnown))
+        .Select(t => new Measurement<long>(
+            t.Sum(l => l.Records),
+            new KeyValuePair<string, object?>("group", g.Group),
+            new KeyValuePair<string, object?>("topic", t.Key))));
+
+    /// <summary>
+    /// Returns the largest known value, which is a lower bound. Returns null instead of a misleading 0 if a value is missing or the group
+    /// has no partitions (its first commit may be in flight).
+    /// </summary>
+    private static long? GreatestOf(IEnumerable<GroupPartitionLag> lags, Func<GroupPartitionLag, long> value)
+    {
+        long greatest = 0;
+        int places = 0;
+        int known = 0;
+        foreach (GroupPartitionLag lag in lags)
+        {
+            places++;
+            known += lag.IsKnown ? 1 : 0;
+            greatest = Math.Max(greatest, value(lag));
+        }
+
+        return greatest > 0 || (known > 0 && known == places) ? greatest : null;
+    }
+
+    /// <summary>Without a commit, lag counts from the log start, where a group begins by default.</summary>
+    private IEnumerable<GroupPartitionLag> LagsOf(GroupSnapshot group, bool withAge)
+    {
+        if (!self.IsAlone)
+        {
+            _remoteEnds.Request(RemotePositions()); // for the next scrape
+        }
+
+        foreach ((GroupPlace place, string topic, HostedPartition partition) in PositionsOf(group))
+        {
+            (Offset Next, PartitionEnd End)? known = partition.Replica is { View.Serves: true } replica
+                ? (place.Next, EndOf(replica, place.Next, withAge))
+                : _remoteEnds.Find(group.Group, place.Partition);
+            yield return known is not { } at
+                ? new GroupPartitionLag(topic, IsKnown: false, 0, 0)
+                : new GroupPartitionLag(
+                    topic,
+                    IsKnown: true,
+                    Math.Max(0, at.End.HighWatermark.Value - Offset.Max(at.Next, at.End.LogStart).Value),
+                    at.End.FirstMs > 0 ? Math.Max(0, self.WallClockMs - at.End.FirstMs) : 0);
+        }
+    }
+
+    private IEnumerable<RemotePosition> RemotePositions() =>
+        from g in Snapshots()
+        from at in PositionsOf(g)
+        let leader = at.Partition.Replica?.View.Leader ?? at.Partition.Elsewhere?.View.Leader ?? NodeId.None
+        where leader != NodeId.None && leader != self.Id
+        select new RemotePosition(leader, g.Group, at.Place);
+
+    /// <summary>Returns the group's positions in the partitions that exist.</summary>
+    private IEnumerable<(GroupPlace Place, string Topic, HostedPartition Partition)> PositionsOf(GroupSnapshot group)
+    {
+        HostedTopics hosted = cluster.Hosted;
+        foreach (StoredOffset stored in group.Partitions)
+        {
+            (string topic, int index) = (stored.Partition.Topic, stored.Partition.Partition);
+            if (hosted.Find(topic) is { } found && (uint)index < (uint)found.Partitions.Length)
+            {
+                long next = stored is { Offset: LogicalOffset.Latest, IsCommitted: true } ? long.MaxValue : Math.Max(stored.Offset, -1);
+                var place = new GroupPlace(new PartitionId(found.Info.Id, index), new Offset(next));
+                yield return (place, topic, found.Partitions[index]);
+            }
+        }
+    }
+
+    /// <summary>Returns the offset bounds of a partition that this node leads.</summary>
+    private static PartitionEnd EndOf(PartitionReplica replica, Offset next, bool withAge)
+    {
+        LogBounds bounds = replica.Log.Bounds;
+        Offset from = Offset.Max(next, bounds.LogStart);
+        return new PartitionEnd(
+            bounds.LogStart, bounds.HighWatermark, withAge ? FirstRecord.AppendedMsOf(replica.Log, from, bounds.HighWatermark) : 0);
+    }
+
+    /// <summary>Responds to another node's coordinator. Serves one request per node at a time and drops others, which are resent.</summary>
+    public void OnEndsRequest(NodeId to, PartitionEndsAsked request)
+    {
+        if (!_responding.TryAdd(to, true))
+        {
+            return;
+        }
+
+        threads.Start(() =>
+        {
+            HostedTopics hosted = cluster.Hosted;
+            peers.Send(to, new PartitionEndsTold(request.Round, [.. request.Places.Select(p => EndAt(hosted, p))]));
+            _ = _responding.TryRemove(to, out _);
+            return Task.CompletedTask;
+        });
+    }
+
+    /// <summary>Handles another node's report on the partitions that it leads.</summary>
+    public void OnEndsResponse(NodeId from, PartitionEndsTold response) => _remoteEnds.OnResponse(from, response);
+
+    private static PartitionEnd EndAt(HostedTopics hosted, GroupPlace place) =>
+        hosted.Catalog.Find(place.Partition.Topic) is { } topic
+        && place.Partition.Index < topic.PartitionCount
+        && hosted.Find(topic.Name)!.Partitions[place.Partition.Index].Replica is { View.Serves: true } replica
+            ? EndOf(replica, place.Next, withAge: true)
+            : PartitionEnd.Unknown;
+
+    /// <summary>A group's lag in one partition.</summary>
+    /// <param name="Topic">Its topic.</param>
+    /// <param name="IsKnown">False until the partition's leader has reported.</param>
+    /// <param name="Records">Records that are not committed.</param>
+    /// <param name="AgeMs">How long the first of them has been in the partition.</param>
+    private readonly record struct GroupPartitionLag(string Topic, bool IsKnown, long Records, long AgeMs);
+}

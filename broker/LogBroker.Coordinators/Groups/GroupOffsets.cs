@@ -1,0 +1,362 @@
+using LogBroker.Kafka;
+using LogBroker.Protocol;
+
+namespace LogBroker.Coordinators;
+
+/// <summary>
+/// Stores, fetches, alters and expires committed offsets, and removes groups that have nothing left. Thread-safe: all work runs in the
+/// partition's poll. An offset takes effect when its record is committed.
+/// </summary>
+internal sealed class GroupOffsets(
+    LocalNode self, GroupSettings settings, ClusterMetrics metrics, CoordinatorRuntime runtime, ServedGroups groups)
+{
+    /// <summary>Stores the offsets that have no error, and fills in per-partition errors. Any thread; responds in the poll.</summary>
+    /// <param name="commit">The commit, with validated fields.</param>
+    /// <param name="topics">The topic's id per offset.</param>
+    /// <param name="errors">Per offset, why it must not be stored, or null.</param>
+    /// <param name="response">Called with null, or with an error for the whole commit.</param>
+    public void Commit(OffsetCommit commit, TopicId[] topics, BrokerError?[] errors, Action<BrokerError?> response) => runtime.Post(() =>
+    {
+        BrokerError? error = runtime.Refusal(commit.Group)
+            ?? runtime.Writer.BusyError(commit.Group)
+            ?? Validate(commit, topics, errors);
+        if (error is not null || errors.All(e => e is not null))
+        {
+            response(error);
+            return;
+        }
+
+        Store(commit.Group, commit.Offsets, topics, errors, response);
+    });
+
+    /// <summary>The same for a Kafka client, by Kafka's rules.</summary>
+    public void Commit(ClassicCommit commit, TopicId[] topics, BrokerError?[] errors, Action<KafkaError> response) => runtime.Post(() =>
+    {
+        KafkaError refused = (runtime.Refusal(commit.Group) ?? runtime.Writer.BusyError(commit.Group)) is { } error
+            ? CoordinatorErrors.OfCommit(error)
+            : groups.Find(commit.Group) is { } group ? group.ValidateCommit(commit, self.RunningMs)
+            : commit.Generation < 0 ? KafkaError.None
+            : KafkaError.GroupIdNotFound;
+        if (refused != KafkaError.None || errors.All(e => e is not null))
+        {
+            response(refused);
+            return;
+        }
+
+        Store(commit.Group, commit.Offsets, topics, errors, e => response(CoordinatorErrors.OfCommit(e)));
+    });
+
+    private void Store(
+        string id, IReadOnlyList<OffsetToStore> offsets, TopicId[] topics, BrokerError?[] errors, Action<BrokerError?> response)
+    {
+        long nowMs = self.WallClockMs;
+        var entries = new List<(TopicPartition, CommittedEntry?)>(errors.Length);
+        for (int i = 0; i < errors.Length; i++)
+        {
+            if (errors[i] is null)
+            {
+                OffsetToStore offset = offsets[i];
+                entries.Add((
+                    offset.Partition, new CommittedEntry(offset.Offset, offset.LeaderEpoch, offset.Metadata, nowMs, topics[i])));
+            }
+        }
+
+        Store(groups.FindOrAdd(id), entries, response);
+        metrics.OffsetCommits.Add(entries.Count);
+    }
+
+    /// <summary>Fetches committed offsets of the given partitions, or of all. Any thread; responds in the poll.</summary>
+    public void Fetch(
+        string id,
+        string member,
+        int memberEpoch,
+        IReadOnlyList<TopicPartition>? partitions,
+        Action<Result<StoredOffset[]>> response) => runtime.Post(() =>
+    {
+        CoordinatedGroup? group = groups.Find(id);
+        bool isFree = member.Length == 0 || group is null or { Classic: not null };
+        BrokerError? notMember = isFree ? null : group!.Machine.ValidateCommit(member, memberEpoch);
+        if ((runtime.Refusal(id) ?? notMember) is { } error)
+        {
+            response(error);
+            return;
+        }
+
+        IEnumerable<TopicPartition> requested = partitions ?? (IEnumerable<TopicPartition>?)group?.Offsets.Keys ?? [];
+        IEnumerable<StoredOffset> stored = requested.Select(p => StoredOf(group, p));
+        if (partitions is null)
+        {
+            stored = stored.Where(s => s.IsCommitted)
+                .OrderBy(s => s.Partition.Topic, StringComparer.Ordinal)
+                .ThenBy(s => s.Partition.Partition);
+        }
+
+        response(stored.ToArray());
+    });
+
+    /// <summary>Sets or deletes offsets of an empty group, and responds after the commit. Any thread.</summary>
+    public void Alter(
+        string id, IReadOnlyList<OffsetTarget> targets, TopicId[] topics, bool validateOnly,
+        Action<Result<OffsetChange[]>> response) => runtime.Post(() =>
+    {
+        CoordinatedGroup? group = groups.Find(id);
+        if ((runtime.Refusal(id) ?? runtime.Writer.BusyError(id) ?? group?.RequireEmpty()) is { } error)
+        {
+            response(error);
+            return;
+        }
+
+        OffsetChange[] changes = [.. targets.Select(t => new OffsetChange(t.Partition, StoredOf(group, t.Partition).Offset, t.Offset))];
+        if (validateOnly || changes.Length == 0)
+        {
+            response(changes);
+            return;
+        }
+
+        long nowMs = self.WallClockMs;
+        var entries = new List<(TopicPartition, CommittedEntry?)>(targets.Count);
+        for (int i = 0; i < targets.Count; i++)
+        {
+            long offset = targets[i].Offset;
+            entries.Add((targets[i].Partition, offset < 0 ? null : new CommittedEntry(offset, -1, "", nowMs, topics[i])));
+        }
+
+        Store(groups.FindOrAdd(id), entries, e => response(e is null ? changes : e));
+    });
+
+    /// <summary>Deletes an empty group, and responds after the commit. Any thread.</summary>
+    public void Delete(string id, bool validateOnly, Action<BrokerError?> response) =>
+        runtime.Post(() => DeleteNow(id, validateOnly, response));
+
+    /// <summary>Deletes offsets of topics that no member subscribes to, and responds after the commit. Any thread.</summary>
+    public void Forget(
+        string id, IReadOnlyList<TopicPartition> partitions, Action<(KafkaError, KafkaError[])> response) => runtime.Post(() =>
+    {
+        CoordinatedGroup? group = groups.Find(id);
+        KafkaError refused = runtime.Refusal(id) is { } error ? CoordinatorErrors.Of(error)
+            : group is null ? KafkaError.GroupIdNotFound
+            : group.Classic is { MembersCount: > 0 } classic && classic.ProtocolType != ConsumerProtocol.Type ? KafkaError.NonEmptyGroup
+            : KafkaError.None;
+        if (refused != KafkaError.None)
+        {
+            response((refused, []));
+            return;
+        }
+
+        Func<string, bool> isSubscribedTo = group!.MembersCount == 0 ? _ => false : group.Subscriptions();
+        KafkaError[] codes = [.. partitions.Select(p => isSubscribedTo(p.Topic) ? KafkaError.GroupSubscribedToTopic : KafkaError.None)];
+        var gone = new List<(TopicPartition, CommittedEntry?)>();
+        for (int i = 0; i < codes.Length; i++)
+        {
+            if (codes[i] == KafkaError.None && group.Offsets.ContainsKey(partitions[i]))
+            {
+                gone.Add((partitions[i], null));
+            }
+        }
+
+        if (gone.Count == 0)
+        {
+            response((KafkaError.None, codes));
+            return;
+        }
+
+        Store(group, gone, e => response((CoordinatorErrors.Of(e), e is null ? codes : [])));
+    });
+
+    /// <summary>Deletes expired offsets, and groups that have nothing left. Any thread.</summary>
+    public void Expire() => runtime.Post(() =>
+    {
+        if (runtime.IsServing)
+        {
+            Forget(isExpiry: true);
+        }
+    });
+
+    private void DeleteNow(string id, bool validateOnly, Action<BrokerError?> response)
+    {
+        CoordinatedGroup? group = groups.Find(id);
+        BrokerError? error = runtime.Refusal(id) ?? (group is null ? GroupErrors.Unknown(id) : group.RequireEmpty());
+        if (error is not null || validateOnly)
+        {
+            response(error);
+        }
+        else if (group!.Pending.Count > 0)
+        {
+            group.Await(e =>
+            {
+                if (e is null)
+                {
+                    DeleteNow(id, validateOnly, response); // also deletes what the pending changes wrote
+                }
+                else
+                {
+                    response(e);
+                }
+            });
+        }
+        else
+        {
+            Remove(group, response);
+        }
+    }
+
+    /// <summary>
+    /// Deletes all records of a group that has no pending changes. New requests see it as gone immediately, and their records are written
+    /// after the tombstones.
+    /// </summary>
+    private void Remove(CoordinatedGroup group, Action<BrokerError?>? response)
+    {
+        RecordToWrite[] records =
+        [
+            .. group.Offsets.Keys.Select(p => new RecordToWrite(OffsetRecord.Key(group.Id, p), null)),
+            .. group.Tombstones(),
+        ];
+        var change = new CoordinatorWrite(group, records)
+        {
+            Callback = response,
+            DeadlineMs = response is null ? long.MaxValue : self.RunningMs + settings.CommitMsMax,
+        };
+        if (records.Length == 0)
+        {
+            change.Complete(null);
+        }
+        else if (runtime.Writer.Write(change) is { } error)
+        {
+            change.Complete(error);
+            return;
+        }
+
+        groups.Remove(group);
+        runtime.IsChanged = true;
+    }
+
+    /// <summary>Returns an error for the whole commit, or null. Partitions that the member does not own get their own errors.</summary>
+    private BrokerError? Validate(OffsetCommit commit, TopicId[] topics, BrokerError?[] errors)
+    {
+        CoordinatedGroup? group = groups.Find(commit.Group);
+        if (group is null)
+        {
+            return commit.Member.Length == 0 ? null : GroupErrors.UnknownMember(commit.Group, commit.Member);
+        }
+
+        if (group.Classic is not null)
+        {
+            return commit.Member.Length == 0 ? group.RequireEmpty() : GroupErrors.UnknownMember(commit.Group, commit.Member);
+        }
+
+        if (group.Machine.ValidateCommit(commit.Member, commit.MemberEpoch) is { } refused)
+        {
+            return refused;
+        }
+
+        for (int i = 0; i < errors.Length; i++)
+        {
+            errors[i] ??= group.Machine.ValidateCommit(
+                commit.Member, new PartitionId(topics[i], commit.Offsets[i].Partition.Partition));
+        }
+
+        return null;
+    }
+
+    /// <summary>Writes offsets, or tombstones for null entries. They take effect when committed.</summary>
+    private void Store(
+        CoordinatedGroup group, List<(TopicPartition Partition, CommittedEntry? Entry)> entries, Action<BrokerError?>? response)
+    {
+        RecordToWrite[] records =
+        [
+            .. entries.Select(e => new RecordToWrite(
+                OffsetRecord.Key(group.Id, e.Partition), e.Entry is null ? null : OffsetRecord.Value(e.Entry))),
+        ];
+        var change = new CoordinatorWrite(group, records)
+        {
+            Callback = response,
+            DeadlineMs = response is null ? long.MaxValue : self.RunningMs + settings.CommitMsMax,
+            Apply = () =>
+            {
+                foreach ((TopicPartition partition, CommittedEntry? entry) in entries)
+                {
+                    if (entry is null)
+                    {
+                        group.Offsets.Remove(partition);
+                    }
+                    else
+                    {
+                        group.Offsets[partition] = entry;
+                    }
+                }
+            },
+        };
+        if (runtime.Writer.Write(change) is { } error)
+        {
+            change.Complete(error);
+            groups.RemoveIfUnused(group);
+        }
+    }
+
+    /// <summary>Returns the committed offset. A topic that was deleted and recreated has none.</summary>
+    public StoredOffset StoredOf(CoordinatedGroup? group, TopicPartition partition)
+    {
+        CommittedEntry? entry = group?.Offsets.GetValueOrDefault(partition);
+        bool isOther = entry is not null
+            && (groups.IsDeleted(entry.Topic) || (groups.Topics.Find(partition.Topic) is { } topic && topic.Id != entry.Topic));
+        return entry is null || isOther
+            ? StoredOffset.None(partition)
+            : AfterRecoveries(
+                new(partition, entry.Offset, entry.LeaderEpoch, entry.Metadata, entry.CommittedAtMs), groups.TopicOf(entry.Topic));
+    }
+
+    /// <summary>
+    /// Deletes the offsets of deleted topics. On expiry, also deletes old offsets of empty groups (aged from when the last member left) and
+    /// of unsubscribed topics (aged from the commit), and removes groups that have nothing left.
+    /// </summary>
+    public void Forget(bool isExpiry)
+    {
+        long beforeMs = isExpiry ? self.DeletionClockMs - settings.OffsetsRetentionMs : long.MinValue;
+        foreach (CoordinatedGroup group in runtime.IsServing ? groups.All.ToArray() : [])
+        {
+            if (group.Pending.Count > 0)
+            {
+                continue; // it is in use
+            }
+
+            bool isEmpty = group.MembersCount == 0;
+            Func<string, bool> isSubscribedTo = group.Subscriptions();
+            var gone = new List<(TopicPartition, CommittedEntry?)>();
+            foreach ((TopicPartition partition, CommittedEntry entry) in group.Offsets)
+            {
+                long unusedSinceMs = isEmpty ? Math.Max(group.EmptySinceMs, entry.CommittedAtMs)
+                    : isSubscribedTo(partition.Topic) ? long.MaxValue : entry.CommittedAtMs;
+                if (groups.IsDeleted(entry.Topic) || (isExpiry && unusedSinceMs <= beforeMs))
+                {
+                    gone.Add((partition, null));
+                }
+            }
+
+            bool goes = isEmpty && isExpiry && gone.Count == group.Offsets.Count && group.EmptySinceMs <= beforeMs;
+            if (goes)
+            {
+                Remove(group, response: null);
+            }
+            else if (gone.Count > 0)
+            {
+                Store(group, gone, response: null);
+            }
+        }
+    }
+
+    /// <summary>A group's offset, moved back to the first new record if it was committed in records that a recovery lost.</summary>
+    private static StoredOffset AfterRecoveries(StoredOffset stored, TopicInfo? topic)
+    {
+        StoredOffset corrected = stored;
+        foreach ((LogPosition position, long atMs) in topic?.RecoveredEnds.GetValueOrDefault(stored.Partition.Partition) ?? [])
+        {
+            bool isFromBefore = stored.LeaderEpoch > 0 ? stored.LeaderEpoch < position.Epoch.Value : stored.CommittedAtMs <= atMs;
+            if (isFromBefore && corrected.Offset > position.Offset.Value)
+            {
+                corrected = stored with { Offset = position.Offset.Value, LeaderEpoch = -1, LostOffset = stored.Offset };
+            }
+        }
+
+        return corrected;
+    }
+}

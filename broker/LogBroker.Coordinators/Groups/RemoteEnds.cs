@@ -1,0 +1,97 @@
+using LogBroker.Protocol;
+
+namespace LogBroker.Coordinators;
+
+/// <summary>A group's position in a partition that another node leads.</summary>
+internal readonly record struct RemotePosition(NodeId Leader, string Group, GroupPlace Place);
+
+/// <summary>
+/// Caches, for lag metrics, the end offsets that other nodes report for partitions they lead. A scrape sends new requests, at most once a
+/// second, and shows the results of earlier ones; without scrapes nothing is sent. Thread-safe and non-blocking.
+/// </summary>
+internal sealed class RemoteEnds(LocalNode self, PeerRouter peers)
+{
+    private const int RequestMsMin = 1_000;
+
+    /// <summary>Entries expire after this time, which is longer than a scrape interval.</summary>
+    private const int KnownMsMax = 300_000;
+
+    private readonly Lock _lock = new();
+    private readonly Dictionary<(string Group, PartitionId Partition), Report> _reports = [];
+    private readonly Dictionary<NodeId, Round> _rounds = [];
+    private long _requestedMs = -RequestMsMin;
+    private long _round;
+
+    /// <summary>Sends one request to each leader. Positions that do not fit are requested in later rounds.</summary>
+    /// <param name="places">Enumerated only when a request is due.</param>
+    public void Request(IEnumerable<RemotePosition> places)
+    {
+        var requests = new List<(NodeId Leader, PartitionEndsAsked Message)>();
+        lock (_lock)
+        {
+            long nowMs = self.RunningMs;
+            if (nowMs - _requestedMs < RequestMsMin)
+            {
+                return;
+            }
+
+            (_requestedMs, _round) = (nowMs, _round + 1);
+            foreach (KeyValuePair<(string, PartitionId), Report> old in _reports.Where(t => nowMs - t.Value.AtMs > KnownMsMax).ToArray())
+            {
+                _reports.Remove(old.Key);
+            }
+
+            foreach (IGrouping<NodeId, RemotePosition> ofLeader in places.GroupBy(p => p.Leader))
+            {
+                RemotePosition[] some = [.. ofLeader.OrderBy(ReportedAtMs).Take(PartitionEndsAsked.PlacesMax)];
+                _rounds[ofLeader.Key] = new Round(_round, some);
+                requests.Add((ofLeader.Key, new PartitionEndsAsked(_round, [.. some.Select(p => p.Place)])));
+            }
+        }
+
+        foreach ((NodeId leader, PartitionEndsAsked message) in requests)
+        {
+            peers.Send(leader, message);
+        }
+    }
+
+    /// <summary>Handles a response. Unsolicited responses and those of earlier rounds are ignored.</summary>
+    public void OnResponse(NodeId from, PartitionEndsTold report)
+    {
+        lock (_lock)
+        {
+            if (!_rounds.TryGetValue(from, out Round? round) || round.Number != report.Round || round.Places.Length != report.Ends.Count)
+            {
+                return;
+            }
+
+            _rounds.Remove(from);
+            for (int i = 0; i < round.Places.Length; i++)
+            {
+                if (report.Ends[i].LogStart != Offset.None)
+                {
+                    RemotePosition place = round.Places[i];
+                    _reports[(place.Group, place.Place.Partition)] = new Report(place.Place.Next, report.Ends[i], self.RunningMs);
+                }
+            }
+        }
+    }
+
+    /// <summary>Returns the last report on a partition and the group position it was for; null if there is no recent one.</summary>
+    public (Offset Next, PartitionEnd End)? Find(string group, PartitionId partition)
+    {
+        lock (_lock)
+        {
+            return _reports.TryGetValue((group, partition), out Report report) && self.RunningMs - report.AtMs <= KnownMsMax
+                ? (report.Next, report.End)
+                : null;
+        }
+    }
+
+    private long ReportedAtMs(RemotePosition place) =>
+        _reports.TryGetValue((place.Group, place.Place.Partition), out Report report) ? report.AtMs : long.MinValue;
+
+    private readonly record struct Report(Offset Next, PartitionEnd End, long AtMs);
+
+    private sealed record Round(long Number, RemotePosition[] Places);
+}

@@ -1,0 +1,41 @@
+using LogBroker.Protocol;
+
+namespace LogBroker.Coordinators;
+
+/// <summary>One thing that a coordinator manages, such as a group, with its uncommitted changes. Owned by the partition's poll.</summary>
+internal class CoordinatedEntity(string id)
+{
+    public string Id => id;
+
+    /// <summary>Uncommitted changes, in flight or queued, in order.</summary>
+    public Queue<CoordinatorWrite> Pending { get; } = new();
+
+    /// <summary>The newest pending change.</summary>
+    public CoordinatorWrite? Newest { get; set; }
+
+    /// <summary>Runs an action once all changes so far are committed; immediately if none is pending.</summary>
+    public void AfterCommit(Action action)
+    {
+        if (Pending.Count > 0)
+        {
+            Newest!.Notifications.Add(action);
+        }
+        else
+        {
+            action();
+        }
+    }
+
+    /// <summary>Calls back with null once all changes so far are committed, or with an error if that cannot be confirmed.</summary>
+    public void Await(Action<BrokerError?> response)
+    {
+        if (Pending.Count > 0)
+        {
+            Newest!.Callback += response;
+        }
+        else
+        {
+            response(null);
+        }
+    }
+}

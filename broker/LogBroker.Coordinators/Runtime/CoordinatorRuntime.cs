@@ -1,0 +1,197 @@
+using LogBroker.Protocol;
+
+namespace LogBroker.Coordinators;
+
+/// <summary>A coordinator's lifecycle state.</summary>
+internal enum CoordinatorStage
+{
+    /// <summary>This node does not lead the partition.</summary>
+    Unloaded,
+
+    /// <summary>It leads the partition and is loading its records.</summary>
+    Loading,
+
+    /// <summary>It leads the partition and has loaded all records.</summary>
+    Serving,
+}
+
+/// <summary>
+/// Runs a coordinator for one partition while this node leads it, as Kafka's runtime of the same name does. On takeover it advances
+/// <see cref="Store"/> to the high watermark and loads the coordinator from it. After that, every change is a record, and no response is
+/// sent before the record is committed on a majority (<see cref="Writer"/>).
+/// Ownership: only the partition's poll touches the state, so commits take no lock; other threads post commands.
+/// Failure policy: a rejected batch (busy, disk full) is retried. On losing leadership the coordinator is unloaded; the next leader loads
+/// the same records.
+/// </summary>
+internal sealed class CoordinatorRuntime : IReplicaHook
+{
+    // Interval at which an idle partition's store is checked, to record that it is still current.
+    private const long MaintenanceMsMax = 10 * 60_000;
+
+    private readonly PartitionReplica _replica;
+    private BrokerError? _damage; // why the records cannot be read in this leadership
+    private long _loadNotBeforeMs;
+    private long _seenUpTo = -1;
+    private long _maintainedMs;
+
+    public CoordinatorRuntime(
+        PartitionReplica replica, CoordinatorKind kind, long waitingBytesMax, Func<CoordinatorRuntime, ICoordinator> create)
+    {
+        (_replica, Kind) = (replica, kind);
+        Store = new CoordinatorStore(replica);
+        Writer = new CoordinatorWriter(this, replica, waitingBytesMax);
+        Coordinator = create(this);
+    }
+
+    public CoordinatorKind Kind { get; }
+
+    public CoordinatorStore Store { get; }
+
+    public CoordinatorWriter Writer { get; }
+
+    public ICoordinator Coordinator { get; }
+
+    public PartitionReplica Replica => _replica;
+
+    public CoordinatorStage Stage { get; private set; }
+
+    public bool IsServing => Stage == CoordinatorStage.Serving;
+
+    /// <summary>The epoch since which this node has been loading or serving; its leader may have renewed it (R33).</summary>
+    public Epoch Epoch { get; private set; }
+
+    /// <summary>The next timer deadline, in milliseconds of monotonic time. Any thread.</summary>
+    public long WakeAtMs { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = long.MaxValue;
+
+    /// <summary>True when something was changed that the store and the metrics do not show yet. Any thread.</summary>
+    public bool IsChanged { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
+    /// <summary>True when <see cref="Refresh"/> has something to do. Any thread.</summary>
+    public bool NeedsRefresh => IsChanged
+        || _replica.Log.Bounds.HighWatermark.Value != Volatile.Read(ref _seenUpTo)
+        || NowMs - Volatile.Read(ref _maintainedMs) > MaintenanceMsMax;
+
+    private long NowMs => _replica.Self.RunningMs;
+
+    /// <summary>Runs a command in the next poll. Any thread.</summary>
+    public void Post(Action command) => _replica.Post(command);
+
+    /// <summary>Schedules a timer check no later than this time.</summary>
+    public void WakeAt(long atMs) => WakeAtMs = Math.Min(atMs, WakeAtMs);
+
+    /// <summary>Returns null if this node is serving the entity, else the error for its requests.</summary>
+    public BrokerError? Refusal(string id) =>
+        IsServing && _replica.View is { Serves: true } view && view.ServesSince == Epoch ? null : WhyNotServed(id);
+
+    /// <summary>Returns the error for pending requests of an entity that is no longer served.</summary>
+    public BrokerError WhyNotServed(string id) => _damage ?? Redirect(id);
+
+    /// <summary>Returns the error that redirects the client or makes it wait. Any thread.</summary>
+    public BrokerError Redirect(string id) => _replica.View is var view && view.Leader == _replica.Self.Id
+        ? Kind.Loading(id, _replica.Name)
+        : Kind.NotCoordinator(id, _replica.Name, view, _replica.Context.Env.ClientAddressOf(view.Leader));
+
+    /// <inheritdoc/>
+    public void OnLeaderChanged() => _replica.Schedule();
+
+    /// <inheritdoc/>
+    public void OnPoll()
+    {
+        ReplicaView view = _replica.View;
+        if (Stage != CoordinatorStage.Unloaded && (!view.Serves || view.ServesSince != Epoch))
+        {
+            Unload();
+        }
+
+        _damage = view.Serves ? _damage : null; // retry loading in the next leadership
+        // Wait for the in-flight batch first: until it completes, it is unknown what there is to load.
+        if (Stage == CoordinatorStage.Unloaded && view.Serves && _damage is null && !Writer.IsWriting && NowMs >= _loadNotBeforeMs)
+        {
+            (Stage, Epoch) = (CoordinatorStage.Loading, view.ServesSince);
+        }
+
+        if (Stage == CoordinatorStage.Loading)
+        {
+            Load();
+        }
+
+        if (IsServing)
+        {
+            long nowMs = NowMs;
+            if (nowMs >= WakeAtMs)
+            {
+                Writer.CheckTimers(nowMs);
+                Coordinator.CheckTimers(nowMs);
+            }
+
+            Writer.Append();
+        }
+    }
+
+    /// <summary>
+    /// Advances the store one step, on leaders and followers, and publishes metrics. Posted about once a second if needed.
+    /// </summary>
+    public void Refresh()
+    {
+        if (Stage != CoordinatorStage.Loading && _replica.Log.Damage is null && !_replica.IsStopped)
+        {
+            AdvanceStore();
+        }
+
+        Volatile.Write(ref _seenUpTo, Store.UpTo?.Value ?? -1);
+        Volatile.Write(ref _maintainedMs, NowMs);
+        IsChanged = false;
+        Coordinator.Maintain();
+    }
+
+    /// <summary>Unloads the coordinator, because another node leads the partition or this one will reload it.</summary>
+    public void Unload()
+    {
+        (Stage, WakeAtMs) = (CoordinatorStage.Unloaded, long.MaxValue);
+        Writer.FailQueued();
+        Coordinator.Unload();
+    }
+
+    /// <summary>Unloads the coordinator, and loads it again after a delay.</summary>
+    public void Reload(int afterMs)
+    {
+        Unload();
+        _loadNotBeforeMs = NowMs + afterMs;
+        WakeAt(_loadNotBeforeMs);
+    }
+
+    private void AdvanceStore()
+    {
+        if (Store.IsCaughtUp)
+        {
+            Store.Refresh();
+        }
+        else if (Store.Step(isLeading: false) is null && Store.StepBytes > LogReplayer.StepBytesMax / 2) // a takeover reports errors
+        {
+            Post(Refresh); // continue in another poll
+        }
+    }
+
+    private void Load()
+    {
+        BrokerError? error = Store.Step(isLeading: true);
+        if (error is null && !Store.IsCaughtUp)
+        {
+            _replica.Schedule();
+        }
+        else if (error is null && !Coordinator.CanLoad)
+        {
+            WakeAtMs = 0; // check again at the next tick
+        }
+        else if ((_damage = error ?? Coordinator.Load(Store.All())) is not null)
+        {
+            Coordinator.OnLoadFailed(_damage);
+            Unload();
+        }
+        else
+        {
+            (Stage, WakeAtMs, IsChanged) = (CoordinatorStage.Serving, long.MaxValue, true);
+            Coordinator.OnServing();
+        }
+    }
+}

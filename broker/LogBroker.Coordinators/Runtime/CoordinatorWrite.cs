@@ -1,0 +1,41 @@
+using LogBroker.Protocol;
+
+namespace LogBroker.Coordinators;
+
+/// <summary>A record to write. A null value is a tombstone.</summary>
+internal readonly record struct RecordToWrite(byte[] Key, byte[]? Value)
+{
+    /// <summary>Upper bound on a record's overhead in a batch: its lengths, deltas and count are varints.</summary>
+    private const int OverheadBytes = 32;
+
+    public long Bytes => OverheadBytes + Key.Length + (Value?.Length ?? 0);
+}
+
+/// <summary>Records of one entity that commit atomically: they are never split across batches. Owned by the coordinator.</summary>
+internal sealed class CoordinatorWrite(CoordinatedEntity entity, IReadOnlyList<RecordToWrite> records)
+{
+    public CoordinatedEntity Entity => entity;
+
+    public IReadOnlyList<RecordToWrite> Records => records;
+
+    public long Bytes { get; } = records.Sum(r => r.Bytes);
+
+    /// <summary>Updates the in-memory state once the records are committed.</summary>
+    public Action? Apply { get; init; }
+
+    /// <summary>Completion callback: receives null, or why the commit is not confirmed. Called at most once.</summary>
+    public Action<BrokerError?>? Callback { get; set; }
+
+    /// <summary>Sends messages to clients once the records are committed.</summary>
+    public List<Action> Notifications { get; } = [];
+
+    /// <summary>When the request fails with OutcomeUnknown, in milliseconds of monotonic time.</summary>
+    public long DeadlineMs { get; init; } = long.MaxValue;
+
+    public void Complete(BrokerError? error)
+    {
+        Action<BrokerError?>? response = Callback;
+        Callback = null;
+        response?.Invoke(error);
+    }
+}

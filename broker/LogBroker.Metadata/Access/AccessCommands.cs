@@ -1,0 +1,94 @@
+using System.Security.Cryptography;
+using LogBroker.Protocol;
+
+namespace LogBroker.Metadata;
+
+/// <summary>Changes users, ACLs and quotas through the controller. Thread-safe.</summary>
+internal sealed class AccessCommands(ClusterView cluster, Controller controller, ClusterFeatures features) : IAccess
+{
+    private const int DecoyKeyBytes = 32;
+
+    private volatile bool _isKnown;
+
+    /// <inheritdoc/>
+    public AccessState State => cluster.MetadataIfFormed?.State.Access ?? AccessState.Empty;
+
+    /// <inheritdoc/>
+    public bool PeersProveSecretOverTls => features.Supports(ClusterFeature.PeerSecretOverTls);
+
+    /// <inheritdoc/>
+    public bool IsKnown
+    {
+        get
+        {
+            if (_isKnown || cluster.MetadataIfFormed is not { Replica: var replica } metadata)
+            {
+                return _isKnown;
+            }
+
+            if (!replica.View.Serves && !replica.Lag.HasReachedEnd)
+            {
+                // A leader with no new records sends nothing unless requested.
+                replica.Consistency.RequestWatermark();
+            }
+            else if (metadata.Applied >= replica.Log.Bounds.End)
+            {
+                _isKnown = true;
+            }
+
+            return _isKnown;
+        }
+    }
+
+    /// <inheritdoc/>
+    public async Task<Result<AccessChange[]>> Change(Func<AccessState, IEnumerable<AccessChange>> plan, CancellationToken cancellation)
+    {
+        if (!features.InUse.Contains(ClusterFeature.Access))
+        {
+            // The first change rules out a downgrade; a rejected or no-op change must not.
+            Result<AccessChange[]> tried = await controller.Run(cancellation, () => Task.FromResult(Check(plan)));
+            if (!tried.IsOk || tried.Value.Length == 0)
+            {
+                return tried;
+            }
+
+            BrokerError? tooLarge = cluster.Metadata.CheckSize(RecordOf(tried.Value));
+            if ((tooLarge ?? await features.Use(ClusterFeature.Access, cancellation)) is { } refusal)
+            {
+                return refusal;
+            }
+        }
+
+        return await controller.Run(cancellation, () => Commit(Check(plan)));
+    }
+
+    private Result<AccessChange[]> Check(Func<AccessState, IEnumerable<AccessChange>> plan)
+    {
+        AccessChange[] changes = [.. plan(State)];
+        if (changes.Select(AccessChecks.Check).FirstOrDefault(error => error is not null) is { } invalid)
+        {
+            return invalid;
+        }
+
+        AccessState after = State.With(changes);
+        (int Count, string What)[] sizes =
+            [(after.Rules.Count, "access rules"), (after.Credentials.Count, "credentials"), (after.Quotas.Count, "quotas")];
+        return sizes.Max() is { Count: > AccessChecks.EntriesMax } most
+            ? new BrokerError(
+                ErrorCode.LimitExceeded, $"there would be {most.Count} {most.What}, at most {AccessChecks.EntriesMax} are allowed")
+            : changes;
+    }
+
+    private async Task<Result<AccessChange[]>> Commit(Result<AccessChange[]> changes)
+    {
+        if (!changes.IsOk || changes.Value.Length == 0)
+        {
+            return changes;
+        }
+
+        return await controller.Commit(RecordOf(changes.Value)) is { } error ? error : changes;
+    }
+
+    private MetadataRecord.AccessChanged RecordOf(AccessChange[] changes) => new(
+        State.DecoyKey.Length > 0 ? changes : [new AccessChange.OfDecoyKey(RandomNumberGenerator.GetBytes(DecoyKeyBytes)), .. changes]);
+}

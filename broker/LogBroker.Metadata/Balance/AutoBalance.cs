@@ -1,0 +1,60 @@
+using LogBroker.Protocol;
+
+namespace LogBroker.Metadata;
+
+/// <summary>
+/// Rebalances automatically on the controller if <see cref="ClusterSettings.AutoBalance"/> is set: one move at a time, each planned from
+/// fresh sizes, and only after the cluster has been stable for a minute. Driven by the tick thread; one check runs at a time.
+/// </summary>
+internal sealed class AutoBalance(LocalNode self, IBrokerThreads threads, ClusterView cluster, ClusterSurvey survey, IMoves moves)
+{
+    private const int CheckMs = 5_000;
+    private const int CalmMs = 60_000;
+
+    private volatile bool _isChecking;
+    private long _checkedMs;
+    private long? _calmSinceMs;
+    private TopicPartition? _moved;
+
+    /// <summary>True while the last move started here is running. That move does not count as instability.</summary>
+    private bool IsMoving => _moved is { } name && cluster.Hosted.Catalog.Find(name.Topic)?.TargetOf(name.Partition) is not null;
+
+    public void Tick()
+    {
+        if (self.Settings.Cluster is not { AutoBalance: true } || _isChecking || self.RunningMs - _checkedMs < CheckMs)
+        {
+            return;
+        }
+
+        _checkedMs = self.RunningMs;
+        if (!cluster.IsController)
+        {
+            _calmSinceMs = null;
+        }
+        else if (!IsMoving)
+        {
+            _isChecking = true;
+            threads.Start(Check);
+        }
+    }
+
+    private async Task Check()
+    {
+        try
+        {
+            ClusterCondition condition = await survey.Take(CancellationToken.None);
+            _calmSinceMs = condition.Trouble is null ? _calmSinceMs ?? self.RunningMs : null;
+            if (self.RunningMs - _calmSinceMs >= CalmMs
+                && MovePlanner.NextStep(condition.Layout, p => p.Topic != MetadataPartition.TopicName) is { } step)
+            {
+                // A rejection (for example because of an older node) changes nothing; retry after the next stable minute.
+                _moved = step.Partition;
+                _calmSinceMs = (await moves.Reassign([step], validateOnly: false, CancellationToken.None)).IsOk ? _calmSinceMs : null;
+            }
+        }
+        finally
+        {
+            _isChecking = false;
+        }
+    }
+}

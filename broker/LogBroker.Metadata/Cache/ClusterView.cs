@@ -1,0 +1,171 @@
+using System.Collections.Frozen;
+using LogBroker.Protocol;
+
+namespace LogBroker.Metadata;
+
+/// <summary>
+/// This node's metadata cache: the topics with their hosted partitions, the nodes, and the metadata log they come from.
+/// Reads need no lock, because each value is replaced as a whole; writes happen only under <see cref="ChangeLock"/>.
+/// Topics must not be reported as missing before the node has read the metadata: check <see cref="NotReady"/>.
+/// </summary>
+internal sealed class ClusterView
+{
+    private volatile MetadataLog? _metadata;
+    private HostedTopics _hosted = HostedTopics.None;
+    private TopicCatalog? _toHost;
+    private volatile bool _wasCaughtUp;
+    private NodeRecord[] _nodes = [];
+    private volatile MemberList _members = MemberList.Of([]);
+    private volatile string? _obstacle;
+    private long _moveBytesPerSecond;
+    private long _hostedUpTo;
+    private FrozenSet<NodeId> _draining = FrozenSet<NodeId>.Empty;
+    private FrozenSet<ClusterFeature> _featuresInUse = FrozenSet<ClusterFeature>.Empty;
+    private FrozenDictionary<NodeId, string> _clientAddresses = FrozenDictionary<NodeId, string>.Empty;
+    private FrozenSet<TopicId> _deletedTopics = FrozenSet<TopicId>.Empty;
+
+    /// <summary>The metadata log; null until the node belongs to a cluster.</summary>
+    public MetadataLog? MetadataIfFormed => _metadata;
+
+    /// <summary>The metadata log of a node that belongs to a cluster.</summary>
+    public MetadataLog Metadata
+    {
+        get => _metadata ?? throw new InvalidOperationException("the node has no metadata yet");
+        set => _metadata = value;
+    }
+
+    /// <summary>True while this node leads the metadata log and serves it.</summary>
+    public bool IsController => _metadata?.Replica.View.Serves == true;
+
+    /// <summary>The topics, each with this node's state of its partitions.</summary>
+    public HostedTopics Hosted
+    {
+        get => Volatile.Read(ref _hosted);
+        set => Volatile.Write(ref _hosted, value);
+    }
+
+    /// <summary>The registered nodes. The array is replaced whenever one may have changed.</summary>
+    public NodeRecord[] Nodes => Volatile.Read(ref _nodes);
+
+    /// <summary>The current and departing members; empty until the node has its metadata log.</summary>
+    public MemberList MemberList => _members;
+
+    /// <summary>The bootstrap and admitted nodes that have not been removed. The list is replaced on each change.</summary>
+    public IReadOnlyList<ClusterNode> Members => _members.Members;
+
+    /// <summary>The removed nodes, each with the data directory it had at removal.</summary>
+    public IReadOnlyList<RemovedDisk> Removed => _members.Removed;
+
+    /// <summary>The nodes that new topics can count on; at least 1.</summary>
+    public int NodeCount => Math.Max(1, _members.CountStaying(Nodes));
+
+    /// <summary>The reassignment throttle; 0 for none.</summary>
+    public long MoveBytesPerSecond => Volatile.Read(ref _moveBytesPerSecond);
+
+    /// <summary>The cache reflects all metadata records before this offset.</summary>
+    public Offset HostedUpTo
+    {
+        get => new(Volatile.Read(ref _hostedUpTo));
+        set => Volatile.Write(ref _hostedUpTo, value.Value);
+    }
+
+    /// <summary>The reason the node cannot serve as a member (yet, or any more), or null. Set by the tick thread.</summary>
+    public string? Obstacle
+    {
+        get => _obstacle;
+        set => _obstacle = value;
+    }
+
+    /// <summary>This node's health. Set by the tick thread.</summary>
+    public BrokerHealth Health { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = BrokerHealth.Good;
+
+    /// <summary>Nodes that this one cannot reach, and that others still follow. Set by the tick thread.</summary>
+    public NodeId[] UnreachableLeaders { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = [];
+
+    /// <summary>The reason a topic that is unknown to this node may still exist, or null.</summary>
+    public BrokerError? MayMissTopics => NotReady ?? Health.Outdated;
+
+    /// <summary>The features whose data may have been written.</summary>
+    public FrozenSet<ClusterFeature> FeaturesInUse => Volatile.Read(ref _featuresInUse);
+
+    /// <summary>The error to return while this node cannot determine which topics exist; null once it has the metadata.</summary>
+    public BrokerError? NotReady
+    {
+        get
+        {
+            if (_obstacle is { } why)
+            {
+                return new BrokerError(ErrorCode.NotLeader, why);
+            }
+
+            if (_metadata is not { } metadata)
+            {
+                return new BrokerError(ErrorCode.NotLeader, "the cluster is not formed yet: all its nodes must be started once");
+            }
+
+            ReplicaView view = metadata.Replica.View;
+            if (!_wasCaughtUp && metadata.Replica.Lag.FirstCommittedEnd is { } end && HostedUpTo >= end)
+            {
+                _wasCaughtUp = true;
+            }
+
+            return _wasCaughtUp ? null : PartitionErrors.NotLeader(
+                new TopicPartition(MetadataPartition.TopicName, 0), view with { Detail = "the metadata of the cluster is not known yet" });
+        }
+    }
+
+    /// <summary>A node's advertised HOST:PORT, or null until it has registered.</summary>
+    public string? ClientAddressOf(NodeId node) => Volatile.Read(ref _clientAddresses).GetValueOrDefault(node);
+
+    /// <summary>True if a node is draining, and so should lead no partition.</summary>
+    public bool IsDraining(NodeId node) => Volatile.Read(ref _draining).Contains(node);
+
+    /// <summary>True if the topic's deletion is committed; false for an unknown topic.</summary>
+    public bool IsDeleted(TopicId topic) => Volatile.Read(ref _deletedTopics).Contains(topic);
+
+    /// <summary>Finds a partition with a local replica, or returns an error (<see cref="NotReady"/> without metadata).</summary>
+    public BrokerError? Find(TopicPartition name, out HostedPartition partition) => Find(Hosted, name, out partition);
+
+    /// <summary>Finds a partition in the given snapshot of the topics.</summary>
+    public BrokerError? Find(HostedTopics hosted, TopicPartition name, out HostedPartition partition)
+    {
+        BrokerError? error = hosted.Find(name, out partition);
+        if (error is null && partition.Replica!.CorrectedView is { } view)
+        {
+            return PartitionErrors.NotLeader(name, view, ClientAddressOf(view.Leader));
+        }
+
+        if (error is not { Code: ErrorCode.UnknownTopicOrPartition })
+        {
+            return error;
+        }
+
+        // Other nodes may already report this node as its leader.
+        bool isBeingOpened = Volatile.Read(ref _toHost)?.Find(name.Topic) is { } topic && (uint)name.Partition < (uint)topic.PartitionCount;
+        return MayMissTopics ?? (isBeingOpened ? PartitionErrors.BeingOpened(name) : error);
+    }
+
+    /// <summary>Marks these topics as about to be hosted, so that early requests get a retriable error.</summary>
+    public void Announce(TopicCatalog catalog) => Volatile.Write(ref _toHost, catalog);
+
+    /// <summary>Publishes the nodes from the current metadata state.</summary>
+    public void PublishNodes()
+    {
+        MetadataState state = Metadata.State;
+        _members = state.Members;
+        Volatile.Write(ref _moveBytesPerSecond, state.MoveBytesPerSecond);
+        Volatile.Write(ref _draining, state.Draining.ToFrozenSet());
+        if (state.FeaturesInUse.Count != _featuresInUse.Count)
+        {
+            Volatile.Write(ref _featuresInUse, state.FeaturesInUse.ToFrozenSet());
+        }
+
+        if (state.Deleted.Count != _deletedTopics.Count)
+        {
+            Volatile.Write(ref _deletedTopics, state.Deleted.Keys.ToFrozenSet());
+        }
+
+        Volatile.Write(ref _clientAddresses, state.Nodes.ToFrozenDictionary(n => n.Node, n => n.ClientAddress));
+        Volatile.Write(ref _nodes, [.. state.Nodes]); // last, so a cache keyed by this array sees all other updates
+    }
+}

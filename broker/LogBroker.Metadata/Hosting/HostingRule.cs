@@ -1,0 +1,33 @@
+using LogBroker.Protocol;
+
+namespace LogBroker.Metadata;
+
+/// <summary>Decides from target and current assignments whether a node keeps or deletes its replica (R37, R39). Pure.</summary>
+internal static class HostingRule
+{
+    /// <summary>
+    /// The reassignment id that the replica must be created or kept for: that of the newest target assignment that includes the node. Only
+    /// then does a leader add it to a voter set (R38). None for a node that is in the current assignment and in every later target, because
+    /// it never leaves the voter set; and none for the metadata log, which is never deleted.
+    /// </summary>
+    public static long WantedFor(PartitionInfo partition, NodeId node)
+    {
+        IReadOnlyList<ReplicaAssignment> open = partition.Assignments.Pending;
+        bool staysVoter = partition.Nodes.Contains(node) && open.All(w => w.Nodes.Contains(node));
+        ReplicaAssignment? newest = staysVoter || partition.IsMetadata ? null : open.LastOrDefault(w => w.Nodes.Contains(node));
+        return newest?.Change ?? VoterLists.NoChange;
+    }
+
+    /// <summary>True if the replica must be deleted. Stale metadata deletes nothing, and every node keeps the metadata log.</summary>
+    /// <param name="partition">The partition, as far as this node has read the metadata.</param>
+    /// <param name="node">This node.</param>
+    /// <param name="madeFor">The reassignment id in the replica's identity.</param>
+    /// <param name="lists">
+    /// The voter sets in the replica's last epoch marker, or null. After the loss of a disk or state store, only they show that a later
+    /// reassignment added it back.
+    /// </param>
+    public static bool Deletes(PartitionInfo partition, NodeId node, long madeFor, VoterLists? lists) => !partition.IsMetadata
+        && partition.Change > madeFor
+        && !partition.Names(node)
+        && !(lists is not null && lists.Change > partition.Change && lists.Contains(node));
+}

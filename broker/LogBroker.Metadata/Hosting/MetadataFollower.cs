@@ -1,0 +1,90 @@
+using LogBroker.Protocol;
+using LogBroker.Storage;
+
+namespace LogBroker.Metadata;
+
+/// <summary>
+/// Opens this node's replica of the metadata log and applies committed records, on voters and learners alike (R43). Runs under
+/// <see cref="ChangeLock"/> or during startup; only <see cref="OnCommitted"/> runs on the log's loop.
+/// </summary>
+internal sealed class MetadataFollower(
+    LocalNode self, LogEnvironment logs, IBrokerThreads threads, DataDirectory directory, ChangeLock changes,
+    ClusterView cluster, PartitionOpener opener, TopicHosting hosting) : IReplicaHook
+{
+    private int _applyDue;
+
+    /// <summary>Opens the metadata log and the partitions it lists. A single-node cluster waits until all are serving.</summary>
+    public async Task<BrokerError?> Begin(IProgress<RecoveryProgress>? progress, CancellationToken cancellation)
+    {
+        TopicInfo topic = MetadataPartition.TopicWith(
+            self.Settings.MetadataSegmentBytes, self.IsAlone ? [new FormedVoter(self.Id, self.Directory)] : directory.Meta.FormedWith);
+        HostedPartition partition = opener.Open(topic, 0, out _);
+        if (partition.Replica is not { } replica)
+        {
+            return partition.IsMissing
+                ? new BrokerError(ErrorCode.DiskFull, partition.Detail)
+                : partition.Refusal(new TopicPartition(MetadataPartition.TopicName, 0));
+        }
+
+        var metadata = new MetadataLog(replica, threads, self.Settings);
+        await opener.Lead([replica]);
+        if (self.IsAlone && !replica.View.Serves)
+        {
+            return new BrokerError(
+                logs.Space.IsFull ? ErrorCode.DiskFull : ErrorCode.Internal,
+                $"{MetadataPartition.TopicName} is not available: {replica.View.Detail}");
+        }
+
+        if (metadata.CatchUp() is { } error)
+        {
+            return error;
+        }
+
+        cluster.Metadata = metadata;
+        cluster.Hosted = new HostedTopics([new HostedTopic(topic, [partition])]);
+        hosting.RemoveLeftovers();
+        await hosting.Begin(progress, cancellation);
+        if (!self.IsAlone)
+        {
+            Follow(replica);
+        }
+
+        return null;
+    }
+
+    /// <summary>Resumes from a reopened replica. Applied records stay applied, because the refetched log is identical.</summary>
+    public void ResumeWith(PartitionReplica replica)
+    {
+        cluster.Metadata = cluster.Metadata.With(replica);
+        Follow(replica);
+    }
+
+    private void Follow(PartitionReplica replica)
+    {
+        replica.Consistency.RequestWatermark(); // the node is ready once a leader has confirmed its high watermark
+        replica.Hooks.Add(this);
+        OnCommitted();
+    }
+
+    /// <inheritdoc/>
+    public void OnCommitted()
+    {
+        if (Interlocked.Exchange(ref _applyDue, 1) == 0)
+        {
+            threads.Start(Apply);
+        }
+    }
+
+    private Task Apply() => changes.Run(async () =>
+    {
+        Volatile.Write(ref _applyDue, 0);
+        if (cluster.Metadata.CatchUp() is { } error)
+        {
+            ControlLog.MetadataUnreadable(self.Log, error.Message);
+            return;
+        }
+
+        await hosting.Reconcile();
+        cluster.Metadata.Replica.StoreHighWatermark();
+    });
+}

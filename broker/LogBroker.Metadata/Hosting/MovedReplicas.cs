@@ -1,0 +1,113 @@
+using LogBroker.Protocol;
+using LogBroker.Storage;
+
+namespace LogBroker.Metadata;
+
+/// <summary>
+/// Applies <see cref="HostingRule"/> to this node's replicas: keeps them for a later reassignment, or deletes them (R39). Runs under
+/// <see cref="ChangeLock"/>. Invariant: a replica is closed, then durably gives up its vote, and only then are its files deleted.
+/// After a crash, what remains is opened at startup like any replica and deleted again.
+/// </summary>
+internal sealed class MovedReplicas(
+    LocalNode self, LogEnvironment logs, PeerRouter peers, IBrokerThreads threads, DataDirectory directory, ClusterView cluster,
+    List<IReplicaPlugin> plugins)
+{
+    private readonly ReplicaIdentities _identities = new(self, logs, directory);
+    private HashSet<PartitionId> _left = [];
+    private volatile bool _hasWorkLeft;
+
+    /// <summary>True while work is postponed because the disk is full or busy. Thread-safe.</summary>
+    public bool HasWorkLeft => _hasWorkLeft;
+
+    /// <summary>Returns and clears the partitions with postponed work; the caller retries them.</summary>
+    public HashSet<PartitionId> TakeWorkLeft()
+    {
+        HashSet<PartitionId> left = _left;
+        (_left, _hasWorkLeft) = ([], false);
+        return left;
+    }
+
+    public void Postpone(IEnumerable<PartitionInfo> partitions) =>
+        _left.UnionWith(partitions.Where(p => p.Topic.Assignments.ContainsKey(p.Index)).Select(p => p.Id));
+
+    /// <summary>Applies the target and current assignments of these hosted partitions.</summary>
+    public async Task Follow(IEnumerable<PartitionInfo> partitions)
+    {
+        var kept = new List<Task>();
+        var gone = new List<PartitionInfo>();
+        foreach (PartitionInfo partition in partitions)
+        {
+            if (partition.Topic.Assignments.ContainsKey(partition.Index) && cluster.Hosted.Find(partition) is { Elsewhere: null } hosted)
+            {
+                long madeFor = _identities.Of(partition).MadeFor;
+                long wantedFor = HostingRule.WantedFor(partition, self.Id);
+                if (HostingRule.Deletes(partition, self.Id, madeFor, hosted.Replica?.Lists))
+                {
+                    gone.Add(partition);
+                }
+                else if (wantedFor > madeFor && hosted.Replica is { } replica && Try(partition, _identities.RaiseFormat))
+                {
+                    kept.Add(replica.KeepFor(wantedFor));
+                }
+            }
+        }
+
+        await threads.UntilAll(kept);
+        if (gone.Count > 0)
+        {
+            await Delete(gone);
+        }
+    }
+
+    private async Task Delete(List<PartitionInfo> gone)
+    {
+        HostedTopics hosted = cluster.Hosted;
+        PartitionReplica[] open = [.. gone.Select(p => hosted.Find(p)!.Replica).OfType<PartitionReplica>()];
+        cluster.Hosted = hosted.With(
+            [.. gone.GroupBy(p => p.Topic.Name, StringComparer.Ordinal).Select(t => Without(hosted.Find(t.Key)!, t))]);
+        Array.ForEach(open, peers.Remove);
+        await threads.UntilAll([.. open.Select(r => r.Retire("the partition has moved to other nodes"))]);
+        _identities.GiveUp(gone);
+        foreach (PartitionInfo partition in gone)
+        {
+            plugins.ForEach(plugin => plugin.OnDeleted(partition.Id));
+            if (Try(partition, () => directory.DeletePartition(partition.Topic.Name, partition.Topic.Id, partition.Index, logs.State)))
+            {
+                MoveLog.ReplicaDeleted(self.Log, partition.Name.ToString(), string.Join(", ", partition.Nodes));
+            }
+        }
+    }
+
+    private HostedTopic Without(HostedTopic topic, IEnumerable<PartitionInfo> gone)
+    {
+        HostedPartition[] partitions = [.. topic.Partitions];
+        foreach (PartitionInfo partition in gone)
+        {
+            partitions[partition.Index] = HostedPartition.Remote(partition.Id, peers, cluster.ClientAddressOf);
+        }
+
+        return topic with { Partitions = partitions };
+    }
+
+    /// <summary>Returns false and postpones the partition if the disk is full or busy.</summary>
+    private bool Try(PartitionInfo partition, Action write)
+    {
+        try
+        {
+            write();
+            return true;
+        }
+        catch (DiskException e) when (e is DiskFullException or DiskBusyException)
+        {
+            MoveLog.NotFollowed(self.Log, partition.Name.ToString(), e.Message);
+            _left.Add(partition.Id);
+            _hasWorkLeft = true;
+            return false;
+        }
+        catch (DiskException e) when (e is not DiskReadException)
+        {
+            logs.Fatal.Fail($"move of partition {partition.Name}", e);
+            throw;
+        }
+    }
+}

@@ -1,0 +1,264 @@
+using LogBroker.Protocol;
+using LogBroker.Storage;
+
+namespace LogBroker.Metadata;
+
+/// <summary>
+/// Opens this node's partitions: recovers the log, determines the replica's directory id and whether it may vote, and registers it with
+/// <see cref="PeerRouter"/>. Logs are opened in parallel; all shared state is synchronized here.
+/// Invariants: a replica that gives up its vote, or is created for a reassignment, stores that before it is opened; and its hooks
+/// are attached before its first poll.
+/// </summary>
+internal sealed class PartitionOpener(
+    ReplicaEnvironment env, IBrokerThreads threads, DataDirectory directory, List<IReplicaPlugin> plugins)
+{
+    private readonly ReplicaIdentities _identities = new(env.Self, env.Logs, directory);
+    private int _opened;
+
+    /// <summary>Recovers one partition. A full disk postpones it; damage quarantines it.</summary>
+    public HostedPartition Open(TopicInfo topic, int index, out long scannedBytes, LogDamage? damage = null)
+    {
+        scannedBytes = 0;
+        var name = new TopicPartition(topic.Name, index);
+        var id = new PartitionId(topic.Id, index);
+        var partition = new PartitionInfo(topic, index);
+        if (!IsHere(partition))
+        {
+            return HostedPartition.Remote(id, env.Peers, env.ClientAddressOf);
+        }
+
+        string path;
+        try
+        {
+            _identities.CreateForTargets([partition]);
+            path = CreateDirectory(topic, index);
+        }
+        catch (DiskException e) when (e is DiskFullException or DiskBusyException)
+        {
+            ControlLog.NotHosted(env.Self.Log, name.ToString(), e.Message);
+            return new HostedPartition(index, null, null, e.Message);
+        }
+
+        ReplicaIdentity identity = _identities.Of(partition);
+        LogOpening opening = OpenLog(topic.Config, id, path, name, damage, ref identity);
+        scannedBytes = opening.Report.ScannedBytes;
+        if (opening.Damage is { IsTransient: true } full)
+        {
+            ControlLog.NotHosted(env.Self.Log, name.ToString(), full.ToString());
+            return new HostedPartition(index, null, null, full.ToString()); // retried until there is free space
+        }
+
+        if (opening.Log is not { } log)
+        {
+            ControlLog.Quarantined(env.Self.Log, name.ToString(), opening.Damage!.ToString());
+            return new HostedPartition(index, null, opening.Damage, opening.Damage.ToString());
+        }
+
+        LowerHighWatermark(topic, id, log);
+        log.MayUseHeadroom = topic.IsInternal; // a topic can be deleted on a full disk
+        int number = Interlocked.Increment(ref _opened) - 1;
+        IReadOnlyList<NodeId> voters = topic.Placements[index].Nodes;
+        var replica = new PartitionReplica(env, threads.SchedulerOf(number), number, topic, index, log, identity, voters);
+        plugins.ForEach(plugin => plugin.Attach(replica));
+        env.Peers.Add(replica);
+        return new HostedPartition(index, replica, null, "");
+    }
+
+    /// <summary>Recovers partitions, in parallel if threads are available, and reports progress.</summary>
+    public async Task<Dictionary<PartitionId, HostedPartition>> OpenAll(
+        List<PartitionInfo> wanted, IProgress<RecoveryProgress>? progress, CancellationToken cancellation)
+    {
+        try
+        {
+            _identities.CreateForTargets(wanted); // one sync for all
+        }
+        catch (DiskException e) when (e is DiskFullException or DiskBusyException)
+        {
+            // Each partition retries below and reports why it cannot be opened.
+        }
+
+        var opened = new HostedPartition[wanted.Count];
+        long bytes = 0;
+        int count = 0;
+        ScanProgress scans = env.Logs.Scans;
+        void Tell() => progress?.Report(
+            new RecoveryProgress(Volatile.Read(ref count), wanted.Count, Interlocked.Read(ref bytes)) { PartsRead = scans.Parts });
+        void OpenOne(int i)
+        {
+            opened[i] = Open(wanted[i].Topic, wanted[i].Index, out long scanned);
+            Interlocked.Add(ref bytes, scanned);
+            scans.End(wanted[i].Id);
+            Interlocked.Increment(ref count);
+            Tell();
+        }
+
+        scans.Moved = progress is null ? null : Tell;
+        if (threads.ParallelOpens == 1 || wanted.Count <= 1)
+        {
+            for (int i = 0; i < wanted.Count; i++)
+            {
+                cancellation.ThrowIfCancellationRequested();
+                OpenOne(i);
+            }
+        }
+        else
+        {
+            var options = new ParallelOptions { MaxDegreeOfParallelism = threads.ParallelOpens, CancellationToken = cancellation };
+            await Task.Run(() => Parallel.For(0, wanted.Count, options, OpenOne), cancellation);
+        }
+
+        scans.Moved = null;
+        if (progress is not null)
+        {
+            ControlLog.Recovered(env.Self.Log, wanted.Count, bytes, opened.Count(p => p.Damage is not null));
+        }
+
+        return wanted.Zip(opened).ToDictionary(p => p.First.Id, p => p.Second);
+    }
+
+    /// <summary>
+    /// Starts elections for new replicas. A single-node cluster elects itself and waits until each replica serves or reports why it cannot.
+    /// Otherwise the preferred leader campaigns immediately if the partition has never had a leader.
+    /// </summary>
+    public async Task Lead(PartitionReplica[] replicas)
+    {
+        foreach (PartitionReplica replica in replicas)
+        {
+            if (env.Self.IsAlone)
+            {
+                replica.Tick(isLeaderHeard: false);
+            }
+            else
+            {
+                replica.BeginWithoutLeader();
+            }
+        }
+
+        if (env.Self.IsAlone)
+        {
+            await threads.UntilAll([.. replicas.Select(r => r.Served)]);
+        }
+    }
+
+    /// <summary>
+    /// True if the metadata assigns this node a replica, or a move has left files here: the metadata may be older than the files, and only
+    /// <see cref="HostingRule.Deletes"/> removes a replica. Every node hosts the metadata log (R43).
+    /// </summary>
+    private bool IsHere(PartitionInfo partition) => partition.IsMetadata
+        || partition.Names(env.Self.Id)
+        || ((partition.Change != VoterLists.NoChange || _identities.Of(partition).MadeFor != VoterLists.NoChange)
+            && _identities.HasFiles(partition));
+
+    /// <summary>
+    /// Lowers the stored high watermark to the log end. A power loss can drop records that were committed only in memory, and new records
+    /// at those offsets must not count as committed.
+    /// </summary>
+    private void LowerHighWatermark(TopicInfo topic, PartitionId id, PartitionLog log)
+    {
+        Offset end = log.Bounds.End;
+        if (topic.Config.Durability == TopicDurability.Memory && HardStateStore.LoadHighWatermark(env.Logs.State, id) > end)
+        {
+            var batch = new StateBatch();
+            HardStateStore.PutHighWatermark(batch, id, end);
+            env.Logs.StoreState(batch, "high watermark of a log that lost its end");
+        }
+    }
+
+    /// <summary>
+    /// Opens a log. If it is damaged and other voters exist, the replica first durably gives up its vote under a new directory id, keeps
+    /// the intact prefix and fetches the rest (R21). A single-node cluster leaves the damage to the operator.
+    /// </summary>
+    public LogOpening OpenLog(
+        TopicConfig config, PartitionId id, string path, TopicPartition name, LogDamage? known, ref ReplicaIdentity identity)
+    {
+        if (known is { IsGivenUpInPart: true })
+        {
+            known = null;
+            env.Logs.StoreState(new StateBatch().Delete(StateKey.Of(id, StateKind.HighWatermark)), "high watermark of lost records");
+        }
+
+        LogOpenOptions options = OptionsOf(id);
+        LogOpening? tried = known is null ? PartitionLog.Open(env.Logs, id, path, config, options) : null;
+        if (tried is { Damage: null } opening)
+        {
+            LogTruncation(name, opening);
+            return opening;
+        }
+
+        LogDamage damage = known ?? tried!.Damage!;
+        if (env.Self.IsAlone || damage.IsTransient)
+        {
+            return tried!;
+        }
+
+        if (!damage.IsGivenUp)
+        {
+            ControlLog.Healing(env.Self.Log, name.ToString(), damage.ToString());
+        }
+
+        GiveUpVote(id, ref identity);
+        opening = PartitionLog.OpenDamaged(env.Logs, id, path, config, options, damage.IsGivenUp);
+        LogTruncation(name, opening);
+        return opening;
+    }
+
+    /// <summary>
+    /// Opens a log that may be the last copy. Healing (R21) deletes data that other replicas are assumed to have, so a damaged log is left
+    /// untouched, unless it only lacks its last segments or has none. That is how an operator repairs it.
+    /// </summary>
+    public LogOpening OpenLastCopy(TopicConfig config, PartitionId id, string path, TopicPartition name, ref ReplicaIdentity identity)
+    {
+        if (LogTail.SegmentsOf(env.Logs.Disk, path).LastOrDefault() is not { } last)
+        {
+            return OpenLog(config, id, path, name, known: null, ref identity);
+        }
+
+        LogOpening opening = PartitionLog.Open(env.Logs, id, path, config, OptionsOf(id));
+        if (opening.Damage is { IsTransient: false } damage && string.CompareOrdinal(damage.File, last) > 0
+            && Path.GetExtension(damage.File) == Path.GetExtension(last))
+        {
+            GiveUpVote(id, ref identity);
+            PartitionLog.ForgetCheckpoint(env.Logs, id);
+            opening = PartitionLog.Open(env.Logs, id, path, config, OptionsOf(id));
+        }
+
+        LogTruncation(name, opening);
+        return opening;
+    }
+
+    private void GiveUpVote(PartitionId id, ref ReplicaIdentity identity)
+    {
+        identity = _identities.NewIdentity(identity.MadeFor);
+        var batch = new StateBatch();
+        ReplicaIdentityStore.Put(batch, id, identity);
+        env.Logs.StoreState(batch, "new identity of a damaged partition");
+    }
+
+    // A single node wrote every epoch marker itself: a marker above the stored epoch means that the state store is older than the log.
+    private LogOpenOptions OptionsOf(PartitionId id) =>
+        new(env.Self.WallClockMs, env.Self.IsAlone ? null : HardStateStore.Load(env.Logs.State, id)?.Epoch);
+
+    private void LogTruncation(TopicPartition name, LogOpening opening)
+    {
+        if (opening.Report.Cut is { } cut)
+        {
+            ControlLog.TailTruncated(env.Self.Log, name.ToString(), cut.File, cut.Position, cut.Reason, opening.Report.CutFiles.Count);
+        }
+    }
+
+    private string CreateDirectory(TopicInfo topic, int index)
+    {
+        lock (directory)
+        {
+            try
+            {
+                return directory.CreatePartition(topic.Name, topic.Id, index);
+            }
+            catch (DiskFailedException e)
+            {
+                env.Logs.Fatal.Fail($"creation of the directory of partition {topic.Name}/{index}", e);
+                throw;
+            }
+        }
+    }
+}

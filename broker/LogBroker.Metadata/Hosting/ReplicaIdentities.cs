@@ -1,0 +1,81 @@
+using LogBroker.Protocol;
+using LogBroker.Storage;
+
+namespace LogBroker.Metadata;
+
+/// <summary>
+/// Writes the identities of replicas that are not open: before one is created for a reassignment (R37) or deleted (R39). Stateless; never
+/// called concurrently for the same partition. Failure policy: a failed write terminates the process.
+/// </summary>
+internal sealed class ReplicaIdentities(LocalNode self, LogEnvironment logs, DataDirectory directory)
+{
+    /// <summary>The identity of this node's replica: the stored one, or else the one from the partition's initial voters.</summary>
+    public ReplicaIdentity Of(PartitionInfo partition) =>
+        ReplicaIdentityStore.Load(logs.State, partition.Id, self.Id, self.Disk, partition.Topic.VotersOf(partition.Index));
+
+    public bool HasFiles(PartitionInfo partition) =>
+        logs.Disk.DirectoryExists(directory.PathOf(partition.Topic.Name, partition.Topic.Id, partition.Index));
+
+    /// <summary>A new identity, for a replica that has promised nothing and has no vote.</summary>
+    public ReplicaIdentity NewIdentity(long madeFor) => new(new DirectoryId(self.Settings.NewId()), IsReadmitted: false, madeFor);
+
+    /// <summary>Durably stores these replicas' reassignment ids. A new replica has no vote, even if it was an initial voter.</summary>
+    /// <exception cref="DiskException">The disk is full or busy; nothing was stored.</exception>
+    public void CreateForTargets(IEnumerable<PartitionInfo> partitions)
+    {
+        var batch = new StateBatch();
+        foreach (PartitionInfo partition in partitions)
+        {
+            long change = HostingRule.WantedFor(partition, self.Id);
+            if (change != VoterLists.NoChange && Of(partition) is var identity && identity.MadeFor < change && !HasOnlyFiles(partition))
+            {
+                bool isNew = !partition.Nodes.Contains(self.Id) && ReplicaIdentityStore.Find(logs.State, partition.Id) is null;
+                ReplicaIdentityStore.Put(batch, partition.Id, isNew ? NewIdentity(change) : identity with { MadeFor = change });
+            }
+        }
+
+        if (batch.Count > 0)
+        {
+            RaiseFormat();
+            logs.StoreState(batch, "identity of new replicas");
+        }
+    }
+
+    /// <summary>
+    /// Durably revokes the votes of replicas that are about to be deleted. Their reassignment ids stay, so that after a crash the same
+    /// assignment deletes the remains.
+    /// </summary>
+    public void GiveUp(IEnumerable<PartitionInfo> partitions)
+    {
+        var batch = new StateBatch();
+        foreach (PartitionInfo partition in partitions)
+        {
+            ReplicaIdentityStore.Put(batch, partition.Id, NewIdentity(Of(partition).MadeFor));
+        }
+
+        logs.StoreState(batch, "identity of replicas that have moved away");
+    }
+
+    /// <summary>Call before storing an identity with a reassignment id (R44).</summary>
+    /// <exception cref="DiskException">The disk is full or busy.</exception>
+    public void RaiseFormat()
+    {
+        try
+        {
+            directory.RaiseFormat();
+        }
+        catch (DiskFailedException e)
+        {
+            logs.Fatal.Fail("format version of the data directory", e);
+            throw;
+        }
+    }
+
+    /// <summary>
+    /// True if the state store was lost. A stored identity would hide that from a sole voter, which must restore its own vote (R40), so
+    /// such a replica gets its reassignment id after it is opened.
+    /// </summary>
+    private bool HasOnlyFiles(PartitionInfo partition) => ReplicaIdentityStore.Find(logs.State, partition.Id) is null
+        && HardStateStore.Load(logs.State, partition.Id) is null
+        && HasFiles(partition);
+}

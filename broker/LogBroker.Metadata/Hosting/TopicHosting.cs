@@ -1,0 +1,170 @@
+using LogBroker.Protocol;
+using LogBroker.Storage;
+
+namespace LogBroker.Metadata;
+
+/// <summary>
+/// Reconciles this node's replicas with the committed metadata: opens new partitions, reconfigures changed ones, closes deleted topics
+/// and removes their files. <see cref="MovedReplicas"/> handles reassignments. Runs under <see cref="ChangeLock"/> or during startup.
+/// Invariant: files are deleted only after a topic deletion or a completed reassignment is committed, never because metadata is missing.
+/// </summary>
+internal sealed class TopicHosting(
+    LocalNode self, LogEnvironment logs, PeerRouter peers, IBrokerThreads threads, DataDirectory directory, ClusterView cluster,
+    PartitionOpener opener, List<IReplicaPlugin> plugins)
+{
+    private readonly MovedReplicas _moved = new(self, logs, peers, threads, directory, cluster, plugins);
+
+    /// <summary>True while a full disk has postponed a replica's reassignment; the next <see cref="Reconcile"/> retries.</summary>
+    public bool HasWorkLeft => _moved.HasWorkLeft;
+
+    /// <summary>
+    /// Opens the partitions in the metadata at startup. Replicas that were reassigned away are left to the first <see cref="Reconcile"/>,
+    /// so that startup does not wait for their deletion.
+    /// </summary>
+    public async Task Begin(IProgress<RecoveryProgress>? progress, CancellationToken cancellation)
+    {
+        _moved.Postpone(await Host(progress, cancellation));
+        Publish();
+    }
+
+    /// <summary>Reconciles hosted replicas with the committed metadata and publishes them in <see cref="ClusterView"/>.</summary>
+    public async Task Reconcile()
+    {
+        await _moved.Follow(await Host(progress: null, CancellationToken.None));
+        Publish();
+    }
+
+    private void Publish()
+    {
+        cluster.HostedUpTo = cluster.Metadata.Applied;
+        plugins.ForEach(plugin => plugin.OnTopicsKnown());
+    }
+
+    /// <summary>Hosts the topics of the metadata and no others; returns the partitions for which something has changed.</summary>
+    private async Task<PartitionInfo[]> Host(IProgress<RecoveryProgress>? progress, CancellationToken cancellation)
+    {
+        MetadataState state = cluster.Metadata.State;
+        TopicCatalog catalog = state.Catalog;
+        cluster.Announce(catalog);
+        foreach (HostedTopic gone in cluster.Hosted.Topics.Where(t => !t.Info.IsInternal && catalog.Find(t.Info.Id) is null).ToArray())
+        {
+            await Unhost(gone);
+        }
+
+        cluster.PublishNodes();
+        HostedTopics hosted = cluster.Hosted;
+        HashSet<PartitionId> left = _moved.TakeWorkLeft();
+        TopicInfo[] changed = [.. catalog.Topics.Append(state.MetadataTopic).Where(t => left.Count > 0 || IsChanged(t, hosted))];
+        PartitionInfo[] touched = [.. changed.SelectMany(PartitionInfo.AllOf).Where(p => IsTouched(p, hosted) || left.Contains(p.Id))];
+        if (changed.Length > 0)
+        {
+            await Open(changed, touched, progress, cancellation);
+        }
+
+        return touched;
+    }
+
+    /// <summary>
+    /// Opens missing replicas and passes changes to open ones. A reassignment touches only its own partition, not the others of a
+    /// possibly large topic.
+    /// </summary>
+    private async Task Open(
+        TopicInfo[] changed, PartitionInfo[] touched, IProgress<RecoveryProgress>? progress, CancellationToken cancellation)
+    {
+        HostedTopics hosted = cluster.Hosted;
+        List<PartitionInfo> closed = [.. touched.Where(p => !p.IsMetadata && hosted.Find(p) is null or { Replica: null, Damage: null })];
+        Dictionary<PartitionId, HostedPartition> opened = await opener.OpenAll(closed, progress, cancellation);
+        await opener.Lead([.. closed.Select(p => opened[p.Id].Replica).OfType<PartitionReplica>()]);
+        var topics = new List<HostedTopic>(changed.Length);
+        foreach (TopicInfo topic in changed)
+        {
+            HostedTopic? now = hosted.Find(topic.Name);
+            bool isForAll = !ReferenceEquals(now?.Info.Overrides, topic.Overrides) || now?.Info.PartitionCount != topic.PartitionCount;
+            foreach (HostedPartition partition in now?.Partitions ?? [])
+            {
+                if (isForAll || WasReassigned(now!.Info, topic, partition.Index))
+                {
+                    partition.Replica?.Configure(topic);
+                }
+            }
+
+            topics.Add(new HostedTopic(
+                topic, [.. PartitionInfo.AllOf(topic).Select(p => opened.GetValueOrDefault(p.Id) ?? now!.Partitions[p.Index])]));
+        }
+
+        cluster.Hosted = cluster.Hosted.With(topics);
+    }
+
+    private static bool IsChanged(TopicInfo topic, HostedTopics hosted) => hosted.Find(topic.Name) is not { } now
+        || !ReferenceEquals(now.Info, topic)
+        || now.Partitions.Any(p => p.IsMissing);
+
+    /// <summary>True for a partition that is new here, could not be opened, or has a new target or current assignment.</summary>
+    private static bool IsTouched(PartitionInfo partition, HostedTopics hosted) => hosted.Find(partition.Topic.Name) is not { } now
+        || partition.Index >= now.Partitions.Length
+        || now.Partitions[partition.Index].IsMissing
+        || WasReassigned(now.Info, partition.Topic, partition.Index);
+
+    private static bool WasReassigned(TopicInfo before, TopicInfo after, int index) =>
+        !ReferenceEquals(before.Assignments, after.Assignments)
+        && !ReferenceEquals(before.Assignments.GetValueOrDefault(index), after.Assignments.GetValueOrDefault(index));
+
+    /// <summary>Removes files of deleted topics left by a crash. A directory unknown to the metadata is logged and kept.</summary>
+    public void RemoveLeftovers()
+    {
+        MetadataState state = cluster.Metadata.State;
+        var known = state.Catalog.Topics.Select(t => DataDirectory.NameOf(t.Name, t.Id)).ToHashSet(StringComparer.Ordinal);
+        known.Add(DataDirectory.NameOf(MetadataPartition.TopicName, MetadataPartition.TopicId));
+        var deleted = state.Deleted.ToDictionary(t => DataDirectory.NameOf(t.Value, t.Key), t => t.Key, StringComparer.Ordinal);
+        foreach (string name in directory.ListPartitions().Select(p => p.TopicDirectory).Distinct(StringComparer.Ordinal))
+        {
+            if (known.Contains(name))
+            {
+                continue;
+            }
+
+            if (deleted.TryGetValue(name, out TopicId id))
+            {
+                DeleteFiles(state.Deleted[id], id);
+                ControlLog.LeftoverRemoved(self.Log, state.Deleted[id], id.ToString());
+            }
+            else if (self.IsAlone)
+            {
+                // Only without peers: a cluster member may hold topics whose metadata it has not received yet.
+                ControlLog.UnknownDirectory(self.Log, directory.TopicsPath + "/" + name);
+            }
+        }
+    }
+
+    /// <summary>Closes a topic whose deletion is committed, and removes its files.</summary>
+    private async Task Unhost(HostedTopic topic)
+    {
+        cluster.Hosted = cluster.Hosted.Without(topic.Info.Id);
+        foreach (PartitionReplica replica in topic.Partitions.Select(p => p.Replica).OfType<PartitionReplica>())
+        {
+            peers.Remove(replica);
+            await threads.Until(replica.Retire());
+        }
+
+        DeleteFiles(topic.Info.Name, topic.Info.Id);
+        foreach (PartitionInfo partition in PartitionInfo.AllOf(topic.Info))
+        {
+            plugins.ForEach(plugin => plugin.OnDeleted(partition.Id));
+        }
+
+        ControlLog.TopicDeleted(self.Log, topic.Info.Name, topic.Info.Id.ToString());
+    }
+
+    private void DeleteFiles(string topic, TopicId id)
+    {
+        try
+        {
+            directory.DeleteTopic(topic, id, logs.State);
+        }
+        catch (DiskException e) when (e is not DiskReadException)
+        {
+            logs.Fatal.Fail($"deletion of topic {topic}", e);
+            throw;
+        }
+    }
+}

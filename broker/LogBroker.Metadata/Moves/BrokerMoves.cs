@@ -1,0 +1,112 @@
+using LogBroker.Protocol;
+
+namespace LogBroker.Metadata;
+
+/// <summary>
+/// Validates requests with <see cref="NodeChanges"/> and <see cref="PartitionChanges"/> and commits the resulting records, on the
+/// controller and under its lock. Owns nothing. Thread-safe.
+/// Invariant: the first record rules out a downgrade (R44), so a rejected or no-op request writes none.
+/// </summary>
+internal sealed class BrokerMoves(
+    LocalNode self, PeerRouter peers, ClusterView cluster, Controller controller, ClusterFeatures features, LeaderLoads loads,
+    MoveReports reports)
+    : IMoves
+{
+    /// <inheritdoc/>
+    public long BytesPerSecond => cluster.MoveBytesPerSecond;
+
+    /// <inheritdoc/>
+    public Task<BrokerError?> AddNode(NodeId node, string peerAddress, CancellationToken cancellation) =>
+        Change(map => self.IsAlone ? MoveErrors.Alone(self.Id) : NodeChanges.Add(map, node, peerAddress), cancellation);
+
+    /// <inheritdoc/>
+    public Task<Result<MovePlan>> RemoveNode(NodeId node, bool moveReplicas, bool validateOnly, CancellationToken cancellation) =>
+        Move((map, layout) => NodeChanges.Remove(map, layout, node, moveReplicas), validateOnly, cancellation);
+
+    /// <inheritdoc/>
+    public Task<Result<MovePlan>> ReplaceNode(NodeId node, NodeId by, bool validateOnly, CancellationToken cancellation) =>
+        Move((map, layout) => NodeChanges.Replace(map, layout, node, by), validateOnly, cancellation);
+
+    /// <inheritdoc/>
+    public Task<Result<MovePlan>> Reassign(IReadOnlyList<WantedNodes> wanted, bool validateOnly, CancellationToken cancellation) =>
+        Move((map, _) => PartitionChanges.Reassign(map, wanted), validateOnly, cancellation);
+
+    /// <inheritdoc/>
+    public Task<Result<MovePlan>> Cancel(IReadOnlyList<TopicPartition>? partitions, CancellationToken cancellation) =>
+        Move((map, _) => PartitionChanges.Cancel(map, partitions), validateOnly: false, cancellation);
+
+    /// <inheritdoc/>
+    public Task<BrokerError?> Throttle(long bytesPerSecond, CancellationToken cancellation) =>
+        Change(_ => Throttled(bytesPerSecond), cancellation);
+
+    /// <inheritdoc/>
+    public Task<Result<MovesReport>> List(CancellationToken cancellation) => reports.List(cancellation);
+
+    /// <inheritdoc/>
+    public async Task<Result<MovePlan>> Plan(PlanRequest request, CancellationToken cancellation)
+    {
+        if (cluster.NotReady is { } notReady)
+        {
+            return notReady;
+        }
+
+        LoadRound round = await loads.Query(onlyMoving: false, cancellation);
+        ClusterMap map = ClusterMap.Of(self, peers, cluster);
+        ClusterLayout layout = map.Layout(loads.SizesBy(round));
+        Result<MoveDecision> decided = PartitionChanges.Plan(map, layout, request);
+        return decided.IsOk ? MovePlanner.Describe(layout, decided.Value.Wanted) : decided.Error;
+    }
+
+    private Result<MoveDecision> Throttled(long bytesPerSecond) => bytesPerSecond < 0
+        ? MoveErrors.Invalid($"the throttle of {bytesPerSecond} bytes a second is below 0; use 0 for no limit")
+        : new MoveDecision(bytesPerSecond == cluster.MoveBytesPerSecond ? [] : [new MetadataRecord.MovesThrottled(bytesPerSecond)], []);
+
+    /// <summary>Runs a change that reassigns nothing.</summary>
+    private async Task<BrokerError?> Change(Func<ClusterMap, Result<MoveDecision>> decide, CancellationToken cancellation)
+    {
+        Result<bool> changed = await controller.RunOnView<bool>(cancellation, async () =>
+        {
+            ClusterMap map = ClusterMap.Of(self, peers, cluster);
+            return await Commit(map, decide(map), validateOnly: false) is { } error ? error : true;
+        });
+        return changed.Error;
+    }
+
+    /// <summary>Runs a change and returns its plan. Sizes are fetched first, to avoid waiting for peers under the lock.</summary>
+    private async Task<Result<MovePlan>> Move(
+        Func<ClusterMap, ClusterLayout, Result<MoveDecision>> decide, bool validateOnly, CancellationToken cancellation)
+    {
+        LoadRound round = cluster.IsController ? await loads.Query(onlyMoving: false, cancellation) : new LoadRound([], []);
+        return await controller.RunOnView<MovePlan>(cancellation, async () =>
+        {
+            ClusterMap map = ClusterMap.Of(self, peers, cluster);
+            ClusterLayout layout = map.Layout(loads.SizesBy(round));
+            Result<MoveDecision> decided = decide(map, layout);
+            return await Commit(map, decided, validateOnly) is { } error ? error : MovePlanner.Describe(layout, decided.Value.Wanted);
+        });
+    }
+
+    private async Task<BrokerError?> Commit(ClusterMap map, Result<MoveDecision> decided, bool validateOnly)
+    {
+        if (!decided.IsOk || decided.Value.Records(map) is not { Count: > 0 } records)
+        {
+            return decided.Error;
+        }
+
+        BrokerError? error = self.IsAlone
+            ? MoveErrors.Alone(self.Id)
+            : cluster.Metadata.CheckSize(records) ?? features.Refusal(ClusterFeature.Membership);
+        if (error is not null || validateOnly)
+        {
+            return error;
+        }
+
+        error = await features.CommitInTurn(ClusterFeature.Membership) ?? await controller.CommitAndHost(records);
+        if (error is null)
+        {
+            MoveLog.Committed(self.Log, cluster.Metadata.State, records);
+        }
+
+        return error;
+    }
+}

@@ -1,0 +1,37 @@
+namespace LogBroker.Metadata;
+
+/// <summary>The partition layout, and whether it is safe to rebalance now. Immutable.</summary>
+/// <param name="Layout">All nodes and partitions, including internal ones, with their sizes.</param>
+/// <param name="Trouble">A problem or operation in progress, in one sentence; null if the cluster is healthy and idle.</param>
+internal sealed record ClusterCondition(ClusterLayout Layout, string? Trouble);
+
+/// <summary>Collects the state of the cluster from all partition leaders. Owns nothing. Thread-safe.</summary>
+internal sealed class ClusterSurvey(LocalNode self, PeerRouter peers, ClusterView cluster, LeaderLoads loads)
+{
+    /// <summary>Takes one round trip, or a timeout if a node does not respond.</summary>
+    public async Task<ClusterCondition> Take(CancellationToken cancellation)
+    {
+        LoadRound round = await loads.Query(onlyMoving: false, cancellation);
+        ClusterMap map = ClusterMap.Of(self, peers, cluster);
+        return new ClusterCondition(map.Layout(loads.SizesBy(round)), cluster.NotReady?.Message ?? TroubleOf(map, round));
+    }
+
+    private static string? TroubleOf(ClusterMap map, LoadRound round) => map.Nodes.Select(n => TroubleOf(n, round))
+        .Concat(map.Partitions.Select(p => TroubleOf(p, round)))
+        .FirstOrDefault(t => t is not null);
+
+    private static string? TroubleOf(MapNode node, LoadRound round) => !node.IsReachable ? $"node {node.Node} is unreachable"
+        : node.IsLeaving ? $"node {node.Node} is being removed"
+        : node.IsDraining ? $"node {node.Node} is drained"
+        : !round.Responded.Contains(node.Node) ? $"node {node.Node} has not reported the partitions it leads"
+        : null;
+
+    private static string? TroubleOf(PartitionInfo partition, LoadRound round) => partition.Target is not null
+        ? $"partition {partition.Name} is moving"
+        : round.Partitions.GetValueOrDefault(partition.Id) switch
+        {
+            null => $"partition {partition.Name} has no leader",
+            { IsInSync: false } => $"partition {partition.Name} has a replica that is not in sync",
+            _ => null,
+        };
+}

@@ -1,0 +1,106 @@
+using LogBroker.Protocol;
+
+namespace LogBroker.Metadata;
+
+/// <summary>The reports of the partition leaders for one request. Immutable once returned.</summary>
+/// <param name="Partitions">The report for each partition.</param>
+/// <param name="Responded">The nodes that responded, including this one.</param>
+internal sealed record LoadRound(Dictionary<PartitionId, PartitionLoad> Partitions, HashSet<NodeId> Responded);
+
+/// <summary>
+/// Requests the sizes and reassignment progress of the partitions that other nodes lead, and responds to such requests. Messages may be
+/// lost, so the requester waits up to a timeout and uses what has arrived. Thread-safe.
+/// </summary>
+internal sealed class LeaderLoads(LocalNode self, PeerRouter peers, ClusterView cluster, TickWatches watches)
+{
+    private const int WaitMsMax = 1_500;
+
+    private readonly Lock _lock = new();
+    private readonly Dictionary<long, LoadRound> _rounds = [];
+    private long _round;
+
+    /// <summary>Queries all reachable nodes that support the request.</summary>
+    public async Task<LoadRound> Query(bool onlyMoving, CancellationToken cancellation)
+    {
+        NodeId[] asked = [.. cluster.Nodes.Where(ShouldQuery).Select(n => n.Node)];
+        var round = new LoadRound(Own(onlyMoving).ToDictionary(l => l.Partition), [self.Id]);
+        long number;
+        lock (_lock)
+        {
+            number = ++_round;
+            _rounds.Add(number, round);
+        }
+
+        try
+        {
+            foreach (NodeId node in asked)
+            {
+                peers.Send(node, new LoadsAsked(number, onlyMoving));
+            }
+
+            await watches.Until(() => HasAll(round, asked), WaitMsMax).WaitAsync(cancellation);
+            return round;
+        }
+        finally
+        {
+            lock (_lock)
+            {
+                _rounds.Remove(number);
+            }
+        }
+    }
+
+    /// <summary>The size of a partition: as reported by its leader, else that of the local replica, else 0.</summary>
+    public Func<PartitionId, long> SizesBy(LoadRound round)
+    {
+        Dictionary<PartitionId, long> here = peers.All().ToDictionary(r => r.Id, r => r.Log.SizeBytes);
+        return id => round.Partitions.GetValueOrDefault(id)?.Bytes ?? here.GetValueOrDefault(id);
+    }
+
+    /// <summary>Responds to another node's request.</summary>
+    public void Respond(NodeId to, LoadsAsked asked)
+    {
+        PartitionLoad[][] parts = [.. Own(asked.OnlyMoving).Chunk(LoadsTold.LoadsMax).DefaultIfEmpty([])];
+        for (int i = 0; i < parts.Length; i++)
+        {
+            peers.Send(to, new LoadsTold(asked.Round, parts[i], IsLast: i == parts.Length - 1));
+        }
+    }
+
+    /// <summary>Handles a response; late ones are ignored.</summary>
+    public void OnResponse(NodeId from, LoadsTold told)
+    {
+        lock (_lock)
+        {
+            if (!_rounds.TryGetValue(told.Round, out LoadRound? round))
+            {
+                return;
+            }
+
+            foreach (PartitionLoad load in told.Loads)
+            {
+                round.Partitions[load.Partition] = load;
+            }
+
+            if (told.IsLast)
+            {
+                round.Responded.Add(from);
+            }
+        }
+    }
+
+    private bool ShouldQuery(NodeRecord node) =>
+        node.Node != self.Id && peers.IsReachable(node.Node) && node.Reads(ClusterFeature.Membership);
+
+    private bool HasAll(LoadRound round, NodeId[] asked)
+    {
+        lock (_lock)
+        {
+            return asked.All(n => round.Responded.Contains(n) || !peers.IsReachable(n));
+        }
+    }
+
+    private IEnumerable<PartitionLoad> Own(bool onlyMoving) => peers.All()
+        .Where(r => r.View.Leader == self.Id && (!onlyMoving || r.Move is not null))
+        .Select(r => new PartitionLoad(r.Id, r.Log.SizeBytes, r.View.Serves && r.Progress.All(p => p.IsInSync), r.Move));
+}

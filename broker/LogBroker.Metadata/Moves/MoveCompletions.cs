@@ -1,0 +1,132 @@
+using LogBroker.Protocol;
+
+namespace LogBroker.Metadata;
+
+/// <summary>
+/// Completes reassignments on the controller: commits, in batches, the completions that leaders report (R39), and then their consequences
+/// (<see cref="NodeChanges.FollowUp"/>). Everything is either in the metadata or reported again, so a new controller needs no state from
+/// the old one, and failed work is dropped. Thread-safe; one task runs at a time.
+/// </summary>
+internal sealed class MoveCompletions(LocalNode self, PeerRouter peers, IBrokerThreads threads, ClusterView cluster, Controller controller)
+{
+    /// <summary>Few enough to fit the smallest metadata log segment, however long their replica lists are.</summary>
+    private const int BatchRecordsMax = 200;
+
+    private readonly Lock _lock = new();
+    private Dictionary<PartitionId, ReplicaAssignment> _reported = [];
+    private bool _isWorking;
+
+    // The state that the last follow-up saw.
+    private long _followedUpTo;
+    private long _followedChangeAt = VoterLists.NoChange;
+
+    private bool IsFollowUpDue => cluster.MemberList is var members && (members.ChangedAt != Volatile.Read(ref _followedChangeAt)
+        || (members.Leaving.Count > 0 && cluster.HostedUpTo.Value != Volatile.Read(ref _followedUpTo)));
+
+    /// <summary>Handles completions reported by a leader. Ignored unless this node is the controller.</summary>
+    public void Take(IReadOnlyList<ReportedVoters> outcomes)
+    {
+        if (!cluster.IsController)
+        {
+            return;
+        }
+
+        lock (_lock)
+        {
+            foreach ((PartitionId partition, SettledVoters settled) in outcomes)
+            {
+                if (!_reported.TryGetValue(partition, out ReplicaAssignment? known) || known.Change < settled.Voters.Change)
+                {
+                    _reported[partition] = settled.Voters;
+                }
+            }
+        }
+
+        Tick();
+    }
+
+    public void Tick()
+    {
+        lock (_lock)
+        {
+            if (_isWorking || !cluster.IsController || (_reported.Count == 0 && !IsFollowUpDue))
+            {
+                return;
+            }
+
+            _isWorking = true;
+        }
+
+        threads.Start(Work);
+    }
+
+    /// <summary>The record for a reported completion; null unless it matches a pending reassignment.</summary>
+    internal static MetadataRecord? RecordOf(MetadataState state, PartitionId id, ReplicaAssignment reported) =>
+        state.Find(id)?.Assignments.Pending.FirstOrDefault(w => w.Change == reported.Change) is { } target
+            && target.Nodes.ToHashSet().SetEquals(reported.Nodes)
+            ? new MetadataRecord.MoveEnded(id, target.Nodes, target.Change)
+            : null;
+
+    private async Task Work()
+    {
+        try
+        {
+            _ = await controller.RunOnView<bool>(
+                CancellationToken.None, async () => (await CommitCompleted() ?? await FollowUp()) is { } error ? error : true);
+        }
+        finally
+        {
+            lock (_lock)
+            {
+                _isWorking = false;
+            }
+        }
+    }
+
+    private Task<BrokerError?> CommitCompleted()
+    {
+        Dictionary<PartitionId, ReplicaAssignment> reported;
+        lock (_lock)
+        {
+            (reported, _reported) = (_reported, []);
+        }
+
+        return Commit([.. reported.Select(t => RecordOf(cluster.Metadata.State, t.Key, t.Value)).OfType<MetadataRecord>()]);
+    }
+
+    private async Task<BrokerError?> FollowUp()
+    {
+        if (!IsFollowUpDue)
+        {
+            return null;
+        }
+
+        long upTo = cluster.HostedUpTo.Value;
+        ClusterMap map = ClusterMap.Of(self, peers, cluster);
+        BrokerError? error = await Commit(NodeChanges.FollowUp(map).Records(map));
+        if (error is null)
+        {
+            Volatile.Write(ref _followedUpTo, upTo);
+            Volatile.Write(ref _followedChangeAt, map.Members.ChangedAt);
+        }
+
+        return error;
+    }
+
+    private async Task<BrokerError?> Commit(IReadOnlyList<MetadataRecord> records)
+    {
+        MetadataRecord[][] batches = [.. records.Chunk(BatchRecordsMax)];
+        foreach (MetadataRecord[] batch in batches)
+        {
+            // Reconciling scans all partitions of a topic, so do it only after the last batch.
+            if (await (batch == batches[^1] ? controller.CommitAndHost(batch) : controller.Commit(batch)) is { } error)
+            {
+                return error;
+            }
+
+            MoveLog.Committed(self.Log, cluster.Metadata.State, batch);
+        }
+
+        return null;
+    }
+}

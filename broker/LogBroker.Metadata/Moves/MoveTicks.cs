@@ -1,0 +1,87 @@
+using LogBroker.Protocol;
+
+namespace LogBroker.Metadata;
+
+/// <summary>
+/// Reports completed reassignments of partitions led by this node to the controller, until they are in the metadata log (R42). Owned by
+/// the tick thread. Checks only replicas with a pending reassignment, so it costs nothing when there is none.
+/// </summary>
+internal sealed class MoveTicks(
+    LocalNode self, PeerRouter peers, IBrokerThreads threads, ChangeLock changes, ClusterView cluster, TopicHosting hosting,
+    MoveCompletions endings)
+{
+    private const int RepeatTicks = 10;
+    private const int RetryTicks = 100;
+
+    private readonly HashSet<(PartitionId Partition, long Change)> _reported = [];
+    private HostedTopics _hosted = HostedTopics.None;
+    private (PartitionReplica Replica, long Outcome)[] _moving = [];
+    private long _ticks;
+
+    public void Tick()
+    {
+        if (!cluster.FeaturesInUse.Contains(ClusterFeature.Membership))
+        {
+            return;
+        }
+
+        if (++_ticks % RepeatTicks == 0)
+        {
+            _reported.Clear();
+        }
+
+        if (_ticks % RetryTicks == 0 && hosting.HasWorkLeft)
+        {
+            threads.Start(() => changes.Run(() => hosting.Reconcile()));
+        }
+
+        FindMoving();
+        if (_moving.Length > 0 && cluster.Metadata.Replica.View.Leader is { Value: > 0 } controller)
+        {
+            Report(controller);
+        }
+
+        endings.Tick();
+    }
+
+    private void FindMoving()
+    {
+        HostedTopics hosted = cluster.Hosted;
+        if (ReferenceEquals(hosted, _hosted))
+        {
+            return;
+        }
+
+        _hosted = hosted;
+        _moving =
+        [
+            .. hosted.Catalog.Topics.SelectMany(PartitionInfo.MovingOf)
+                .Where(p => hosted.Find(p)?.Replica is not null)
+                .Select(p => (hosted.Find(p)!.Replica!, p.Change)),
+        ];
+    }
+
+    private void Report(NodeId controller)
+    {
+        var outcomes = new List<ReportedVoters>();
+        foreach ((PartitionReplica replica, long outcome) in _moving)
+        {
+            if (replica.Settled is { } settled && settled.Voters.Change > outcome && _reported.Add((replica.Id, settled.Voters.Change)))
+            {
+                outcomes.Add(new ReportedVoters(replica.Id, settled));
+            }
+        }
+
+        foreach (ReportedVoters[] some in outcomes.Chunk(VotersTold.OutcomesMax))
+        {
+            if (controller == self.Id)
+            {
+                endings.Take(some);
+            }
+            else
+            {
+                peers.Send(controller, new VotersTold(some));
+            }
+        }
+    }
+}

@@ -1,0 +1,144 @@
+using LogBroker.Protocol;
+
+namespace LogBroker.Metadata;
+
+/// <summary>
+/// Searches for the cluster while this node has no contact with it, and reports what it waits for in <see cref="ClusterView.Obstacle"/>. An
+/// empty node probes its join addresses. A member that cannot reach a controller probes those too, plus the configured nodes missing from
+/// its member list, because all the nodes it knows may be gone. Tick thread only.
+/// </summary>
+internal sealed class ClusterSearch
+{
+    private const int JoinTicks = 10;
+    private const int LostTicks = 20;
+    private const int AddressTicks = 200;
+
+    private readonly LocalNode _self;
+    private readonly PeerRouter _peers;
+    private readonly ClusterView _cluster;
+    private readonly HashSet<ClusterNode> _loggedAddresses = [];
+    private long _ticks;
+    private long _lostTicks;
+    private string? _loggedRefusal;
+    private bool _hasArrived;
+    private bool _hasReachedController;
+
+    public ClusterSearch(LocalNode self, PeerRouter peers, ClusterView cluster)
+    {
+        (_self, _peers, _cluster) = (self, peers, cluster);
+        if (!self.IsAlone)
+        {
+            cluster.Obstacle = Obstacle();
+        }
+    }
+
+    private ClusterSettings Settings => _self.Settings.Cluster!;
+
+    private KnownNodes Nodes => _peers.Nodes!;
+
+    public void Tick()
+    {
+        _ticks++;
+        _cluster.Obstacle = Obstacle();
+        if (Nodes.Roster is not { } roster)
+        {
+            LogRefusal();
+            if (_ticks % JoinTicks == 1)
+            {
+                Probe(Settings.Join);
+            }
+
+            return;
+        }
+
+        if (_ticks % AddressTicks == 0)
+        {
+            LogOutdatedAddresses(roster);
+        }
+
+        NodeId controller = _cluster.MetadataIfFormed?.Replica.View.Leader ?? NodeId.None;
+        if (controller != NodeId.None && _peers.IsReachable(controller))
+        {
+            _lostTicks = 0;
+            LogNonMembersOnce(roster);
+        }
+        else if (++_lostTicks % LostTicks == 0 && !Nodes.IsRemoved)
+        {
+            Probe(Settings.Join.Union(Settings.Nodes.Where(n => !roster.Has(n.Node)).Select(n => n.PeerAddress)));
+        }
+    }
+
+    private void Probe(IEnumerable<string> addresses)
+    {
+        foreach (string address in addresses.Where(a => a != Nodes.Peers.OwnAddress))
+        {
+            _peers.Probe(address);
+        }
+    }
+
+    private string? Obstacle()
+    {
+        if (Nodes.Roster is not { } roster)
+        {
+            return Nodes.Excluding?.RefusalOf(_self.Id, _self.Directory) ?? (Settings.Join.Count == 0
+                ? null
+                : $"node {_self.Id} is waiting to join a cluster, and has no response from {string.Join(", ", Settings.Join)} yet");
+        }
+
+        if (Nodes.IsRemoved)
+        {
+            return Nodes.WhyRemoved;
+        }
+
+        if (Nodes.Recovery.Request is { } request)
+        {
+            return $"{RecoveryState.WaitingMessage(_self.Id)} {string.Join(',', request.Survivors)}; its log says what it waits for";
+        }
+
+        // A replica that has just found its leader has no high watermark yet, and would mistake its empty log for the complete one.
+        _hasArrived = _hasArrived || (_cluster.MetadataIfFormed is { } metadata
+            && (!roster.IsChangeable || (metadata.Applied.Value >= roster.Version && IsRegistered)));
+        return _hasArrived || (!roster.IsChangeable && Settings.Join.Count == 0)
+            ? null
+            : $"the metadata of the cluster is not known yet: node {_self.Id} reads it from the controller";
+    }
+
+    private bool IsRegistered => _cluster.Nodes.Any(n => n.Node == _self.Id && n.Directory == _self.Directory);
+
+    private void LogRefusal()
+    {
+        if (Nodes.Excluding is { } excluding && excluding.RefusalOf(_self.Id, _self.Directory) is { } refusal && refusal != _loggedRefusal)
+        {
+            _loggedRefusal = refusal;
+            MembershipLog.NotAdmitted(_self.Log, excluding.Cluster.ToString(), refusal);
+        }
+    }
+
+    /// <summary>Warns of a node that has moved and has not announced that here.</summary>
+    private void LogOutdatedAddresses(Roster roster)
+    {
+        foreach (ClusterNode node in Settings.Nodes.Where(n => !_peers.IsReachable(n.Node) && Nodes.Peers.MovedTo(n.Node) is null))
+        {
+            string logged = roster.AddressOf(node.Node);
+            if (logged.Length > 0 && logged != node.PeerAddress && _loggedAddresses.Add(node with { PeerAddress = logged }))
+            {
+                MembershipLog.OtherAddress(_self.Log, node.Node.Value, node.PeerAddress, logged);
+            }
+        }
+    }
+
+    /// <summary>Warns of configured nodes that are not members: the operator may expect that configuring a node adds it.</summary>
+    private void LogNonMembersOnce(Roster roster)
+    {
+        if (_hasReachedController)
+        {
+            return;
+        }
+
+        _hasReachedController = true;
+        foreach (ClusterNode node in Settings.Nodes.Where(n => !roster.Has(n.Node) && !roster.IsRemoved(n.Node, default)))
+        {
+            MembershipLog.ConfiguredNonMember(_self.Log, node.Node.Value, node.Node.Value, node.PeerAddress);
+        }
+    }
+}

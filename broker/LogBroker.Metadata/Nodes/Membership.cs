@@ -1,0 +1,296 @@
+using LogBroker.Protocol;
+using LogBroker.Storage;
+
+namespace LogBroker.Metadata;
+
+/// <summary>
+/// Makes this node a cluster member. If all nodes are empty, the one with the lowest id bootstraps the cluster and the others join (R27).
+/// An added node joins once it receives a member list that includes it. Each node registers with the controller. Peer messages arrive on
+/// any thread and start work under <see cref="ChangeLock"/>, which guards the list of empty peers.
+/// Invariants: a node persists its membership before it hosts any of the cluster's data, and a node that has seen a cluster with members
+/// other than its founders never helps to bootstrap a second one.
+/// </summary>
+internal sealed class Membership(
+    LocalNode self, LogEnvironment logs, PeerRouter peers, IBrokerThreads threads, DataDirectory directory, ChangeLock changes,
+    ClusterView cluster, Controller controller, MetadataFollower metadata)
+{
+    private const int QueryTicks = 10;
+    private const int RegisterTicks = 10;
+    private const int ResponseTicksMax = 40;
+
+    private readonly Dictionary<NodeId, (DirectoryId Directory, long Tick)> _emptyPeers = [];
+    private readonly RosterKeeper _keeper = new(self, logs, peers, threads, directory, changes, cluster);
+    private readonly ClusterSearch _search = new(self, peers, cluster);
+    private int _isRegistering;
+    private long _ticks;
+
+    private ClusterSettings Settings => self.Settings.Cluster!;
+
+    private KnownNodes Nodes => peers.Nodes!;
+
+    private NodeId Lowest => new(Settings.Nodes.Min(n => n.Node.Value));
+
+    /// <summary>True for an empty node that knows of no cluster and has waited long enough to be contacted by one.</summary>
+    private bool MayForm => Settings.Join.Count == 0
+        && Nodes is { Roster: null, Excluding: null }
+        && Volatile.Read(ref _ticks) >= Settings.FormingWaitTicks;
+
+    /// <summary>Called when a peer connects. A node without a cluster queries the peer immediately.</summary>
+    public void LinkUp(PeerIdentity peer)
+    {
+        if (cluster.MetadataIfFormed is null)
+        {
+            peers.Send(peer.Node, new FormingAsked());
+        }
+    }
+
+    /// <summary>Responds to a peer's message or starts the work it calls for. Thread-safe.</summary>
+    public void Received(PeerIdentity from, PeerMessage message)
+    {
+        MetaFile meta = directory.Meta;
+        switch (message)
+        {
+            case FormingAsked when Nodes.Roster is { IsChangeable: true } roster:
+                peers.Send(from.Node, new RosterTold(roster));
+                break;
+            case FormingAsked when meta.IsFormed:
+                peers.Send(from.Node, new ClusterOffered(meta.ClusterId, meta.FormedWith));
+                break;
+            case FormingAsked when MayForm:
+                peers.Send(from.Node, new FormingAnswered(IsEmpty: true, null));
+                break;
+            case FormingAnswered { IsEmpty: true } when MayForm && Lowest == self.Id:
+                threads.Start(() => OnPeerEmpty(from));
+                break;
+            case ClusterOffered offer when !meta.IsFormed:
+                threads.Start(() => Join(offer));
+                break;
+            case ClusterOffered offer when offer.Cluster != meta.ClusterId:
+                ControlLog.ForeignCluster(self.Log, offer.Cluster.ToString(), from.Node.Value, meta.ClusterId.ToString());
+                break;
+            case NodeRegistration registration when registration.Node.Node == from.Node && registration.Node.Directory == from.Directory:
+                threads.Start(() => Register(registration.Node));
+                break;
+        }
+    }
+
+    /// <summary>Drives bootstrap, joining and registration. Runs on the tick thread.</summary>
+    public void Tick()
+    {
+        _ticks++;
+        _search.Tick();
+        if (cluster.MetadataIfFormed is { } log)
+        {
+            _keeper.Tick();
+            if (_ticks % RegisterTicks == 1)
+            {
+                OfferRegistration(log.Replica.View.Leader);
+            }
+        }
+        else if (Nodes.Roster is null)
+        {
+            QueryEmptyPeers();
+        }
+        else if (!directory.Meta.IsFormed)
+        {
+            threads.Start(JoinByMemberList);
+        }
+    }
+
+    private void QueryEmptyPeers()
+    {
+        bool isWaitOver = _ticks == Settings.FormingWaitTicks;
+        if (_ticks % QueryTicks != 1 && !isWaitOver)
+        {
+            return;
+        }
+
+        foreach (ClusterNode node in Nodes.Peers.Others)
+        {
+            peers.Send(node.Node, new FormingAsked());
+        }
+
+        if (MayForm && Settings.Nodes.Count == 1)
+        {
+            threads.Start(() => OnPeerEmpty(null)); // there are no peers to wait for
+        }
+        else if (MayForm && isWaitOver && Lowest != self.Id)
+        {
+            peers.Send(Lowest, new FormingAnswered(IsEmpty: true, null)); // its earlier requests got no response
+        }
+    }
+
+    /// <summary>Sends this node's registration to the controller as long as the metadata differs from it.</summary>
+    private void OfferRegistration(NodeId controllerNode)
+    {
+        ClusterSettings settings = Settings;
+        string clients = settings.ClientAddress();
+        string peerAddress = Nodes.Peers.OwnAddress;
+        if (clients.Length == 0 || peerAddress.Length == 0 || controllerNode == NodeId.None)
+        {
+            return;
+        }
+
+        var record = new NodeRecord(
+            self.Id,
+            self.Directory,
+            clients,
+            peerAddress,
+            settings.Rack,
+            NodeRecord.Describe(settings.Version, self.Settings.KafkaAddress(), settings.Reads) + self.Settings.Listeners().Words);
+        if (cluster.Nodes.FirstOrDefault(n => n.Node == self.Id) == record)
+        {
+            return;
+        }
+
+        if (controllerNode == self.Id)
+        {
+            threads.Start(() => Register(record));
+        }
+        else
+        {
+            peers.Send(controllerNode, new NodeRegistration(record));
+        }
+    }
+
+    private async Task Register(NodeRecord record)
+    {
+        if (Interlocked.Exchange(ref _isRegistering, 1) != 0)
+        {
+            return; // the node will retry
+        }
+
+        try
+        {
+            _ = await controller.Run<bool>(CancellationToken.None, async () =>
+            {
+                cluster.PublishNodes();
+                bool isMember = cluster.MemberList.Has(record.Node)
+                    && !cluster.Removed.Contains(new RemovedDisk(record.Node, record.Directory));
+                if (!isMember || cluster.Metadata.State.Node(record.Node) == record)
+                {
+                    return true;
+                }
+
+                BrokerError? error = await controller.Commit(new MetadataRecord.NodeRegistered(record));
+                cluster.PublishNodes();
+                return error is null ? true : error;
+            });
+        }
+        finally
+        {
+            Volatile.Write(ref _isRegistering, 0);
+        }
+    }
+
+    /// <summary>Bootstraps on the lowest node once all configured peers have recently reported an empty directory (R27).</summary>
+    /// <param name="peer">The peer that has just reported; null in a single-node cluster.</param>
+    private Task OnPeerEmpty(PeerIdentity? peer) => changes.Run(async () =>
+    {
+        ClusterSettings settings = Settings;
+        if (directory.Meta.IsFormed || (peer is not null && settings.Nodes.All(n => n.Node != peer.Node)))
+        {
+            return;
+        }
+
+        if (peer is not null)
+        {
+            _emptyPeers[peer.Node] = (peer.Directory, _ticks);
+        }
+
+        bool isComplete = settings.Nodes.All(n => n.Node == self.Id
+            || (_emptyPeers.TryGetValue(n.Node, out (DirectoryId, long Tick) empty) && _ticks - empty.Tick <= ResponseTicksMax));
+        if (!isComplete)
+        {
+            return;
+        }
+
+        FormedVoter[] voters =
+        [
+            .. settings.Nodes.OrderBy(n => n.Node.Value)
+                .Select(n => new FormedVoter(n.Node, n.Node == self.Id ? self.Directory : _emptyPeers[n.Node].Directory)),
+        ];
+        var offer = new ClusterOffered(new ClusterId(self.Settings.NewId()), voters);
+        if (!Nodes.TryBegin(KnownNodes.OfBootstrap(offer.Cluster, voters)))
+        {
+            return;
+        }
+
+        await PersistMembership();
+        ControlLog.Formed(self.Log, offer.Cluster.ToString(), string.Join(", ", voters.Select(v => v.Node)));
+        foreach (FormedVoter voter in voters.Where(v => v.Node != self.Id))
+        {
+            peers.Send(voter.Node, offer);
+        }
+    });
+
+    /// <summary>Joins a peer's cluster if it consists of the nodes that are configured here.</summary>
+    private Task Join(ClusterOffered offer) => changes.Run(async () =>
+    {
+        NodeId[] configured = [.. Settings.Nodes.Select(n => n.Node).Order(ById)];
+        bool isOurs = offer.FormedWith.Select(v => v.Node).Order(ById).SequenceEqual(configured);
+        if (Nodes is not { Roster: null, Excluding: null })
+        {
+            return;
+        }
+
+        if (!isOurs)
+        {
+            ControlLog.OtherNodes(
+                self.Log, offer.Cluster.ToString(), string.Join(", ", offer.FormedWith.Select(v => v.Node)), string.Join(", ", configured));
+            return;
+        }
+
+        if (Nodes.TryBegin(KnownNodes.OfBootstrap(offer.Cluster, offer.FormedWith)))
+        {
+            LogJoined(await PersistMembership());
+        }
+    });
+
+    /// <summary>Joins the cluster whose member list includes this node.</summary>
+    private Task JoinByMemberList() => changes.Run(async () =>
+    {
+        if (!directory.Meta.IsFormed)
+        {
+            LogJoined(await PersistMembership());
+        }
+    });
+
+    private void LogJoined(Roster roster)
+    {
+        ControlLog.Joined(self.Log, roster.Cluster.ToString(), string.Join(", ", roster.Members.Select(m => m.Node)));
+        if (roster.FormedWith.Any(v => v.Node == self.Id && v.Directory != self.Disk))
+        {
+            ControlLog.JoinedWiped(self.Log, roster.Cluster.ToString());
+        }
+    }
+
+    private static readonly Comparer<NodeId> ById = Comparer<NodeId>.Create((a, b) => a.Value.CompareTo(b.Value));
+
+    /// <summary>
+    /// Persists this node's membership before it hosts any of the cluster's data. The member list is stored first, so that of any two
+    /// members, the one that joined later can always dial the other.
+    /// </summary>
+    private async Task<Roster> PersistMembership()
+    {
+        Roster roster = Nodes.Roster!;
+        try
+        {
+            _keeper.Store(roster);
+            directory.Join(roster.Cluster, roster.FormedWith);
+        }
+        catch (DiskException e)
+        {
+            logs.Fatal.Fail("joining the cluster", e);
+            throw;
+        }
+
+        peers.Joined(roster.Cluster);
+        if (await metadata.Begin(null, CancellationToken.None) is { } error)
+        {
+            ControlLog.MetadataUnreadable(self.Log, error.Message);
+        }
+
+        return roster;
+    }
+}

@@ -1,0 +1,55 @@
+using LogBroker.Protocol;
+
+namespace LogBroker.Metadata;
+
+/// <summary>
+/// Reports the leaders and replicas of a topic's partitions. Clients request this often, so it reads published state and never blocks.
+/// A leader is always reported with its epoch, because clients use it for fencing. Owns nothing. Thread-safe.
+/// </summary>
+internal sealed class TopicLocator(LocalNode self, PeerRouter peers, ClusterView cluster)
+{
+    /// <summary>Implements <c>IBroker.Locate</c>.</summary>
+    public TopicPlaces? Locate(string topic)
+    {
+        if (cluster.Hosted.Find(topic) is not { } hosted)
+        {
+            return null;
+        }
+
+        var places = new PartitionPlace[hosted.Partitions.Length];
+        for (int i = 0; i < places.Length; i++)
+        {
+            places[i] = PlaceOf(hosted.Info, hosted.Partitions[i]);
+        }
+
+        return new TopicPlaces(hosted.Info, places);
+    }
+
+    private PartitionPlace PlaceOf(TopicInfo topic, HostedPartition partition)
+    {
+        LedBy led = peers.Liveness?.LeaderOf(new PartitionId(topic.Id, partition.Index)) ?? default;
+        if (partition.Replica is not { Log.Damage: null } replica)
+        {
+            return PlaceOf(topic, partition.Index, led);
+        }
+
+        // The local replica may know of a newer leader, or that there is none, before that leader has announced itself.
+        ReplicaView view = replica.AdvertisedView;
+        LedBy known = view.Leader == self.Id ? new LedBy(view.Leader, view.Epoch) { Lagging = replica.Lagging }
+            : view.Leader == led.Node && view.Epoch == led.Epoch ? led
+            : new LedBy(view.Leader, view.Epoch);
+        return PlaceOf(topic, partition.Index, known);
+    }
+
+    private PartitionPlace PlaceOf(TopicInfo topic, int index, LedBy led)
+    {
+        IReadOnlyList<NodeId> replicas = topic.ReplicasOf(index, led.Node);
+        return new PartitionPlace(led.Node, led.Epoch, replicas, InSync(replicas, led));
+    }
+
+    /// <summary>The leader's in-sync replicas, minus unreachable nodes: this node detects a failed peer sooner.</summary>
+    private IReadOnlyList<NodeId> InSync(IReadOnlyList<NodeId> replicas, LedBy led) =>
+        led.Lagging.Count == 0 && peers.CountReachable(replicas) == replicas.Count
+            ? replicas
+            : [.. replicas.Where(node => node == led.Node || (!led.Lagging.Contains(node) && peers.IsReachable(node)))];
+}

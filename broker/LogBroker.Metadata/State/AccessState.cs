@@ -1,0 +1,81 @@
+using System.Collections.Immutable;
+using LogBroker.Protocol;
+
+namespace LogBroker.Metadata;
+
+/// <summary>Users, ACLs and quotas as of one metadata record. Immutable; versions share unchanged data.</summary>
+public sealed record AccessState
+{
+    /// <summary>No users, ACLs or quotas.</summary>
+    public static AccessState Empty { get; } = new();
+
+    /// <summary>The ACLs.</summary>
+    public AccessRules Rules { get; private init; } = AccessRules.Empty;
+
+    /// <summary>The stored SCRAM credentials.</summary>
+    public ImmutableDictionary<(string User, ScramMechanism Mechanism), ScramCredential> Credentials { get; private init; } = [];
+
+    /// <summary>The quotas.</summary>
+    public ImmutableDictionary<(QuotaEntity Entity, string Key), double> Quotas { get; private init; } = [];
+
+    /// <summary>
+    /// The key from which salts of unknown users are derived. All nodes share it: a salt that differed from node to node would show
+    /// that the user does not exist.
+    /// </summary>
+    public byte[] DecoyKey { get; private init; } = [];
+
+    /// <summary>The credentials that the broker derived from one password for all mechanisms.</summary>
+    private ImmutableHashSet<(string User, ScramMechanism Mechanism)> SetTogether { get; init; } = [];
+
+    /// <summary>
+    /// The state after the changes of one record. The record does not store a credential's origin: credentials count as broker-derived if
+    /// they are set for all mechanisms together, with the broker's salt length and iteration count.
+    /// </summary>
+    public AccessState With(IEnumerable<AccessChange> changes)
+    {
+        AccessChange[] all = [.. changes];
+        AccessChange.OfUser[] ofUsers = [.. all.OfType<AccessChange.OfUser>()];
+        var together = ofUsers
+            .Where(change => change.Credential is { Salt.Length: ScramMechanism.SaltBytes, Iterations: ScramMechanism.IterationsDefault })
+            .GroupBy(change => change.User, change => (change.User, change.Mechanism))
+            .Where(keys => keys.Count() == ScramMechanism.All.Count)
+            .SelectMany(keys => keys);
+        return all.Aggregate(this, static (state, change) => state.With(change)) with
+        {
+            SetTogether = SetTogether.Except(ofUsers.Select(change => (change.User, change.Mechanism))).Union(together),
+        };
+    }
+
+    /// <summary>
+    /// Completes changes of one user's credentials. A new password for one mechanism deletes the other credential of a password that
+    /// was set for all mechanisms, because the old password would still work there.
+    /// </summary>
+    public IEnumerable<AccessChange.OfUser> EndingOldPassword(string user, IReadOnlyList<AccessChange.OfUser> changes) => changes.Concat(
+        ScramMechanism.All
+            .Except(changes.Select(change => change.Mechanism))
+            .Where(other => SetTogether.Contains((user, other)) && changes.Any(change => change.Credential is not null))
+            .Select(other => new AccessChange.OfUser(user, other, null)));
+
+    /// <summary>The mechanisms for which a user has a credential.</summary>
+    public IEnumerable<ScramMechanism> MechanismsOf(string user) => ScramMechanism.All.Where(m => Credentials.ContainsKey((user, m)));
+
+    /// <summary>The users who have a credential, in order of name.</summary>
+    public IEnumerable<string> Users() => Credentials.Keys.Select(key => key.User).Distinct().Order(StringComparer.Ordinal);
+
+    /// <summary>The quotas of each entity, in order of its text.</summary>
+    public IEnumerable<(QuotaEntity Entity, Dictionary<string, double> Values)> QuotasByEntity() => Quotas
+        .GroupBy(quota => quota.Key.Entity)
+        .OrderBy(same => same.Key.ToString(), StringComparer.Ordinal)
+        .Select(same => (same.Key, same.ToDictionary(quota => quota.Key.Key, quota => quota.Value)));
+
+    private AccessState With(AccessChange change) => change switch
+    {
+        AccessChange.OfRule(var rule, var holds) => this with { Rules = Rules.With(rule, holds) },
+        AccessChange.OfUser(var user, var mechanism, { } set) => this with { Credentials = Credentials.SetItem((user, mechanism), set) },
+        AccessChange.OfUser(var user, var mechanism, null) => this with { Credentials = Credentials.Remove((user, mechanism)) },
+        AccessChange.OfQuota(var entity, var key, { } value) => this with { Quotas = Quotas.SetItem((entity, key), value) },
+        AccessChange.OfQuota(var entity, var key, null) => this with { Quotas = Quotas.Remove((entity, key)) },
+        AccessChange.OfDecoyKey(var key) => this with { DecoyKey = key },
+        _ => this,
+    };
+}

@@ -1,0 +1,85 @@
+using System.Buffers;
+using LogBroker.Protocol;
+using LogBroker.Storage;
+
+namespace LogBroker.Metadata;
+
+/// <summary>
+/// The partition <c>__cluster_metadata</c> and the state built from it. An ordinary partition: a record is applied only once committed.
+/// Failure policy: a rejected change (disk full, busy, stopping) has no effect; any other failure is fatal to the process. An unreadable
+/// record prevents startup.
+/// Ownership: one caller at a time, under <see cref="ChangeLock"/>.
+/// </summary>
+internal sealed class MetadataLog(PartitionReplica replica, IBrokerThreads threads, NodeSettings settings)
+{
+    /// <summary>Timeout for a majority to commit a change. A single-node cluster waits only for its disk.</summary>
+    private const int CommitMsMax = 10_000;
+
+    private Offset _applied;
+
+    /// <summary>The replica of the log on this node.</summary>
+    public PartitionReplica Replica => replica;
+
+    /// <summary>Records before this offset are applied.</summary>
+    public Offset Applied => _applied;
+
+    /// <summary>The state built from the records applied so far.</summary>
+    public MetadataState State { get; private init; } = new(settings.TopicDefaults, replica.Topic);
+
+    /// <summary>The same state, continuing from another replica of the log.</summary>
+    public MetadataLog With(PartitionReplica other) => new(other, threads, settings) { State = State, _applied = _applied };
+
+    /// <summary>Applies all committed records. Returns an error if one cannot be applied.</summary>
+    public BrokerError? CatchUp()
+    {
+        LogBounds bounds = replica.Log.Bounds;
+        _applied = Offset.Max(_applied, bounds.LogStart);
+        return MetadataReplay.Apply(
+            State, replica.Log, ref _applied, bounds.HighWatermark, settings.Cluster?.Reads ?? ClusterFeatureName.All);
+    }
+
+    /// <summary>Appends records as one batch, waits until they are committed, and applies them.</summary>
+    public async Task<BrokerError?> Change(IReadOnlyList<MetadataRecord> records, long nowMs)
+    {
+        using var builder = new BatchBuilder(Limits.BatchBytesDefault);
+        if (Build(builder, records, nowMs, out ReadOnlyMemory<byte> batch) is { } tooLarge)
+        {
+            return tooLarge;
+        }
+
+        var sink = new OneOutcome();
+        int timeoutMs = settings.Cluster is null ? int.MaxValue : CommitMsMax;
+        var command = new ProduceCommand(replica.Name, 0, RequiredAcks.Quorum, timeoutMs, Epoch.None);
+        await replica.Produce(command, BatchBuffer.CopyOf(new ReadOnlySequence<byte>(batch)), sink, isInternal: true);
+        await threads.Until(sink.Done);
+        ProduceOutcome outcome = await sink.Done;
+        return outcome.Error ?? CatchUp();
+    }
+
+    /// <summary>Null if the records fit into one batch; otherwise the error that <see cref="Change"/> would return.</summary>
+    public BrokerError? CheckSize(params IReadOnlyList<MetadataRecord> records)
+    {
+        using var builder = new BatchBuilder(Limits.BatchBytesDefault);
+        return Build(builder, records, 0, out _);
+    }
+
+    private BrokerError? Build(BatchBuilder builder, IReadOnlyList<MetadataRecord> records, long nowMs, out ReadOnlyMemory<byte> batch)
+    {
+        bool hasAll = records.All(record => builder.TryAppend(nowMs, OptionalBytes.Null, record.Write()));
+        batch = hasAll ? builder.Finish() : default;
+        int bytesMax = Math.Min(Limits.BatchBytesDefault, replica.Topic.Config.AppendBytesMax);
+        return hasAll && batch.Length <= bytesMax
+            ? null
+            : new BrokerError(
+                ErrorCode.LimitExceeded, $"the metadata change is larger than {bytesMax} bytes; nothing was changed: split it");
+    }
+
+    private sealed class OneOutcome : IProduceCallback
+    {
+        private readonly TaskCompletionSource<ProduceOutcome> _done = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public Task<ProduceOutcome> Done => _done.Task;
+
+        public void Completed(ulong correlationId, in ProduceOutcome outcome) => _done.SetResult(outcome);
+    }
+}

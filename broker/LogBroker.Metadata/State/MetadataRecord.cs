@@ -1,0 +1,470 @@
+using System.Buffers.Binary;
+using System.Text;
+using LogBroker.Protocol;
+
+namespace LogBroker.Metadata;
+
+/// <summary>
+/// One change of the cluster's metadata: the value of a record of <c>__cluster_metadata</c>. Keys are null. All numbers are
+/// big-endian; a string is u16 length and UTF-8; a config is u16 count and that many pairs of strings.
+/// <code>
+///   u8 version = 1 | u8 kind, then by kind:
+///   1 topic created        16 bytes topic id | name | i32 partitions | i16 replication factor | config overrides | request id
+///   2 config changed       16 bytes topic id | all config overrides from now on
+///   3 partitions added     16 bytes topic id | i32 partitions in sum
+///   4 topic deleted        16 bytes topic id
+///   5 producer ids taken   i64 first id | i32 count
+///   6 node registered      i32 node | 16 bytes directory id | client address | peer address | rack | about (see NodeRecord)
+///   7 partitions placed    16 bytes topic id | i32 first partition | i16 count, then per partition i16 voters, and per voter, the
+///                          preferred leader first: i32 node | 16 bytes directory id
+///   8 node draining        i32 node | i16 1 or 0
+///   9 feature used         name; no node of version 0.1.0 reads it, and no later one that lacks the feature
+///  10 access changed       changes of users, ACLs and quotas (see AccessChangeCodec); needs the feature "access"
+///  11 node admitted        i32 node | peer address; this kind and those up to 16 need the feature "membership"
+///  12 node leaving         i32 node | i16 1, or 0 when the removal is cancelled
+///  13 node removed         i32 node | 16 bytes directory id
+///  14 nodes wanted         16 bytes topic id | i32 partition | i16 count, then i32 nodes, the preferred leader first
+///  15 move ended           as 14 | i64 reassignment id: the offset of the completed record of kind 14
+///  16 moves throttled      i64 bytes per second, 0 for no limit
+///  17 recompression on     16 bytes topic id; needs the feature "topic-settings"
+///  18 partition recovered  as 15 | i32 epoch | i64 offset at which the epoch begins; needs the feature "recovery"
+/// </code>
+/// A reader that finds another version or kind stops: the log was written by a newer version. Immutable.
+/// </summary>
+public abstract record MetadataRecord
+{
+    private const byte Version = 1;
+
+    private enum Kind : byte
+    {
+        TopicCreated = 1,
+        ConfigChanged = 2,
+        PartitionsAdded = 3,
+        TopicDeleted = 4,
+        ProducerIdsTaken = 5,
+        NodeRegistered = 6,
+        PartitionsPlaced = 7,
+        NodeDraining = 8,
+        FeatureUsed = 9,
+        AccessChanged = 10,
+        NodeAdmitted = 11,
+        NodeLeaving = 12,
+        NodeRemoved = 13,
+        NodesWanted = 14,
+        MoveEnded = 15,
+        MovesThrottled = 16,
+        RecompressionEnabled = 17,
+        PartitionRecovered = 18,
+    }
+
+    /// <summary>Creates a topic.</summary>
+    public sealed record TopicCreated(
+        TopicId Id,
+        string Name,
+        int Partitions,
+        int ReplicationFactor,
+        IReadOnlyDictionary<string, string> Overrides,
+        string RequestId) : MetadataRecord;
+
+    /// <summary>Replaces all configuration overrides of a topic.</summary>
+    public sealed record ConfigChanged(TopicId Id, IReadOnlyDictionary<string, string> Overrides) : MetadataRecord;
+
+    /// <summary>Raises a topic's partition count to this total.</summary>
+    public sealed record PartitionsAdded(TopicId Id, int Partitions) : MetadataRecord;
+
+    /// <summary>Deletes a topic permanently. Only this record allows the topic's files to be removed.</summary>
+    public sealed record TopicDeleted(TopicId Id) : MetadataRecord;
+
+    /// <summary>Reserves a block of producer ids, which is never allocated again.</summary>
+    public sealed record ProducerIdsTaken(ProducerId First, int Count) : MetadataRecord;
+
+    /// <summary>Registers a node or updates its registration.</summary>
+    public sealed record NodeRegistered(NodeRecord Node) : MetadataRecord;
+
+    /// <summary>Sets the initial voters of new partitions. Written in the same batch as the record that creates them.</summary>
+    public sealed record PartitionsPlaced(TopicId Id, int First, IReadOnlyList<PartitionPlacement> Placements) : MetadataRecord;
+
+    /// <summary>Starts or stops draining leaders from a node.</summary>
+    public sealed record NodeDraining(NodeId Node, bool IsDraining) : MetadataRecord;
+
+    /// <summary>Marks a feature as in use: its data may be written after this record.</summary>
+    public sealed record FeatureUsed(ClusterFeature Feature) : MetadataRecord;
+
+    /// <summary>Changes users, ACLs or quotas atomically.</summary>
+    public sealed record AccessChanged(IReadOnlyList<AccessChange> Changes) : MetadataRecord;
+
+    /// <summary>Adds a member, which may then join.</summary>
+    public sealed record NodeAdmitted(NodeId Node, string PeerAddress) : MetadataRecord;
+
+    /// <summary>Marks a node for removal once it has no replicas, or cancels that.</summary>
+    public sealed record NodeLeaving(NodeId Node, bool IsLeaving) : MetadataRecord;
+
+    /// <summary>Removes a member. Its data directory can never rejoin.</summary>
+    public sealed record NodeRemoved(NodeId Node, DirectoryId Directory) : MetadataRecord;
+
+    /// <summary>Sets a partition's target assignment. The offset of this record is the reassignment id (R42).</summary>
+    public sealed record NodesWanted(PartitionId Partition, IReadOnlyList<NodeId> Nodes) : MetadataRecord;
+
+    /// <summary>Completes the reassignment with this id: its target becomes the current assignment (R39).</summary>
+    public sealed record MoveEnded(PartitionId Partition, IReadOnlyList<NodeId> Nodes, long Change) : MetadataRecord;
+
+    /// <summary>Limits each node's reassignment traffic, in bytes per second; 0 for no limit.</summary>
+    public sealed record MovesThrottled(long BytesPerSecond) : MetadataRecord;
+
+    /// <summary>Makes a topic's compression.type take effect.</summary>
+    public sealed record RecompressionEnabled(TopicId Id) : MetadataRecord;
+
+    /// <summary>Records that a partition that lost its majority was recovered at this position, on these nodes (R48).</summary>
+    public sealed record PartitionRecovered(PartitionId Partition, IReadOnlyList<NodeId> Nodes, long Change, LogPosition At)
+        : MetadataRecord;
+
+    /// <summary>Serializes the record.</summary>
+    public byte[] Write()
+    {
+        var bytes = new MemoryStream();
+        bytes.WriteByte(Version);
+        switch (this)
+        {
+            case TopicCreated created:
+                bytes.WriteByte((byte)Kind.TopicCreated);
+                WriteId(bytes, created.Id);
+                WriteString(bytes, created.Name);
+                WriteInt32(bytes, created.Partitions);
+                WriteInt16(bytes, created.ReplicationFactor);
+                WriteConfig(bytes, created.Overrides);
+                WriteString(bytes, created.RequestId);
+                break;
+            case ConfigChanged changed:
+                bytes.WriteByte((byte)Kind.ConfigChanged);
+                WriteId(bytes, changed.Id);
+                WriteConfig(bytes, changed.Overrides);
+                break;
+            case PartitionsAdded added:
+                bytes.WriteByte((byte)Kind.PartitionsAdded);
+                WriteId(bytes, added.Id);
+                WriteInt32(bytes, added.Partitions);
+                break;
+            case TopicDeleted deleted:
+                bytes.WriteByte((byte)Kind.TopicDeleted);
+                WriteId(bytes, deleted.Id);
+                break;
+            case ProducerIdsTaken taken:
+                bytes.WriteByte((byte)Kind.ProducerIdsTaken);
+                WriteInt64(bytes, taken.First.Value);
+                WriteInt32(bytes, taken.Count);
+                break;
+            case NodeRegistered registered:
+                bytes.WriteByte((byte)Kind.NodeRegistered);
+                WriteNode(bytes, registered.Node);
+                break;
+            case PartitionsPlaced placed:
+                bytes.WriteByte((byte)Kind.PartitionsPlaced);
+                WritePlacements(bytes, placed);
+                break;
+            case NodeDraining draining:
+                bytes.WriteByte((byte)Kind.NodeDraining);
+                WriteInt32(bytes, draining.Node.Value);
+                WriteInt16(bytes, draining.IsDraining ? 1 : 0);
+                break;
+            case FeatureUsed used:
+                bytes.WriteByte((byte)Kind.FeatureUsed);
+                WriteString(bytes, ClusterFeatureName.Of(used.Feature));
+                break;
+            case AccessChanged access:
+                bytes.WriteByte((byte)Kind.AccessChanged);
+                bytes.Write(AccessChangeCodec.Write(access.Changes));
+                break;
+            case RecompressionEnabled enabled:
+                bytes.WriteByte((byte)Kind.RecompressionEnabled);
+                WriteId(bytes, enabled.Id);
+                break;
+            default:
+                WriteOfMembership(bytes);
+                break;
+        }
+
+        return bytes.ToArray();
+    }
+
+    private void WriteOfMembership(MemoryStream bytes)
+    {
+        switch (this)
+        {
+            case NodeAdmitted admitted:
+                bytes.WriteByte((byte)Kind.NodeAdmitted);
+                WriteInt32(bytes, admitted.Node.Value);
+                WriteString(bytes, admitted.PeerAddress);
+                break;
+            case NodeLeaving leaving:
+                bytes.WriteByte((byte)Kind.NodeLeaving);
+                WriteInt32(bytes, leaving.Node.Value);
+                WriteInt16(bytes, leaving.IsLeaving ? 1 : 0);
+                break;
+            case NodeRemoved removed:
+                bytes.WriteByte((byte)Kind.NodeRemoved);
+                WriteInt32(bytes, removed.Node.Value);
+                WriteGuid(bytes, removed.Directory.Value);
+                break;
+            case NodesWanted wanted:
+                bytes.WriteByte((byte)Kind.NodesWanted);
+                WriteNodesOf(bytes, wanted.Partition, wanted.Nodes);
+                break;
+            case MoveEnded ended:
+                bytes.WriteByte((byte)Kind.MoveEnded);
+                WriteNodesOf(bytes, ended.Partition, ended.Nodes);
+                WriteInt64(bytes, ended.Change);
+                break;
+            case PartitionRecovered recovered:
+                bytes.WriteByte((byte)Kind.PartitionRecovered);
+                WriteNodesOf(bytes, recovered.Partition, recovered.Nodes);
+                WriteInt64(bytes, recovered.Change);
+                WriteInt32(bytes, recovered.At.Epoch.Value);
+                WriteInt64(bytes, recovered.At.Offset.Value);
+                break;
+            case MovesThrottled throttled:
+                bytes.WriteByte((byte)Kind.MovesThrottled);
+                WriteInt64(bytes, throttled.BytesPerSecond);
+                break;
+        }
+    }
+
+    /// <summary>Parses a record value, or returns an error.</summary>
+    public static Result<MetadataRecord> Read(ReadOnlySpan<byte> value) => Read(value, ClusterFeatureName.All);
+
+    /// <summary>Parses a record value on a node that supports only these features.</summary>
+    public static Result<MetadataRecord> Read(ReadOnlySpan<byte> value, IReadOnlyList<ClusterFeature> features)
+    {
+        if (value.Length < 2 || value[0] != Version)
+        {
+            int version = value.IsEmpty ? -1 : value[0];
+            return new BrokerError(ErrorCode.UnsupportedVersion, $"metadata record of version {version}; this broker reads {Version}");
+        }
+
+        if ((Kind)value[1] == Kind.AccessChanged)
+        {
+            return AccessChangeCodec.Read(value[2..]);
+        }
+
+        var reader = new Reader(value[2..]);
+        if ((Kind)value[1] == Kind.FeatureUsed)
+        {
+            return ReadFeature(ref reader, features);
+        }
+
+        MetadataRecord? record = (Kind)value[1] switch
+        {
+            Kind.TopicCreated => new TopicCreated(
+                reader.Id(), reader.String(), reader.Int32(), reader.Int16(), reader.Config(), reader.String()),
+            Kind.ConfigChanged => new ConfigChanged(reader.Id(), reader.Config()),
+            Kind.PartitionsAdded => new PartitionsAdded(reader.Id(), reader.Int32()),
+            Kind.TopicDeleted => new TopicDeleted(reader.Id()),
+            Kind.ProducerIdsTaken => new ProducerIdsTaken(new ProducerId(reader.Int64()), reader.Int32()),
+            Kind.NodeRegistered => new NodeRegistered(reader.Node()),
+            Kind.PartitionsPlaced => new PartitionsPlaced(reader.Id(), reader.Int32(), reader.Placements()),
+            Kind.NodeDraining => new NodeDraining(new NodeId(reader.Int32()), reader.Int16() != 0),
+            Kind.NodeAdmitted => new NodeAdmitted(new NodeId(reader.Int32()), reader.String()),
+            Kind.NodeLeaving => new NodeLeaving(new NodeId(reader.Int32()), reader.Int16() != 0),
+            Kind.NodeRemoved => new NodeRemoved(new NodeId(reader.Int32()), new DirectoryId(reader.Guid())),
+            Kind.NodesWanted => new NodesWanted(new PartitionId(reader.Id(), reader.Int32()), reader.Nodes()),
+            Kind.MoveEnded => new MoveEnded(new PartitionId(reader.Id(), reader.Int32()), reader.Nodes(), reader.Int64()),
+            Kind.MovesThrottled => new MovesThrottled(reader.Int64()),
+            Kind.RecompressionEnabled => new RecompressionEnabled(reader.Id()),
+            Kind.PartitionRecovered => new PartitionRecovered(
+                new(reader.Id(), reader.Int32()), reader.Nodes(), reader.Int64(), new(new(reader.Int32()), new(reader.Int64()))),
+            _ => null,
+        };
+        if (record is null)
+        {
+            return new BrokerError(ErrorCode.UnsupportedVersion, $"metadata record of unknown kind {value[1]}");
+        }
+
+        return reader.IsExact
+            ? record
+            : new BrokerError(ErrorCode.CorruptBatch, $"metadata record of kind {value[1]} has a wrong length");
+    }
+
+    private static Result<MetadataRecord> ReadFeature(ref Reader reader, IReadOnlyList<ClusterFeature> features)
+    {
+        string name = reader.String();
+        if (!reader.IsExact)
+        {
+            return new BrokerError(ErrorCode.CorruptBatch, $"metadata record of kind {(byte)Kind.FeatureUsed} has a wrong length");
+        }
+
+        return ClusterFeatureName.Find(name) is { } feature && features.Contains(feature)
+            ? new FeatureUsed(feature)
+            : new BrokerError(
+                ErrorCode.UnsupportedVersion,
+                $"the cluster uses the feature {name}, which this version does not read: start the version that the other nodes run");
+    }
+
+    private static void WriteId(MemoryStream to, TopicId id) => WriteGuid(to, id.Value);
+
+    private static void WriteGuid(MemoryStream to, Guid id)
+    {
+        Span<byte> bytes = stackalloc byte[16];
+        id.TryWriteBytes(bytes, bigEndian: true, out _);
+        to.Write(bytes);
+    }
+
+    private static void WriteNode(MemoryStream to, NodeRecord node)
+    {
+        WriteInt32(to, node.Node.Value);
+        WriteGuid(to, node.Directory.Value);
+        WriteString(to, node.ClientAddress);
+        WriteString(to, node.PeerAddress);
+        WriteString(to, node.Rack);
+        WriteString(to, node.About);
+    }
+
+    private static void WritePlacements(MemoryStream to, PartitionsPlaced placed)
+    {
+        WriteId(to, placed.Id);
+        WriteInt32(to, placed.First);
+        WriteInt16(to, placed.Placements.Count);
+        foreach (PartitionPlacement placement in placed.Placements)
+        {
+            WriteInt16(to, placement.Voters.Count);
+            foreach (FormedVoter voter in placement.Voters)
+            {
+                WriteInt32(to, voter.Node.Value);
+                WriteGuid(to, voter.Directory.Value);
+            }
+        }
+    }
+
+    private static void WriteNodesOf(MemoryStream to, PartitionId partition, IReadOnlyList<NodeId> nodes)
+    {
+        WriteId(to, partition.Topic);
+        WriteInt32(to, partition.Index);
+        WriteInt16(to, nodes.Count);
+        foreach (NodeId node in nodes)
+        {
+            WriteInt32(to, node.Value);
+        }
+    }
+
+    private static void WriteInt64(MemoryStream to, long value)
+    {
+        WriteInt32(to, (int)(value >> 32));
+        WriteInt32(to, (int)value);
+    }
+
+    private static void WriteInt32(MemoryStream to, int value)
+    {
+        Span<byte> bytes = stackalloc byte[4];
+        BinaryPrimitives.WriteInt32BigEndian(bytes, value);
+        to.Write(bytes);
+    }
+
+    private static void WriteInt16(MemoryStream to, int value)
+    {
+        Span<byte> bytes = stackalloc byte[2];
+        BinaryPrimitives.WriteInt16BigEndian(bytes, checked((short)value));
+        to.Write(bytes);
+    }
+
+    private static void WriteString(MemoryStream to, string value)
+    {
+        byte[] utf8 = Encoding.UTF8.GetBytes(value);
+        Invariant.RequireAtMost(utf8.Length, (int)short.MaxValue);
+        WriteInt16(to, utf8.Length);
+        to.Write(utf8);
+    }
+
+    private static void WriteConfig(MemoryStream to, IReadOnlyDictionary<string, string> config)
+    {
+        WriteInt16(to, config.Count);
+        foreach ((string key, string value) in config.OrderBy(c => c.Key, StringComparer.Ordinal))
+        {
+            WriteString(to, key);
+            WriteString(to, value);
+        }
+    }
+
+    /// <summary>Reads fields in sequence. Past the end it returns zeros and records the overrun.</summary>
+    private ref struct Reader(ReadOnlySpan<byte> bytes)
+    {
+        private ReadOnlySpan<byte> _rest = bytes;
+        private bool _isShort;
+
+        public readonly bool IsExact => !_isShort && _rest.IsEmpty;
+
+        public TopicId Id() => new(Guid());
+
+        public Guid Guid() => new(Take(16), bigEndian: true);
+
+        public NodeRecord Node() =>
+            new(new NodeId(Int32()), new DirectoryId(Guid()), String(), String(), String(), String());
+
+        public List<PartitionPlacement> Placements()
+        {
+            var placements = new List<PartitionPlacement>();
+            for (int left = Int16(); left > 0 && !_isShort; left--)
+            {
+                var voters = new List<FormedVoter>();
+                for (int of = Int16(); of > 0 && !_isShort; of--)
+                {
+                    voters.Add(new FormedVoter(new NodeId(Int32()), new DirectoryId(Guid())));
+                }
+
+                placements.Add(new PartitionPlacement(voters));
+            }
+
+            return placements;
+        }
+
+        public List<NodeId> Nodes()
+        {
+            var nodes = new List<NodeId>();
+            for (int left = Int16(); left > 0 && !_isShort; left--)
+            {
+                nodes.Add(new NodeId(Int32()));
+            }
+
+            return nodes;
+        }
+
+        public long Int64() => BinaryPrimitives.ReadInt64BigEndian(Take(8));
+
+        public int Int32() => BinaryPrimitives.ReadInt32BigEndian(Take(4));
+
+        public short Int16() => BinaryPrimitives.ReadInt16BigEndian(Take(2));
+
+        public string String()
+        {
+            int length = Int16();
+            return length < 0 || length > _rest.Length ? Short() : Encoding.UTF8.GetString(Take(length));
+        }
+
+        public Dictionary<string, string> Config()
+        {
+            var config = new Dictionary<string, string>(StringComparer.Ordinal);
+            for (int left = Int16(); left > 0 && !_isShort; left--)
+            {
+                config[String()] = String();
+            }
+
+            return config;
+        }
+
+        private string Short()
+        {
+            _isShort = true;
+            return "";
+        }
+
+        private ReadOnlySpan<byte> Take(int count)
+        {
+            if (count > _rest.Length)
+            {
+                _isShort = true;
+                return new byte[count];
+            }
+
+            ReadOnlySpan<byte> taken = _rest[..count];
+            _rest = _rest[count..];
+            return taken;
+        }
+    }
+}

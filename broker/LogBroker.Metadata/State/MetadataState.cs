@@ -1,0 +1,201 @@
+using LogBroker.Protocol;
+using LogBroker.Storage;
+
+namespace LogBroker.Metadata;
+
+/// <summary>
+/// The state built from <c>__cluster_metadata</c>. Applying is deterministic: the same records give the same state on every
+/// node. A record that refers to a topic that does not exist changes nothing. Ownership: the metadata log, one thread at a time.
+/// </summary>
+/// <param name="topicDefaults">The configuration of topics where they do not override it.</param>
+/// <param name="metadataTopic">The topic of the metadata log itself, placed on the founders of the cluster.</param>
+public sealed class MetadataState(TopicConfig topicDefaults, TopicInfo metadataTopic)
+{
+    private readonly Dictionary<TopicId, TopicInfo> _topics = [];
+    private readonly HashSet<string> _names = new(StringComparer.Ordinal);
+    private readonly Dictionary<TopicId, string> _deleted = [];
+
+    private readonly SortedDictionary<int, NodeRecord> _nodes = [];
+    private readonly HashSet<NodeId> _draining = [];
+    private readonly HashSet<ClusterFeature> _featuresInUse = [];
+
+    private TopicCatalog? _catalog;
+    private volatile AccessState _access = AccessState.Empty;
+
+    /// <summary>Users, ACLs and quotas. Thread-safe.</summary>
+    public AccessState Access => _access;
+
+    /// <summary>Increases with each record that changes the metadata served to nodes and clients.</summary>
+    public long Version { get; private set; }
+
+    /// <summary>The members that registered, in order of id.</summary>
+    public IReadOnlyCollection<NodeRecord> Nodes => _nodes.Values;
+
+    /// <summary>The current, departing and removed members.</summary>
+    public MemberList Members { get; private set; } = MemberList.Of(metadataTopic.NodesOf(0));
+
+    /// <summary>The nodes that new partitions may be placed on: registered, and not leaving.</summary>
+    public IReadOnlyList<NodeRecord> Seats => [.. _nodes.Values.Where(n => !Members.Leaving.Contains(n.Node))];
+
+    /// <summary>The topic of the metadata log, with its reassignments. It is not in <see cref="Catalog"/>.</summary>
+    public TopicInfo MetadataTopic { get; private set; } = metadataTopic;
+
+    /// <summary>The reassignment throttle; 0 for none.</summary>
+    public long MoveBytesPerSecond { get; private set; }
+
+    /// <summary>The draining nodes, which should lead no partition.</summary>
+    public IReadOnlySet<NodeId> Draining => _draining;
+
+    /// <summary>The features whose data may have been written.</summary>
+    public IReadOnlySet<ClusterFeature> FeaturesInUse => _featuresInUse;
+
+    /// <summary>A node's registration, or null.</summary>
+    public NodeRecord? Node(NodeId node) => _nodes.GetValueOrDefault(node.Value);
+
+    /// <summary>Finds a topic, including the metadata topic; null if there is none.</summary>
+    public TopicInfo? Topic(TopicId id) => id == MetadataTopic.Id ? MetadataTopic : _topics.GetValueOrDefault(id);
+
+    /// <summary>The topics that exist.</summary>
+    public TopicCatalog Catalog => _catalog ??= new TopicCatalog(_topics.Values);
+
+    /// <summary>Names of the topics that were deleted, by id: only files of these may be removed.</summary>
+    public IReadOnlyDictionary<TopicId, string> Deleted => _deleted;
+
+    /// <summary>The first producer id that has not been reserved.</summary>
+    public ProducerId NextProducerId { get; private set; } = new(1);
+
+    /// <summary>Applies one committed record.</summary>
+    /// <param name="record">The record.</param>
+    /// <param name="offset">Its offset: the reassignment id, if it sets a target assignment.</param>
+    /// <param name="timeMs">Its timestamp.</param>
+    public void Apply(MetadataRecord record, long offset, long timeMs)
+    {
+        Version++;
+        switch (record)
+        {
+            case MetadataRecord.ProducerIdsTaken taken:
+                NextProducerId = new ProducerId(Math.Max(NextProducerId.Value, taken.First.Value + taken.Count));
+                break;
+            case MetadataRecord.NodeRegistered { Node: var node } when Members.Has(node.Node):
+                Members = Members.Registered(node, isFirst: !_nodes.ContainsKey(node.Node.Value), offset);
+                _nodes[node.Node.Value] = node;
+                break;
+            case MetadataRecord.NodeDraining draining:
+                _ = draining.IsDraining ? _draining.Add(draining.Node) : _draining.Remove(draining.Node);
+                break;
+            case MetadataRecord.NodeAdmitted admitted:
+                Members = Members.Admit(admitted.Node, admitted.PeerAddress);
+                break;
+            case MetadataRecord.NodeLeaving leaving:
+                Members = Members.Leave(leaving.Node, leaving.IsLeaving, offset);
+                break;
+            case MetadataRecord.NodeRemoved removed:
+                Members = Members.Remove(removed.Node, removed.Directory, offset);
+                _nodes.Remove(removed.Node.Value);
+                _draining.Remove(removed.Node);
+                break;
+            case MetadataRecord.NodesWanted wanted when Find(wanted.Partition) is { } partition:
+                Put(partition.WithTarget(new ReplicaAssignment(wanted.Nodes, offset), timeMs));
+                break;
+            case MetadataRecord.MoveEnded ended when Find(ended.Partition) is { } partition && ended.Change > partition.Change:
+                Put(partition.WithCompleted(new ReplicaAssignment(ended.Nodes, ended.Change), timeMs));
+                break;
+            case MetadataRecord.PartitionRecovered recovered when Find(recovered.Partition) is { } partition:
+                Put(partition.WithRecovery(
+                    new ReplicaAssignment(recovered.Nodes, recovered.Change), new RecoveredEnd(recovered.At, timeMs)));
+                break;
+            case MetadataRecord.MovesThrottled throttled:
+                MoveBytesPerSecond = throttled.BytesPerSecond;
+                break;
+            case MetadataRecord.AccessChanged access:
+                _access = _access.With(access.Changes);
+                break;
+            case MetadataRecord.FeatureUsed used:
+                _featuresInUse.Add(used.Feature);
+                break;
+            default:
+                ApplyToTopics(record);
+                break;
+        }
+    }
+
+    /// <summary>All partitions, that of the metadata log first.</summary>
+    internal IEnumerable<PartitionInfo> Partitions => Catalog.Topics.Prepend(MetadataTopic).SelectMany(PartitionInfo.AllOf);
+
+    /// <summary>Finds a partition, including that of the metadata log; null if there is none.</summary>
+    internal PartitionInfo? Find(PartitionId id) =>
+        Topic(id.Topic) is { } topic && (uint)id.Index < (uint)topic.PartitionCount ? new PartitionInfo(topic, id.Index) : null;
+
+    private void ApplyToTopics(MetadataRecord record)
+    {
+        switch (record)
+        {
+            case MetadataRecord.TopicCreated created when _names.Add(created.Name): // names are unique: the first one wins
+                Put(OnFounders(new TopicInfo(
+                    created.Name,
+                    created.Id,
+                    created.Partitions,
+                    created.ReplicationFactor,
+                    created.Overrides,
+                    Effective(created.Overrides),
+                    created.RequestId)));
+                break;
+            case MetadataRecord.ConfigChanged changed when _topics.TryGetValue(changed.Id, out TopicInfo? topic):
+                Put(topic with { Overrides = changed.Overrides, Config = Effective(changed.Overrides) });
+                break;
+            case MetadataRecord.RecompressionEnabled enabled when _topics.TryGetValue(enabled.Id, out TopicInfo? topic):
+                Put(topic with { IsRecompressionEnabled = true });
+                break;
+            case MetadataRecord.PartitionsAdded added when _topics.TryGetValue(added.Id, out TopicInfo? topic):
+                Put(OnFounders(topic with { PartitionCount = Math.Max(topic.PartitionCount, added.Partitions) }));
+                break;
+            case MetadataRecord.PartitionsPlaced placed when _topics.TryGetValue(placed.Id, out TopicInfo? topic):
+                Put(topic with { Placements = [.. topic.Placements.Take(placed.First), .. placed.Placements] });
+                break;
+            case MetadataRecord.TopicDeleted deleted when _topics.Remove(deleted.Id, out TopicInfo? topic):
+                _deleted[deleted.Id] = topic.Name;
+                _names.Remove(topic.Name);
+                _catalog = null;
+                break;
+        }
+    }
+
+    /// <summary>
+    /// A single-node cluster writes no placements: its partitions are placed on its one node, the founder of any cluster it may grow into.
+    /// In a multi-node cluster, the next record of the batch places them.
+    /// </summary>
+    private TopicInfo OnFounders(TopicInfo topic) => topic with
+    {
+        Placements =
+            [.. topic.Placements, .. Enumerable.Repeat(MetadataTopic.Placements[0], topic.PartitionCount - topic.Placements.Count)],
+    };
+
+    private void Put(TopicInfo topic)
+    {
+        if (topic.Id == MetadataTopic.Id)
+        {
+            MetadataTopic = topic;
+            return;
+        }
+
+        _topics[topic.Id] = topic;
+        _catalog = null;
+    }
+
+    /// <summary>
+    /// Overrides were validated at commit. One that a later version rejects falls back to the default, so the broker still starts.
+    /// </summary>
+    private TopicConfig Effective(IReadOnlyDictionary<string, string> overrides)
+    {
+        TopicConfig config = topicDefaults;
+        foreach ((string key, string value) in overrides)
+        {
+            if (TopicConfigKeys.Find(key)?.Apply(config, value) is { IsOk: true } applied)
+            {
+                config = applied.Value;
+            }
+        }
+
+        return config;
+    }
+}

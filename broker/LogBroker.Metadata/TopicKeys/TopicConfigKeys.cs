@@ -1,0 +1,227 @@
+using System.Text;
+using LogBroker.Protocol;
+using LogBroker.Raft;
+using LogBroker.Storage;
+using static LogBroker.Metadata.TopicKeyTypes;
+
+namespace LogBroker.Metadata;
+
+/// <summary>One configuration key of topics.</summary>
+/// <param name="Key">The name, as in Kafka where Kafka has it.</param>
+/// <param name="Documentation">What it does, with unit and range, in one or two sentences.</param>
+/// <param name="Apply">Parses a value and applies it to a configuration, or returns an error.</param>
+/// <param name="Show">Formats a configuration's value as text that <see cref="Apply"/> accepts.</param>
+public sealed record TopicConfigKey(
+    string Key,
+    string Documentation,
+    Func<TopicConfig, string, Result<TopicConfig>> Apply,
+    Func<TopicConfig, string> Show)
+{
+    /// <summary>The type of its values.</summary>
+    public TopicConfigType Type { get; init; } = TopicConfigType.Text;
+
+    /// <summary>True for a key that gRPC lists only for topics that set it. Kafka's protocol lists all keys.</summary>
+    public bool IsListedOnlyWhenSet { get; init; }
+
+    /// <summary>Whether nodes without <see cref="ClusterFeature.TopicSettings"/> would ignore the value, given the replica count.</summary>
+    internal Func<TopicConfig, int, bool> NeedsFeature { get; init; } = (_, _) => false;
+}
+
+/// <summary>The value type of a key, numbered as in Kafka's protocol.</summary>
+public enum TopicConfigType
+{
+    /// <summary>true or false.</summary>
+    Flag = 1,
+
+    /// <summary>Any text.</summary>
+    Text = 2,
+
+    /// <summary>A 32-bit integer.</summary>
+    Int32 = 3,
+
+    /// <summary>A 64-bit integer.</summary>
+    Int64 = 5,
+
+    /// <summary>A fraction.</summary>
+    Ratio = 6,
+
+    /// <summary>A comma-separated list.</summary>
+    List = 7,
+}
+
+/// <summary>The topic configuration keys: the single source of validation, defaults and documentation. Pure and thread-safe.</summary>
+public static class TopicConfigKeys
+{
+    /// <summary>The key that chooses the codec of stored batches.</summary>
+    public const string CompressionType = "compression.type";
+
+    /// <summary>The longest string in a metadata record. Kafka has the same limit.</summary>
+    private const int ValueBytesMax = short.MaxValue;
+
+    private const int SegmentAgeMsMin = 1_000;
+    private const int IndexIntervalBytesMin = 64;
+    private const int IndexIntervalBytesMax = 1024 * 1024;
+
+    private static readonly TopicConfigKey[] Supported =
+    [
+        Policy("cleanup.policy",
+            "delete: whole segments are deleted by age and size. compact: the newest record of each key is kept, and records must have "
+            + "keys. compact,delete: both. Empty: all records are kept."),
+        Duration("delete.retention.ms",
+            "How long a tombstone stays after the first compaction that meets it; a reader that takes longer from the start may miss a "
+            + "deletion.",
+            0, long.MaxValue, isUnboundedAllowed: false,
+            c => c.DeleteRetentionMs, (c, v) => c with { DeleteRetentionMs = v }),
+        Choice("durability",
+            "fsync: records are on disk before they are acknowledged. memory: they are in the page cache of the same quorum, and a "
+            + "power cut may lose them.",
+            [("fsync", TopicDurability.Fsync), ("memory", TopicDurability.Memory)],
+            c => c.Durability, (c, v) => c with { Durability = v }),
+        Size("index.interval.bytes",
+            $"Bytes of log between two entries of the sparse indexes; {IndexIntervalBytesMin} to {IndexIntervalBytesMax} take effect.",
+            0, int.MaxValue, isUnboundedAllowed: false,
+            c => c.IndexIntervalBytes, (c, v) => c with { IndexIntervalBytes = (int)v })
+            .Clamped(IndexIntervalBytesMin, IndexIntervalBytesMax),
+        Duration("max.compaction.lag.ms",
+            "Records older than this are compacted whatever the dirty ratio is; the active segment is rolled for it.",
+            1, long.MaxValue, isUnboundedAllowed: false,
+            c => c.CompactionLagMsMax, (c, v) => c with { CompactionLagMsMax = v }),
+        Size("max.message.bytes",
+            "The largest record batch, header included; a batch must also fit into a segment, and into "
+            + $"{HumanUnits.OfBytes(Limits.BatchBytesMax)}.",
+            0, int.MaxValue, isUnboundedAllowed: false,
+            c => c.BatchBytesMax, (c, v) => c with { BatchBytesMax = (int)v }).Clamped(BatchHeader.Bytes, Limits.BatchBytesMax),
+        Duration("message.timestamp.after.max.ms",
+            "Records whose timestamp is further ahead of the broker's clock are refused; with LogAppendTime none is.",
+            0, long.MaxValue, isUnboundedAllowed: false,
+            c => c.TimestampAheadMsMax, (c, v) => c with { TimestampAheadMsMax = v }),
+        Duration("message.timestamp.before.max.ms",
+            "Records whose timestamp is further behind the broker's clock are refused; with LogAppendTime none is.",
+            0, long.MaxValue, isUnboundedAllowed: false,
+            c => c.TimestampBehindMsMax, (c, v) => c with { TimestampBehindMsMax = v }),
+        Choice("message.timestamp.type",
+            "CreateTime: a record's timestamp is the producer's. LogAppendTime: it is the broker's, at append.",
+            [("CreateTime", TopicTimestampType.CreateTime), ("LogAppendTime", TopicTimestampType.LogAppendTime)],
+            c => c.TimestampType, (c, v) => c with { TimestampType = v }),
+        Ratio("min.cleanable.dirty.ratio",
+            "A partition is compacted when more than this part of its closed segments was not compacted yet.",
+            c => c.DirtyRatioMin, (c, v) => c with { DirtyRatioMin = v }),
+        Duration("min.compaction.lag.ms",
+            "Segments whose last record was appended more recently are not compacted.",
+            0, long.MaxValue, isUnboundedAllowed: false,
+            c => c.CompactionLagMsMin, (c, v) => c with { CompactionLagMsMin = v }),
+        Size("retention.bytes",
+            "The oldest segments of a partition beyond this size may be deleted; -1 or less is no bound.",
+            long.MinValue, long.MaxValue, isUnboundedAllowed: false,
+            c => c.RetentionBytes, (c, v) => c with { RetentionBytes = v }).Clamped(-1, long.MaxValue),
+        Duration("retention.ms",
+            "Segments whose last record was appended longer ago may be deleted; -1 keeps them for ever.",
+            0, long.MaxValue, isUnboundedAllowed: true,
+            c => c.RetentionMs, (c, v) => c with { RetentionMs = v }),
+        Size("segment.bytes",
+            "A segment is rolled before it grows beyond this.",
+            Limits.SegmentBytesMin, int.MaxValue, isUnboundedAllowed: false,
+            c => c.SegmentBytesMax, (c, v) => c with { SegmentBytesMax = (int)v }),
+        Duration("segment.ms",
+            $"A segment is rolled when its first record was appended longer ago, but not before {SegmentAgeMsMin} ms.",
+            1, long.MaxValue, isUnboundedAllowed: false,
+            c => c.SegmentAgeMsMax, (c, v) => c with { SegmentAgeMsMax = v }).Clamped(SegmentAgeMsMin, long.MaxValue),
+        Duration("table.ttl.ms",
+            "Records older than this, by their timestamps, are not found when the topic is read by key; -1 is no bound.",
+            0, long.MaxValue / 2, isUnboundedAllowed: true,
+            c => c.TableTtlMs, (c, v) => c with { TableTtlMs = v }),
+    ];
+
+    private static readonly TopicConfigKey[] OptIn =
+    [
+        Choice<CompressionCodec?>(CompressionType,
+            "producer: batches are stored as they were sent. Any other value: the broker converts new batches to that codec.",
+            [
+                ("producer", null), ("uncompressed", CompressionCodec.None), ("gzip", CompressionCodec.Gzip),
+                ("snappy", CompressionCodec.Snappy), ("lz4", CompressionCodec.Lz4), ("zstd", CompressionCodec.Zstd),
+            ],
+            c => c.Compression, (c, v) => c with { Compression = v }),
+        Level("gzip", -1, -1, 9, c => c.GzipLevel, (c, v) => c with { GzipLevel = v }),
+        Level("lz4", 9, 1, 17, c => c.Lz4Level, (c, v) => c with { Lz4Level = v }),
+        Level("zstd", 3, -131_072, 22, c => c.ZstdLevel, (c, v) => c with { ZstdLevel = v }),
+        Integer("min.insync.replicas",
+            "With acks=all, this many replicas have a record before it is acknowledged: at least a majority, and at most all of them.",
+            1, int.MaxValue, c => c.InSyncReplicasMin, (c, v) => c with { InSyncReplicasMin = v }) with
+        {
+            NeedsFeature = (config, replicas) => config.InSyncReplicasMin > Quorum.Majority(replicas),
+        },
+    ];
+
+    /// <summary>All keys in order of name.</summary>
+    public static IReadOnlyList<TopicConfigKey> All { get; } =
+    [
+        .. Supported.Concat(OptIn.Select(k => k with { IsListedOnlyWhenSet = true })).Concat(KeptTopicKeys.All)
+            .OrderBy(k => k.Key, StringComparer.Ordinal),
+    ];
+
+    /// <summary>
+    /// The effective configuration of <paramref name="overrides"/> on top of <paramref name="defaults"/>. All problems are reported
+    /// together in one <see cref="ErrorCode.InvalidConfig"/>; the error's metadata has one entry per invalid key.
+    /// </summary>
+    public static Result<TopicConfig> Resolve(TopicConfig defaults, IReadOnlyDictionary<string, string> overrides)
+    {
+        TopicConfig config = defaults;
+        var faults = new SortedDictionary<string, string>(StringComparer.Ordinal);
+        foreach ((string key, string value) in overrides)
+        {
+            if (Find(key) is not { } known)
+            {
+                faults[key] = UnknownKey(key);
+                continue;
+            }
+
+            Result<TopicConfig> applied = Encoding.UTF8.GetByteCount(value) > ValueBytesMax
+                ? new BrokerError(ErrorCode.InvalidConfig, $"{key}: {ShownValue.Of(value)} is longer than {ValueBytesMax} bytes")
+                : known.Apply(config, value);
+            if (applied.IsOk)
+            {
+                config = applied.Value;
+            }
+            else
+            {
+                faults[key] = applied.Error.Message;
+            }
+        }
+
+        if (faults.Count == 0 && config.CompactionLagMsMin > config.CompactionLagMsMax)
+        {
+            faults["min.compaction.lag.ms"] =
+                $"min.compaction.lag.ms {config.CompactionLagMsMin} is above max.compaction.lag.ms {config.CompactionLagMsMax}";
+        }
+
+        if (faults.Count == 0 && KeptTopicKeys.Broken(config) is { } broken)
+        {
+            faults[broken.Key] = broken.Fault;
+        }
+
+        return faults.Count == 0 ? config : InvalidConfig(faults);
+    }
+
+    /// <summary>The key of this name, or null.</summary>
+    public static TopicConfigKey? Find(string key) => All.FirstOrDefault(k => k.Key == key);
+
+    /// <summary>The error message for an unknown key.</summary>
+    public static string UnknownKey(string key)
+    {
+        string? nearest = NearestName.Of(key, All.Select(k => k.Key));
+        return $"unknown key {ShownValue.Of(key)}" + (nearest is null ? "" : $"; did you mean {nearest}?");
+    }
+
+    /// <summary>The error that lists problems by key.</summary>
+    public static BrokerError InvalidConfig(IReadOnlyDictionary<string, string> faults)
+    {
+        var metadata = new Dictionary<string, string>();
+        foreach ((string key, string fault) in faults)
+        {
+            string shown = ShownValue.Of(key);
+            metadata[shown[1..^1]] = fault;
+        }
+
+        return new BrokerError(ErrorCode.InvalidConfig, "config: " + string.Join("; ", faults.Values)) { Metadata = metadata };
+    }
+}

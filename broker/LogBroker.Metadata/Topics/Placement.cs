@@ -1,0 +1,95 @@
+using LogBroker.Protocol;
+
+namespace LogBroker.Metadata;
+
+/// <summary>
+/// Assigns replicas to new partitions: spreads leaders and replicas evenly over nodes, and replicas over racks if configured.
+/// A partition that is being reassigned counts on its target nodes. Pure and deterministic.
+/// </summary>
+internal static class Placement
+{
+    /// <summary>
+    /// Chooses the voters of <paramref name="count"/> new partitions, the preferred leader first. Draining nodes lead only as a last
+    /// resort; unreachable nodes get replicas only if there are not enough others.
+    /// </summary>
+    /// <param name="state">Nodes and topics as committed.</param>
+    /// <param name="isReachable">Whether a node is currently reachable.</param>
+    /// <param name="count">New partitions.</param>
+    /// <param name="replicas">Replicas of each; at most <see cref="MetadataState.Seats"/>.</param>
+    public static IReadOnlyList<PartitionPlacement> Choose(MetadataState state, Func<NodeId, bool> isReachable, int count, int replicas)
+    {
+        Seat[] seats = [.. state.Seats.Select(n => new Seat(n, isReachable(n.Node), state.Draining.Contains(n.Node)))];
+        Invariant.Require(replicas > 0 && replicas <= seats.Length);
+        Dictionary<NodeId, Seat> seatOf = seats.ToDictionary(s => s.Node.Node);
+        foreach (IReadOnlyList<NodeId> nodes in state.Catalog.Topics.SelectMany(PartitionInfo.AllOf).Select(p => p.Wanted))
+        {
+            for (int i = 0; i < nodes.Count; i++)
+            {
+                if (seatOf.TryGetValue(nodes[i], out Seat? seat))
+                {
+                    seat.Replicas++;
+                    seat.Leaders += i == 0 ? 1 : 0;
+                    seat.Seconds += i == 1 ? 1 : 0;
+                }
+            }
+        }
+
+        var placements = new PartitionPlacement[count];
+        for (int i = 0; i < count; i++)
+        {
+            placements[i] = ChooseOne(seats, replicas);
+        }
+
+        return placements;
+    }
+
+    /// <summary>Builds placements from an explicit assignment of registered nodes, the preferred leader first.</summary>
+    public static IReadOnlyList<PartitionPlacement> Given(MetadataState state, IReadOnlyList<IReadOnlyList<NodeId>> replicas) =>
+        [.. replicas.Select(r => new PartitionPlacement([.. r.Select(n => new FormedVoter(n, state.Node(n)!.Directory))]))];
+
+    private static PartitionPlacement ChooseOne(Seat[] seats, int replicas)
+    {
+        var chosen = new List<Seat>(replicas);
+        Seat leader = seats.OrderBy(s => s.IsHeard ? 0 : 1).ThenBy(s => s.IsDraining ? 1 : 0)
+            .ThenBy(s => s.Leaders).ThenBy(s => s.Replicas).ThenBy(s => s.Node.Node.Value).First();
+        leader.Leaders++;
+        chosen.Add(leader);
+        while (chosen.Count < replicas)
+        {
+            // The second replica takes over when the leader fails, so spread those too.
+            bool isSecond = chosen.Count == 1;
+            chosen.Add(seats.Except(chosen)
+                .OrderBy(s => s.IsHeard ? 0 : 1)
+                .ThenBy(s => chosen.Count(c => c.Node.Rack == s.Node.Rack && s.Node.Rack.Length > 0))
+                .ThenBy(s => isSecond ? s.Seconds : 0)
+                .ThenBy(s => s.Replicas).ThenBy(s => s.Leaders).ThenBy(s => s.Node.Node.Value).First());
+        }
+
+        if (chosen.Count > 1)
+        {
+            chosen[1].Seconds++;
+        }
+
+        foreach (Seat seat in chosen)
+        {
+            seat.Replicas++;
+        }
+
+        return new PartitionPlacement([.. chosen.Select(c => new FormedVoter(c.Node.Node, c.Node.Directory))]);
+    }
+
+    private sealed class Seat(NodeRecord node, bool isReachable, bool isDraining)
+    {
+        public NodeRecord Node => node;
+
+        public bool IsHeard => isReachable;
+
+        public bool IsDraining => isDraining;
+
+        public int Leaders { get; set; }
+
+        public int Seconds { get; set; }
+
+        public int Replicas { get; set; }
+    }
+}

@@ -1,0 +1,213 @@
+using System.Globalization;
+using System.Text;
+using LogBroker.Protocol;
+using LogBroker.Storage;
+
+namespace LogBroker.Metadata;
+
+/// <summary>Validates new and changed topics: inputs 1 to 11 of docs/internals/faults.md. Pure.</summary>
+internal static class TopicChecks
+{
+    private const int RequestIdBytesMax = 64;
+
+    /// <summary>The topic that a command asks for, without an id yet; counts of 0 become the defaults.</summary>
+    /// <param name="command">The request.</param>
+    /// <param name="settings">Defaults and limits.</param>
+    /// <param name="nodes">Nodes that can hold replicas.</param>
+    public static Result<TopicInfo> Plan(CreateTopicCommand command, NodeSettings settings, int nodes)
+    {
+        if (TopicName.Check(command.Name) is { } badName)
+        {
+            return badName;
+        }
+
+        if (TopicName.IsInternal(command.Name))
+        {
+            return PartitionErrors.Internal(command.Name);
+        }
+
+        int partitions = command.Partitions == 0 ? settings.PartitionsDefault : command.Partitions;
+        if (partitions is < 1 or > Limits.PartitionsPerTopicMax)
+        {
+            return OutOfRange(ErrorCode.InvalidPartitions, "partitions", partitions, 1, Limits.PartitionsPerTopicMax, "");
+        }
+
+        // An explicit assignment is taken as given, and is validated by Replicas.
+        int replicas = command.ReplicationFactor == 0 ? ReplicationFactors.Default(nodes) : command.ReplicationFactor;
+        if (command.Replicas is null && (replicas < 1 || replicas > nodes))
+        {
+            string why = $"; the cluster has {nodes} {(nodes == 1 ? "node" : "nodes")}";
+            return OutOfRange(ErrorCode.InvalidReplicationFactor, "replication_factor", replicas, 1, nodes, why);
+        }
+
+        replicas = command.Replicas is null ? ReplicationFactors.RaiseToOdd(replicas, nodes) : replicas;
+        if (Encoding.UTF8.GetByteCount(command.RequestId) > RequestIdBytesMax)
+        {
+            return new BrokerError(
+                ErrorCode.InvalidArgument, $"request_id {ShownValue.Of(command.RequestId)} is longer than {RequestIdBytesMax} bytes");
+        }
+
+        Result<TopicConfig> config = TopicConfigKeys.Resolve(settings.TopicDefaults, command.Config);
+        return config.IsOk
+            ? new TopicInfo(
+                command.Name, default, partitions, replicas, Normal(command.Config, config.Value), config.Value, command.RequestId)
+            : config.Error;
+    }
+
+    /// <summary>The topic with the configuration that a command asks for.</summary>
+    public static Result<TopicInfo> PlanConfig(TopicInfo topic, AlterTopicCommand command, TopicConfig defaults)
+    {
+        // Keep keys set by a newer version: both versions run during a rolling upgrade.
+        ILookup<bool, KeyValuePair<string, string>> known = topic.Overrides.ToLookup(o => TopicConfigKeys.Find(o.Key) is not null);
+        var foreign = known[false].ToDictionary(o => o.Key, o => o.Value, StringComparer.Ordinal);
+        var overrides = known[true].ToDictionary(o => o.Key, o => o.Value, StringComparer.Ordinal);
+        var faults = new SortedDictionary<string, string>(StringComparer.Ordinal);
+        foreach (string key in command.Unset)
+        {
+            if (TopicConfigKeys.Find(key) is null && !foreign.Remove(key))
+            {
+                faults[key] = TopicConfigKeys.UnknownKey(key);
+            }
+            else if (command.Set.ContainsKey(key))
+            {
+                faults[key] = $"{key} is both set and unset";
+            }
+
+            overrides.Remove(key);
+        }
+
+        foreach ((string key, string value) in command.Set)
+        {
+            overrides[key] = value;
+        }
+
+        Result<TopicConfig> config = TopicConfigKeys.Resolve(defaults, overrides);
+        if (!config.IsOk)
+        {
+            foreach ((string key, string fault) in config.Error.Metadata)
+            {
+                faults.TryAdd(key, fault);
+            }
+        }
+
+        if (faults.Count > 0)
+        {
+            return TopicConfigKeys.InvalidConfig(faults);
+        }
+
+        Dictionary<string, string> normal = Normal(overrides, config.Value);
+        foreach ((string key, string value) in foreign)
+        {
+            normal[key] = value;
+        }
+
+        return topic with { Overrides = normal, Config = config.Value };
+    }
+
+    /// <summary>Null if the name is free; the topic if this same request already created it; otherwise an error.</summary>
+    public static Result<TopicInfo>? Existing(TopicInfo topic, TopicCatalog catalog)
+    {
+        if (catalog.Find(topic.Name) is { } existing)
+        {
+            bool isSame = topic.RequestId.Length > 0
+                && topic.RequestId == existing.RequestId
+                && topic.PartitionCount == existing.PartitionCount
+                && topic.ReplicationFactor == existing.ReplicationFactor
+                && topic.Overrides.Count == existing.Overrides.Count
+                && topic.Overrides.All(o => existing.Overrides.TryGetValue(o.Key, out string? value) && value == o.Value);
+            return isSame ? existing : About(ErrorCode.TopicAlreadyExists, topic.Name, $"topic {ShownValue.Of(topic.Name)} exists already");
+        }
+
+        string folded = Fold(topic.Name);
+        if (catalog.Topics.FirstOrDefault(t => Fold(t.Name) == folded) is not { } other)
+        {
+            return null;
+        }
+
+        return About(
+            ErrorCode.TopicCollision,
+            topic.Name,
+            $"topic {ShownValue.Of(topic.Name)} collides with {ShownValue.Of(other.Name)}: they differ only in '.' and '_'");
+    }
+
+    /// <summary>Validates a topic's new partition count; null if it is allowed.</summary>
+    public static BrokerError? Growth(TopicInfo topic, int partitions)
+    {
+        return partitions < topic.PartitionCount || partitions > Limits.PartitionsPerTopicMax
+            ? OutOfRange(
+                ErrorCode.InvalidPartitions, "partitions", partitions, topic.PartitionCount, Limits.PartitionsPerTopicMax,
+                $"; topic {ShownValue.Of(topic.Name)} has {topic.PartitionCount} and cannot shrink")
+            : null;
+    }
+
+    /// <summary>Checks the node's partition limit; null if the new partitions fit.</summary>
+    public static BrokerError? Capacity(int hosted, int more) => hosted + more > Limits.PartitionsPerNodeMax
+        ? new BrokerError(
+            ErrorCode.LimitExceeded,
+            $"{more} more partitions do not fit: the node has {hosted} of at most {Limits.PartitionsPerNodeMax}")
+        : null;
+
+    /// <summary>Validates an explicit replica assignment; null if it is valid.</summary>
+    /// <param name="replicas">The nodes of each partition, or null if the request has no assignment.</param>
+    /// <param name="partitions">New partitions.</param>
+    /// <param name="replicationFactor">Replicas of each.</param>
+    /// <param name="isNode">Whether a node is a member that is not being removed.</param>
+    public static BrokerError? Replicas(
+        IReadOnlyList<IReadOnlyList<NodeId>>? replicas, int partitions, int replicationFactor, Func<NodeId, bool> isNode)
+    {
+        if (replicas is null)
+        {
+            return null;
+        }
+
+        if (replicas.Count != partitions)
+        {
+            return Invalid($"the assignment lists {replicas.Count} new partitions, but {partitions} are being created");
+        }
+
+        foreach (IReadOnlyList<NodeId> nodes in replicas)
+        {
+            string shown = string.Join(", ", nodes);
+            if (nodes.Count != replicationFactor)
+            {
+                return Invalid($"the assignment [{shown}] has {nodes.Count} replicas, but the replication factor is {replicationFactor}");
+            }
+
+            if (nodes.Distinct().Count() < nodes.Count)
+            {
+                return Invalid($"the replicas [{shown}] name a node twice");
+            }
+
+            if (nodes.Any(n => !isNode(n)))
+            {
+                return Invalid($"the replicas [{shown}] name node {nodes.First(n => !isNode(n))}, which is not in the cluster");
+            }
+        }
+
+        return null;
+
+        static BrokerError Invalid(string message) => new(ErrorCode.InvalidArgument, message);
+    }
+
+    /// <summary>Normalizes overrides, so that equivalent requests compare equal.</summary>
+    private static Dictionary<string, string> Normal(IReadOnlyDictionary<string, string> overrides, TopicConfig config) =>
+        overrides.ToDictionary(o => o.Key, o => TopicConfigKeys.Find(o.Key)!.Show(config), StringComparer.Ordinal);
+
+    private static string Fold(string name) => name.Replace('.', '_');
+
+    private static BrokerError About(ErrorCode code, string topic, string message) => new(code, message)
+    {
+        Metadata = new Dictionary<string, string> { ["topic"] = ShownValue.Of(topic)[1..^1] },
+    };
+
+    private static BrokerError OutOfRange(ErrorCode code, string field, int value, int min, int max, string why) =>
+        new(code, string.Create(CultureInfo.InvariantCulture, $"{field} {value} is outside {min} to {max}{why}"))
+        {
+            Metadata = new Dictionary<string, string>
+            {
+                [field] = value.ToString(CultureInfo.InvariantCulture),
+                ["min"] = min.ToString(CultureInfo.InvariantCulture),
+                ["max"] = max.ToString(CultureInfo.InvariantCulture),
+            },
+        };
+}

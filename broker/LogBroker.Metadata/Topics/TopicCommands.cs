@@ -1,0 +1,332 @@
+using System.Globalization;
+using LogBroker.Protocol;
+using LogBroker.Storage;
+
+namespace LogBroker.Metadata;
+
+/// <summary>
+/// Topic administration: create, configure, add partitions, delete, describe. A change is validated, committed to the metadata log and
+/// then carried out, all through <see cref="Controller"/> and under its lock. Owns nothing.
+/// </summary>
+internal sealed class TopicCommands(
+    LocalNode self, PeerRouter peers, IBrokerThreads threads, DataDirectory directory, ChangeLock changes, ClusterView cluster,
+    Controller controller, ClusterFeatures features, TickWatches watches)
+{
+    private readonly TopicSettingsGate _settings = new(self, features);
+
+    /// <summary>Implements <c>IBroker.CreateTopic</c>.</summary>
+    public async ValueTask<Result<TopicDescription>> Create(CreateTopicCommand command, CancellationToken cancellation)
+    {
+        if (cluster.NotReady is { } notReady)
+        {
+            return notReady;
+        }
+
+        // Version 0.1.0 treats every such name as internal and would reject the records. Newer versions support classic groups.
+        if (command.Name.StartsWith(TopicName.InternalPrefix, StringComparison.Ordinal) && !features.Supports(ClusterFeature.ClassicGroups))
+        {
+            return PartitionErrors.InternalYet(command.Name);
+        }
+
+        // Count members, not only the nodes registered so far, so that a topic created early gets all its replicas.
+        Result<TopicInfo> planned = TopicChecks.Plan(command, self.Settings, cluster.NodeCount);
+        if (!planned.IsOk)
+        {
+            return planned.Error;
+        }
+
+        Result<TopicDescription> created = await controller.Run<TopicDescription>(cancellation, async () =>
+        {
+            TopicInfo topic = planned.Value;
+            if (TopicChecks.Existing(topic, cluster.Hosted.Catalog) is { } existing)
+            {
+                return existing.IsOk ? cluster.Hosted.Find(topic.Name)!.Describe() : existing.Error;
+            }
+
+            BrokerError? refusal = TopicChecks.Capacity(cluster.Hosted.PartitionCount, topic.PartitionCount)
+                ?? TopicChecks.Replicas(command.Replicas, topic.PartitionCount, topic.ReplicationFactor, IsNode)
+                ?? Unregistered(command.Replicas);
+            Result<TopicInfo> admitted = refusal ?? await _settings.Admit(topic, command.Config, command.ValidateOnly);
+            if (!admitted.IsOk)
+            {
+                return admitted.Error;
+            }
+
+            topic = admitted.Value;
+            if (command.ValidateOnly)
+            {
+                return new HostedTopic(topic, []).Describe() with { Partitions = Planned(topic, command.Replicas) };
+            }
+
+            if (await Add(topic, command.Replicas) is { } error)
+            {
+                return error;
+            }
+
+            if (command.ReplicationFactor > 0 && command.ReplicationFactor < topic.ReplicationFactor)
+            {
+                ControlLog.ReplicationFactorRaised(self.Log, topic.Name, topic.ReplicationFactor, command.ReplicationFactor);
+            }
+
+            return cluster.Hosted.Find(topic.Name)!.Describe();
+        });
+        return created.IsOk && !command.ValidateOnly ? await WithLeaders(created.Value) : created;
+    }
+
+    /// <summary>The partitions that a topic would have if it were created now, each with the node that would lead it first.</summary>
+    private PartitionDescription[] Planned(TopicInfo topic, IReadOnlyList<IReadOnlyList<NodeId>>? replicas)
+    {
+        bool hasNodes = !self.IsAlone && topic.ReplicationFactor <= cluster.Metadata.State.Seats.Count;
+        IReadOnlyList<PartitionPlacement> placed = hasNodes ? Place(topic, topic.PartitionCount, replicas) : [];
+        return
+        [
+            .. Enumerable.Range(0, topic.PartitionCount).Select(i =>
+            {
+                NodeId leader = self.IsAlone ? self.Id : hasNodes ? placed[i].Voters[0].Node : NodeId.None;
+                return new PartitionDescription(
+                    i,
+                    leader,
+                    Epoch.None,
+                    Offset.Zero,
+                    Offset.Zero,
+                    0,
+                    leader == NodeId.None ? PartitionState.Leaderless : PartitionState.Online,
+                    leader == NodeId.None ? "not enough nodes have registered yet" : "");
+            }),
+        ];
+    }
+
+    /// <summary>Commits and hosts a new, validated topic. Call within <see cref="Controller.Run{T}"/>.</summary>
+    public async Task<BrokerError?> Add(TopicInfo topic, IReadOnlyList<IReadOnlyList<NodeId>>? replicas = null)
+    {
+        if (TooFewNodes(topic) is { } tooFew)
+        {
+            return tooFew;
+        }
+
+        topic = topic with { Id = NewTopicId(topic.Name) };
+        var record = new MetadataRecord.TopicCreated(
+            topic.Id, topic.Name, topic.PartitionCount, topic.ReplicationFactor, topic.Overrides, topic.RequestId);
+        MetadataRecord[] records = [record, .. Placed(topic, 0, topic.PartitionCount, replicas), .. Recompression(topic)];
+        if (await controller.CommitAndHost(records) is { } error)
+        {
+            return error;
+        }
+
+        ControlLog.TopicCreated(self.Log, topic.Name, topic.Id.ToString(), topic.PartitionCount);
+        return null;
+    }
+
+    /// <summary>Waits, with a timeout, until all partitions of a new topic have a leader, so it is usable immediately.</summary>
+    private async Task<Result<TopicDescription>> WithLeaders(TopicDescription topic)
+    {
+        if (self.IsAlone)
+        {
+            return topic;
+        }
+
+        await watches.Until(
+            () => cluster.Hosted.Find(topic.Name) is not { } t || t.Partitions.All(p => p.State != PartitionState.Leaderless),
+            Leaderships.LeaderWaitMs);
+        return cluster.Hosted.Find(topic.Name) is { } hosted ? hosted.Describe() : topic;
+    }
+
+    private static IEnumerable<MetadataRecord> Recompression(TopicInfo topic) =>
+        topic.IsRecompressionEnabled ? [new MetadataRecord.RecompressionEnabled(topic.Id)] : [];
+
+    /// <summary>The record that places new partitions; none in a single-node cluster.</summary>
+    private IEnumerable<MetadataRecord> Placed(
+        TopicInfo topic, int first, int count, IReadOnlyList<IReadOnlyList<NodeId>>? replicas) => self.IsAlone
+        ? []
+        : [new MetadataRecord.PartitionsPlaced(topic.Id, first, Place(topic, count, replicas))];
+
+    private IReadOnlyList<PartitionPlacement> Place(TopicInfo topic, int count, IReadOnlyList<IReadOnlyList<NodeId>>? replicas) =>
+        replicas is null
+            ? Placement.Choose(cluster.Metadata.State, peers.IsReachable, count, topic.ReplicationFactor)
+            : Placement.Given(cluster.Metadata.State, replicas);
+
+    /// <summary>Implements <c>IBroker.AlterTopic</c>.</summary>
+    public async ValueTask<Result<TopicDescription>> Alter(AlterTopicCommand command, CancellationToken cancellation) =>
+        await controller.Run<TopicDescription>(cancellation, async () =>
+        {
+            Result<HostedTopic> found = FindForChange(command.Name);
+            if (!found.IsOk)
+            {
+                return found.Error;
+            }
+
+            HostedTopic topic = found.Value;
+            Result<TopicInfo> planned = TopicChecks.PlanConfig(topic.Info, command, self.Settings.TopicDefaults);
+            planned = planned.IsOk ? await _settings.Admit(planned.Value, command.Set, command.ValidateOnly) : planned;
+            if (!planned.IsOk)
+            {
+                return planned.Error;
+            }
+
+            if (command.ValidateOnly)
+            {
+                return (topic with { Info = planned.Value }).Describe();
+            }
+
+            var changed = new MetadataRecord.ConfigChanged(topic.Info.Id, planned.Value.Overrides);
+            if (await controller.CommitAndHost([changed, .. Recompression(planned.Value)]) is { } error)
+            {
+                return error;
+            }
+
+            ControlLog.TopicChanged(self.Log, command.Name, "configuration");
+            return cluster.Hosted.Find(command.Name)!.Describe();
+        });
+
+    /// <summary>Implements <c>IBroker.AddPartitions</c>.</summary>
+    public async ValueTask<Result<TopicDescription>> AddPartitions(AddPartitionsCommand command, CancellationToken cancellation) =>
+        await controller.Run<TopicDescription>(cancellation, async () =>
+        {
+            (string topic, int partitions, bool validateOnly) = command;
+            Result<HostedTopic> found = FindForChange(topic);
+            if (!found.IsOk)
+            {
+                return found.Error;
+            }
+
+            TopicInfo info = found.Value.Info;
+            int more = partitions - info.PartitionCount;
+            BrokerError? refusal = TopicChecks.Growth(info, partitions)
+                ?? TopicChecks.Capacity(cluster.Hosted.PartitionCount, more)
+                ?? TopicChecks.Replicas(command.Replicas, more, info.ReplicationFactor, IsNode)
+                ?? Unregistered(command.Replicas)
+                ?? (more > 0 ? TooFewNodes(info) : null);
+            if (refusal is not null)
+            {
+                return refusal;
+            }
+
+            if (validateOnly || more == 0)
+            {
+                return found.Value.Describe();
+            }
+
+            var added = new MetadataRecord.PartitionsAdded(info.Id, partitions);
+            if (await controller.CommitAndHost([added, .. Placed(info, info.PartitionCount, more, command.Replicas)]) is { } error)
+            {
+                return error;
+            }
+
+            ControlLog.TopicChanged(self.Log, topic, string.Create(CultureInfo.InvariantCulture, $"{partitions} partitions"));
+            return cluster.Hosted.Find(topic)!.Describe();
+        });
+
+    /// <summary>Implements <c>IBroker.DeleteTopic</c>.</summary>
+    public async ValueTask<Result<TopicId>> Delete(string topic, TopicId? id, bool validateOnly, CancellationToken cancellation) =>
+        await controller.Run<TopicId>(cancellation, async () =>
+        {
+            Result<HostedTopic> found = FindForChange(topic);
+            if (!found.IsOk)
+            {
+                return found.Error;
+            }
+
+            TopicInfo info = found.Value.Info;
+            if (id is { } wanted && wanted != info.Id)
+            {
+                return PartitionErrors.OtherTopicId(topic, wanted, info.Id);
+            }
+
+            if (validateOnly)
+            {
+                return info.Id;
+            }
+
+            BrokerError? error = await controller.CommitAndHost(new MetadataRecord.TopicDeleted(info.Id));
+            return error is null ? info.Id : error;
+        });
+
+    /// <summary>Implements <c>IBroker.DeleteRecords</c>.</summary>
+    public async ValueTask<Result<Offset>> DeleteRecords(
+        TopicPartition partition, Offset before, bool validateOnly, CancellationToken cancellation)
+    {
+        if (changes.IsStopping)
+        {
+            return PartitionErrors.ShuttingDown(partition);
+        }
+
+        if (TopicName.IsInternal(partition.Topic))
+        {
+            return PartitionErrors.Internal(partition.Topic);
+        }
+
+        BrokerError? error = cluster.Find(partition, out HostedPartition hosted);
+        if (error is not null)
+        {
+            return error;
+        }
+
+        PartitionReplica replica = hosted.Replica!;
+        if (replica.View.Serves && replica.Topic.Config.Cleanup == TopicCleanup.Compact)
+        {
+            return PartitionErrors.CompactedOnly(partition);
+        }
+
+        Task<Result<Offset>> done = replica.LogStart.DeleteRecords(before, validateOnly);
+        await threads.Until(done).WaitAsync(cancellation); // if cancelled, the deletion continues until its deadline
+        return await done;
+    }
+
+    /// <summary>Implements <c>IBroker.DescribeTopic</c>.</summary>
+    public Result<TopicDescription> Describe(string topic) =>
+        cluster.Hosted.Find(topic) is { } hosted ? hosted.Describe() : cluster.MayMissTopics ?? PartitionErrors.UnknownTopic(topic);
+
+    private Result<HostedTopic> FindForChange(string topic)
+    {
+        if (TopicName.IsInternal(topic))
+        {
+            return PartitionErrors.Internal(topic);
+        }
+
+        return cluster.Hosted.Find(topic) is { } hosted ? hosted : PartitionErrors.UnknownTopic(topic);
+    }
+
+    private bool IsNode(NodeId node) => cluster.Metadata.State.Members.Stays(node);
+
+    /// <summary>Null if there is a node for each replica. The error is retriable if nodes have yet to register.</summary>
+    private BrokerError? TooFewNodes(TopicInfo topic)
+    {
+        MetadataState state = cluster.Metadata.State;
+        int seats = state.Seats.Count;
+        int staying = state.Members.CountStaying(state.Nodes);
+        string needs = $"topic {ShownValue.Of(topic.Name)} needs {topic.ReplicationFactor} nodes";
+        return self.IsAlone || topic.ReplicationFactor <= seats ? null
+            : topic.ReplicationFactor <= staying ? new BrokerError(ErrorCode.NotLeader, $"{needs}; {seats} have registered so far")
+            : new BrokerError(ErrorCode.InvalidReplicationFactor, $"{needs}; the cluster has {staying} that are not being removed");
+    }
+
+    /// <summary>Null if all assigned nodes have registered; otherwise a retriable error.</summary>
+    private BrokerError? Unregistered(IReadOnlyList<IReadOnlyList<NodeId>>? replicas)
+    {
+        foreach (NodeId node in self.IsAlone || replicas is null ? [] : replicas.SelectMany(r => r))
+        {
+            if (cluster.Metadata.State.Node(node) is null)
+            {
+                return new BrokerError(ErrorCode.NotLeader, $"node {node} is assigned a replica but has not registered yet");
+            }
+        }
+
+        return null;
+    }
+
+    /// <summary>A new id, whose directory no topic has or had.</summary>
+    private TopicId NewTopicId(string name)
+    {
+        var used = cluster.Hosted.Catalog.Topics.Select(t => DataDirectory.NameOf(t.Name, t.Id))
+            .Concat(cluster.Metadata.State.Deleted.Select(t => DataDirectory.NameOf(t.Value, t.Key)))
+            .Concat(directory.ListPartitions().Select(p => p.TopicDirectory))
+            .ToHashSet(StringComparer.Ordinal);
+        TopicId id;
+        do
+        {
+            id = new TopicId(self.Settings.NewId());
+        }
+        while (used.Contains(DataDirectory.NameOf(name, id)));
+        return id;
+    }
+}

@@ -1,0 +1,48 @@
+using LogBroker.Protocol;
+
+namespace LogBroker.Metadata;
+
+/// <summary>Allows a setting of <see cref="ClusterFeature.TopicSettings"/> only if every node supports it.</summary>
+internal sealed class TopicSettingsGate(LocalNode self, ClusterFeatures features)
+{
+    /// <summary>Enables the feature if needed and returns the topic to commit. Call within <see cref="Controller.Run{T}"/>.</summary>
+    /// <param name="topic">The topic with its new, valid configuration.</param>
+    /// <param name="set">The keys that the request sets.</param>
+    /// <param name="validateOnly">True when nothing is to be committed.</param>
+    public async Task<Result<TopicInfo>> Admit(TopicInfo topic, IReadOnlyDictionary<string, string> set, bool validateOnly)
+    {
+        string? needing = set.Keys.FirstOrDefault(key => TopicConfigKeys.Find(key)!.NeedsFeature(topic.Config, topic.ReplicationFactor));
+        bool enablesRecompression = topic.IgnoresCompressionType && set.ContainsKey(TopicConfigKeys.CompressionType);
+        if (needing is null && !enablesRecompression)
+        {
+            return topic;
+        }
+
+        BrokerError? refusal = validateOnly
+            ? features.Refusal(ClusterFeature.TopicSettings)
+            : await features.CommitInTurn(ClusterFeature.TopicSettings);
+        if (refusal is null)
+        {
+            return enablesRecompression ? topic with { IsRecompressionEnabled = true } : topic;
+        }
+
+        if (refusal.Code != ErrorCode.UnsupportedVersion)
+        {
+            return refusal;
+        }
+
+        if (needing is not null)
+        {
+            return TopicConfigKeys.InvalidConfig(
+                new Dictionary<string, string> { [needing] = $"{needing}: {ShownValue.Of(set[needing])}: {refusal.Message}" });
+        }
+
+        // Older versions accept compression.type, so programs that set it must keep working during an upgrade.
+        if (!validateOnly)
+        {
+            ControlLog.CompressionTypeIgnored(self.Log, topic.Name, refusal.Message);
+        }
+
+        return topic;
+    }
+}

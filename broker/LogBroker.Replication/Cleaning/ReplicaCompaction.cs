@@ -1,0 +1,118 @@
+using LogBroker.Protocol;
+using LogBroker.Storage;
+
+namespace LogBroker.Replication;
+
+/// <summary>
+/// Compacts one replica's log: planned and installed on the partition's loop, executed on the cleaner thread. It needs the producer state,
+/// because each producer's last batches must be kept. Public members may be used on any thread.
+/// </summary>
+internal sealed class ReplicaCompaction(PartitionReplica replica, Cleaning cleaning) : IReplicaHook
+{
+    /// <summary>Initial backoff after a compaction that produced no result; doubled for each further one.</summary>
+    private const int PauseMsMin = 60_000;
+
+    private const int PauseMsMax = 16 * PauseMsMin;
+
+    private PublishedDirt _dirt = new(default);
+    private int _pauseMs;
+    private long _againMs; // monotonic time
+
+    private sealed record PublishedDirt(LogDirt Dirt);
+
+    /// <summary>The uncompacted part of the log as of the last check.</summary>
+    public LogDirt Dirt => Volatile.Read(ref _dirt).Dirt;
+
+    public static ReplicaCompaction Of(PartitionReplica replica) => replica.Hooks.Find<ReplicaCompaction>()!;
+
+    /// <summary>Schedules a check of the uncompacted part, and notifies the cleaner if compaction is due.</summary>
+    public void Check() => replica.Post(PublishDirt);
+
+    /// <summary>Compacts the log, and notifies the cleaner when it has finished.</summary>
+    public void Begin() => replica.Post(() =>
+    {
+        Volatile.Write(ref _dirt, new PublishedDirt(default)); // anything left over is checked again at the next interval
+        if (Plan() is not { } plan)
+        {
+            cleaning.End();
+            return;
+        }
+
+        cleaning.Run(plan, result => replica.Post(() =>
+        {
+            Finish(result);
+            cleaning.End();
+        }));
+    });
+
+    private bool IsPossible => replica.Context.Life == ReplicaLife.Running && replica.Log.Damage is null;
+
+    private CompactionPlan? Plan()
+    {
+        if (!IsPossible || !replica.Producers.TryRecover())
+        {
+            return null;
+        }
+
+        Offset end = Offset.Min(replica.Log.Bounds.HighWatermark, replica.Log.Bounds.Flushed);
+
+        // A view that has not seen a tombstone yet would keep its key forever.
+        return replica.Log.PlanCompaction(replica.Self.DeletionClockMs, replica.Producers.Table.KeptBefore(end), replica.Hooks.Applied);
+    }
+
+    private void Finish(CompactionResult? result)
+    {
+        if (result is null)
+        {
+            Pause();
+            return;
+        }
+
+        if (!replica.Log.FinishCompaction(result))
+        {
+            return;
+        }
+
+        _pauseMs = 0;
+        replica.LogStart.SyncLogStart();
+        ReplicationLog.Compacted(
+            replica.Self.Log, replica.Name.ToString(),
+            result.CleanedUpto.Value, result.BytesBefore, result.BytesAfter, result.RecordsAfter);
+        PublishDirt();
+    }
+
+    /// <summary>Backs off, because each failed attempt (on a full disk, for example) wastes a lot of I/O.</summary>
+    private void Pause()
+    {
+        if (!IsPossible)
+        {
+            return;
+        }
+
+        _pauseMs = Math.Clamp(2 * _pauseMs, PauseMsMin, PauseMsMax);
+        _againMs = replica.Self.RunningMs + _pauseMs;
+        ReplicationLog.CompactionAborted(replica.Self.Log, replica.Name.ToString(), _pauseMs / 1000);
+    }
+
+    private void PublishDirt()
+    {
+        if (!IsPossible)
+        {
+            return;
+        }
+
+        int segments = replica.Log.SegmentCount;
+        LogDirt dirt = replica.Log.MeasureDirt(replica.Self.WallClockMs);
+        if (replica.Log.SegmentCount > segments)
+        {
+            replica.Context.RequestFlush(); // a closed segment must be flushed before compaction, and an idle log requests no flush
+        }
+
+        bool isPaused = replica.Self.RunningMs < _againMs;
+        Volatile.Write(ref _dirt, new PublishedDirt(dirt with { IsDue = dirt.IsDue && !isPaused }));
+        if (Dirt.IsDue)
+        {
+            cleaning.MarkDue();
+        }
+    }
+}

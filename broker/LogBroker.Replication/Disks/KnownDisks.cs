@@ -1,0 +1,150 @@
+using System.Buffers.Binary;
+using LogBroker.Protocol;
+using LogBroker.Storage;
+
+namespace LogBroker.Replication;
+
+/// <summary>
+/// Records the peers' data directories and their generations in the state store, so that they survive a restart:
+/// <code>ndisk-of/ID  u8 version = 1 | i32 node | 16 bytes boot id | i64 age | u8 1 when another disk took its place</code>
+/// One entry for each directory that a node ever had. Failure policy: a malformed value is treated as missing.
+/// Thread-safe: one lock; writes go through the hard state queue.
+/// </summary>
+internal sealed class KnownDisks
+{
+    private const byte Version = 1;
+    private const int ValueBytes = 1 + 4 + 16 + 8 + 1;
+    private static readonly byte[] Prefix = StateKey.OfNode("disk-of/"u8);
+
+    private readonly HardStateQueue _store;
+    private readonly Lock _lock = new();
+    private readonly Dictionary<DirectoryId, Known> _disks = [];
+    private readonly Dictionary<NodeId, (BootId Boot, DirectoryId Disk, bool IsOldCopy)> _last = [];
+
+    public KnownDisks(IStateStore state, HardStateQueue store)
+    {
+        _store = store;
+        foreach ((byte[] key, byte[] value) in state.Scan(Prefix))
+        {
+            if (key.Length == Prefix.Length + 16 && Read(value) is { } known)
+            {
+                _disks.Add(new DirectoryId(new Guid(key.AsSpan(Prefix.Length), bigEndian: true)), known);
+            }
+        }
+    }
+
+    /// <summary>True if a store proves that a directory which restarts at this generation is stale.</summary>
+    internal static bool Proves(IStateStore state, DiskGeneration disk) =>
+        state.Get(KeyOf(disk.Directory)) is { } value && Read(value) is { } known && (known.IsReplaced || known.Age >= disk.Generation);
+
+    /// <summary>Adds the deletion of all entries to a batch.</summary>
+    internal static void Forget(IStateStore state, StateBatch batch)
+    {
+        foreach ((byte[] key, _) in state.Scan(Prefix))
+        {
+            batch.Delete(key);
+        }
+    }
+
+    /// <summary>Handles a peer's generation. A new one is stored asynchronously, and confirmed to the peer once it is durable.</summary>
+    public void OnHeartbeat(PeerIdentity from, DiskGeneration disk)
+    {
+        if (disk.Generation == 0)
+        {
+            return; // an older version, which sends no generation
+        }
+
+        lock (_lock)
+        {
+            Known? known = _disks.GetValueOrDefault(disk.Directory);
+            bool isStale = known is not null && (known.IsReplaced || (known.Boot != from.Boot && disk.Generation <= known.Age));
+            _last[from.Node] = (from.Boot, disk.Directory, isStale);
+            if (isStale || (known is not null && known.Boot == from.Boot && disk.Generation <= known.Age))
+            {
+                return;
+            }
+
+            if (known is null)
+            {
+                ReplaceOthers(from.Node);
+                _disks.Add(disk.Directory, known = new Known());
+            }
+
+            known.Stored = known.Boot == from.Boot ? known.Stored : 0;
+            (known.Node, known.Boot, known.Age) = (from.Node, from.Boot, disk.Generation);
+            Store(disk.Directory, known);
+        }
+    }
+
+    /// <summary>The response to one run of a peer about its data directory.</summary>
+    public DiskNote NoteFor(NodeId peer, BootId boot)
+    {
+        lock (_lock)
+        {
+            return _last.TryGetValue(peer, out (BootId Boot, DirectoryId Disk, bool IsOldCopy) last) && last.Boot == boot
+                ? new DiskNote(new DiskGeneration(last.Disk, last.IsOldCopy ? 0 : _disks[last.Disk].Stored), last.IsOldCopy)
+                : default;
+        }
+    }
+
+    /// <summary>A node has one data directory at a time, so any earlier one is stale if it comes back.</summary>
+    private void ReplaceOthers(NodeId node)
+    {
+        foreach ((DirectoryId directory, Known other) in _disks)
+        {
+            if (other.Node == node && !other.IsReplaced)
+            {
+                other.IsReplaced = true;
+                Store(directory, other);
+            }
+        }
+    }
+
+    private void Store(DirectoryId directory, Known known)
+    {
+        (BootId boot, long age) = (known.Boot, known.Age);
+        _store.Request(KeyOf(directory), ValueOf(known), () =>
+        {
+            lock (_lock)
+            {
+                known.Stored = known.Boot == boot ? Math.Max(known.Stored, age) : known.Stored;
+            }
+        });
+    }
+
+    private static byte[] KeyOf(DirectoryId directory) => [.. Prefix, .. directory.Value.ToByteArray(bigEndian: true)];
+
+    private static byte[] ValueOf(Known known)
+    {
+        var value = new byte[ValueBytes];
+        value[0] = Version;
+        BinaryPrimitives.WriteInt32BigEndian(value.AsSpan(1), known.Node.Value);
+        known.Boot.Value.TryWriteBytes(value.AsSpan(5), bigEndian: true, out _);
+        BinaryPrimitives.WriteInt64BigEndian(value.AsSpan(21), known.Age);
+        value[29] = known.IsReplaced ? (byte)1 : (byte)0;
+        return value;
+    }
+
+    private static Known? Read(byte[] value) => value.Length != ValueBytes || value[0] != Version ? null : new Known
+    {
+        Node = new NodeId(BinaryPrimitives.ReadInt32BigEndian(value.AsSpan(1))),
+        Boot = new BootId(new Guid(value.AsSpan(5, 16), bigEndian: true)),
+        Age = BinaryPrimitives.ReadInt64BigEndian(value.AsSpan(21)),
+        IsReplaced = value[29] != 0,
+        Stored = BinaryPrimitives.ReadInt64BigEndian(value.AsSpan(21)),
+    };
+
+    private sealed class Known
+    {
+        public NodeId Node { get; set; }
+
+        public BootId Boot { get; set; }
+
+        public long Age { get; set; }
+
+        public bool IsReplaced { get; set; }
+
+        /// <summary>The generation of this run that is durable here.</summary>
+        public long Stored { get; set; }
+    }
+}

@@ -1,0 +1,23 @@
+using LogBroker.Protocol;
+using LogBroker.Storage;
+
+namespace LogBroker.Replication;
+
+/// <summary>The data directory state that heartbeats exchange: this node's and its peers'. Thread-safe.</summary>
+internal sealed record NodeDisks(OwnDisk Own, KnownDisks Others)
+{
+    /// <summary>Call at startup, before contacting any peer.</summary>
+    public static NodeDisks Begin(
+        IStateStore state, HardStateQueue store, BootId boot, PeerList peers, DataDirectory directory, bool isNew) => new(
+            new OwnDisk(state, store, boot, hasPeers: peers.Others.Count > 0, directory, isNew), new KnownDisks(state, store));
+
+    public void OnHeartbeat(PeerIdentity from, Heartbeat heartbeat)
+    {
+        Others.OnHeartbeat(from, heartbeat.Disk);
+        Own.OnHeartbeat(from.Node, heartbeat);
+    }
+
+    /// <summary>Adds the data directory fields to an outgoing heartbeat.</summary>
+    public Heartbeat Complete(NodeId to, Heartbeat heartbeat) =>
+        heartbeat with { Disk = Own.Generation, Noted = Others.NoteFor(to, heartbeat.EchoBoot) };
+}

@@ -1,0 +1,192 @@
+using LogBroker.Protocol;
+using LogBroker.Storage;
+
+namespace LogBroker.Replication;
+
+/// <summary>
+/// Tracks this node's directory generation, and whether a peer knows the directory to be stale. Until the peers have responded, the node
+/// neither sends nor accepts partition messages: a stale copy has lost votes that it gave and records that it acknowledged, and a majority
+/// that includes it could elect a leader without those records.
+/// It waits for all peers, with a timeout. Once enough have responded (<see cref="ConfirmingPeers"/>), peers count as down if they stay
+/// unreachable for <see cref="TimeoutTicks"/>, or if they are alive but do not confirm for five times as long (their disk hangs). If the
+/// files were copied since the last start, there is no timeout. Thread-safe: one lock; writes go through the hard state queue.
+/// </summary>
+internal sealed class OwnDisk
+{
+    /// <summary>Ticks to wait for unreachable nodes: two seconds.</summary>
+    public const int TimeoutTicks = 40;
+
+    /// <summary>Ticks between generation increments while there are writes: a second.</summary>
+    public const int StampTicks = 20;
+
+    private readonly HardStateQueue _store;
+    private readonly BootId _boot;
+    private readonly long _birth;
+    private readonly Lock _lock = new();
+    private readonly HashSet<NodeId> _heard = [];
+    private readonly HashSet<NodeId> _confirmed = [];
+    private DiskGeneration _age;
+    private long _startAge;
+    private long _knownBirth;
+    private long _ticks;
+    private long _written;
+    private bool _isStamping;
+    private bool _isNew;
+    private volatile bool _mayParticipate;
+    private NodeId _staleReporter;
+
+    /// <summary>Durably increments the generation before any peer sees it. A new directory has lost nothing, so it does not wait.</summary>
+    public OwnDisk(IStateStore state, HardStateQueue store, BootId boot, bool hasPeers, DataDirectory directory, bool isNew)
+    {
+        _store = store;
+        _boot = boot;
+        _isNew = isNew;
+        _birth = directory.Birth;
+        DirectoryId id = directory.Meta.DirectoryId;
+        DiskGeneration before = DiskGeneration.Load(state, out long birth);
+        bool isKnown = before.Directory == id;
+        _knownBirth = isKnown && birth != 0 ? birth : _birth;
+        _age = (isKnown ? before : new DiskGeneration(id, 0)).Started;
+        _startAge = _age.Generation;
+        _mayParticipate = isNew || !hasPeers;
+        state.Write(new StateBatch().Put(DiskGeneration.Key, _age.ToValue(_knownBirth)), sync: true);
+    }
+
+    /// <summary>The directory and its durable generation.</summary>
+    public DiskGeneration Generation
+    {
+        get
+        {
+            lock (_lock)
+            {
+                return _age;
+            }
+        }
+    }
+
+    /// <summary>True when the node may take part in partitions.</summary>
+    public bool MayParticipate => _mayParticipate;
+
+    /// <summary>The peer that reported the directory as stale, or none.</summary>
+    public NodeId StaleReporter
+    {
+        get
+        {
+            lock (_lock)
+            {
+                return _staleReporter;
+            }
+        }
+    }
+
+    private bool IsCopied => _birth != 0 && _birth != _knownBirth;
+
+    /// <summary>Handles a peer's heartbeat, which may confirm this directory or report it as stale.</summary>
+    public void OnHeartbeat(NodeId from, Heartbeat heartbeat)
+    {
+        lock (_lock)
+        {
+            _heard.Add(from);
+            DiskNote note = heartbeat.Noted;
+            bool isOfThis = heartbeat.EchoBoot == _boot && note.Disk.Directory == _age.Directory;
+            if (isOfThis && note.IsStale)
+            {
+                _staleReporter = from;
+                _mayParticipate = false;
+            }
+            else if (heartbeat.Disk.Generation == 0 || (isOfThis && note.Disk.Generation >= _startAge))
+            {
+                _confirmed.Add(from); // an older version tracks no generations, so it cannot object
+            }
+        }
+    }
+
+    /// <summary>Switches to a new directory id. It is stored after any in-flight write of the old directory's generation.</summary>
+    public void Renew(DirectoryId directory)
+    {
+        var age = new DiskGeneration(directory, 1);
+        _store.Request(DiskGeneration.Key, age.ToValue(_birth), () =>
+        {
+            lock (_lock)
+            {
+                (_age, _startAge, _knownBirth) = (age, age.Generation, _birth);
+                _staleReporter = NodeId.None;
+                _isNew = true;
+            }
+        });
+    }
+
+    /// <summary>Advances one tick.</summary>
+    /// <param name="written">Rises with everything that is made durable.</param>
+    /// <param name="mayStore">False while the disk is full.</param>
+    /// <param name="witnesses">The peers whose responses count.</param>
+    public DiskTickResult Tick(long written, bool mayStore, in ConfirmingPeers witnesses)
+    {
+        lock (_lock)
+        {
+            _ticks++;
+            if (_staleReporter != NodeId.None)
+            {
+                return DiskTickResult.None;
+            }
+
+            if (_ticks % StampTicks == 0 && written != _written && mayStore && !_isStamping)
+            {
+                _written = written;
+                Stamp();
+            }
+
+            if (_mayParticipate)
+            {
+                return DiskTickResult.None;
+            }
+
+            int patience = _confirmed.Count == _heard.Count ? TimeoutTicks : 5 * TimeoutTicks;
+            bool isOver = _ticks >= patience && witnesses.AreEnough(_confirmed) && !IsCopied;
+            if (_isNew || witnesses.AreAll(_confirmed) || isOver)
+            {
+                AcceptFiles();
+                _written = -1; // forces a new generation: the node votes from now on, so earlier copies are stale
+                _mayParticipate = true;
+                return DiskTickResult.Confirmed;
+            }
+
+            return _ticks == TimeoutTicks && IsCopied ? DiskTickResult.WaitsForAll : DiskTickResult.None;
+        }
+    }
+
+    /// <summary>Accepts copied files as this directory's own, once no peer has reported them as stale.</summary>
+    private void AcceptFiles()
+    {
+        if (IsCopied)
+        {
+            _knownBirth = _birth;
+            Stamp();
+        }
+    }
+
+    private void Stamp()
+    {
+        _isStamping = true;
+        DiskGeneration next = _age.Later;
+        _store.Request(DiskGeneration.Key, next.ToValue(_knownBirth), () =>
+        {
+            lock (_lock)
+            {
+                _isStamping = false;
+                _age = next;
+            }
+        });
+    }
+}
+
+internal enum DiskTickResult
+{
+    None,
+
+    /// <summary>The node takes part in partitions from now on.</summary>
+    Confirmed,
+
+    /// <summary>The files were copied, and a peer has not responded yet.</summary>
+    WaitsForAll,
+}

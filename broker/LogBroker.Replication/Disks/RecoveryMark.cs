@@ -1,0 +1,30 @@
+using System.Buffers.Binary;
+using LogBroker.Protocol;
+using LogBroker.Storage;
+
+namespace LogBroker.Replication;
+
+/// <summary>Names one recovery from a lost majority; the default value for none. A later recovery has a greater epoch (R49).</summary>
+/// <param name="Epoch">The epoch with which all partitions continued.</param>
+/// <param name="Id">Distinguishes recoveries that different survivors made without knowing of each other.</param>
+public readonly record struct RecoveryMark(Epoch Epoch, Guid Id)
+{
+    private const int ValueBytes = sizeof(int) + 16;
+
+    /// <summary>The node's own key in the state store: a copy, so that a damaged <c>nodes.json</c> does not get the node fenced.</summary>
+    internal static byte[] NodeKey { get; } = StateKey.OfNode("recovery"u8);
+
+    /// <summary>The key of a replica that a recovery made a voter (R47).</summary>
+    internal static byte[] KeyOf(PartitionId partition) => StateKey.Of(partition, StateKind.Recovery);
+
+    internal static RecoveryMark Load(IStateStore state, byte[] key) => state.Get(key) is { Length: ValueBytes } value
+        ? new RecoveryMark(new Epoch(BinaryPrimitives.ReadInt32BigEndian(value)), new Guid(value.AsSpan(sizeof(int)), bigEndian: true))
+        : default;
+
+    internal byte[] ToValue()
+    {
+        byte[] value = [0, 0, 0, 0, .. Id.ToByteArray(bigEndian: true)];
+        BinaryPrimitives.WriteInt32BigEndian(value, Epoch.Value);
+        return value;
+    }
+}

@@ -1,0 +1,53 @@
+using LogBroker.Protocol;
+
+namespace LogBroker.Replication;
+
+/// <summary>
+/// Follows a replica's log and leadership, as a coordinator or a materialized view does. The partition's loop calls it, so it needs no
+/// lock and must not block.
+/// </summary>
+internal interface IReplicaHook
+{
+    /// <summary>The offset that it has applied, if it must see every tombstone: compaction keeps those from here on.</summary>
+    Offset? Applied => null;
+
+    /// <summary>Called in every poll, after posted commands and before appends, so that the same poll writes what it submits.</summary>
+    void OnPoll() { }
+
+    /// <summary>Called when more records are known to be committed.</summary>
+    void OnCommitted() { }
+
+    /// <summary>
+    /// Called before committed records from <paramref name="end"/> on are removed. That happens only in a memory topic after a power loss,
+    /// and with <see cref="Offset.None"/> when the log is reset to its leader's start (R26).
+    /// </summary>
+    void BeforeTruncate(Offset end) { }
+
+    /// <summary>Called once they are removed.</summary>
+    void AfterTruncate(Offset end) { }
+
+    /// <summary>Called when the replica has published another leader state.</summary>
+    void OnLeaderChanged() { }
+
+    /// <summary>Called when the topic's configuration may have changed.</summary>
+    void OnConfigured() { }
+
+    /// <summary>Called at the interval of retention checks.</summary>
+    void Maintain() { }
+}
+
+/// <summary>Validates batches on the leader, in queue order and after the producer's sequence. Called by the partition's loop.</summary>
+internal interface IAppendCheck
+{
+    /// <summary>Called when the leader starts serving.</summary>
+    void Begin();
+
+    /// <summary>Returns an error if the batch may not be appended at this offset, else null.</summary>
+    BrokerError? Validate(in ProduceEntry entry, Offset next);
+
+    /// <summary>Called for each accepted batch before it is written, so that the next validation sees it.</summary>
+    void OnAccepted(in ProduceEntry entry, in PendingAck ack);
+
+    /// <summary>Called when accepted batches may not stay in the log: the write failed, or leadership was lost.</summary>
+    void Forget();
+}

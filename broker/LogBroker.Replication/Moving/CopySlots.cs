@@ -1,0 +1,77 @@
+namespace LogBroker.Replication;
+
+/// <summary>
+/// Grants copy slots to the partitions that a node leads: the few with the lowest reassignment ids are copied to learners. A later request
+/// with a lower id preempts another, which resumes afterwards. Thread-safe.
+/// </summary>
+internal sealed class CopySlots
+{
+    /// <summary>Partitions that are copied at a time.</summary>
+    public const int CopiesMax = 8;
+
+    private readonly Lock _lock = new();
+    private readonly SortedSet<CopySlot> _wanting = new(
+        Comparer<CopySlot>.Create(static (a, b) => (a.Change, a.Number).CompareTo((b.Change, b.Number))));
+
+    private CopySlot[] _granted = [];
+
+    /// <summary>Produce rate of the partitions that are being copied, counted once per learner.</summary>
+    public long WrittenBytesPerSecond => Volatile.Read(ref _granted).Sum(t => t.WrittenBytesPerSecond);
+
+    /// <summary>Requests a slot. If it is not granted on return, the requester is woken when it is.</summary>
+    public void Add(CopySlot slot) => Change(slot, isWanted: true);
+
+    /// <summary>Releases a slot, or cancels the request for it.</summary>
+    public void Remove(CopySlot slot) => Change(slot, isWanted: false);
+
+    private void Change(CopySlot slot, bool isWanted)
+    {
+        CopySlot[] woken;
+        lock (_lock)
+        {
+            _ = isWanted ? _wanting.Add(slot) : _wanting.Remove(slot);
+            CopySlot[] first = [.. _wanting.Take(CopiesMax)];
+            woken = [.. first.Where(t => !t.IsGranted)];
+            foreach (CopySlot other in _granted.Concat(woken))
+            {
+                other.IsGranted = first.Contains(other);
+            }
+
+            Volatile.Write(ref _granted, first);
+        }
+
+        foreach (CopySlot other in woken)
+        {
+            other.Wake();
+        }
+    }
+}
+
+/// <summary>One partition's request for a copy slot. Thread-safe.</summary>
+/// <param name="change">Its reassignment id.</param>
+/// <param name="number">The number of its replica on this node.</param>
+/// <param name="wake">Called when it is granted, on any thread.</param>
+internal sealed class CopySlot(long change, int number, Action wake)
+{
+    private volatile bool _isGranted;
+    private long _writtenBytesPerSecond;
+
+    public long Change => change;
+
+    public int Number => number;
+
+    public bool IsGranted
+    {
+        get => _isGranted;
+        set => _isGranted = value;
+    }
+
+    /// <summary>Produce rate of the partition, counted once per learner.</summary>
+    public long WrittenBytesPerSecond
+    {
+        get => Volatile.Read(ref _writtenBytesPerSecond);
+        set => Volatile.Write(ref _writtenBytesPerSecond, value);
+    }
+
+    public void Wake() => wake();
+}

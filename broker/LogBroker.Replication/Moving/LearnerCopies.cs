@@ -1,0 +1,191 @@
+using LogBroker.Protocol;
+using LogBroker.Raft;
+
+namespace LogBroker.Replication;
+
+/// <summary>
+/// Limits what a leader sends to learners: those far behind get entries only while the partition has a copy slot, and all are subject to
+/// the node's throttle. Voters and metadata partition learners are never limited. Owned by the partition's loop.
+/// </summary>
+internal sealed class LearnerCopies(ReplicaContext replica)
+{
+    /// <summary>Limits a response to a fraction of a second's bytes, so that many learners get one within an election timeout.</summary>
+    private const int ResponsesPerSecondMin = 40;
+
+    /// <summary>A learner that makes no progress for this long stops blocking other partitions.</summary>
+    private const int StalledMs = 10_000;
+
+    private readonly Dictionary<NodeId, Copy> _copies = [];
+    private IReadOnlyList<NodeId> _wanted = [];
+    private CopySlot? _slot;
+    private (ByteRate Sent, ByteRate Written)? _rates; // while it has a copy slot
+    private long _sentBytes;
+
+    /// <summary>True while this partition is copied.</summary>
+    public bool HasSlot => _slot is { IsGranted: true };
+
+    /// <summary>True when a learner waits for the throttle; cleared when the learners are next served.</summary>
+    public bool IsThrottled { get; set; }
+
+    /// <summary>Recent total copy rate of the learners.</summary>
+    public long SentBytesPerSecond => _rates?.Sent.PerSecond ?? 0;
+
+    /// <summary>Recent produce rate, counted once per learner.</summary>
+    public long WrittenBytesPerSecond => (_rates?.Written.PerSecond ?? 0) * _wanted.Count;
+
+    /// <summary>Estimated total bytes that the target learners lack: the missing fraction of offsets times the log size.</summary>
+    public long BytesLeft
+    {
+        get
+        {
+            RaftCore core = replica.Core;
+            long records = core.End - core.LogStart;
+            long lacking = _wanted.Sum(n => Math.Clamp(core.End - (core.FindPeer(n)?.Position.Offset ?? Offset.Zero), 0, records));
+            return records == 0 ? 0 : (long)((double)lacking / records * replica.Log.SizeBytes);
+        }
+    }
+
+    /// <summary>True if a learner has made no progress for a long time, although nothing held it back.</summary>
+    public bool IsStalled(NodeId node) => _copies.TryGetValue(node, out Copy? copy) && copy.IsStalled;
+
+    /// <summary>Requests a copy slot while a target learner is reachable and far behind, and releases it otherwise.</summary>
+    public void Update(IReadOnlyList<NodeId> wanted, long change, long nowMs)
+    {
+        _wanted = wanted;
+        bool wantsSlot = false;
+        for (int i = 0; i < wanted.Count; i++)
+        {
+            if (replica.Core.FindPeer(wanted[i]) is { HasFetched: true } learner && replica.Env.Peers.IsReachable(learner.Voter))
+            {
+                Copy copy = CopyOf(learner.Voter);
+                copy.Look(learner, isServed: _rates is not null && !OwesThrottle(copy, nowMs), nowMs);
+                wantsSlot |= !learner.IsNear && !copy.IsStalled;
+            }
+        }
+
+        if (!wantsSlot || _slot?.Change != change)
+        {
+            ReleaseSlot();
+        }
+
+        if (wantsSlot && _slot is null && !replica.IsMetadata)
+        {
+            _slot = new CopySlot(change, replica.Number, replica.Turns.Schedule);
+            replica.Env.Learners.Slots.Add(_slot);
+        }
+
+        Measure(HasSlot || (wantsSlot && replica.IsMetadata), nowMs);
+    }
+
+    /// <summary>Resets the state, because no learner is needed or this replica does not lead.</summary>
+    public void Reset()
+    {
+        ReleaseSlot();
+        _copies.Clear();
+        _wanted = [];
+        _rates = null;
+    }
+
+    /// <summary>How many bytes of entries a peer may get now, at most <paramref name="bytesMax"/>; 0 when it has to wait.</summary>
+    public int BytesAllowed(Progress peer, int bytesMax)
+    {
+        if (peer.IsVoter || replica.IsMetadata)
+        {
+            return bytesMax;
+        }
+
+        // A learner outside the target is left over from a reassignment, or belongs to one that this node has not read yet.
+        bool isServed = _wanted.Contains(peer.Voter)
+            ? HasSlot || peer.IsNear || IsStalled(peer.Voter)
+            : peer.MadeFor <= replica.Core.Lists.Change;
+        long rate = replica.Env.MoveBytesPerSecond();
+        if (!isServed || rate == 0)
+        {
+            return isServed ? bytesMax : 0;
+        }
+
+        MoveThrottle throttle = replica.Env.Learners.Sent;
+        long nowMs = replica.Self.RunningMs;
+        Copy copy = CopyOf(peer.Voter);
+        copy.Ticket ??= throttle.Charge(0, rate, nowMs);
+        if (throttle.IsPaid(copy.Ticket.Value, rate, nowMs))
+        {
+            return (int)Math.Clamp(rate / ResponsesPerSecondMin, 1, bytesMax);
+        }
+
+        IsThrottled = true;
+        copy.MovedAtMs = nowMs;
+        return 0;
+    }
+
+    /// <summary>Records bytes of entries sent to a peer.</summary>
+    public void OnSent(Progress peer, int bytes)
+    {
+        if (peer.IsVoter)
+        {
+            return;
+        }
+
+        _sentBytes += bytes;
+        if (!replica.IsMetadata && replica.Env.MoveBytesPerSecond() is > 0 and var rate)
+        {
+            CopyOf(peer.Voter).Ticket = replica.Env.Learners.Sent.Charge(bytes, rate, replica.Self.RunningMs);
+        }
+    }
+
+    /// <summary>Batches are sent whole, so one response can use a minute of a low throttle. The learner does not fetch meanwhile.</summary>
+    private bool OwesThrottle(Copy copy, long nowMs) =>
+        copy.Ticket is { } ticket && !replica.Env.Learners.Sent.IsPaid(ticket, replica.Env.MoveBytesPerSecond(), nowMs);
+
+    private void Measure(bool isCopying, long nowMs)
+    {
+        _rates = isCopying ? _rates ?? (new ByteRate(_sentBytes, nowMs), new ByteRate(replica.AppendedBytes, nowMs)) : null;
+        _rates?.Sent.Sample(_sentBytes, nowMs);
+        _rates?.Written.Sample(replica.AppendedBytes, nowMs);
+        if (_slot is not null)
+        {
+            _slot.WrittenBytesPerSecond = WrittenBytesPerSecond;
+        }
+    }
+
+    private void ReleaseSlot()
+    {
+        if (_slot is { } slot)
+        {
+            _slot = null;
+            replica.Env.Learners.Slots.Remove(slot);
+        }
+    }
+
+    private Copy CopyOf(NodeId node)
+    {
+        if (!_copies.TryGetValue(node, out Copy? copy))
+        {
+            _copies.Add(node, copy = new Copy { MovedAtMs = replica.Self.RunningMs });
+        }
+
+        return copy;
+    }
+
+    /// <summary>The state of the copy to one learner.</summary>
+    private sealed class Copy
+    {
+        private LogPosition _position;
+
+        /// <summary>Its ticket in the throttle's queue.</summary>
+        public long? Ticket { get; set; }
+
+        /// <summary>When it last made progress, or was held back.</summary>
+        public long MovedAtMs { get; set; }
+
+        public bool IsStalled { get; private set; }
+
+        public void Look(Progress learner, bool isServed, long nowMs)
+        {
+            bool hasMoved = learner.Position != _position || learner.IsNear;
+            _position = learner.Position;
+            MovedAtMs = hasMoved || !isServed ? nowMs : MovedAtMs;
+            IsStalled = !hasMoved && (IsStalled || nowMs - MovedAtMs >= StalledMs);
+        }
+    }
+}

@@ -1,0 +1,35 @@
+using LogBroker.Protocol;
+using LogBroker.Raft;
+
+namespace LogBroker.Replication;
+
+/// <summary>
+/// Delays the last step of a reassignment until a new leader has acknowledged its producers (R42). They have just waited for its election;
+/// without an acknowledgement in between, they would wait for the next election too. Owned by the partition's loop.
+/// </summary>
+internal sealed class ProducersFirst(ReplicaContext replica)
+{
+    /// <summary>How long to wait for producers, which may have to connect and authenticate.</summary>
+    internal const int WaitMsMax = 500;
+
+    /// <summary>A record this recent indicates active producers. The log knows its last append time to within a second.</summary>
+    internal const int LatelyMs = 5_000;
+
+    private (Epoch Epoch, long UntilMs) _wait;
+
+    /// <summary>True while the step is delayed. A leader in a joint configuration gets every tick, so it notices the timeout.</summary>
+    public bool Holds(long nowMs)
+    {
+        RaftCore core = replica.Core;
+        if (_wait.Epoch != core.Epoch)
+        {
+            bool areExpected = replica.View.ServesSince == core.Epoch && WasWrittenLately();
+            _wait = (core.Epoch, areExpected ? nowMs + WaitMsMax : nowMs);
+        }
+
+        return nowMs < _wait.UntilMs && core.HighWatermark <= core.Table.LastStart;
+    }
+
+    private bool WasWrittenLately() =>
+        replica.Core.End > Offset.Zero && replica.Self.WallClockMs - replica.Log.AppendedMsOf(replica.Core.End - 1, 0) < LatelyMs;
+}

@@ -1,0 +1,95 @@
+using LogBroker.Protocol;
+using LogBroker.Raft;
+
+namespace LogBroker.Replication;
+
+/// <summary>
+/// Decides whether the change from a single voter set to a target assignment may start (R38). From its first epoch marker on, producers
+/// wait for a majority of the target nodes, so all new nodes must be ready, and must form a majority with the remaining voters. Owned by
+/// the partition's loop.
+/// </summary>
+/// <param name="replica">The leader.</param>
+/// <param name="copies">What it sends to learners.</param>
+/// <param name="lists">The current voter set.</param>
+/// <param name="target">The target assignment.</param>
+internal sealed class TargetReadiness(ReplicaContext replica, LearnerCopies copies, VoterLists lists, ReplicaAssignment target)
+{
+    /// <summary>How long a change waits for its learners to be almost fully caught up, because producers wait for the remainder.</summary>
+    private const int CloseWaitMs = 1_000;
+
+    /// <summary>A remaining voter is in sync if it has reached a high watermark sampled at most this long ago.</summary>
+    private const int GoalMs = 500;
+
+    private readonly NodeId[] _learners = [.. target.Nodes.Except(lists.Voters)];
+    private long? _readySinceMs;
+    private Offset _goal;
+    private long _goalUntilMs;
+
+    /// <summary>True if this instance was created for the given voter set and target.</summary>
+    public bool IsAbout(VoterLists otherLists, ReplicaAssignment otherTarget) =>
+        ReferenceEquals(lists, otherLists) && target.Change == otherTarget.Change;
+
+    /// <summary>Updates the copies to learners. Returns null if the change may start, else the obstacle and its node.</summary>
+    public (MoveCause Cause, NodeId Node)? FindObstacle(long nowMs)
+    {
+        copies.Update(_learners, target.Change, nowMs);
+        (MoveCause Cause, NodeId Node)? obstacle = null;
+        foreach (NodeId learner in _learners)
+        {
+            // The causes are in order: the first is the one that lasts longest.
+            if (CauseAt(learner) is { } cause && (obstacle is null || cause < obstacle.Value.Cause))
+            {
+                obstacle = (cause, learner);
+            }
+        }
+
+        return obstacle ?? ObstacleOfVoters(nowMs) ?? ObstacleOfLag(nowMs);
+    }
+
+    /// <summary>True for a voter that is reachable, has its vote and is in sync.</summary>
+    public bool IsFit(NodeId voter) => voter == replica.Self.Id
+        || (replica.Env.Peers.IsReachable(voter) && replica.Core.FindPeer(voter) is { IsReadmitted: true } peer && peer.Counted >= _goal);
+
+    /// <summary>A learner of the metadata partition is never deleted, so its reassignment id does not matter.</summary>
+    private bool IsReady(NodeId learner, int ticksMax) =>
+        replica.Core.IsReady(learner, replica.IsMetadata ? VoterLists.NoChange : target.Change, ticksMax);
+
+    private MoveCause? CauseAt(NodeId learner)
+    {
+        if (!replica.Env.Peers.IsReachable(learner))
+        {
+            return MoveCause.LearnerUnheard;
+        }
+
+        return replica.Core.FindPeer(learner) switch
+        {
+            null or { HasFetched: false } => MoveCause.LearnerMissing,
+            { IsNear: true } => IsReady(learner, int.MaxValue) ? null : MoveCause.LearnerNotReady,
+            _ when copies.IsStalled(learner) => MoveCause.LearnerStalled,
+            _ => copies.HasSlot || replica.IsMetadata ? MoveCause.Copying : MoveCause.NoTurn,
+        };
+    }
+
+    private (MoveCause, NodeId)? ObstacleOfVoters(long nowMs)
+    {
+        if (nowMs >= _goalUntilMs)
+        {
+            (_goal, _goalUntilMs) = (replica.Core.HighWatermark, nowMs + GoalMs);
+        }
+
+        if (!VoterSets.HasMajority(lists.Voters, IsFit))
+        {
+            return (MoveCause.NoMajority, NodeId.None);
+        }
+
+        bool Counts(NodeId node) => _learners.Contains(node) || IsFit(node);
+        return VoterSets.HasMajority(target.Nodes, Counts) ? null : (MoveCause.StayerUnfit, target.Nodes.First(n => !Counts(n)));
+    }
+
+    private (MoveCause, NodeId)? ObstacleOfLag(long nowMs)
+    {
+        _readySinceMs ??= nowMs;
+        NodeId late = _learners.FirstOrDefault(l => !IsReady(l, ticksMax: 1), NodeId.None);
+        return late == NodeId.None || nowMs - _readySinceMs >= CloseWaitMs ? null : (MoveCause.LearnerNotReady, late);
+    }
+}

@@ -1,0 +1,210 @@
+using LogBroker.Protocol;
+using LogBroker.Raft;
+
+namespace LogBroker.Replication;
+
+/// <summary>
+/// Moves a partition to its target assignment while this replica leads (R42). It compares the voter sets of the leader's epoch marker with
+/// the latest target and takes one step: wait for learners, transfer leadership, or start an epoch with new voter sets. It keeps no state
+/// that another leader would need. It runs in every poll, so each step immediately follows the commit of the previous one, except for
+/// <see cref="ProducersFirst"/>. Owned by the partition's loop, except where noted.
+/// </summary>
+internal sealed class VoterChange
+{
+    /// <summary>How long producers wait for a successor to catch up.</summary>
+    private const int HandOverWaitMs = 500;
+
+    /// <summary>Delay before a failed leadership transfer is retried.</summary>
+    private const int HandOverEveryMs = 1_000;
+
+    private readonly ReplicaContext _replica;
+    private readonly LearnerCopies _copies;
+    private readonly LeadershipTransfer _handOver;
+    private readonly MoveReport _report;
+    private readonly ProducersFirst _producersFirst;
+    private volatile SettledVoters? _settled;
+    private TargetReadiness? _readiness;
+    private (Epoch Epoch, NodeId To, long AtMs) _handedOver;
+    private TopicInfo? _seenTopic;
+    private (Epoch Epoch, bool IsInOffice, bool IsRowCommitted) _seenLeaderState;
+
+    public VoterChange(ReplicaContext replica, LearnerCopies copies, LeadershipTransfer handOver)
+    {
+        _replica = replica;
+        _copies = copies;
+        _handOver = handOver;
+        _report = new MoveReport(replica, copies);
+        _producersFirst = new ProducersFirst(replica);
+    }
+
+    /// <summary>The completed assignment that this leader may report (R39), or null. Any thread.</summary>
+    public SettledVoters? Settled => _settled;
+
+    /// <summary>Progress of the move; null unless this replica leads one. Any thread.</summary>
+    public MoveProgress? Progress => _report.Progress;
+
+    /// <summary>True while this replica leads, and a reassignment is pending or the configuration is joint. Any thread.</summary>
+    public bool IsMoving => _report.IsShown;
+
+    /// <summary>Takes the next step, if one is due. True when the core has decisions to apply.</summary>
+    public bool Step()
+    {
+        RaftCore core = _replica.Core;
+        TopicInfo topic = _replica.Topic;
+        (Epoch, bool, bool) leaderState = (core.Epoch, core.HoldsLeadership, core.IsMarkerCommitted);
+        if (!IsMoving && ReferenceEquals(topic, _seenTopic) && leaderState == _seenLeaderState && !core.Lists.IsJoint)
+        {
+            return false;
+        }
+
+        (_seenTopic, _seenLeaderState) = (topic, leaderState);
+        ReplicaAssignment? target = core.HoldsLeadership && _replica.Life == ReplicaLife.Running ? LatestTarget(topic, core.Lists) : null;
+        if (target is null)
+        {
+            Reset();
+            _settled = SettledAs(topic.Assignments.GetValueOrDefault(_replica.Index)?.Current);
+            return false;
+        }
+
+        _settled = SettledAs(target);
+        _replica.NextLeader = NextLeader.Of(_replica, target);
+        long nowMs = _replica.Self.RunningMs;
+        bool wasLeader = core.IsLeader;
+        (MoveCause cause, NodeId node) = _settled is null ? Advance(target, nowMs) : (MoveCause.Telling, NodeId.None);
+        _report.Show(cause, node, target, nowMs);
+        return wasLeader && !core.IsLeader;
+    }
+
+    /// <summary>Resets the move if a leadership transfer has ended since the last step, because the successor continues it.</summary>
+    public void ResetIfDeposed()
+    {
+        if (!_replica.Core.HoldsLeadership)
+        {
+            Reset();
+        }
+    }
+
+    /// <summary>Resets the state, because this replica leads no move or is stopping.</summary>
+    public void Reset()
+    {
+        _settled = null;
+        _readiness = null;
+        _replica.NextLeader = NodeId.None;
+        _copies.Reset();
+        _report.Clear();
+    }
+
+    /// <summary>The target with the highest reassignment id, including the one in a joint configuration's marker.</summary>
+    private ReplicaAssignment? LatestTarget(TopicInfo topic, VoterLists lists) =>
+        topic.TargetOf(_replica.Index) is { } target && target.Change >= lists.Change ? target
+        : lists.IsJoint ? new ReplicaAssignment(lists.Next, lists.Change)
+        : null;
+
+    /// <summary>
+    /// The epoch marker must carry the target's reassignment id, even if the nodes stay the same. Otherwise a later leader that has not
+    /// read this target could pursue an earlier one, whose learners are deleted when this one is reported. A marker that rolled a
+    /// reassignment back has its id but other nodes.
+    /// </summary>
+    private SettledVoters? SettledAs(ReplicaAssignment? target)
+    {
+        RaftCore core = _replica.Core;
+        VoterLists lists = core.Lists;
+        if (!core.IsMarkerCommitted || lists.IsJoint || target?.Change != lists.Change || !VoterSets.AreSame(lists.Voters, target.Nodes))
+        {
+            return null;
+        }
+
+        return _settled?.Epoch == core.Epoch ? _settled : new SettledVoters(core.Epoch, new ReplicaAssignment(lists.Voters, lists.Change));
+    }
+
+    private (MoveCause, NodeId) Advance(ReplicaAssignment target, long nowMs)
+    {
+        RaftCore core = _replica.Core;
+        VoterLists lists = core.Lists;
+        bool keepsNodes = !lists.IsJoint && VoterSets.AreSame(lists.Voters, target.Nodes);
+        if (!core.IsMarkerCommitted || lists.IsJoint || keepsNodes)
+        {
+            _readiness = null;
+            _copies.Reset();
+        }
+
+        if (_handOver.IsUnderWay && _handedOver.Epoch == core.Epoch)
+        {
+            return (MoveCause.HandingOver, _handedOver.To);
+        }
+
+        if (!core.IsMarkerCommitted || !_replica.View.Serves)
+        {
+            return (lists.IsJoint || keepsNodes || _replica.HasServed ? MoveCause.Changing : MoveCause.NoMajority, NodeId.None);
+        }
+
+        return keepsNodes ? Renew(VoterLists.Of(target.Nodes, target.Change))
+            : lists.IsJoint ? Finish(lists, target, nowMs)
+            : Begin(lists, target, nowMs);
+    }
+
+    /// <summary>Starts the change from a single voter set. A departing leader first transfers to a voter that stays, if any.</summary>
+    private (MoveCause, NodeId) Begin(VoterLists lists, ReplicaAssignment target, long nowMs)
+    {
+        if (_readiness?.IsAbout(lists, target) != true)
+        {
+            _readiness = new TargetReadiness(_replica, _copies, lists, target);
+        }
+
+        TargetReadiness readiness = _readiness!;
+        if (readiness.FindObstacle(nowMs) is { } obstacle)
+        {
+            return obstacle;
+        }
+
+        bool handsOver = !target.Nodes.Contains(_replica.Self.Id) && _handedOver.Epoch != _replica.Core.Epoch;
+        NodeId stayer = handsOver ? target.Nodes.FirstOrDefault(n => readiness.IsFit(n) && MayLead(n), NodeId.None) : NodeId.None;
+        return stayer != NodeId.None ? HandOverTo(stayer, nowMs) : Renew(new VoterLists(lists.Voters, target.Nodes, target.Change));
+    }
+
+    /// <summary>Leaves a joint configuration for the target, or else for the old set. The leader must be in that set (R33).</summary>
+    private (MoveCause, NodeId) Finish(VoterLists lists, ReplicaAssignment target, long nowMs)
+    {
+        if (VoterSets.AreSame(lists.Next, target.Nodes) && lists.Next.Contains(_replica.Self.Id) && _producersFirst.Holds(nowMs))
+        {
+            return (MoveCause.Changing, NodeId.None);
+        }
+
+        bool isOneOfThem = VoterSets.AreSame(lists.Next, target.Nodes) || VoterSets.AreSame(lists.Voters, target.Nodes);
+        VoterLists next = isOneOfThem ? VoterLists.Of(target.Nodes, target.Change) : lists with { Next = [] };
+        if (next.Contains(_replica.Self.Id))
+        {
+            return Renew(next);
+        }
+
+        bool hasFailed = _handedOver.Epoch == _replica.Core.Epoch;
+        if (hasFailed && nowMs - _handedOver.AtMs < HandOverEveryMs)
+        {
+            return (MoveCause.Changing, NodeId.None);
+        }
+
+        // A new node was ready a moment ago, even if it lacks the marker so far. A remaining voter may be far behind.
+        NodeId successor = next.Voters
+            .Where(n => MayLead(n) && (_replica.Core.FindPeer(n)?.Counted is not null || !lists.Voters.Contains(n)))
+            .OrderBy(n => hasFailed && n == _handedOver.To)
+            .FirstOrDefault(NodeId.None);
+        return successor == NodeId.None ? (MoveCause.Changing, NodeId.None) : HandOverTo(successor, nowMs);
+    }
+
+    private bool MayLead(NodeId node) => _replica.Env.Peers.IsReachable(node)
+        && _replica.Env.Peers.Liveness?.IsLeaving(node) != true
+        && _replica.Env.Peers.Liveness?.ConditionOf(node) != NodeCondition.Sick;
+
+    private (MoveCause, NodeId) HandOverTo(NodeId successor, long nowMs)
+    {
+        _handedOver = (_replica.Core.Epoch, successor, nowMs);
+        _handOver.BeginNow(successor, HandOverWaitMs);
+        return (MoveCause.HandingOver, successor);
+    }
+
+    private (MoveCause, NodeId) Renew(VoterLists lists)
+    {
+        _replica.Core.Renew(lists);
+        return (MoveCause.Changing, NodeId.None);
+    }
+}

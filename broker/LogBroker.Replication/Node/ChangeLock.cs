@@ -1,0 +1,65 @@
+using LogBroker.Protocol;
+
+namespace LogBroker.Replication;
+
+/// <summary>
+/// Serializes this node's changes to topics, hosted replicas and cluster membership. No change starts once the broker is stopping.
+/// Thread-safe, but not reentrant: a change that starts another one deadlocks.
+/// </summary>
+internal sealed class ChangeLock
+{
+    private readonly SemaphoreSlim _gate = new(1, 1);
+    private volatile bool _isStopping;
+
+    /// <summary>True once shutdown has begun; no new change is accepted.</summary>
+    public bool IsStopping => _isStopping;
+
+    /// <summary>Runs a change after all earlier ones; skips it if the broker is stopping.</summary>
+    public async Task Run(Func<Task> change)
+    {
+        await _gate.WaitAsync();
+        try
+        {
+            if (!_isStopping)
+            {
+                await change();
+            }
+        }
+        finally
+        {
+            _gate.Release();
+        }
+    }
+
+    /// <summary>Runs a change after all earlier ones and returns its result; fails if the broker is stopping.</summary>
+    public async Task<Result<T>> Run<T>(CancellationToken cancellation, Func<Task<Result<T>>> change)
+    {
+        await _gate.WaitAsync(cancellation);
+        try
+        {
+            return _isStopping
+                ? new BrokerError(ErrorCode.ShuttingDown, "the node is stopping; nothing was changed")
+                : await change();
+        }
+        finally
+        {
+            _gate.Release();
+        }
+    }
+
+    /// <summary>Waits for the running change and rejects all later ones. Returns false if already stopped.</summary>
+    public async Task<bool> Stop()
+    {
+        await _gate.WaitAsync(CancellationToken.None);
+        try
+        {
+            bool isFirst = !_isStopping;
+            _isStopping = true;
+            return isFirst;
+        }
+        finally
+        {
+            _gate.Release();
+        }
+    }
+}

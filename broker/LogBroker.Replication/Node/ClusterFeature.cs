@@ -1,0 +1,54 @@
+namespace LogBroker.Replication;
+
+/// <summary>
+/// Features that version 0.1.0 cannot read. Data that needs a feature is written only when every configured node supports it.
+/// The first use is recorded in the metadata, and from then on nodes without the feature are rejected.
+/// </summary>
+public enum ClusterFeature
+{
+    /// <summary>
+    /// Batches that are compressed by snappy, lz4 or zstd. A node of 0.1.0 would copy and serve them, and refuse them from producers; it
+    /// would leave their keys out of tables, and their records in compacted partitions for ever.
+    /// </summary>
+    Codecs,
+
+    /// <summary>
+    /// Records of groups with members of the classic protocol, key version 2 in <c>__consumer_offsets</c>. A node of 0.1.0 that leads a
+    /// partition with one of them would serve none of the partition's groups.
+    /// </summary>
+    ClassicGroups,
+
+    /// <summary>Users, ACLs and quotas: records of kind 10 in the metadata log, at which a node of 0.1.0 would stop.</summary>
+    Access,
+
+    /// <summary>Membership changes: epoch markers with voter sets, which 0.1.0 treats as damage, and metadata records (R44).</summary>
+    Membership,
+
+    /// <summary>
+    /// Topic settings that a node of 0.1.0 would ignore: recompression with its metadata record of kind 17, min.insync.replicas above a
+    /// majority, and values outside that version's ranges, for which it would use the default.
+    /// </summary>
+    TopicSettings,
+
+    /// <summary>A recovery from a lost majority: metadata records of kind 18, and the fencing of lost directories (R49).</summary>
+    Recovery,
+
+    /// <summary>The proof of the peer secret on links with TLS. Nothing of it is stored, so it is never marked as in use.</summary>
+    PeerSecretOverTls,
+}
+
+/// <summary>The feature names used in the metadata log and on the wire. They never change.</summary>
+public static class ClusterFeatureName
+{
+    private static readonly string[] Names =
+        ["codecs", "classic-groups", "access", "membership", "topic-settings", "recovery", "peer-secret-tls"];
+
+    /// <summary>The features that this version supports.</summary>
+    public static IReadOnlyList<ClusterFeature> All { get; } = [.. Names.Select((_, at) => (ClusterFeature)at)];
+
+    /// <summary>The name of a feature.</summary>
+    public static string Of(ClusterFeature feature) => Names[(int)feature];
+
+    /// <summary>The feature of a name, or null for one that this version does not know.</summary>
+    public static ClusterFeature? Find(string name) => Array.IndexOf(Names, name) is >= 0 and var at ? (ClusterFeature)at : null;
+}

@@ -1,0 +1,75 @@
+using LogBroker.Protocol;
+
+namespace LogBroker.Replication;
+
+/// <summary>A node of the cluster.</summary>
+/// <param name="Node">Its id.</param>
+/// <param name="PeerAddress">HOST:PORT of its peer API.</param>
+public readonly record struct ClusterNode(NodeId Node, string PeerAddress);
+
+/// <summary>How a node takes part in a cluster. Immutable.</summary>
+public sealed record ClusterSettings
+{
+    /// <summary>
+    /// The configured nodes, including this one, in order of id; may be empty with <see cref="Join"/>. Empty nodes bootstrap a cluster
+    /// from this list. After that the metadata log defines the members, and only the addresses here are used.
+    /// </summary>
+    public required IReadOnlyList<ClusterNode> Nodes { get; init; }
+
+    /// <summary>Peer addresses of members through which this node joins their cluster. A node with any never forms a cluster.</summary>
+    public IReadOnlyList<string> Join { get; init; } = [];
+
+    /// <summary>Most voters of the metadata log after a node was added, removed or replaced (R43).</summary>
+    public int MetadataVoters { get; init; } = 5;
+
+    /// <summary>Lets the controller balance replicas and leaders automatically, one move at a time and only while healthy.</summary>
+    public bool AutoBalance { get; init; }
+
+    /// <summary>
+    /// Ticks that an empty node waits before it takes part in a cluster bootstrap. It may be a member that lost its disk, and nodes that
+    /// were added later need this long to dial it.
+    /// </summary>
+    public int FormingWaitTicks { get; init; }
+
+    /// <summary>
+    /// Called once, with a message for the operator, when this node learns that it was removed. The node has no connections from then on,
+    /// and another thread must stop it. Its data directory cannot be started again.
+    /// </summary>
+    public Action<string> Removed { get; init; } = static _ => { };
+
+    /// <summary>HOST:PORT advertised to clients. Called when the node registers, because the port is bound by then.</summary>
+    public required Func<string> ClientAddress { get; init; }
+
+    /// <summary>The rack of this node, or "".</summary>
+    public string Rack { get; init; } = "";
+
+    /// <summary>Version of the program, for display.</summary>
+    public string Version { get; init; } = "";
+
+    /// <summary>The features this node supports and advertises; a subset only to simulate an older version.</summary>
+    public IReadOnlyList<ClusterFeature> Reads { get; init; } = ClusterFeatureName.All;
+
+    /// <summary>Milliseconds between two ticks: of elections, liveness and refreshes.</summary>
+    public int TickMs { get; init; } = 50;
+
+    /// <summary>Ticks between two heartbeats to each peer.</summary>
+    public int HeartbeatTicks { get; init; } = 2;
+
+    /// <summary>Ticks without a heartbeat after which a node counts as unreachable.</summary>
+    public int SilenceTicks { get; init; } = 8;
+
+    /// <summary>Minimum election timeout: ticks without a reachable leader before a replica campaigns.</summary>
+    public int ElectionTicksMin { get; init; } = 12;
+
+    /// <summary>Maximum election timeout, in ticks.</summary>
+    public int ElectionTicksMax { get; init; } = 24;
+
+    /// <summary>Seed of the election timeouts; 0 lets the node choose one.</summary>
+    public ulong Seed { get; init; }
+
+    /// <summary>Maximum bytes of log entries in flight to one peer.</summary>
+    public long PeerBytesMax { get; init; } = 16L * 1024 * 1024;
+
+    /// <summary>Maximum bytes of log entries in one fetch response.</summary>
+    public int FetchBytesMax { get; init; } = 1024 * 1024;
+}

@@ -1,0 +1,49 @@
+using LogBroker.Protocol;
+using LogBroker.Storage;
+using Microsoft.Extensions.Logging;
+
+namespace LogBroker.Replication;
+
+/// <summary>This node's identity, settings, clocks and logger. Thread-safe.</summary>
+internal sealed class LocalNode(TimeProvider time)
+{
+    private readonly long _started = time.GetTimestamp();
+    private readonly long _wallAtStartMs = time.GetUtcNow().ToUnixTimeMilliseconds();
+    private DeletionClock? _deletionClock;
+
+    public required NodeSettings Settings { get; init; }
+
+    /// <summary>True in a single-node cluster: the node leads everything, and nothing is replicated.</summary>
+    public bool IsAlone => Settings.Cluster is null;
+
+    public required NodeId Id { get; init; }
+
+    /// <summary>The data directory, as links and the metadata name it.</summary>
+    public required DirectoryId Directory { get; init; }
+
+    /// <summary>The directory id that replicas use: <see cref="Directory"/>, unless that turned out to be stale.</summary>
+    public required DirectoryId Disk { get; set; }
+
+    public required ILogger Log { get; init; }
+
+    public TimeProvider Time => time;
+
+    /// <summary>Milliseconds since 1970-01-01 by the broker's clock: for record times.</summary>
+    public long WallClockMs => Time.GetUtcNow().ToUnixTimeMilliseconds();
+
+    /// <summary>The wall clock for time-based deletion; it follows a forward jump only after a delay.</summary>
+    public long DeletionClockMs
+    {
+        get
+        {
+            DeletionClock clock = LazyInitializer.EnsureInitialized(
+                ref _deletionClock,
+                () => new DeletionClock(
+                    _wallAtStartMs, Settings.ClockJumpHoldMs, (byMs, heldMs) => ReplicationLog.ClockJumped(Log, byMs / 1000, heldMs / 1000)));
+            return clock.At(WallClockMs, RunningMs);
+        }
+    }
+
+    /// <summary>Monotonic time in milliseconds, for deadlines and expiry, which clock jumps must not affect.</summary>
+    public long RunningMs => Time.GetElapsedTime(_started).Ticks / TimeSpan.TicksPerMillisecond;
+}

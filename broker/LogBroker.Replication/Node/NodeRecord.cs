@@ -1,0 +1,45 @@
+using LogBroker.Protocol;
+
+namespace LogBroker.Replication;
+
+/// <summary>A node's registration in the metadata log.</summary>
+/// <param name="Node">The node.</param>
+/// <param name="Directory">Its data directory.</param>
+/// <param name="ClientAddress">The HOST:PORT advertised to clients.</param>
+/// <param name="PeerAddress">HOST:PORT of its peer API.</param>
+/// <param name="Rack">Its rack, or "".</param>
+/// <param name="About">
+/// Space-separated: the software version, <c>kafka=</c> with the HOST:PORT advertised to Kafka clients, and <c>reads=</c> with the
+/// comma-separated features that the node supports. Version 0.1.0 sends only the version. Every node preserves the text of other nodes
+/// unchanged, including fields it does not know. The <see cref="ListenerAddresses"/> come last.
+/// </param>
+public sealed record NodeRecord(
+    NodeId Node, DirectoryId Directory, string ClientAddress, string PeerAddress, string Rack, string About)
+{
+    private const string KafkaWord = "kafka=";
+    private const string ReadsWord = "reads=";
+
+    /// <summary>Its software version.</summary>
+    public string Version => About.Split(' ')[0];
+
+    /// <summary>The HOST:PORT advertised to Kafka clients, or "".</summary>
+    public string KafkaAddress => Find(KafkaWord);
+
+    /// <summary>The advertised addresses of its named listeners.</summary>
+    public ListenerAddresses Listeners => new(About);
+
+    /// <summary>True if the node can read a feature's data.</summary>
+    public bool Reads(ClusterFeature feature) => Find(ReadsWord).Split(',').Contains(ClusterFeatureName.Of(feature));
+
+    /// <summary>The text that a node registers with.</summary>
+    public static string Describe(string version, string kafkaAddress, IEnumerable<ClusterFeature> reads)
+    {
+        string features = string.Join(',', reads.Select(ClusterFeatureName.Of));
+        return version
+            + (kafkaAddress.Length > 0 ? $" {KafkaWord}{kafkaAddress}" : "")
+            + (features.Length > 0 ? $" {ReadsWord}{features}" : "");
+    }
+
+    private string Find(string word) =>
+        About.Split(' ').Skip(1).FirstOrDefault(w => w.StartsWith(word, StringComparison.Ordinal))?[word.Length..] ?? "";
+}

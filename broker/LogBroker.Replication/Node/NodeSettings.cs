@@ -1,0 +1,68 @@
+using LogBroker.Protocol;
+using LogBroker.Storage;
+
+namespace LogBroker.Replication;
+
+/// <summary>The settings of a node that its replicas and its metadata need. Immutable.</summary>
+public abstract record NodeSettings
+{
+    /// <summary>Source of new ids; simulations give their own.</summary>
+    public Func<Guid> NewId { get; init; } = Guid.NewGuid;
+
+    /// <summary>Default partition count of a new topic.</summary>
+    public int PartitionsDefault { get; init; } = 3;
+
+    /// <summary>Configuration of topics where they do not override it.</summary>
+    public TopicConfig TopicDefaults { get; init; } = new();
+
+    /// <summary>Size of a segment of the metadata log in bytes.</summary>
+    public int MetadataSegmentBytes { get; init; } = 16 * 1024 * 1024;
+
+    /// <summary>Bytes of batches that may wait in the queue of one partition; more is <see cref="ErrorCode.Busy"/>.</summary>
+    public long ProduceQueueBytesMax { get; init; } = 64L * 1024 * 1024;
+
+    /// <summary>Batches that may wait in the queue of one partition; more is <see cref="ErrorCode.Busy"/>.</summary>
+    public int ProduceQueueBatchesMax { get; init; } = 16 * 1024;
+
+    /// <summary>Bytes of batches that may wait in all queues; more is <see cref="ErrorCode.Busy"/>.</summary>
+    public long ProduceBytesMax { get; init; } = 256L * 1024 * 1024;
+
+    /// <summary>Parked fetches; more are <see cref="ErrorCode.Busy"/>.</summary>
+    public int FetchWaitersMax { get; init; } = 100_000;
+
+    /// <summary>Maximum bytes in one log write.</summary>
+    public int GroupAppendBytesMax { get; init; } = 8 * 1024 * 1024;
+
+    /// <summary>Idempotent producers remembered per partition; the one idle longest is evicted.</summary>
+    public int ProducersPerPartitionMax { get; init; } = 10_000;
+
+    /// <summary>How long an idempotent producer that appends nothing is remembered, in milliseconds of monotonic time.</summary>
+    public long ProducerExpiryMs { get; init; } = 24L * 3600 * 1000;
+
+    /// <summary>Milliseconds between checks of retention and segment age.</summary>
+    public int RetentionCheckMs { get; init; } = 60_000;
+
+    /// <summary>Milliseconds between checks for logs to compact.</summary>
+    public int CleanerIntervalMs { get; init; } = 15_000;
+
+    /// <summary>Bytes of memory for the keys of one compaction, 24 per key. More keys are compacted in several passes.</summary>
+    public long CleanerMapBytes { get; init; } = 128L * 1024 * 1024;
+
+    /// <summary>Bytes per second that compactions read and write at most; 0 means unlimited.</summary>
+    public long CleanerBytesPerSecond { get; init; }
+
+    /// <summary>How long time-based deletion ignores a forward clock jump, in milliseconds of monotonic time; 0 disables this.</summary>
+    public long ClockJumpHoldMs { get; init; } = 3600 * 1000;
+
+    /// <summary>Bytes appended between two producer snapshots: the most that startup reads, besides the active segment.</summary>
+    internal long SnapshotIntervalBytes { get; init; } = 64L * 1024 * 1024;
+
+    /// <summary>HOST:PORT advertised to Kafka clients, or "". Called repeatedly, because the port may be bound later.</summary>
+    public Func<string> KafkaAddress { get; init; } = static () => "";
+
+    /// <summary>The advertised addresses of the named listeners that are bound now.</summary>
+    public Func<ListenerAddresses> Listeners { get; init; } = static () => default;
+
+    /// <summary>The cluster this node takes part in, or null for a single-node cluster.</summary>
+    public ClusterSettings? Cluster { get; init; }
+}

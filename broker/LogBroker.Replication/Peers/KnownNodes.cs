@@ -1,0 +1,299 @@
+using LogBroker.Protocol;
+
+namespace LogBroker.Replication;
+
+/// <summary>
+/// Tracks the cluster's members and their addresses. Keeps the newest member list seen in the local metadata log or from any peer. A node
+/// without a cluster uses its configured nodes as peers until it receives a member list that includes it. Address precedence: the local
+/// configuration, then the address that the node announces, then the member list.
+/// Thread-safe. Changes take one lock, which is held while the watcher is notified; reads take no lock.
+/// </summary>
+internal sealed class KnownNodes
+{
+    private readonly ClusterSettings _settings;
+    private readonly NodeId _self;
+    private readonly DirectoryId _directory;
+    private readonly Lock _lock = new();
+    private readonly Dictionary<NodeId, string> _announced = [];
+    private Action<PeerList>? _watcher;
+    private Roster? _ofFounders; // received by a bootstrap node that has not joined yet
+    private volatile Roster? _roster;
+    private volatile Roster? _excluding;
+    private volatile PeerList _peers;
+    private volatile bool _isRemoved;
+    private volatile RecoveryState _recovery = RecoveryState.None;
+
+    /// <summary>Starts with the data directory's member list; null while it belongs to no cluster.</summary>
+    public KnownNodes(ClusterSettings settings, NodeId self, DirectoryId directory, Roster? roster)
+    {
+        _settings = settings;
+        _self = self;
+        _directory = directory;
+        _roster = roster is null ? null : WithAddresses(roster);
+        _peers = PeersNow();
+    }
+
+    /// <summary>The newest member list; null until the node belongs to a cluster or is about to join one.</summary>
+    public Roster? Roster => _roster;
+
+    /// <summary>The member list of a running cluster that does not include this empty node, or null.</summary>
+    public Roster? Excluding => _excluding;
+
+    /// <summary>The peers to keep links to; a new object after each change.</summary>
+    public PeerList Peers => _peers;
+
+    /// <summary>True once this node knows that it was removed, or fenced by a recovery; it stays so.</summary>
+    public bool IsRemoved => _isRemoved;
+
+    /// <summary>The removal or fencing message for the operator, or null.</summary>
+    public string? WhyRemoved => !_isRemoved ? null : _roster!.RefusalOf(_self, _directory) ?? RecoveryState.FencedMessage(_self);
+
+    /// <summary>This node's progress in a recovery from a lost majority.</summary>
+    public RecoveryState Recovery
+    {
+        get => _recovery;
+        set => _recovery = value;
+    }
+
+    public PeerCard Card
+    {
+        get
+        {
+            // Read the request first: a card without a request must carry the recovered member list.
+            Guid? request = _recovery.Request?.Id.ToId();
+            return new PeerCard(Configured(_self), _roster is { } roster ? roster with { FencedAt = Epoch.None } : null)
+            {
+                RecoveryRequest = request,
+            };
+        }
+    }
+
+    /// <summary>The member list of a cluster whose membership has not changed since bootstrap.</summary>
+    public static Roster OfBootstrap(ClusterId cluster, IReadOnlyList<FormedVoter> formedWith) =>
+        new(cluster, formedWith, [.. formedWith.Select(v => new ClusterNode(v.Node, ""))], [], 0);
+
+    /// <summary>HOST:PORT at which a node is dialed, also this one; "" when that is not known.</summary>
+    public string AddressOf(NodeId node) =>
+        node == _self ? _peers.OwnAddress : _peers.Others.FirstOrDefault(n => n.Node == node).PeerAddress ?? "";
+
+    /// <summary>Calls the watcher with the peers now and after each change.</summary>
+    public void Watch(Action<PeerList> watcher)
+    {
+        lock (_lock)
+        {
+            _watcher = watcher;
+            watcher(_peers);
+        }
+    }
+
+    /// <summary>See <see cref="IPeerReceiver.OnHandshake"/>.</summary>
+    public string? OnHandshake(PeerIdentity peer, PeerCard card)
+    {
+        lock (_lock)
+        {
+            if (RefusalOfRecovery(peer.Node, card) is { } across)
+            {
+                return across;
+            }
+
+            if (card.Roster is { } shown)
+            {
+                if (_roster?.ConflictWith(shown, _self, peer.Node) is { } conflict)
+                {
+                    return conflict;
+                }
+
+                Take(shown, peer.Node);
+            }
+
+            if (_isRemoved)
+            {
+                return WhyRemoved;
+            }
+
+            string? refusal = _roster?.RefusalOf(peer.Node, peer.Directory);
+            if (refusal is null && _roster is not null && card.Address != _announced.GetValueOrDefault(peer.Node, ""))
+            {
+                _announced[peer.Node] = card.Address;
+                Publish();
+            }
+
+            return refusal;
+        }
+    }
+
+    /// <summary>Handles a member list sent by a peer.</summary>
+    public void Told(Roster roster)
+    {
+        lock (_lock)
+        {
+            Take(roster, NodeId.None);
+        }
+    }
+
+    /// <summary>Handles a member list from the local metadata log.</summary>
+    public void Applied(Roster roster)
+    {
+        lock (_lock)
+        {
+            if (!_isRemoved && roster.Version >= _roster!.Version && IsAboutThisNode(roster))
+            {
+                Set(roster with { Restores = _roster.Restores, Recovery = _roster.Recovery });
+            }
+        }
+    }
+
+    /// <summary>Called before this node bootstraps a cluster or joins as a bootstrap node. False if it has found one meanwhile.</summary>
+    public bool TryBegin(Roster roster)
+    {
+        lock (_lock)
+        {
+            if (_roster is not null || _excluding is not null)
+            {
+                return false;
+            }
+
+            Set(_ofFounders?.Cluster == roster.Cluster ? roster with { Restores = _ofFounders.Restores } : roster);
+            return true;
+        }
+    }
+
+    /// <summary>This survivor has applied its recovery and stored this member list.</summary>
+    public void Recovered(Roster roster)
+    {
+        lock (_lock)
+        {
+            Set(roster);
+            _recovery = _recovery with { Request = null };
+        }
+    }
+
+    /// <summary>R49: no link crosses a recovery, and a directory that was left out of one is fenced.</summary>
+    private string? RefusalOfRecovery(NodeId peer, PeerCard card)
+    {
+        if (_roster is not { } own)
+        {
+            // An empty node joins when the recovery is over, and forms no cluster meanwhile.
+            _excluding ??= card.RecoveryRequest is null ? null : card.Roster;
+            return card.RecoveryRequest is null ? null : RecoveryState.WaitingMessage(peer);
+        }
+
+        if (card.Roster?.Cluster == own.Cluster && _recovery.IsFencedBy(own, card))
+        {
+            Set(own with { FencedAt = card.Roster.Recovery.Epoch });
+        }
+
+        return _recovery.RefusalOf(_self, own, peer, card);
+    }
+
+    private void Take(Roster shown, NodeId from)
+    {
+        if (_roster is { } own)
+        {
+            TakeNewer(own, shown);
+            return;
+        }
+
+        // While the membership is unchanged, bootstrap nodes join by R27, which compares their configurations.
+        if (!shown.IsChangeable && _settings.Join.Count == 0)
+        {
+            _ofFounders = shown.Restores is null ? _ofFounders : shown;
+            return;
+        }
+
+        if (_excluding is { } known && known.IsComparableTo(shown) && known.Version > shown.Version)
+        {
+            return;
+        }
+
+        if (shown.RefusalOf(_self, _directory) is null)
+        {
+            if (shown.Recovery != default)
+            {
+                // While it was empty it may have linked to a directory from before the recovery: all others shake hands again.
+                _peers = _peers with { Others = [.. _peers.Others.Where(other => other.Node == from)] };
+                _watcher?.Invoke(_peers);
+            }
+
+            // An added node must know the restore count, because it may have no backup when the cluster is restored.
+            Set(shown.IsChangeable ? shown with { Restores = shown.Restores ?? 0 } : shown);
+        }
+        else
+        {
+            _excluding = shown;
+        }
+    }
+
+    private void TakeNewer(Roster own, Roster shown)
+    {
+        if (_isRemoved || !own.IsComparableTo(shown))
+        {
+            return;
+        }
+
+        int? restores = own.Restores ?? shown.Restores;
+        bool isNewer = shown.Version > own.Version && IsAboutThisNode(shown);
+        if (isNewer || restores != own.Restores)
+        {
+            Set((isNewer ? shown : own) with { Restores = restores, FencedAt = own.FencedAt });
+        }
+    }
+
+    /// <summary>False for a member list from before this node was added.</summary>
+    private bool IsAboutThisNode(Roster roster) => roster.Has(_self) || roster.IsRemoved(_self, _directory);
+
+    private void Set(Roster roster)
+    {
+        roster = WithAddresses(roster);
+        foreach (NodeId node in _announced.Keys.Where(n => Configured(n) == "" && roster.AddressOf(n) != _roster?.AddressOf(n)).ToArray())
+        {
+            _announced.Remove(node);
+        }
+
+        _roster = roster;
+        _isRemoved = roster.IsRemoved(_self, _directory) || (roster.FencedAt != Epoch.None && _recovery.Request is null);
+        Publish();
+    }
+
+    /// <summary>The metadata log has no address for a bootstrap node that has not registered yet.</summary>
+    private Roster WithAddresses(Roster roster) => roster with
+    {
+        Members =
+        [
+            .. roster.Members.Select(m => m with { PeerAddress = First(m.PeerAddress, Configured(m.Node), _roster?.AddressOf(m.Node)) }),
+        ],
+    };
+
+    private void Publish()
+    {
+        PeerList peers = PeersNow();
+        if (peers.OwnAddress != _peers.OwnAddress || !peers.Others.SequenceEqual(_peers.Others) || !peers.Moved.SequenceEqual(_peers.Moved))
+        {
+            _peers = peers;
+            _watcher?.Invoke(peers);
+        }
+    }
+
+    private PeerList PeersNow()
+    {
+        IReadOnlyList<ClusterNode> nodes = _isRemoved ? [] : _roster?.Members ?? _settings.Nodes;
+        return new PeerList(
+            First(Configured(_self), _roster?.AddressOf(_self), _peers?.OwnAddress),
+            [
+                .. nodes.Where(n => n.Node != _self).OrderBy(n => n.Node.Value)
+                    .Select(n => n with { PeerAddress = First(Configured(n.Node), _announced.GetValueOrDefault(n.Node), n.PeerAddress) }),
+            ])
+        {
+            Moved =
+            [
+                .. nodes.Select(n => n with { PeerAddress = _announced.GetValueOrDefault(n.Node, "") })
+                    .Where(n => n.PeerAddress != "" && Configured(n.Node) is { Length: > 0 } configured && configured != n.PeerAddress),
+            ],
+        };
+    }
+
+    private string Configured(NodeId node) => _settings.Nodes.FirstOrDefault(n => n.Node == node).PeerAddress ?? "";
+
+    private static string First(string? best, string? next, string? last) =>
+        best is { Length: > 0 } ? best : next is { Length: > 0 } ? next : last ?? "";
+}

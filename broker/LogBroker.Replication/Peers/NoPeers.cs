@@ -1,0 +1,33 @@
+using LogBroker.Protocol;
+
+namespace LogBroker.Replication;
+
+/// <summary>The transport of a single-node cluster.</summary>
+internal sealed class NoPeers : IPeerTransport
+{
+    public void Start(PeerIdentity self, ClusterId? cluster, IPeerReceiver receiver)
+    {
+    }
+
+    public void Follow(PeerList peers)
+    {
+    }
+
+    public void Probe(string address)
+    {
+    }
+
+    public void Joined(ClusterId cluster)
+    {
+    }
+
+    public void Require(ClusterFeature feature)
+    {
+    }
+
+    public void Send(NodeId to, PeerMessage message) => (message as PartitionMessage)?.Items?.Dispose();
+
+    public long QueuedBytes(NodeId to) => 0;
+
+    public ValueTask DisposeAsync() => ValueTask.CompletedTask;
+}

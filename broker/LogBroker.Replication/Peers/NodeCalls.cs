@@ -1,0 +1,104 @@
+using System.Collections.Concurrent;
+using LogBroker.Protocol;
+
+namespace LogBroker.Replication;
+
+/// <summary>
+/// Forwards listener requests to other nodes and serves theirs. Messages may be lost, so every request has a timeout. Nothing is
+/// resent, because a request may not be idempotent. Thread-safe.
+/// </summary>
+internal sealed class NodeCalls(LocalNode self, PeerRouter peers, ChangeLock changes) : INodeCalls
+{
+    private const int WaitMsMax = 15_000;
+    private const int InFlightMax = 64;
+
+    private readonly ConcurrentDictionary<Guid, TaskCompletionSource<ReadOnlyMemory<byte>>> _waiting = [];
+    private Func<ReadOnlyMemory<byte>, CancellationToken, Task<ReadOnlyMemory<byte>>>? _handler;
+    private int _inFlight;
+
+    /// <inheritdoc/>
+    public async ValueTask<Result<ReadOnlyMemory<byte>>> Forward(NodeId node, ReadOnlyMemory<byte> request, CancellationToken cancellation)
+    {
+        if (request.Length > INodeCalls.RequestBytesMax)
+        {
+            return new BrokerError(
+                ErrorCode.LimitExceeded,
+                $"a request of {request.Length} bytes is too large to be forwarded to node {node}, which must handle it: "
+                    + $"at most {INodeCalls.RequestBytesMax}; split the request, or send it to that node");
+        }
+
+        if (self.IsAlone || !peers.IsReachable(node))
+        {
+            return new BrokerError(ErrorCode.NotLeader, $"node {node} must handle this request, but is unreachable");
+        }
+
+        Guid id = self.Settings.NewId();
+        var response = new TaskCompletionSource<ReadOnlyMemory<byte>>(TaskCreationOptions.RunContinuationsAsynchronously);
+        _waiting[id] = response;
+        try
+        {
+            peers.Send(node, new DoorAsked(id, request));
+            return await response.Task.WaitAsync(TimeSpan.FromMilliseconds(WaitMsMax), self.Time, cancellation);
+        }
+        catch (TimeoutException)
+        {
+            return new BrokerError(
+                ErrorCode.OutcomeUnknown,
+                $"node {node} did not respond within {WaitMsMax / 1000} s; the outcome of the request is unknown");
+        }
+        finally
+        {
+            _ = _waiting.TryRemove(id, out _);
+        }
+    }
+
+    /// <inheritdoc/>
+    public void SetHandler(Func<ReadOnlyMemory<byte>, CancellationToken, Task<ReadOnlyMemory<byte>>> response) =>
+        Volatile.Write(ref _handler, response);
+
+    /// <summary>Handles another node's request in the background, because it may take a while.</summary>
+    public void Take(NodeId from, DoorAsked asked)
+    {
+        if (Volatile.Read(ref _handler) is { } response)
+        {
+            _ = Task.Run(() => Respond(from, asked, response));
+        }
+        else
+        {
+            peers.Send(from, new DoorAnswered(asked.Id, ReadOnlyMemory<byte>.Empty));
+        }
+    }
+
+    /// <summary>Completes a pending request. A late response is dropped.</summary>
+    public void Take(DoorAnswered answered)
+    {
+        if (_waiting.TryRemove(answered.Id, out TaskCompletionSource<ReadOnlyMemory<byte>>? waiting))
+        {
+            _ = waiting.TrySetResult(answered.Answer);
+        }
+    }
+
+    private async Task Respond(
+        NodeId from, DoorAsked asked, Func<ReadOnlyMemory<byte>, CancellationToken, Task<ReadOnlyMemory<byte>>> response)
+    {
+        // Requests over the limit are dropped: the sender retries or reports an unknown outcome.
+        if (Interlocked.Increment(ref _inFlight) <= InFlightMax)
+        {
+            using var timeout = new CancellationTokenSource(TimeSpan.FromMilliseconds(WaitMsMax), self.Time);
+            try
+            {
+                ReadOnlyMemory<byte> bytes = await response(asked.Question, timeout.Token);
+                if (!changes.IsStopping)
+                {
+                    peers.Send(from, new DoorAnswered(asked.Id, bytes));
+                }
+            }
+            catch (OperationCanceledException)
+            {
+                // The sender has timed out too.
+            }
+        }
+
+        _ = Interlocked.Decrement(ref _inFlight);
+    }
+}

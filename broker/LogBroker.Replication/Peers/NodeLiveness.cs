@@ -1,0 +1,451 @@
+using LogBroker.Protocol;
+using LogBroker.Raft;
+
+namespace LogBroker.Replication;
+
+/// <summary>
+/// The failure detector, based on heartbeats between each pair of nodes (R28). A peer is reachable while its heartbeats arrive and echo
+/// recent ones of ours, which proves both directions. Also tracks the partitions that each peer reports it leads. Counts ticks and reads no
+/// clock. Lost data is resent with the next heartbeat. Thread-safe: one lock, with no outgoing calls under it.
+/// </summary>
+internal sealed class NodeLiveness
+{
+    private const int SentRemembered = 64;
+
+    private readonly ClusterSettings _settings;
+    private readonly NodeId _self;
+    private readonly Lock _lock = new();
+    private readonly SortedDictionary<int, Peer> _peers = [];
+    private long _tick;
+    private long _nowMs;
+    private long _sent;
+    private bool _isLeaving;
+    private volatile NodeCondition _condition;
+
+    /// <summary>Caches the reachable peers, because every partition reads them at every tick.</summary>
+    private volatile NodeId[] _reachable = [];
+
+    public NodeLiveness(ClusterSettings settings, NodeId self)
+    {
+        _settings = settings;
+        _self = self;
+    }
+
+    /// <summary>The reachable peers; a new object whenever the set changes.</summary>
+    public IReadOnlyList<NodeId> ReachablePeers => _reachable;
+
+    /// <summary>The condition of this node, which its heartbeats report.</summary>
+    public NodeCondition Condition { get => _condition; set => _condition = value; }
+
+    /// <summary>True when a reachable peer reports that it is sick.</summary>
+    public bool HasSickPeer => Array.Exists(_reachable, node => ConditionOf(node) == NodeCondition.Sick);
+
+    /// <summary>The condition that a peer reported last.</summary>
+    public NodeCondition ConditionOf(NodeId node)
+    {
+        lock (_lock)
+        {
+            return _peers.TryGetValue(node.Value, out Peer? peer) ? peer.Condition : NodeCondition.Healthy;
+        }
+    }
+
+    /// <summary>Sets the peers. Returns the dropped ones, whose state is discarded.</summary>
+    public NodeId[] Follow(IEnumerable<NodeId> nodes)
+    {
+        lock (_lock)
+        {
+            HashSet<NodeId> wanted = [.. nodes];
+            NodeId[] dropped = [.. _peers.Values.Select(p => p.Node).Where(n => !wanted.Contains(n))];
+            Array.ForEach(dropped, n => _peers.Remove(n.Value));
+            foreach (NodeId node in wanted)
+            {
+                // Above every sequence of an earlier peer with this id, whose process may still echo it.
+                _peers.TryAdd(node.Value, new Peer(node) { Sequence = _sent });
+            }
+
+            UpdateReachable();
+            return dropped;
+        }
+    }
+
+    public bool Knows(NodeId node)
+    {
+        lock (_lock)
+        {
+            return _peers.ContainsKey(node.Value);
+        }
+    }
+
+    /// <summary>Advances one tick and returns the heartbeats that are due. The caller fills in the leadership digest and count.</summary>
+    /// <param name="nowMs">Monotonic time, used only to timestamp sent heartbeats.</param>
+    public List<(NodeId To, Heartbeat Heartbeat)>? Tick(long nowMs)
+    {
+        lock (_lock)
+        {
+            _nowMs = nowMs;
+            _tick++;
+            foreach (Peer peer in _peers.Values)
+            {
+                peer.HeardSinceTick = !IsReachable(peer) ? null : peer.HeardSinceTick ?? _tick;
+            }
+
+            UpdateReachable();
+
+            if (_tick % _settings.HeartbeatTicks != 0)
+            {
+                return null;
+            }
+
+            return DueNow();
+        }
+    }
+
+    /// <summary>Marks this node as shutting down, and returns heartbeats that announce it, to be sent immediately.</summary>
+    public List<(NodeId To, Heartbeat Heartbeat)> Leave()
+    {
+        lock (_lock)
+        {
+            _isLeaving = true;
+            return DueNow();
+        }
+    }
+
+    public HeartbeatResult OnHeartbeat(PeerIdentity from, BootId self, Heartbeat heartbeat)
+    {
+        lock (_lock)
+        {
+            if (!_peers.TryGetValue(from.Node.Value, out Peer? peer))
+            {
+                return default;
+            }
+
+            bool isRestarted = peer.Boot != from.Boot;
+            if (isRestarted)
+            {
+                peer.Boot = from.Boot;
+                peer.HeardSequence = 0;
+                peer.EchoTick = null;
+                peer.Led = [];
+                peer.LedDigest = 0;
+                peer.LaggingDigest = 0;
+            }
+
+            peer.IsGone = false;
+            peer.IsLeaving = heartbeat is { IsLeaving: true, Condition: NodeCondition.Healthy };
+            peer.Condition = heartbeat.Condition;
+            peer.HeardSequence = Math.Max(peer.HeardSequence, heartbeat.Sequence);
+            peer.HeardTick = _tick;
+            bool isEcho = heartbeat.EchoBoot == self
+                && heartbeat.EchoSequence > 0
+                && heartbeat.EchoSequence <= peer.Sequence
+                && heartbeat.EchoSequence > peer.Sequence - SentRemembered;
+            if (isEcho)
+            {
+                (long tick, long ms) = peer.SentAt[heartbeat.EchoSequence % SentRemembered];
+                peer.EchoTick = Math.Max(peer.EchoTick ?? 0, tick);
+                peer.AnsweredMs = Math.Max(peer.AnsweredMs, ms);
+            }
+
+            UpdateReachable();
+            bool isKnown = heartbeat.LedDigest == peer.LedDigest
+                && heartbeat.LedCount == peer.Led.Count
+                && heartbeat.LaggingDigest == peer.LaggingDigest;
+            bool isListDue = !isKnown && peer.AskedTick < _tick;
+            if (isListDue)
+            {
+                peer.AskedTick = _tick;
+            }
+
+            return new HeartbeatResult(isRestarted, isListDue);
+        }
+    }
+
+    /// <summary>Marks a node whose process is known to be dead as unreachable, until its next heartbeat.</summary>
+    public void Gone(NodeId node)
+    {
+        lock (_lock)
+        {
+            if (_peers.TryGetValue(node.Value, out Peer? peer))
+            {
+                peer.IsGone = true;
+                UpdateReachable();
+            }
+        }
+    }
+
+    /// <summary>Records the partitions that a node reports it leads; false if the list is from another run of its process.</summary>
+    public bool Leads(PeerIdentity from, IReadOnlyList<LedPartition> partitions)
+    {
+        lock (_lock)
+        {
+            if (!_peers.TryGetValue(from.Node.Value, out Peer? peer) || peer.Boot != from.Boot)
+            {
+                return false;
+            }
+
+            peer.Led = partitions.ToDictionary(p => p.Partition);
+            peer.LedDigest = LedDigest.Of(partitions);
+            peer.LaggingDigest = LedDigest.OfLagging(partitions);
+            return true;
+        }
+    }
+
+    /// <summary>The peer that claims to lead a partition in the highest epoch, or none.</summary>
+    public LedBy LeaderOf(PartitionId partition)
+    {
+        lock (_lock)
+        {
+            LedBy best = default;
+            foreach (Peer peer in _peers.Values)
+            {
+                if (!peer.IsGone && peer.Led.TryGetValue(partition, out LedPartition led) && led.Epoch > best.Epoch)
+                {
+                    best = new LedBy(peer.Node, led.Epoch) { Lagging = led.Lagging };
+                }
+            }
+
+            return best;
+        }
+    }
+
+    /// <summary>True when a node reports that it leads a partition in this epoch.</summary>
+    public bool IsLedBy(PartitionId partition, NodeId node, Epoch epoch)
+    {
+        lock (_lock)
+        {
+            return _peers.TryGetValue(node.Value, out Peer? peer) && peer.Led.GetValueOrDefault(partition).Epoch == epoch;
+        }
+    }
+
+    /// <summary>True for this node, and for peers that are reachable in both directions.</summary>
+    public bool IsReachable(NodeId node)
+    {
+        if (node == _self)
+        {
+            return true;
+        }
+
+        foreach (NodeId heard in _reachable)
+        {
+            if (heard == node)
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    /// <summary>True if this node is shutting down, or if a peer has announced its shutdown and not restarted yet.</summary>
+    public bool IsLeaving(NodeId node)
+    {
+        lock (_lock)
+        {
+            return node == _self ? _isLeaving : _peers.TryGetValue(node.Value, out Peer? peer) && peer.IsLeaving;
+        }
+    }
+
+    public int CountReachable(IReadOnlyList<NodeId> nodes)
+    {
+        int heard = 0;
+        for (int i = 0; i < nodes.Count; i++)
+        {
+            heard += IsReachable(nodes[i]) ? 1 : 0;
+        }
+
+        return heard;
+    }
+
+    /// <summary>
+    /// Milliseconds since a majority of these nodes, including this one, was last known to be in contact: since the newest heartbeat that
+    /// enough of them have echoed was sent. Returns 0 within the normal delay, which is <see cref="ClusterSettings.HeartbeatTicks"/> in
+    /// each direction plus one tick.
+    /// </summary>
+    /// <param name="voters">The nodes.</param>
+    /// <param name="nowMs">Monotonic time, as passed to <see cref="Tick"/>, because ticks stop while the process is paused.</param>
+    public long MajoritySilentMs(IReadOnlyList<NodeId> voters, long nowMs)
+    {
+        lock (_lock)
+        {
+            long latest = 0;
+            for (int i = 0; i < voters.Count; i++)
+            {
+                long candidate = AnsweredMs(voters[i], nowMs);
+                int having = 0;
+                for (int j = 0; j < voters.Count; j++)
+                {
+                    having += AnsweredMs(voters[j], nowMs) >= candidate ? 1 : 0;
+                }
+
+                latest = having >= Quorum.Majority(voters.Count) ? Math.Max(latest, candidate) : latest;
+            }
+
+            long silentMs = nowMs - latest;
+            return silentMs <= ((2 * _settings.HeartbeatTicks) + 1) * _settings.TickMs ? 0 : silentMs;
+        }
+    }
+
+    /// <summary>Milliseconds since a node's last heartbeat: 0 if it is reachable, -1 if it never sent one.</summary>
+    public long SilentMs(NodeId node)
+    {
+        lock (_lock)
+        {
+            Peer? peer = _peers.GetValueOrDefault(node.Value);
+            if (node == _self || (peer is not null && IsReachable(peer)))
+            {
+                return 0;
+            }
+
+            return peer is null || peer.HeardTick < 0 ? -1 : Math.Max(1, (_tick - peer.HeardTick) * _settings.TickMs);
+        }
+    }
+
+    /// <summary>Milliseconds for which a node has been continuously reachable.</summary>
+    public long ReachableForMs(NodeId node)
+    {
+        lock (_lock)
+        {
+            return _peers.TryGetValue(node.Value, out Peer? peer) && peer.HeardSinceTick is { } since
+                ? (_tick - since) * _settings.TickMs
+                : 0;
+        }
+    }
+
+    private long AnsweredMs(NodeId node, long nowMs) =>
+        node == _self ? nowMs : _peers.TryGetValue(node.Value, out Peer? peer) ? peer.AnsweredMs : 0;
+
+    private List<(NodeId To, Heartbeat Heartbeat)> DueNow()
+    {
+        var due = new List<(NodeId, Heartbeat)>(_peers.Count);
+        _sent++;
+        NodeCondition condition = _isLeaving ? NodeCondition.Healthy : _condition;
+        bool isLeaving = _isLeaving || condition != NodeCondition.Healthy;
+        foreach (Peer peer in _peers.Values)
+        {
+            peer.Sequence++;
+            peer.SentAt[peer.Sequence % SentRemembered] = (_tick, _nowMs);
+            due.Add((peer.Node, new Heartbeat(peer.Sequence, peer.Boot, peer.HeardSequence, 0, 0, isLeaving) { Condition = condition }));
+        }
+
+        return due;
+    }
+
+    private void UpdateReachable()
+    {
+        int count = 0;
+        bool isSame = true;
+        foreach (Peer peer in _peers.Values)
+        {
+            if (IsReachable(peer))
+            {
+                isSame &= count < _reachable.Length && _reachable[count] == peer.Node;
+                count++;
+            }
+        }
+
+        if (!isSame || count != _reachable.Length)
+        {
+            _reachable = [.. _peers.Values.Where(IsReachable).Select(p => p.Node)];
+        }
+    }
+
+    private bool IsReachable(Peer peer) => !peer.IsGone
+        && peer.HeardTick >= 0
+        && _tick - peer.HeardTick <= _settings.SilenceTicks
+        && peer.EchoTick is { } echo
+        && _tick - echo <= _settings.SilenceTicks;
+
+    private sealed class Peer(NodeId node)
+    {
+        public NodeId Node => node;
+
+        public (long Tick, long Ms)[] SentAt { get; } = new (long, long)[SentRemembered];
+
+        public long Sequence { get; set; }
+
+        public BootId Boot { get; set; }
+
+        public long HeardSequence { get; set; }
+
+        public long HeardTick { get; set; } = -1;
+
+        public long? EchoTick { get; set; }
+
+        /// <summary>Send time of the newest heartbeat that any run of the node has echoed.</summary>
+        public long AnsweredMs { get; set; }
+
+        public bool IsGone { get; set; }
+
+        public bool IsLeaving { get; set; }
+
+        public NodeCondition Condition { get; set; }
+
+        public long? HeardSinceTick { get; set; }
+
+        public long AskedTick { get; set; }
+
+        public Dictionary<PartitionId, LedPartition> Led { get; set; } = [];
+
+        public ulong LedDigest { get; set; }
+
+        public ulong LaggingDigest { get; set; }
+    }
+}
+
+/// <summary>The result of processing a heartbeat.</summary>
+/// <param name="IsRestarted">The sender has restarted, so it has lost all its leaderships.</param>
+/// <param name="IsListDue">Its leadership digest does not match the known list, so request the list.</param>
+internal readonly record struct HeartbeatResult(bool IsRestarted, bool IsListDue);
+
+/// <summary>A leader and its epoch; none when there is no leader.</summary>
+internal readonly record struct LedBy(NodeId Node, Epoch Epoch)
+{
+    /// <summary>The replicas that are not in sync, as the leader reports; see <see cref="LedPartition.Lagging"/>.</summary>
+    public IReadOnlyList<NodeId> Lagging { get => field ?? []; init; }
+}
+
+/// <summary>An order-independent digest of the partitions that a node leads. Mixes with the finaliser of SplitMix64.</summary>
+internal static class LedDigest
+{
+    public static ulong Of(IReadOnlyList<LedPartition> partitions)
+    {
+        ulong sum = 0;
+        for (int i = 0; i < partitions.Count; i++)
+        {
+            sum += Of(partitions[i]);
+        }
+
+        return sum;
+    }
+
+    /// <summary>A digest over the replicas that are not in sync; 0 when all are.</summary>
+    public static ulong OfLagging(IReadOnlyList<LedPartition> partitions)
+    {
+        ulong sum = 0;
+        for (int i = 0; i < partitions.Count; i++)
+        {
+            IReadOnlyList<NodeId> lagging = partitions[i].Lagging;
+            for (int j = 0; j < lagging.Count; j++)
+            {
+                sum += Mix(Of(partitions[i]) ^ (uint)lagging[j].Value);
+            }
+        }
+
+        return sum;
+    }
+
+    private static ulong Of(in LedPartition led)
+    {
+        Span<byte> id = stackalloc byte[16];
+        led.Partition.Topic.Value.TryWriteBytes(id);
+        ulong mixed = Mix(BitConverter.ToUInt64(id) ^ Mix(BitConverter.ToUInt64(id[8..])));
+        return Mix(mixed ^ ((ulong)(uint)led.Partition.Index << 32) ^ (uint)led.Epoch.Value);
+    }
+
+    private static ulong Mix(ulong z)
+    {
+        z = (z ^ (z >> 30)) * 0xBF58476D1CE4E5B9;
+        z = (z ^ (z >> 27)) * 0x94D049BB133111EB;
+        return z ^ (z >> 31);
+    }
+}

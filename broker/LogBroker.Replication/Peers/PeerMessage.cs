@@ -1,0 +1,139 @@
+using LogBroker.Protocol;
+using LogBroker.Raft;
+using LogBroker.Storage;
+
+namespace LogBroker.Replication;
+
+/// <summary>The identity of a peer, authenticated when the link was established.</summary>
+/// <param name="Node">The node.</param>
+/// <param name="Directory">Its data directory.</param>
+/// <param name="Boot">The run of its process.</param>
+public sealed record PeerIdentity(NodeId Node, DirectoryId Directory, BootId Boot);
+
+/// <summary>A message between two nodes. May be lost, duplicated, delayed or reordered, even within a stream. Immutable.</summary>
+public abstract record PeerMessage;
+
+/// <summary>A message between two replicas of one partition.</summary>
+/// <param name="Partition">The partition.</param>
+/// <param name="Directory">The sending replica's directory id: the node's, unless the replica was rebuilt separately (R21).</param>
+/// <param name="Message">The message.</param>
+public sealed record PartitionMessage(PartitionId Partition, DirectoryId Directory, RaftMessage Message) : PeerMessage
+{
+    /// <summary>
+    /// The log entries sent with a <see cref="FetchResult"/>: a slice of the sender's log, or null. A reset or a readmission carries the
+    /// stored producer state instead. The transport disposes it after writing or dropping the message.
+    /// </summary>
+    public LogSlice? Items { get; init; }
+
+    /// <summary>When the first of the entries was appended, milliseconds since 1970-01-01; 0 if not sent.</summary>
+    public long AppendedMs { get; init; }
+
+    /// <summary>
+    /// The log entries received with a <see cref="FetchResult"/>; the receiver returns the buffer. Null when there are none.
+    /// </summary>
+    public BatchBuffer? Received { get; init; }
+}
+
+/// <summary>Reports that a node is alive, and which partitions it leads (R28). Sent to every peer at each heartbeat interval.</summary>
+/// <param name="Sequence">Rises by one per heartbeat of this run of the process to this peer.</param>
+/// <param name="EchoBoot">The run of the peer whose heartbeat was received last.</param>
+/// <param name="EchoSequence">The sequence of that heartbeat, 0 for none: proves that the other direction works.</param>
+/// <param name="LedDigest">A digest over all (partition, epoch) that the sender leads, independent of their order.</param>
+/// <param name="LedCount">How many these are.</param>
+/// <param name="IsLeaving">The sender is about to stop: do not transfer leadership to it.</param>
+public sealed record Heartbeat(
+    long Sequence, BootId EchoBoot, long EchoSequence, ulong LedDigest, int LedCount, bool IsLeaving) : PeerMessage
+{
+    /// <summary>The sender's data directory and its generation. Older versions send no generation.</summary>
+    public DiskGeneration Disk { get; init; }
+
+    /// <summary>The sender's stored record of the data directory of the run <see cref="EchoBoot"/>.</summary>
+    public DiskNote Noted { get; init; }
+
+    /// <summary>A digest over <see cref="LedPartition.Lagging"/> of all that the sender leads; 0 when all replicas are in sync.</summary>
+    public ulong LaggingDigest { get; init; }
+
+    /// <summary>The sender's condition. Unless it is healthy, <see cref="IsLeaving"/> is set only for older versions.</summary>
+    public NodeCondition Condition { get; init; }
+}
+
+/// <summary>One partition that a node leads.</summary>
+/// <param name="Partition">The partition.</param>
+/// <param name="Epoch">The epoch led.</param>
+public readonly record struct LedPartition(PartitionId Partition, Epoch Epoch)
+{
+    /// <summary>The out-of-sync replicas; older versions send none. By id, because the receiver's voter set may differ.</summary>
+    public IReadOnlyList<NodeId> Lagging { get => field ?? []; init; }
+}
+
+/// <summary>All partitions that the sender leads; sent when a digest does not match (R28).</summary>
+public sealed record LedPartitions(IReadOnlyList<LedPartition> Partitions) : PeerMessage;
+
+/// <summary>Requests a <see cref="LedPartitions"/>, because a heartbeat's digest does not match the known list.</summary>
+public sealed record LedPartitionsAsked : PeerMessage;
+
+/// <summary>Cluster bootstrap: the configured node with the lowest id asks each peer whether it is empty (R27).</summary>
+public sealed record FormingAsked : PeerMessage;
+
+/// <summary>The response: whether the sender is empty; else the cluster that it belongs to.</summary>
+public sealed record FormingAnswered(bool IsEmpty, ClusterId? Cluster) : PeerMessage;
+
+/// <summary>Announces a bootstrapped cluster to its members and to nodes that want to join (R27).</summary>
+public sealed record ClusterOffered(ClusterId Cluster, IReadOnlyList<FormedVoter> FormedWith) : PeerMessage;
+
+/// <summary>The current member list. Sent only if the cluster uses <see cref="ClusterFeature.Membership"/>.</summary>
+public sealed record RosterTold(Roster Roster) : PeerMessage;
+
+/// <summary>Registers a node with the controller; repeated until the metadata contains the registration.</summary>
+public sealed record NodeRegistration(NodeRecord Node) : PeerMessage;
+
+/// <summary>Asks the controller to create the offsets topic if it is missing; repeated until it exists.</summary>
+public sealed record OffsetsTopicAsked : PeerMessage;
+
+/// <summary>Asks the controller to mark a feature as in use; repeated until it is. Sent only to nodes known to support it.</summary>
+public sealed record FeatureAsked(ClusterFeature Feature) : PeerMessage;
+
+/// <summary>
+/// A group coordinator's request for the end offsets of partitions that the receiver leads. It travels in the frame of
+/// <see cref="LedPartitionsAsked"/>, so older nodes respond to it as to that message.
+/// </summary>
+/// <param name="Round">Chosen by the sender; the response echoes it.</param>
+/// <param name="Places">The groups' positions; at most <see cref="PlacesMax"/>.</param>
+public sealed record PartitionEndsAsked(long Round, IReadOnlyList<GroupPlace> Places) : PeerMessage
+{
+    /// <summary>Maximum positions in one message: the receiver may read a piece of a log for each.</summary>
+    public const int PlacesMax = 2_000;
+}
+
+/// <summary>A group's position in a partition.</summary>
+/// <param name="Partition">The partition.</param>
+/// <param name="Next">The offset that the group reads next; <see cref="Offset.None"/> where it has committed nothing.</param>
+public readonly record struct GroupPlace(PartitionId Partition, Offset Next);
+
+/// <summary>The response to a <see cref="PartitionEndsAsked"/>.</summary>
+/// <param name="Round">From the request.</param>
+/// <param name="Ends">One for each position, in the same order.</param>
+public sealed record PartitionEndsTold(long Round, IReadOnlyList<PartitionEnd> Ends) : PeerMessage;
+
+/// <summary>A partition's offsets, for computing a group's lag.</summary>
+/// <param name="LogStart">The first offset kept; <see cref="Offset.None"/> when the sender does not lead the partition.</param>
+/// <param name="HighWatermark">The offset after the last committed record.</param>
+/// <param name="FirstMs">Append time of the first record at or after the position, in Unix milliseconds; 0 if there is none.</param>
+public readonly record struct PartitionEnd(Offset LogStart, Offset HighWatermark, long FirstMs)
+{
+    /// <summary>Returned by a node that does not lead the partition.</summary>
+    public static PartitionEnd Unknown { get; } = new(Offset.None, Offset.None, 0);
+}
+
+/// <summary>
+/// A request forwarded by another node's listener (<see cref="INodeCalls"/>). It travels in the frame of
+/// <see cref="LedPartitionsAsked"/>, so older nodes respond to it as to that message.
+/// </summary>
+/// <param name="Id">Chosen by the sender; the response echoes it.</param>
+/// <param name="Question">The request payload; at least one byte.</param>
+public sealed record DoorAsked(Guid Id, ReadOnlyMemory<byte> Question) : PeerMessage;
+
+/// <summary>The response to a <see cref="DoorAsked"/>.</summary>
+/// <param name="Id">From the request.</param>
+/// <param name="Answer">The response payload.</param>
+public sealed record DoorAnswered(Guid Id, ReadOnlyMemory<byte> Answer) : PeerMessage;

@@ -1,0 +1,458 @@
+using System.Collections.Concurrent;
+using LogBroker.Protocol;
+using LogBroker.Raft;
+
+namespace LogBroker.Replication;
+
+/// <summary>
+/// Routes incoming peer messages to their replica or to the node, sends outgoing ones, and tracks which peers are reachable. A single-node
+/// cluster has a router too, without peers. Messages without a recipient are dropped; senders repeat what matters. Slices and buffers are
+/// released on every path. Thread-safe; calls replicas only to enqueue work.
+/// </summary>
+internal sealed class PeerRouter : IPeerReceiver
+{
+    private const int EarlyMax = 4096;
+
+    /// <summary>Ticks between checks for leaders that no longer report their leadership.</summary>
+    private const int SuspectTicks = 8;
+
+    private const int SuspectChecks = 2;
+
+    private readonly ClusterSettings? _settings;
+    private readonly IPeerTransport _transport;
+    private readonly ConcurrentDictionary<PartitionId, PartitionReplica> _replicas = new();
+    private readonly ConcurrentDictionary<PartitionId, (PeerIdentity From, PartitionMessage Message)> _early = new();
+    private readonly Dictionary<NodeId, List<ReplicaScheduler>> _waitingToSend = [];
+    private readonly Dictionary<PartitionId, (LedBy Leader, int Looks)> _suspects = [];
+    private INodeMessages? _node;
+    private PartitionReplica[]? _all;
+    private long _viewVersion = 1;
+    private long _ledVersion;
+    private LedPartitions _led = new([]);
+    private ulong _ledDigest;
+    private ulong _laggingDigest;
+    private long _tick;
+
+    public PeerRouter(ClusterSettings? settings, NodeId self, BootId boot, IPeerTransport transport, KnownNodes? nodes, NodeDisks? disks)
+    {
+        Nodes = nodes;
+        Disks = disks;
+        _settings = settings;
+        _transport = transport;
+        Self = self;
+        Boot = boot;
+        Liveness = settings is null ? null : new NodeLiveness(settings, self);
+    }
+
+    public NodeId Self { get; }
+
+    public BootId Boot { get; }
+
+    /// <summary>Null in a single-node cluster, as are <see cref="Liveness"/> and <see cref="Disks"/>.</summary>
+    public KnownNodes? Nodes { get; }
+
+    public NodeLiveness? Liveness { get; }
+
+    public NodeDisks? Disks { get; }
+
+    /// <summary>False until the data directory is known not to be stale. Until then all partition messages are dropped.</summary>
+    public bool MayParticipate => Disks is null || Disks.Own.MayParticipate;
+
+    public PeerCard Card => Nodes?.Card ?? PeerCard.Blank;
+
+    /// <summary>Starts the transport. Node-level messages go to <paramref name="node"/>.</summary>
+    public void Start(PeerIdentity self, ClusterId? cluster, INodeMessages node)
+    {
+        _node = node;
+        Nodes?.Watch(Follow);
+        _transport.Start(self, cluster, this);
+        if (Nodes?.Roster is { IsChangeable: true })
+        {
+            Require(ClusterFeature.Membership);
+        }
+    }
+
+    public string? OnHandshake(PeerIdentity peer, PeerCard card) => Nodes?.OnHandshake(peer, card);
+
+    /// <summary>Exchanges member lists with whichever node is at an address.</summary>
+    public void Probe(string address) => _transport.Probe(address);
+
+    public void Joined(ClusterId cluster) => _transport.Joined(cluster);
+
+    /// <summary>Rejects peers that do not support a feature.</summary>
+    public void Require(ClusterFeature feature) => _transport.Require(feature);
+
+    public ValueTask StopAsync() => _transport.DisposeAsync();
+
+    public bool IsReachable(NodeId node) => Liveness is null ? node == Self : Liveness.IsReachable(node);
+
+    public int CountReachable(IReadOnlyList<NodeId> nodes) => Liveness is null ? nodes.Count : Liveness.CountReachable(nodes);
+
+    /// <summary>Milliseconds since a majority was last known to be in contact with this node; 0 in a single-node cluster.</summary>
+    public long MajoritySilentMs(IReadOnlyList<NodeId> voters, long nowMs) => Liveness?.MajoritySilentMs(voters, nowMs) ?? 0;
+
+    /// <summary>Routes messages to the replica from now on, and delivers one that arrived shortly before it existed.</summary>
+    public void Add(PartitionReplica replica)
+    {
+        lock (_replicas)
+        {
+            _replicas[replica.Id] = replica;
+            _all = null;
+        }
+
+        OnLeaderStateChanged();
+        if (_early.TryRemove(replica.Id, out (PeerIdentity From, PartitionMessage Message) early))
+        {
+            replica.Inbox.Deliver(early.From, early.Message);
+        }
+
+        NotifyOfLeader(replica, replica.View);
+    }
+
+    public void Remove(PartitionReplica replica)
+    {
+        lock (_replicas)
+        {
+            _ = _replicas.TryRemove(new KeyValuePair<PartitionId, PartitionReplica>(replica.Id, replica));
+            _all = null;
+        }
+
+        OnLeaderStateChanged();
+    }
+
+    /// <summary>Call when a replica gains or loses leadership, or when its partition's in-sync replicas change.</summary>
+    public void OnLeaderStateChanged() => Interlocked.Increment(ref _viewVersion);
+
+    public void Send(NodeId to, PeerMessage message)
+    {
+        if (message is PartitionMessage { Items: var items } && !MayParticipate)
+        {
+            items?.Dispose();
+            return;
+        }
+
+        _transport.Send(to, message);
+    }
+
+    /// <summary>Called when the node starts to take part in partitions. Makes up for the messages dropped until now.</summary>
+    public void StartParticipating()
+    {
+        foreach (PartitionReplica replica in All())
+        {
+            foreach (ClusterNode peer in Nodes!.Peers.Others)
+            {
+                replica.Inbox.LinkUp(peer.Node);
+            }
+
+            NotifyOfLeader(replica, replica.View);
+        }
+    }
+
+    /// <summary>True if the send queue to a peer has capacity. Catch-up traffic gets an eighth, to favor up-to-date replicas.</summary>
+    public bool HasCapacity(NodeId to, bool isCatchUp)
+    {
+        long bytesMax = _settings!.PeerBytesMax;
+        return _transport.QueuedBytes(to) < (isCatchUp ? bytesMax / 8 : bytesMax);
+    }
+
+    /// <summary>Schedules the replica when the send queue has capacity again.</summary>
+    public void WaitForCapacity(NodeId to, ReplicaScheduler replica)
+    {
+        lock (_waitingToSend)
+        {
+            if (!_waitingToSend.TryGetValue(to, out List<ReplicaScheduler>? waiting))
+            {
+                _waitingToSend.Add(to, waiting = []);
+            }
+
+            if (!waiting.Contains(replica))
+            {
+                waiting.Add(replica);
+            }
+        }
+
+        if (_transport.QueuedBytes(to) == 0)
+        {
+            Drained(to); // the queue drained before this replica was added
+        }
+    }
+
+    /// <summary>Sends heartbeats and checks the leaders. Runs on the tick thread; <paramref name="nowMs"/> is monotonic time.</summary>
+    public void Tick(long nowMs)
+    {
+        if (Liveness?.Tick(nowMs) is { } due)
+        {
+            Send(due);
+        }
+
+        if (Liveness is not null && ++_tick % SuspectTicks == 0)
+        {
+            CheckLeaders(Liveness);
+        }
+    }
+
+    /// <summary>Announces this node's shutdown, so that peers do not transfer leaderships back to it.</summary>
+    public void Leave() => Send(Liveness?.Leave() ?? []);
+
+    public void Received(PeerIdentity from, PeerMessage message)
+    {
+        switch (message)
+        {
+            case PartitionMessage partition:
+                Received(from, partition);
+                break;
+            case Heartbeat heartbeat:
+                Received(from, heartbeat);
+                break;
+            case LedPartitionsAsked:
+                RefreshLed();
+                _transport.Send(from.Node, Volatile.Read(ref _led));
+                break;
+            case LedPartitions led:
+                Received(from, led);
+                break;
+            case RosterTold told:
+                Nodes?.Told(told.Roster);
+                break;
+            default:
+                _node?.Received(from, message);
+                break;
+        }
+    }
+
+    public void LinkUp(PeerIdentity peer)
+    {
+        foreach (PartitionReplica replica in All())
+        {
+            replica.Inbox.LinkUp(peer.Node);
+        }
+
+        _node?.LinkUp(peer);
+    }
+
+    public void LinkDown(NodeId peer, bool isGone)
+    {
+        if (isGone)
+        {
+            Liveness?.Gone(peer);
+            LeaderGone(peer);
+        }
+    }
+
+    public void Drained(NodeId to)
+    {
+        ReplicaScheduler[] waiting;
+        lock (_waitingToSend)
+        {
+            if (!_waitingToSend.TryGetValue(to, out List<ReplicaScheduler>? list) || list.Count == 0)
+            {
+                return;
+            }
+
+            waiting = [.. list];
+            list.Clear();
+        }
+
+        foreach (ReplicaScheduler replica in waiting)
+        {
+            replica.Schedule();
+        }
+    }
+
+    /// <summary>All replicas of this node, in the order in which they were opened.</summary>
+    public PartitionReplica[] All()
+    {
+        if (Volatile.Read(ref _all) is { } known)
+        {
+            return known;
+        }
+
+        // Rebuild under the writers' lock, so that a list without the newest replica is never cached.
+        lock (_replicas)
+        {
+            return _all ??= [.. _replicas.Values.OrderBy(r => r.Number)];
+        }
+    }
+
+    /// <summary>Applies a new peer list. Liveness is updated first, because a new link must find its node there.</summary>
+    private void Follow(PeerList peers)
+    {
+        NodeId[] dropped = Liveness!.Follow(peers.Others.Select(n => n.Node));
+        _transport.Follow(peers);
+        foreach (NodeId node in dropped)
+        {
+            LeaderGone(node);
+            Drained(node);
+        }
+    }
+
+    private void Send(List<(NodeId To, Heartbeat Heartbeat)> due)
+    {
+        RefreshLed();
+        foreach ((NodeId to, Heartbeat heartbeat) in due)
+        {
+            Heartbeat whole = heartbeat with
+            {
+                LedDigest = _ledDigest,
+                LedCount = _led.Partitions.Count,
+                LaggingDigest = _laggingDigest,
+            };
+            _transport.Send(to, Disks?.Complete(to, whole) ?? whole);
+        }
+    }
+
+    private void Received(PeerIdentity from, PartitionMessage message)
+    {
+        if (!MayParticipate)
+        {
+            message.Received?.Return();
+            return;
+        }
+
+        if (_replicas.TryGetValue(message.Partition, out PartitionReplica? replica))
+        {
+            replica.Inbox.Deliver(from, message);
+            return;
+        }
+
+        // Keep a vote request for a partition that is about to be created here; otherwise the next election is a second away.
+        message.Received?.Return();
+        if (message.Message is VoteRequest or BeginEpoch && _early.Count < EarlyMax)
+        {
+            _early[message.Partition] = (from, message);
+            if (_replicas.TryGetValue(message.Partition, out replica) && _early.TryRemove(message.Partition, out var early))
+            {
+                replica.Inbox.Deliver(early.From, early.Message);
+            }
+        }
+    }
+
+    private void Received(PeerIdentity from, Heartbeat heartbeat)
+    {
+        if (Liveness is null || !Liveness.Knows(from.Node))
+        {
+            return;
+        }
+
+        Disks?.OnHeartbeat(from, heartbeat);
+        HeartbeatResult heard = Liveness.OnHeartbeat(from, Boot, heartbeat);
+        if (heard.IsRestarted)
+        {
+            LeaderGone(from.Node);
+        }
+
+        if (heard.IsListDue)
+        {
+            _transport.Send(from.Node, new LedPartitionsAsked());
+        }
+    }
+
+    private void Received(PeerIdentity from, LedPartitions led)
+    {
+        if (Liveness is null || !Liveness.Leads(from, led.Partitions))
+        {
+            return;
+        }
+
+        foreach (LedPartition partition in led.Partitions)
+        {
+            if (_replicas.TryGetValue(partition.Partition, out PartitionReplica? replica))
+            {
+                ReplicaView view = replica.View;
+                if (view.Epoch < partition.Epoch || (view.Epoch == partition.Epoch && view.Leader == NodeId.None))
+                {
+                    replica.Inbox.LeaderHeard(from.Node, partition.Epoch);
+                }
+            }
+        }
+    }
+
+    private void LeaderGone(NodeId node)
+    {
+        foreach (PartitionReplica replica in All())
+        {
+            if (replica.View.Leader == node)
+            {
+                replica.Inbox.LeaderGone(node);
+            }
+        }
+    }
+
+    /// <summary>
+    /// Passes the known leader to a replica that may have missed its announcement: a leader does not repeat it to replicas that have
+    /// fetched, and a replica without a vote does not ask. A learner in a higher epoch than its leader responds with that epoch (R41).
+    /// </summary>
+    private void NotifyOfLeader(PartitionReplica replica, ReplicaView view)
+    {
+        if (view.Leader == NodeId.None
+            && Liveness?.LeaderOf(replica.Id) is { } led
+            && led.Node != NodeId.None
+            && IsReachable(led.Node))
+        {
+            replica.Inbox.LeaderHeard(led.Node, led.Epoch);
+        }
+    }
+
+    /// <summary>Treats a reachable leader as gone if it has not reported its leadership of the known epoch for a while (R28).</summary>
+    private void CheckLeaders(NodeLiveness liveness)
+    {
+        foreach (PartitionReplica replica in All())
+        {
+            ReplicaView view = replica.View;
+            NotifyOfLeader(replica, view);
+            bool isSuspect = view.Leader != NodeId.None
+                && view.Leader != Self
+                && liveness.IsReachable(view.Leader)
+                && !liveness.IsLedBy(replica.Id, view.Leader, view.Epoch);
+            if (!isSuspect)
+            {
+                if (_suspects.Count > 0)
+                {
+                    _ = _suspects.Remove(replica.Id);
+                }
+
+                continue;
+            }
+
+            var leader = new LedBy(view.Leader, view.Epoch);
+            bool isKnown = _suspects.TryGetValue(replica.Id, out (LedBy Leader, int Looks) before) && before.Leader == leader;
+            int looks = isKnown ? before.Looks + 1 : 1;
+            _suspects[replica.Id] = (leader, looks);
+            if (looks > SuspectChecks)
+            {
+                _ = _suspects.Remove(replica.Id);
+                replica.Inbox.LeaderGone(view.Leader);
+            }
+        }
+    }
+
+    private void RefreshLed()
+    {
+        long version = Volatile.Read(ref _viewVersion);
+        if (version == Volatile.Read(ref _ledVersion))
+        {
+            return;
+        }
+
+        var led = new LedPartitions(
+        [
+            .. All().Where(r => r.AdvertisedView is { } v && v.Leader == Self && v.Epoch > Epoch.None)
+                .Select(r => new LedPartition(r.Id, r.View.Epoch) { Lagging = r.Lagging }),
+        ]);
+        lock (_suspects)
+        {
+            _ledDigest = LedDigest.Of(led.Partitions);
+            _laggingDigest = LedDigest.OfLagging(led.Partitions);
+            Volatile.Write(ref _led, led);
+            Volatile.Write(ref _ledVersion, version);
+        }
+    }
+}
+
+/// <summary>Handles node-level peer messages: bootstrap, join, registration. Called on any thread; must not block.</summary>
+internal interface INodeMessages
+{
+    void Received(PeerIdentity from, PeerMessage message);
+
+    void LinkUp(PeerIdentity peer);
+}

@@ -1,0 +1,44 @@
+using Google.Protobuf;
+using LogBroker.Protocol;
+using RecoveryDecision = LogBroker.Protocol.Peer.V1.RecoveryDecision;
+using RecoveryReport = LogBroker.Protocol.Peer.V1.RecoveryReport;
+
+namespace LogBroker.Replication;
+
+/// <summary>From each survivor to the others, repeated until it has the decision (R45).</summary>
+public sealed record RecoveryReported(RecoveryReport Report) : PeerMessage;
+
+/// <summary>The response, from any survivor that has stored the decision.</summary>
+public sealed record RecoveryDecided(RecoveryDecision Decision) : PeerMessage;
+
+/// <summary>Checks the messages of <c>recovery.proto</c>, and reads their ids. Pure.</summary>
+public static class RecoveryMessages
+{
+    private const int IdBytes = 16;
+
+    /// <summary>True for a report with well-formed ids and a replica of the metadata log.</summary>
+    public static bool IsValid(RecoveryReport report) => report.Request?.Id.Length == IdBytes
+        && report.Partitions.All(p => p.TopicId.Length == IdBytes)
+        && report.Partitions.Any(p => p.Partition() == MetadataPartition.PartitionId && p is { IsKnown: true, Replica: not null });
+
+    /// <summary>True for a decision with well-formed ids and voters, which begins with the metadata partition.</summary>
+    public static bool IsValid(RecoveryDecision decision) => decision.Id.Length == IdBytes
+        && decision.Partitions.All(p => p.TopicId.Length == IdBytes && p.Voters.Contains(p.Source))
+        && decision.Partitions.FirstOrDefault()?.Partition() == MetadataPartition.PartitionId;
+
+    internal static PartitionId Partition(this RecoveryReport.Types.Partition entry) => new(new TopicId(entry.TopicId.ToId()), entry.Index);
+
+    internal static PartitionId Partition(this RecoveryDecision.Types.Partition entry) =>
+        new(new TopicId(entry.TopicId.ToId()), entry.Index);
+
+    internal static NodeId[] VoterIds(this RecoveryDecision.Types.Partition entry) => [.. entry.Voters.Select(v => new NodeId(v))];
+
+    /// <summary>The reassignment id of the recovered voter sets: the offset at which the metadata log is continued.</summary>
+    internal static long Change(this RecoveryDecision decision) => decision.Partitions[0].End;
+
+    internal static bool IsFor(this RecoveryDecision decision, ByteString request) => decision.Survivors.Any(s => s.RequestId == request);
+
+    internal static Guid ToId(this ByteString bytes) => new(bytes.Span, bigEndian: true);
+
+    internal static ByteString ToBytes(this Guid id) => ByteString.CopyFrom(id.ToByteArray(bigEndian: true));
+}

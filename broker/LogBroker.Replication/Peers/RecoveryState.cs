@@ -1,0 +1,88 @@
+using LogBroker.Protocol;
+using LogBroker.Storage;
+using RecoveryDecision = LogBroker.Protocol.Peer.V1.RecoveryDecision;
+using RecoveryRequest = LogBroker.Protocol.Peer.V1.RecoveryRequest;
+
+namespace LogBroker.Replication;
+
+/// <summary>This node's progress in a recovery, and which peers it may therefore link to (R49). Immutable.</summary>
+/// <param name="Request">The pending request, or null.</param>
+/// <param name="Decision">The last decision that was stored here, or null. It stays, because another survivor may still need it.</param>
+internal sealed record RecoveryState(RecoveryRequest? Request, RecoveryDecision? Decision)
+{
+    private const string Command = "`logbroker storage recover`";
+
+    public static RecoveryState None { get; } = new(null, null);
+
+    /// <summary>
+    /// Reads the files at startup. With a request, the operator has declared the survivors' data directories current: none counts as
+    /// stale, and this one is no longer fenced.
+    /// </summary>
+    public static Result<RecoveryState> Load(IDisk disk, DataDirectory directory, IStateStore state, ref Roster roster)
+    {
+        var files = new RecoveryFiles(disk, directory.Path);
+        var loaded = new RecoveryState(files.ReadRequest(), files.ReadDecision());
+        if (loaded.Request is null && disk.FileExists(files.RequestPath))
+        {
+            return new BrokerError(ErrorCode.InvalidConfig, $"{files.RequestPath} is damaged: run {Command} again on every survivor");
+        }
+
+        if (loaded.Request is null && roster.FencedAt != Epoch.None)
+        {
+            return new BrokerError(ErrorCode.InvalidConfig, $"{directory.Path}: {FencedMessage(directory.Meta.NodeId)}");
+        }
+
+        if (roster.Recovery == default && RecoveryMark.Load(state, RecoveryMark.NodeKey) is var stored && stored != default)
+        {
+            roster = roster with { Recovery = stored, Version = 1 };
+        }
+
+        if (loaded != None)
+        {
+            disk.SyncDirectory(directory.Path); // a killed process may have written or deleted one of them in the page cache only
+        }
+
+        if (loaded.Request is not null)
+        {
+            StateBatch batch = new StateBatch().Put(DiskGeneration.Key, DiskGeneration.Load(state, out _).ToValue(directory.Birth));
+            KnownDisks.Forget(state, batch);
+            state.Write(batch, sync: true);
+        }
+
+        return loaded;
+    }
+
+    public static string FencedMessage(NodeId node) =>
+        $"node {node} is fenced: the cluster was recovered without its data directory. Move that directory aside, because it may have "
+        + "records that the cluster lost, and start the node with an empty one";
+
+    public static string WaitingMessage(NodeId node) => $"node {node} is recovering from a lost majority, and links only to the survivors";
+
+    /// <summary>True if a peer shows that the cluster was recovered without this node's directory.</summary>
+    public bool IsFencedBy(Roster own, PeerCard peer) =>
+        Request is null && peer is { RecoveryRequest: null, Roster: { } shown } && shown.Recovery.Epoch > own.Recovery.Epoch;
+
+    /// <summary>The error and remedy for a rejected peer; null if no recovery separates the two nodes.</summary>
+    public string? RefusalOf(NodeId self, Roster own, NodeId peer, PeerCard card)
+    {
+        if (Request is not null)
+        {
+            return !Request.Survivors.Contains(peer.Value) ? WaitingMessage(self)
+                : card.RecoveryRequest is not null || card.Roster?.Recovery.Epoch > own.Recovery.Epoch ? null
+                : NotRequested(self, peer);
+        }
+
+        if (card.RecoveryRequest is { } request)
+        {
+            return Decision?.IsFor(request.ToBytes()) == true ? null : NotRequested(peer, self);
+        }
+
+        return card.Roster is not { } shown || shown.Recovery == own.Recovery ? null
+            : shown.Recovery.Epoch != own.Recovery.Epoch ? FencedMessage(shown.Recovery.Epoch < own.Recovery.Epoch ? peer : self)
+            : $"nodes {self} and {peer} were recovered without each other: keep one, and start the other with an empty data directory";
+    }
+
+    private static string NotRequested(NodeId recovering, NodeId other) =>
+        $"node {recovering} is recovering from a lost majority, and node {other} is not. If node {other} is a survivor, stop it and run "
+        + $"{Command} on its data directory too";
+}

@@ -1,0 +1,24 @@
+using LogBroker.Protocol;
+
+namespace LogBroker.Replication;
+
+/// <summary>A partition with no replica on this node; its leader is known from heartbeats. Thread-safe.</summary>
+internal sealed class RemotePartition(PartitionId id, PeerRouter peers, Func<NodeId, string?> clientAddressOf)
+{
+    /// <summary>The leader, as reported in its own heartbeats.</summary>
+    public ReplicaView View
+    {
+        get
+        {
+            LedBy led = peers.Liveness?.LeaderOf(id) ?? default;
+            string detail = led.Node == NodeId.None ? "no leader is known" : $"node {led.Node} leads it";
+            return new ReplicaView(led.Node, led.Epoch, false, detail);
+        }
+    }
+
+    public BrokerError NotLeader(TopicPartition name)
+    {
+        ReplicaView view = View;
+        return PartitionErrors.NotLeader(name, view, clientAddressOf(view.Leader));
+    }
+}

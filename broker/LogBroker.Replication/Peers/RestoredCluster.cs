@@ -1,0 +1,79 @@
+using System.Buffers.Binary;
+using LogBroker.Protocol;
+using LogBroker.Raft;
+using LogBroker.Storage;
+
+namespace LogBroker.Replication;
+
+/// <summary>
+/// Restores a whole cluster from backups taken at different times; the operator requests it with a signal file in each data directory.
+/// Discards the recorded generations of the peers and the state derived from committed records. Skips all epochs that any backup has seen,
+/// because their records could now differ. The member list counts restores, so nodes with older data are rejected.
+/// </summary>
+internal static class RestoredCluster
+{
+    /// <summary>More elections than there are between two backups that are restored together.</summary>
+    private const int EpochGap = 10_000;
+
+    /// <summary>Numbers the restore in progress, so that a crash does not count it twice: <c>nrestoring  i32, big-endian</c>.</summary>
+    private static readonly byte[] UnderWayKey = StateKey.OfNode("restoring"u8);
+
+    /// <summary>Performs the restore if the signal file exists, and returns whether it did. Repeated after a crash.</summary>
+    public static bool TakeSignal(IDisk disk, DataDirectory directory, IStateStore state, ref Roster? roster)
+    {
+        bool isRestored = directory.IsRestored;
+        if (isRestored)
+        {
+            int restores = state.Get(UnderWayKey) is { Length: sizeof(int) } stored
+                ? BinaryPrimitives.ReadInt32BigEndian(stored)
+                : (roster?.Restores ?? 0) + 1;
+            ResetState(state, restores);
+            if (roster is not null)
+            {
+                // The restored metadata log may end before this member list's version, and must take precedence.
+                roster = roster with { Version = Math.Min(roster.Version, 1), Restores = restores };
+                RosterFile.Write(disk, directory, roster);
+            }
+
+            directory.RestoreDone();
+        }
+
+        if (state.Get(UnderWayKey) is not null)
+        {
+            state.Write(new StateBatch().Delete(UnderWayKey), sync: true);
+        }
+
+        return isRestored;
+    }
+
+    /// <summary>Adds to a batch the deletion of partition state derived from committed records, which may have changed.</summary>
+    public static void ForgetCommitted(IStateStore state, byte[] prefix, StateBatch batch)
+    {
+        foreach ((byte[] key, _) in state.Scan(prefix))
+        {
+            StateKind? kind = StateKey.KindOf(key);
+            if (kind is StateKind.HighWatermark or StateKind.ProducerSnapshot or StateKind.GroupRecord or StateKind.GroupsUpTo)
+            {
+                batch.Delete(key);
+            }
+        }
+    }
+
+    private static void ResetState(IStateStore state, int restores)
+    {
+        var number = new byte[sizeof(int)];
+        BinaryPrimitives.WriteInt32BigEndian(number, restores);
+        StateBatch batch = new StateBatch().Put(UnderWayKey, number);
+        KnownDisks.Forget(state, batch);
+        ForgetCommitted(state, StateKey.OfPartitions(), batch);
+        foreach ((byte[] key, byte[] value) in state.Scan(StateKey.OfPartitions()))
+        {
+            if (StateKey.KindOf(key) == StateKind.HardState && HardStateStore.Read(value) is { } hard)
+            {
+                batch.Put(key, HardStateStore.ValueOf(new HardState(new Epoch(hard.Epoch.Value + EpochGap), NodeId.None, default)));
+            }
+        }
+
+        state.Write(batch, sync: true);
+    }
+}

@@ -1,0 +1,77 @@
+using LogBroker.Protocol;
+using LogBroker.Raft;
+using LogBroker.Storage;
+
+namespace LogBroker.Replication;
+
+/// <summary>
+/// Transfers producer snapshots between replicas. Deleted records cannot be replayed, so a replica that is reset to a log start, or
+/// readmitted after losing its state store, gets the snapshot that the leader stored before its own log start moved. Without it, the
+/// replica would append a resent batch twice once it leads.
+/// The snapshot replaces the entries in fetch responses that carry none, and holds only committed state. Owned by the partition's loop.
+/// </summary>
+internal sealed class SentProducers(ReplicaContext replica, ReplicaProducers producers)
+{
+    /// <summary>Size limit of a sent snapshot; beyond it the longest-idle producers are dropped.</summary>
+    private const int SentBytesMax = 4 * 1024 * 1024;
+
+    private byte[]? _received; // came with a result that may be taken in this poll
+
+    /// <summary>True for responses that carry a snapshot instead of entries.</summary>
+    public static bool AreCarriedBy(FetchResult result) => result.Outcome == FetchOutcome.Reset || result.Readmit;
+
+    /// <summary>
+    /// True if this leader's stored snapshot reaches the start of its epoch. No replica's log starts after that, unless it starts where
+    /// this leader's does.
+    /// </summary>
+    public bool MayReadmit() => producers.Keeps(replica.Core.Table.LastStart);
+
+    /// <summary>The message, with the snapshot if it is one that carries it.</summary>
+    public PartitionMessage With(PartitionMessage message)
+    {
+        bool carries = message is { Items: null, Message: FetchResult result } && AreCarriedBy(result);
+        if (!carries || producers.Stored is not { } snapshot)
+        {
+            return message;
+        }
+
+        byte[] sent = ProducerSnapshot.Shorten(snapshot, SentBytesMax);
+        return sent.Length == 0 ? message : message with { Items = new SnapshotSlice(sent) };
+    }
+
+    /// <summary>Keeps the snapshot that came with a result, if one did.</summary>
+    public void Receive(FetchResult result, BatchBuffer? received)
+    {
+        if (AreCarriedBy(result) && received is { Length: > 0 } bytes)
+        {
+            _received = bytes.Span.ToArray();
+        }
+    }
+
+    /// <summary>The received snapshot if it covers everything before a log start; else null.</summary>
+    public byte[]? Take(Offset start)
+    {
+        byte[]? snapshot = _received;
+        _received = null;
+        return snapshot is not null && ProducerSnapshot.UpToOf(snapshot) >= start ? snapshot : null;
+    }
+
+    /// <summary>Discards an unused snapshot after all messages of a poll have been handled.</summary>
+    public void Drop() => _received = null;
+
+    /// <summary>A snapshot that is sent in place of log entries.</summary>
+    private sealed class SnapshotSlice(byte[] bytes) : LogSlice
+    {
+        public override int Length => bytes.Length;
+
+        public override Offset BaseOffset => Offset.None;
+
+        public override Offset NextOffset => Offset.None;
+
+        public override void CopyTo(int start, Span<byte> destination) => bytes.AsSpan(start, destination.Length).CopyTo(destination);
+
+        public override void Dispose()
+        {
+        }
+    }
+}

@@ -1,0 +1,99 @@
+namespace LogBroker.Replication;
+
+/// <summary>
+/// One parked fetch. Completes when enough bytes become visible in its partitions, when a partition fails, at its deadline, or on
+/// cancellation. It never polls: high watermark advances wake it, and the timer is only for the deadline. Thread-safe.
+/// </summary>
+internal sealed class FetchWaiter : IDisposable
+{
+    private readonly TaskCompletionSource _done = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly ITimer _deadline;
+    private readonly CancellationTokenRegistration _cancellation;
+    private long _missingBytes = long.MaxValue;
+
+    public FetchWaiter(TimeSpan wait, TimeProvider time, CancellationToken cancellation)
+    {
+        _deadline = time.CreateTimer(static w => ((FetchWaiter)w!).Wake(), this, wait, Timeout.InfiniteTimeSpan);
+        _cancellation = cancellation.UnsafeRegister(
+            static (w, token) => ((FetchWaiter)w!)._done.TrySetCanceled(token), this);
+    }
+
+    /// <summary>Completes when the fetch should be retried; cancelled with the caller's token.</summary>
+    public Task Done => _done.Task;
+
+    /// <summary>
+    /// Sets the number of missing bytes. Call once, with the result of a read made after the waiter was registered: bytes that arrived in
+    /// between count twice, which can wake it early but never late.
+    /// </summary>
+    public void Expect(long missingBytes)
+    {
+        if (Interlocked.Add(ref _missingBytes, missingBytes - long.MaxValue) <= 0)
+        {
+            Wake();
+        }
+    }
+
+    /// <summary>Counts bytes that became visible in one of its partitions.</summary>
+    public void Arrived(long bytes)
+    {
+        if (Interlocked.Add(ref _missingBytes, -bytes) <= 0)
+        {
+            Wake();
+        }
+    }
+
+    public void Wake() => _done.TrySetResult();
+
+    public void Dispose()
+    {
+        _deadline.Dispose();
+        _cancellation.Dispose();
+    }
+}
+
+/// <summary>The parked fetches of one partition. Thread-safe.</summary>
+internal sealed class FetchWaiters
+{
+    private readonly Lock _lock = new();
+    private readonly List<FetchWaiter> _parked = [];
+
+    public void Add(FetchWaiter waiter)
+    {
+        lock (_lock)
+        {
+            _parked.Add(waiter);
+        }
+    }
+
+    public void Remove(FetchWaiter waiter)
+    {
+        lock (_lock)
+        {
+            _parked.Remove(waiter);
+        }
+    }
+
+    /// <summary>Counts bytes that the high watermark has passed.</summary>
+    public void Arrived(long bytes)
+    {
+        lock (_lock)
+        {
+            foreach (FetchWaiter waiter in _parked)
+            {
+                waiter.Arrived(bytes);
+            }
+        }
+    }
+
+    /// <summary>Retries all parked fetches, because the partition's state has changed.</summary>
+    public void WakeAll()
+    {
+        lock (_lock)
+        {
+            foreach (FetchWaiter waiter in _parked)
+            {
+                waiter.Wake();
+            }
+        }
+    }
+}

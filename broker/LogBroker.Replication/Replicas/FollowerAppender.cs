@@ -1,0 +1,143 @@
+using System.Collections.Immutable;
+using LogBroker.Protocol;
+using LogBroker.Raft;
+using LogBroker.Storage;
+
+namespace LogBroker.Replication;
+
+/// <summary>
+/// Applies the leader's log to a follower: appends entries (R16), and removes what the leader lacks by truncation (R17) or by a reset to
+/// the leader's log start (R26). Propagates each change to producer state, parked fetches and the hooks. Owned by the partition's loop.
+/// </summary>
+internal sealed class FollowerAppender(
+    ReplicaContext replica,
+    ReplicaProducers producers,
+    SentProducers sentProducers,
+    ReplicaReads reads,
+    ReplicaConsistency consistency,
+    FollowerLag distance,
+    ReplicaLogStart logStart,
+    PeerFaults faults,
+    FetchPace pace)
+{
+    private static readonly EpochRow[] NoMarkers = [];
+
+    /// <summary>
+    /// Handles a fetch response. Returns false if the core did not accept it as entries; the caller must then apply the core's decision
+    /// (truncation or reset) before the next message.
+    /// </summary>
+    public bool TryTake(in RaftSender sender, FetchResult result, BatchBuffer? received, long appendedMs)
+    {
+        sentProducers.Receive(result, received);
+        if (!replica.Core.Receive(sender, result))
+        {
+            return false;
+        }
+
+        logStart.OnLeaderLogStart(result.LogStart);
+        if (received is not { Length: > 0 } items || SentProducers.AreCarriedBy(result))
+        {
+            replica.Core.EntriesAppended(result, NoMarkers, replica.Core.End, isRefused: false);
+            distance.OnResponse(result.HighWatermark);
+            consistency.OnEntries([]);
+            return true;
+        }
+
+        Append(sender.Node, result, items, appendedMs);
+        return true;
+    }
+
+    /// <summary>Truncates entries that the leader does not have (R17).</summary>
+    public void Truncate(LogPosition at)
+    {
+        LogPosition before = replica.Log.Bounds.Appended;
+        Offset end = replica.Core.Table.TruncationPoint(at.Epoch, at.Offset, before.Offset).Offset;
+        if (replica.Core.CountsAppended && !TryForgetCommitted(end))
+        {
+            GiveUp(isWhole: true);
+            return;
+        }
+
+        ReplicaHooks? losing = replica.Core.CountsAppended ? replica.Hooks : null; // only a memory topic loses committed records
+        losing?.Each(hook => hook.BeforeTruncate(end));
+        if (!replica.Log.Truncate(at.Epoch, at.Offset))
+        {
+            return; // it is damaged, and will be healed
+        }
+
+        losing?.Each(hook => hook.AfterTruncate(end));
+        LogBounds bounds = replica.Log.Bounds;
+        ReplicationLog.Truncated(replica.Self.Log, replica.Name.ToString(), before.ToString(), bounds.Appended.ToString());
+        producers.Truncate(bounds.End);
+        reads.Truncate(bounds.End);
+        replica.Core.Truncated(bounds.Appended, bounds.Durable);
+    }
+
+    /// <summary>Empties the log and restarts it at the leader's log start (R26), with the voter sets of that epoch (R31).</summary>
+    public void Reset(LogPosition start, VoterLists? lists)
+    {
+        ReplicationLog.Reset(replica.Self.Log, replica.Name.ToString(), replica.Log.Bounds.Appended.ToString(), start.ToString());
+        if (sentProducers.Take(start.Offset) is { } sent)
+        {
+            producers.Store(sent, ProducerSnapshot.UpToOf(sent)); // durable with the reset
+        }
+
+        distance.Forget();
+        replica.Hooks.Each(static hook => hook.BeforeTruncate(Offset.None));
+        replica.Log.Reset(start, lists);
+        producers.Forget(start.Offset);
+        replica.Core.ResetDone(start);
+        replica.Hooks.Each(static hook => hook.AfterTruncate(Offset.None));
+    }
+
+    /// <summary>
+    /// Handles the loss, by other replicas, of records that were committed only in memory. This replica reopens without its high watermark
+    /// hint, so a normal truncation removes those records and it keeps its vote. If that was not enough, it discards its log and copies the
+    /// leader's.
+    /// </summary>
+    public void GiveUp(bool isWhole)
+    {
+        ReplicationLog.GivenUp(replica.Self.Log, replica.Name.ToString(), replica.Log.Bounds.Appended.ToString());
+        replica.Log.GiveUp(isWhole);
+    }
+
+    private void Append(NodeId leader, FetchResult result, BatchBuffer items, long appendedMs)
+    {
+        ImmutableArray<EpochRow> before = replica.Log.Epochs.Markers;
+        Offset from = replica.Log.Bounds.End;
+        ReplicationOutcome outcome = replica.Log.AppendReplicated(
+            items.Memory, replica.Core.Epoch, replica.Self.WallClockMs, appendedMs > 0 ? appendedMs : null, result.HighWatermark);
+        ImmutableArray<EpochRow> rows = replica.Log.Epochs.Markers;
+        if (outcome.Error is { } error)
+        {
+            faults.OnEntriesRefused(leader, error);
+        }
+
+        // Readers wait for high watermarks: consumers, tables, and the broker itself in its own topics.
+        TopicInfo topic = replica.Topic;
+        replica.Core.IsPatient = !reads.HasServedAsFollower && !topic.Config.IsCompacted && !TopicName.IsInternal(topic.Name);
+        Offset end = outcome.Position.Offset;
+        bool hasMarker = rows.Length > before.Length;
+        replica.Core.EntriesAppended(result, hasMarker ? [.. rows.Skip(before.Length)] : NoMarkers, end, outcome.Error is not null);
+        distance.OnResponse(result.HighWatermark);
+        consistency.OnEntries(items.Span);
+        replica.Env.Metrics.ReplicatedBytes.Add(items.Length);
+        pace.OnReceived(items.Length, result.HighWatermark);
+        if (end > from)
+        {
+            reads.OnAppended(end, producers.OnReplicated(items.Span, end));
+        }
+
+        if (hasMarker || (end > from && !replica.Core.CountsAppended))
+        {
+            replica.RequestFlush(); // an epoch marker must be durable regardless of the topic's durability (R11)
+        }
+    }
+
+    /// <summary>
+    /// Prepares to truncate records that may have been committed before a power loss. Returns false if the remaining log would be
+    /// incomplete: compaction removed older records in favour of the truncated ones, or the producer state of deleted records exists only
+    /// in a snapshot that also covers the truncated ones.
+    /// </summary>
+    private bool TryForgetCommitted(Offset end) => end >= replica.Log.SupersededUpto && producers.TryForgetCommitted(end);
+}

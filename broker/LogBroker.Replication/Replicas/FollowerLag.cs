@@ -1,0 +1,83 @@
+using LogBroker.Protocol;
+
+namespace LogBroker.Replication;
+
+/// <summary>
+/// Tracks how far a replica lags its leader in time, for readers that report staleness or must know that they miss nothing. Written by the
+/// partition's loop, read by any thread.
+/// </summary>
+internal sealed class FollowerLag(ReplicaContext replica)
+{
+    private bool _hasReachedEnd;
+    private bool _isAtEnd;
+    private long _atEndMs;
+    private long _firstCommittedEnd = -1;
+
+    /// <summary>The high watermark when this replica first had everything that was ever committed (R29); null until then.</summary>
+    public Offset? FirstCommittedEnd => Volatile.Read(ref _firstCommittedEnd) is >= 0 and var end ? new Offset(end) : null;
+
+    /// <summary>True if this replica has reached a leader's high watermark at least once since its log was last reset.</summary>
+    public bool HasReachedEnd => Volatile.Read(ref _hasReachedEnd);
+
+    /// <summary>
+    /// Milliseconds since this replica last knew that it had reached its leader's high watermark; 0 while it has. A leader may have been
+    /// deposed without knowing it, so it counts from its last confirmed contact with a majority (R7).
+    /// </summary>
+    public long BehindMs => replica.View.Leader == replica.Self.Id
+        ? MajoritySilentMs(replica.Lists, replica.Self.RunningMs)
+        : Volatile.Read(ref _isAtEnd) && replica.HasLeader ? 0
+        : Math.Max(1, replica.Self.RunningMs - Volatile.Read(ref _atEndMs));
+
+    /// <summary>Records the high watermark of a fetch response.</summary>
+    public void OnResponse(Offset highWatermark)
+    {
+        if (replica.Core.HasAllCommitted)
+        {
+            OnAllCommitted();
+        }
+
+        bool isThere = replica.Core.End >= highWatermark;
+        Volatile.Write(ref _isAtEnd, isThere);
+        if (isThere)
+        {
+            Volatile.Write(ref _hasReachedEnd, true);
+            Volatile.Write(ref _atEndMs, replica.Self.RunningMs);
+        }
+    }
+
+    /// <summary>This replica has everything that was ever committed, as leader or as follower.</summary>
+    public void OnAllCommitted()
+    {
+        if (_firstCommittedEnd < 0)
+        {
+            Volatile.Write(ref _firstCommittedEnd, replica.Core.HighWatermark.Value);
+        }
+    }
+
+    /// <summary>Records idle time: a reachable leader with no new records sends no response.</summary>
+    public void OnIdle()
+    {
+        if (_isAtEnd && replica.HasLeader)
+        {
+            Volatile.Write(ref _atEndMs, replica.Self.RunningMs);
+        }
+    }
+
+    /// <summary>A former leader has all that it knew to be committed, and must learn from the next one if there is more.</summary>
+    public void OnLeadershipLost()
+    {
+        Volatile.Write(ref _isAtEnd, false);
+        Volatile.Write(ref _hasReachedEnd, true);
+        Volatile.Write(ref _atEndMs, replica.Self.RunningMs);
+    }
+
+    /// <summary>Called after the log was reset.</summary>
+    public void Forget()
+    {
+        Volatile.Write(ref _isAtEnd, false);
+        Volatile.Write(ref _hasReachedEnd, false);
+    }
+
+    private long MajoritySilentMs(VoterLists lists, long nowMs) => Math.Max(
+        replica.Env.Peers.MajoritySilentMs(lists.Voters, nowMs), lists.IsJoint ? replica.Env.Peers.MajoritySilentMs(lists.Next, nowMs) : 0);
+}

@@ -1,0 +1,161 @@
+using LogBroker.Protocol;
+using LogBroker.Raft;
+
+namespace LogBroker.Replication;
+
+/// <summary>
+/// Runs a replica's leadership from election to step-down. It appends the epoch marker and starts serving once a majority has it, because
+/// only then is the high watermark known. After a step-down another leader may truncate its appends, so dependent state is dropped and
+/// pending requests are completed. A leader that renews its epoch keeps serving; only new batches wait until the next marker is in the log
+/// (R33). Owned by the partition's loop.
+/// </summary>
+internal sealed class Leadership(
+    ReplicaContext replica,
+    ReplicaProducers producers,
+    ReplicaReads reads,
+    PendingAcks acks,
+    ReplicaConsistency consistency,
+    ReplicaLogStart logStart,
+    FollowerLag distance)
+{
+    private readonly TaskCompletionSource _served = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private EpochRow? _pendingMarker; // waits while the disk is full
+    private bool _isDeletingFirst; // serves once it has deleted what a majority has deleted
+
+    /// <summary>Completes when the replica first serves, or has published why it cannot.</summary>
+    public Task Served => _served.Task;
+
+    public LeadershipTransfer Transfer { get; } = new(replica);
+
+    public ProgressWatch Progress { get; } = new(replica);
+
+    public bool NeedsTick => Transfer.HasDeadline || _isDeletingFirst;
+
+    /// <summary>True while batches must wait in the queue, for a successor or for this leader's next epoch.</summary>
+    public bool IsHolding() => Transfer.IsHolding()
+        || (!replica.Core.MayServe && replica.Core.HoldsLeadership && replica.View.Serves && replica.Life == ReplicaLife.Running);
+
+    /// <summary>Called when the core has won an election, with the marker that starts its epoch.</summary>
+    public void Begin(EpochRow marker) => _pendingMarker = marker;
+
+    /// <summary>Appends the pending epoch marker, and starts serving once the high watermark is known.</summary>
+    public void Advance()
+    {
+        if (_pendingMarker is { } marker)
+        {
+            AppendMarker(marker);
+        }
+
+        if (!replica.View.Serves && replica.Core.KnowsHighWatermark && !Transfer.IsUnderWay)
+        {
+            StartServing();
+        }
+        else if (replica.View is { Serves: true } view && view.Epoch != replica.Core.Epoch && replica.Core.MayServe)
+        {
+            replica.Publish(view with { Epoch = replica.Core.Epoch });
+        }
+    }
+
+    /// <summary>Advances a leadership transfer. The leader resumes serving if its successor did not catch up in time.</summary>
+    /// <param name="carryOut">Applies the core's decisions.</param>
+    public void AdvanceTransfer(Action carryOut)
+    {
+        bool hasEnded = Transfer.TryEnd(carryOut);
+        if (hasEnded && replica.Core.IsLeader && replica.Core.KnowsHighWatermark && replica.Life == ReplicaLife.Running)
+        {
+            StartServing();
+        }
+    }
+
+    /// <summary>Publishes the current leader to other threads.</summary>
+    public void PublishLeader()
+    {
+        RaftCore core = replica.Core;
+        if (core.HoldsLeadership && replica.HasServed)
+        {
+            return; // epoch renewal: the new epoch is published once its marker is in the log
+        }
+
+        if (core.IsLeader && replica.Voters.Count > 1)
+        {
+            Transfer.HoldUntilServing();
+        }
+
+        string detail = core.IsLeader ? "its leader has not reached the start of its epoch yet"
+            : core.Leader != NodeId.None ? $"node {core.Leader} leads it"
+            : "no leader is known";
+        replica.Publish(new ReplicaView(core.Leader, core.Epoch, false, detail));
+        reads.Waiters.WakeAll();
+    }
+
+    public void Lose()
+    {
+        _pendingMarker = null;
+        producers.OnLeadershipLost();
+        if (replica.HasServed)
+        {
+            distance.OnLeadershipLost();
+        }
+
+        replica.HasServed = false;
+        _isDeletingFirst = false;
+        Array.ForEach(replica.Hooks.Checks, static check => check.Forget());
+        Progress.Forget();
+        acks.FailAll("leadership was lost");
+        logStart.OnLeadershipLost();
+    }
+
+    /// <summary>Releases all waiters, because the replica is stopping.</summary>
+    public void Stop()
+    {
+        Transfer.End(isDone: false);
+        _served.TrySetResult();
+    }
+
+    private void AppendMarker(EpochRow marker)
+    {
+        BrokerError? error = replica.Log.AppendMarker(marker.Epoch, replica.Self.WallClockMs, marker.Lists);
+        if (error is not null)
+        {
+            PublishError(error); // the marker was not written, so the epoch has not started; retried at the next tick
+            return;
+        }
+
+        _pendingMarker = null;
+        replica.Core.MarkerAppended(marker);
+        replica.PublishLists();
+        replica.Env.Metrics.Elections.Add(replica.HasServed ? 0 : 1);
+        replica.RequestFlush();
+    }
+
+    private void StartServing()
+    {
+        producers.Commit(replica.Core.HighWatermark);
+        consistency.OnCaughtUp();
+        if (producers.Recover() is { } error)
+        {
+            PublishError(error);
+            return;
+        }
+
+        logStart.Follow();
+        _isDeletingFirst = logStart.IsBehindOthers;
+        if (_isDeletingFirst)
+        {
+            return; // never serve records that a majority has deleted; deleting them may need a flush, so each poll retries
+        }
+
+        replica.HasServed = true;
+        distance.OnAllCommitted();
+        Array.ForEach(replica.Hooks.Checks, static check => check.Begin());
+        replica.Publish(new ReplicaView(replica.Self.Id, replica.Core.Epoch, true, "") { ServesSince = replica.Core.Epoch });
+        _served.TrySetResult();
+        reads.Waiters.WakeAll();
+    }
+
+    private void PublishError(BrokerError error)
+    {
+        replica.Publish(new ReplicaView(NodeId.None, Epoch.None, false, error.Message));
+        _served.TrySetResult();
+    }
+}

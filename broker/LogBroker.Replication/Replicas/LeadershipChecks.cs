@@ -1,0 +1,51 @@
+namespace LogBroker.Replication;
+
+/// <summary>
+/// Leadership checks (Raft's ReadIndex). Each check is a round that starts after the request; once a majority has echoed it, no other
+/// leader had been elected by then (R22). Requests may come from any thread; the rest runs on the partition's loop.
+/// </summary>
+internal sealed class LeadershipChecks(ReplicaContext replica)
+{
+    /// <summary>How long a reader waits for a check (R29).</summary>
+    public static readonly TimeSpan TimeMax = TimeSpan.FromSeconds(1);
+
+    private readonly List<(long Round, TaskCompletionSource<bool> Done)> _waiting = [];
+
+    /// <summary>Returns true once leadership is confirmed, false if this replica is not the leader or steps down.</summary>
+    public Task<bool> Request()
+    {
+        var done = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
+        replica.Turns.Post(() =>
+        {
+            bool leads = replica.Core.MayServe || (replica.Core.HoldsLeadership && replica.HasServed); // R33: also between epochs
+            if (replica.Life == ReplicaLife.Stopped || !leads)
+            {
+                done.SetResult(false);
+            }
+            else if (replica.Voters.Count == 1)
+            {
+                done.SetResult(true);
+            }
+            else
+            {
+                _waiting.Add((replica.Core.BeginRound(), done));
+            }
+        });
+        return done.Task;
+    }
+
+    /// <summary>Completes the checks whose result is known.</summary>
+    public void CompleteReady()
+    {
+        for (int i = 0; i < _waiting.Count; i++)
+        {
+            (long round, TaskCompletionSource<bool> done) = _waiting[i];
+            bool holds = replica.Core.HoldsLeadership && replica.Life != ReplicaLife.Stopped;
+            if (!holds || replica.Core.ConfirmedRound >= round)
+            {
+                done.SetResult(holds);
+                _waiting.RemoveAt(i--);
+            }
+        }
+    }
+}

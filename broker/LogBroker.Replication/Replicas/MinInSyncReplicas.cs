@@ -1,0 +1,43 @@
+using LogBroker.Protocol;
+using LogBroker.Raft;
+
+namespace LogBroker.Replication;
+
+/// <summary>
+/// Enforces a min.insync.replicas above a majority (R19); up to a majority the high watermark does. The number is capped at the size of
+/// the voter set, and a joint configuration must reach it in both sets. Runs on the partition's loop, and allocates nothing.
+/// </summary>
+internal static class MinInSyncReplicas
+{
+    /// <summary>True when enough voters have all records before an offset.</summary>
+    public static bool Have(ReplicaContext replica, Offset next) =>
+        Suffice(replica, replica.Lists.Voters, next) && Suffice(replica, replica.Lists.Next, next);
+
+    /// <summary>True when enough voters are reachable, and are not being rebuilt after the loss of their disk.</summary>
+    public static bool AreAvailable(ReplicaContext replica) =>
+        Suffice(replica, replica.Lists.Voters, null) && Suffice(replica, replica.Lists.Next, null);
+
+    private static bool Suffice(ReplicaContext replica, IReadOnlyList<NodeId> voters, Offset? next)
+    {
+        int required = Math.Min(replica.Topic.Config.InSyncReplicasMin, voters.Count);
+        if (required <= 1 || required <= Quorum.Majority(voters.Count))
+        {
+            return true;
+        }
+
+        int count = 0;
+        for (int i = 0; i < voters.Count; i++)
+        {
+            count += (next is { } offset ? Has(replica, voters[i], offset) : IsAvailable(replica, voters[i])) ? 1 : 0;
+        }
+
+        return count >= required;
+    }
+
+    private static bool Has(ReplicaContext replica, NodeId voter, Offset next) => voter == replica.Self.Id
+        ? replica.Core.CountsAppended || replica.Core.Durable.Offset >= next
+        : replica.Core.FindPeer(voter)?.Counted >= next;
+
+    private static bool IsAvailable(ReplicaContext replica, NodeId voter) => voter == replica.Self.Id
+        || (replica.Env.Peers.IsReachable(voter) && replica.Core.FindPeer(voter) is not { HasFetched: true, IsReadmitted: false });
+}

@@ -1,0 +1,484 @@
+using LogBroker.Protocol;
+using LogBroker.Raft;
+using LogBroker.Storage;
+
+namespace LogBroker.Replication;
+
+/// <summary>
+/// One replica of one partition. Each of its components owns part of the state; this class drives them, applies the decisions of
+/// <see cref="RaftCore"/>, and manages the replica's lifecycle.
+/// The order in <see cref="ApplyReady"/> is part of the protocol: a hard state before what reveals it, a truncation before later appends.
+/// Owns no thread: a poll does all pending work and returns, and any thread with new work schedules the next poll
+/// (<see cref="ReplicaScheduler"/>). Private methods run in a poll, or after the partition's loop has stopped.
+/// Failure policy: a full disk is reported to producers; any other failed write or sync terminates the process, and nothing is acknowledged
+/// after it. Damage quarantines only this replica.
+/// </summary>
+internal sealed class PartitionReplica
+{
+    private readonly ReplicaContext _replica;
+    private readonly ReplicaProducers _producers;
+    private readonly SentProducers _sentProducers;
+    private readonly ReplicaAppends _appends;
+    private readonly PendingAcks _acks;
+    private readonly FetchPace _pace;
+    private readonly FollowerAppender _appender;
+    private readonly LeadershipChecks _checks;
+    private readonly Leadership _leadership;
+    private readonly ReplicaVote _vote;
+    private readonly ReplicaMaintenance _maintenance;
+    private readonly ReplicaMove _move;
+    private readonly TaskCompletionSource _drained = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private volatile bool _needsTick = true;
+    private int _isHealing;
+
+    public PartitionReplica(
+        ReplicaEnvironment env,
+        IPartitionScheduler scheduler,
+        int number,
+        TopicInfo topic,
+        int index,
+        PartitionLog log,
+        ReplicaIdentity identity,
+        IReadOnlyList<NodeId> voters)
+    {
+        identity = ReplicaRecovery.IdentityOf(env, log, identity, voters, topic);
+        RaftCore core = ReplicaRecovery.Start(env, log, identity, voters, topic);
+        _replica = new ReplicaContext(env, new ReplicaScheduler(scheduler, Work), log, core, identity)
+        {
+            Index = index,
+            Number = number,
+            Topic = topic,
+            TopicTag = new KeyValuePair<string, object?>("topic", topic.Name),
+        };
+        Inbox = new ReplicaInbox(_replica);
+        Reads = new ReplicaReads(_replica);
+        Lag = new FollowerLag(_replica);
+        Faults = new PeerFaults(_replica);
+        _checks = new LeadershipChecks(_replica);
+        _acks = new PendingAcks(_replica);
+        _producers = new ReplicaProducers(_replica);
+        _sentProducers = new SentProducers(_replica, _producers);
+        Consistency = new ReplicaConsistency(_replica);
+        LogStart = new ReplicaLogStart(_replica, _producers);
+        _appends = new ReplicaAppends(_replica, _producers, Reads, _acks);
+        _leadership = new Leadership(_replica, _producers, Reads, _acks, Consistency, LogStart, Lag);
+        _move = new ReplicaMove(_replica, _leadership.Transfer);
+        _pace = new FetchPace(_replica, _move.Pace);
+        _appender = new FollowerAppender(_replica, _producers, _sentProducers, Reads, Consistency, Lag, LogStart, Faults, _pace);
+        Outbox = new ReplicaOutbox(_replica, _sentProducers, _move.Copies);
+        _vote = new ReplicaVote(_replica, _producers, _sentProducers);
+        _maintenance = new ReplicaMaintenance(_replica, _producers, LogStart);
+        log.FlushListener = Inbox;
+        log.RaiseHighWatermark(core.HighWatermark);
+    }
+
+    public PartitionId Id => _replica.Id;
+
+    /// <summary>The partition's index in its topic.</summary>
+    public int Index => _replica.Index;
+
+    /// <summary>Sequence number of this replica in the process, in the order of opening.</summary>
+    public int Number => _replica.Number;
+
+    public TopicInfo Topic => _replica.Topic;
+
+    public TopicPartition Name => _replica.Name;
+
+    /// <summary>The label of this topic's metrics.</summary>
+    public KeyValuePair<string, object?> TopicTag => _replica.TopicTag;
+
+    /// <summary>The voter sets of the last epoch marker in this replica's log (R31). Any thread.</summary>
+    public VoterLists Lists => _replica.Lists;
+
+    /// <summary>All nodes in <see cref="Lists"/>, preferred leader first; the new set first in a joint configuration. Any thread.</summary>
+    public IReadOnlyList<NodeId> Voters => _replica.Voters;
+
+    /// <summary>The assignment to report (R39): set while it leads and has committed a marker of the target. Any thread.</summary>
+    public SettledVoters? Settled => _move.Change.Settled;
+
+    /// <summary>Progress of the move, while this replica leads and a reassignment is pending. Any thread.</summary>
+    public MoveProgress? Move => _move.Change.Progress;
+
+    /// <summary>True when <see cref="Move"/> is not null. Any thread.</summary>
+    public bool IsMoving => _move.Change.IsMoving;
+
+    /// <summary>True once it has released its log. Any thread.</summary>
+    public bool IsStopped => _replica.Life == ReplicaLife.Stopped;
+
+    public PartitionLog Log => _replica.Log;
+
+    /// <summary>Decides elections, replication and the high watermark. Loop only; simulations inspect it between steps.</summary>
+    public RaftCore Core => _replica.Core;
+
+    public ReplicaView View => _replica.View;
+
+    /// <summary>Set while the node is stalled and <see cref="View"/> is out of date. Any thread.</summary>
+    public ReplicaView? CorrectedView { get => _replica.CorrectedView; set => _replica.CorrectedView = value; }
+
+    /// <summary>The leader state that is reported to clients and peers. Any thread.</summary>
+    public ReplicaView AdvertisedView => CorrectedView ?? View;
+
+    /// <summary>True when this replica serves, or follows a reachable leader. Any thread.</summary>
+    public bool HasLeader => _replica.HasLeader;
+
+    /// <summary>Schedules this replica's polls. Any thread.</summary>
+    public ReplicaScheduler Turns => _replica.Turns;
+
+    /// <summary>Runs an action in the next poll. Any thread.</summary>
+    public void Post(Action action) => Turns.Post(action);
+
+    /// <summary>Schedules a poll. Any thread.</summary>
+    public void Schedule() => Turns.Schedule();
+
+    /// <summary>Receives peer messages and durability notifications. Any thread.</summary>
+    public ReplicaInbox Inbox { get; }
+
+    /// <summary>For consumers. Any thread.</summary>
+    public ReplicaReads Reads { get; }
+
+    /// <summary>Tells whether a compacted log is complete. Any thread.</summary>
+    public ReplicaConsistency Consistency { get; }
+
+    /// <summary>How far this replica lags its leader. Any thread.</summary>
+    public FollowerLag Lag { get; }
+
+    /// <summary>For deletions of records. Any thread.</summary>
+    public ReplicaLogStart LogStart { get; }
+
+    /// <summary>The state of idempotent producers. Loop only.</summary>
+    public ReplicaProducers Producers => _producers;
+
+    /// <summary>Sends messages to other replicas. Loop only.</summary>
+    public ReplicaOutbox Outbox { get; }
+
+    /// <summary>Counts and logs invalid messages from other replicas. Loop only.</summary>
+    public PeerFaults Faults { get; }
+
+    /// <summary>Everything that follows this replica's log and leadership.</summary>
+    public ReplicaHooks Hooks => _replica.Hooks;
+
+    /// <summary>The state that the replica shares with its components and hooks.</summary>
+    public ReplicaContext Context => _replica;
+
+    public LocalNode Self => _replica.Self;
+
+    /// <summary>Completes when the replica first serves, or has published why it cannot.</summary>
+    public Task Served => _leadership.Served;
+
+    /// <summary>True while produce or delete requests are pending; they have deadlines. Any thread.</summary>
+    public bool HasPending => _acks.Count > 0 || LogStart.TrimsCount > 0;
+
+    /// <summary>True if the next tick may change something, regardless of which peers are reachable. Any thread.</summary>
+    public bool NeedsTick => _needsTick;
+
+    /// <summary>Replication progress as of the last update; empty unless this replica leads. Any thread.</summary>
+    public IReadOnlyList<ReplicaProgress> Progress => _leadership.Progress.Replicas;
+
+    /// <summary>Which voters are not in sync, when this replica leads; see <see cref="LedPartition.Lagging"/>.</summary>
+    public IReadOnlyList<NodeId> Lagging => _leadership.Progress.Lagging;
+
+    /// <summary>False while <see cref="UpdateProgress"/> would find nothing new. Any thread.</summary>
+    public bool IsProgressDue => _leadership.Progress.IsUpdateDue;
+
+    /// <summary>Number of idempotent producers with state. Any thread.</summary>
+    public int ProducersRemembered => _producers.Table.Count;
+
+    /// <summary>Accepts a batch; the result goes to the callback. Completes when the queue has capacity for more. Any thread.</summary>
+    public ValueTask Produce(in ProduceCommand command, BatchBuffer batch, IProduceCallback sink, bool isInternal) =>
+        _appends.Produce(command, batch, sink, isInternal);
+
+    /// <summary>An election tick. Any thread.</summary>
+    public void Tick(bool isLeaderHeard) => Inbox.Tick(isLeaderHeard);
+
+    /// <summary>Durably stores the id of a later reassignment that includes this replica (R39). Any thread.</summary>
+    public Task KeepFor(long change) => _vote.KeepFor(change);
+
+    /// <summary>If there has never been a leader, lets the preferred one campaign before the election timeout. Any thread.</summary>
+    public void BeginWithoutLeader() => Turns.Post(Core.CampaignSoon);
+
+    /// <summary>Resends the current fetch, to recover from silently lost messages. Any thread.</summary>
+    public void Refresh() => Turns.Post(() =>
+    {
+        Lag.OnIdle();
+        Core.Refresh();
+    });
+
+    /// <summary>Returns true once leadership is confirmed, false if this replica is no longer the leader. Any thread.</summary>
+    public Task<bool> ConfirmLeadership() => _checks.Request();
+
+    /// <summary>
+    /// Stops appends, waits up to a timeout for a successor to catch up, and resigns in its favour (R18). With <paramref name="must"/> it
+    /// resigns in any case. Returns true if the successor was caught up. Any thread.
+    /// </summary>
+    public Task<bool> Leave(NodeId to, int waitMs, bool must) => _leadership.Transfer.Begin(to, waitMs, must);
+
+    /// <summary>Schedules an update of <see cref="Progress"/>. Any thread.</summary>
+    public void UpdateProgress() => Turns.Post(_leadership.Progress.Update);
+
+    /// <summary>Schedules retention, expiry and snapshot checks. Any thread.</summary>
+    public void Maintain() => Turns.Post(_maintenance.Maintain);
+
+    /// <summary>Stores the high watermark, a hint for the next start. Any thread.</summary>
+    public void StoreHighWatermark() => Turns.Post(_maintenance.StoreHighWatermark);
+
+    /// <summary>Applies a new configuration, partition count or target assignment. Any thread.</summary>
+    public void Configure(TopicInfo topic) => Turns.Post(() =>
+    {
+        if (IsStopped)
+        {
+            return;
+        }
+
+        _replica.Topic = topic;
+        Log.Config = topic.Config;
+        Hooks.Each(static hook => hook.OnConfigured());
+        bool countsAppended = topic.Config.Durability == TopicDurability.Memory;
+        if (Core.CountsAppended && !countsAppended)
+        {
+            _acks.MarkMemoryUntilNow();
+            _replica.RequestFlush();
+        }
+
+        Core.CountAppended(countsAppended);
+    });
+
+    /// <summary>Returns true only to the first caller, which must then heal the damage. Any thread.</summary>
+    public bool TryBeginHealing() => Interlocked.Exchange(ref _isHealing, 1) == 0;
+
+    /// <summary>Rejects new batches; completes when all pending ones have a result. Any thread.</summary>
+    public Task Drain()
+    {
+        Turns.Post(() =>
+        {
+            _replica.Life = _replica.Life == ReplicaLife.Running ? ReplicaLife.Stopping : _replica.Life;
+            if (IsStopped)
+            {
+                _drained.TrySetResult();
+            }
+        });
+        return _drained.Task;
+    }
+
+    /// <summary>
+    /// Resigns (R18), stores state that speeds up the next start, and closes the log. Call after <see cref="Drain"/>, once the loop has
+    /// stopped and no further group commit can run.
+    /// </summary>
+    public void Close()
+    {
+        if (IsStopped)
+        {
+            return;
+        }
+
+        TakeFlushed();
+        bool hasServed = _replica.HasServed;
+        Core.Resign();
+        ApplyReady(isClosing: true);
+        Stop("the node is stopping");
+        Log.Close();
+        _producers.StoreAtClose(hasServed);
+        Turns.Close();
+    }
+
+    /// <summary>Releases everything immediately. Completes when only outstanding slices still hold files. Any thread.</summary>
+    /// <param name="reason">The reason, if the topic still exists; null when the topic was deleted.</param>
+    public Task Retire(string? reason = null)
+    {
+        var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        Turns.Post(() =>
+        {
+            _replica.IsTopicDeleted = reason is null;
+            if (!IsStopped)
+            {
+                string why = reason ?? "the topic was deleted";
+                Core.Resign();
+                Outbox.Send(Core.TakeReady().Messages);
+                _acks.FailAll(why);
+                Stop(why);
+                Log.Dispose();
+            }
+
+            Turns.Close();
+            _drained.TrySetResult();
+            done.SetResult();
+        });
+        return done.Task;
+    }
+
+    /// <summary>One poll: handles incoming events and messages, then appends, then acknowledgements.</summary>
+    private void Work()
+    {
+        if (!IsStopped)
+        {
+            TakeEvents();
+            ApplyReady();
+        }
+
+        TakeMessages();
+        if (!IsStopped)
+        {
+            ApplyReady();
+        }
+
+        _sentProducers.Drop();
+        Turns.RunPosted();
+        Hooks.Each(static hook => hook.OnPoll());
+        if (!_leadership.IsHolding())
+        {
+            _appends.AppendWaiting();
+        }
+
+        if (!IsStopped)
+        {
+            _pace.Update();
+            ApplyReady();
+            if (LogStart.TryMove())
+            {
+                ApplyReady(); // reports the new log start, and resets followers that are before it
+            }
+
+            if (_move.Change.Step())
+            {
+                ApplyReady();
+            }
+
+            if (_leadership.Transfer.IsUnderWay)
+            {
+                _leadership.AdvanceTransfer(() => ApplyReady());
+                _move.Change.ResetIfDeposed();
+            }
+
+            Outbox.ServeFollowers();
+            _leadership.Progress.OnPollEnded();
+            _needsTick = Core.NeedsTick || _leadership.NeedsTick || _move.NeedsTick;
+        }
+
+        _checks.CompleteReady();
+        _acks.CompleteReady();
+        if (_replica.Life == ReplicaLife.Stopping && _acks.Count == 0)
+        {
+            _drained.TrySetResult();
+        }
+    }
+
+    /// <summary>Passes completed flushes, persisted hard states and ticks to the core.</summary>
+    private void TakeEvents()
+    {
+        TakeFlushed();
+        while (Inbox.TryTakeWritten(out HardState state))
+        {
+            Core.HardStatePersisted(state);
+        }
+
+        if (Inbox.TakeTick() is { } tick)
+        {
+            Core.Tick(tick);
+        }
+    }
+
+    private void TakeFlushed()
+    {
+        if (Inbox.TakeFlushed() is { } flushed && Log.CompleteFlush(flushed))
+        {
+            Core.Flushed(flushed.Position);
+        }
+    }
+
+    private void TakeMessages()
+    {
+        while (Inbox.TryTakeMail(out PeerMail mail))
+        {
+            BatchBuffer? received = mail.Message.Received;
+            if (!IsStopped && Log.Damage is null)
+            {
+                var sender = new RaftSender(mail.From.Node, mail.Message.Directory);
+                if (mail.Message.Message is not FetchResult result)
+                {
+                    Core.Receive(sender, mail.Message.Message);
+                }
+                else if (!_appender.TryTake(sender, result, received, mail.Message.AppendedMs))
+                {
+                    ApplyReady(); // apply a truncation or reset before the next message
+                }
+
+                Faults.OnMessage(mail.From.Node);
+            }
+
+            received?.Return();
+        }
+    }
+
+    /// <summary>Applies the core's decisions until none are left.</summary>
+    private void ApplyReady(bool isClosing = false)
+    {
+        for (RaftReady ready = Core.TakeReady(); !ready.IsEmpty; ready = Core.TakeReady())
+        {
+            if (ready.LeadershipLost)
+            {
+                _leadership.Lose();
+            }
+
+            if (ready.LeaderChanged)
+            {
+                _leadership.PublishLeader();
+            }
+
+            if (ready.Persist is { } state && !isClosing)
+            {
+                _replica.Env.Threads.HardStates.Request(this, state);
+            }
+
+            if (ready.Truncate is { } cut)
+            {
+                _appender.Truncate(cut);
+            }
+
+            if (ready.Reset is { } start)
+            {
+                _appender.Reset(start, ready.ResetLists);
+            }
+
+            if (ready.GiveUp)
+            {
+                _appender.GiveUp(isWhole: Log.Bounds.HighWatermark == Log.Bounds.LogStart);
+            }
+
+            if (ready.StoreReadmitted)
+            {
+                _vote.StoreReadmission();
+            }
+
+            if (ready.AppendMarker is { } row)
+            {
+                _leadership.Begin(row);
+            }
+
+            if (ready.HighWatermark is { } highWatermark)
+            {
+                Log.RaiseHighWatermark(highWatermark);
+                _producers.Commit(highWatermark);
+                Reads.ShowVisible(highWatermark);
+                Hooks.Each(static hook => hook.OnCommitted());
+            }
+
+            Outbox.Send(ready.Messages);
+        }
+
+        _replica.PublishLists();
+        if (!isClosing)
+        {
+            _leadership.Advance();
+        }
+    }
+
+    private void Stop(string why)
+    {
+        _replica.Life = ReplicaLife.Stopped;
+        _replica.Publish(View with { Leader = NodeId.None, Serves = false, Detail = why });
+        LogStart.Stop();
+        _checks.CompleteReady();
+        _leadership.Stop();
+        _move.Change.Reset();
+        Reads.Waiters.WakeAll();
+    }
+}

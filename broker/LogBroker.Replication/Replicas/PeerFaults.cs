@@ -1,0 +1,67 @@
+using LogBroker.Protocol;
+using LogBroker.Raft;
+
+namespace LogBroker.Replication;
+
+/// <summary>Counts invalid messages from other replicas, and logs them with a rate limit. Owned by the partition's loop.</summary>
+internal sealed class PeerFaults(ReplicaContext replica)
+{
+    private const int ViolationQuietMs = 10_000;
+
+    /// <summary>A replica that cannot append entries refetches them every half second; this is logged once per interval.</summary>
+    private const int RefusalQuietMs = 60_000;
+
+    private long _implausibleEpochs;
+    private long _breaches;
+    private long _violationQuietUntilMs;
+    private (NodeId Leader, ErrorCode Code) _refusal;
+    private long _refusalQuietUntilMs;
+    private long _refusalsUnlogged;
+
+    /// <summary>Total number of times that entries from the leader could not be appended.</summary>
+    public long ItemsRefused { get; private set; }
+
+    /// <summary>Reports a message that the core rejected: an implausibly high epoch, or a protocol violation.</summary>
+    public void OnMessage(NodeId from)
+    {
+        RaftCore core = replica.Core;
+        if (core.ImplausibleEpochs == _implausibleEpochs && core.Violations == _breaches)
+        {
+            return;
+        }
+
+        bool isImplausible = core.ImplausibleEpochs != _implausibleEpochs;
+        (_implausibleEpochs, _breaches) = (core.ImplausibleEpochs, core.Violations);
+        replica.Env.Metrics.PeerViolations.Add(1);
+        if (replica.Self.RunningMs < _violationQuietUntilMs)
+        {
+            return;
+        }
+
+        _violationQuietUntilMs = replica.Self.RunningMs + ViolationQuietMs;
+        if (isImplausible)
+        {
+            ReplicationLog.ImplausibleEpoch(replica.Self.Log, from.Value, replica.Name.ToString());
+        }
+        else
+        {
+            ReplicationLog.ProtocolViolation(replica.Self.Log, from.Value, replica.Name.ToString(), _breaches);
+        }
+    }
+
+    /// <summary>Reports that the log rejected entries from the leader.</summary>
+    public void OnEntriesRefused(NodeId leader, BrokerError error)
+    {
+        ItemsRefused++;
+        if (_refusal == (leader, error.Code) && replica.Self.RunningMs < _refusalQuietUntilMs)
+        {
+            _refusalsUnlogged++;
+            return;
+        }
+
+        _refusal = (leader, error.Code);
+        _refusalQuietUntilMs = replica.Self.RunningMs + RefusalQuietMs;
+        ReplicationLog.EntriesRefused(replica.Self.Log, replica.Name.ToString(), leader.Value, error.Message, _refusalsUnlogged);
+        _refusalsUnlogged = 0;
+    }
+}

@@ -1,0 +1,123 @@
+using LogBroker.Protocol;
+
+namespace LogBroker.Replication;
+
+/// <summary>
+/// A replica's pending produce acknowledgements. They are sent in arrival order, each once its requested acks level is reached (R19), so
+/// one that waits delays all later ones. Owned by the partition's loop.
+/// </summary>
+internal sealed class PendingAcks(ReplicaContext replica)
+{
+    private readonly Queue<PendingAck> _pending = new();
+    private Offset _memoryUntil = Offset.None;
+
+    /// <summary>Number of pending acknowledgements. Any thread; may be slightly stale.</summary>
+    public int Count => _pending.Count;
+
+    public void Add(in PendingAck ack) => _pending.Enqueue(ack);
+
+    /// <summary>Marks the current records as possibly committed only in memory, even though the topic now requires fsync.</summary>
+    public void MarkMemoryUntilNow() => _memoryUntil = replica.Core.End;
+
+    /// <summary>Completes acknowledgements from the head of the queue until one is undecided.</summary>
+    public void CompleteReady()
+    {
+        long nowMs = -1;
+        while (_pending.TryPeek(out PendingAck ack))
+        {
+            ReachedDurability? reached = ack.Error is null ? ReachedFor(ack) : null;
+            if (ack.Error is null ? reached is null : !IsConfirmed(ack))
+            {
+                nowMs = nowMs < 0 ? replica.Self.RunningMs : nowMs;
+                bool isStopped = replica.Life == ReplicaLife.Stopped;
+                bool lacksReplicas = ack is { Error: null, Acks: RequiredAcks.Quorum } && !MinInSyncReplicas.AreAvailable(replica);
+                if (nowMs < ack.DeadlineMs && !isStopped && !lacksReplicas)
+                {
+                    break;
+                }
+
+                string why = isStopped ? "the node stopped"
+                    : lacksReplicas ? "too few replicas are available for min.insync.replicas"
+                    : "not acknowledged in time";
+                ack.Error = ack.Error is null ? PartitionErrors.OutcomeUnknown(replica.Name, why) : NotConfirmed();
+            }
+
+            _pending.Dequeue();
+            Complete(ack, reached);
+        }
+    }
+
+    /// <summary>Completes all acknowledgements, because this leader will not advance the high watermark any more (R18).</summary>
+    public void FailAll(string why)
+    {
+        while (_pending.TryDequeue(out PendingAck ack))
+        {
+            ReachedDurability? reached = ack.Error is null ? ReachedFor(ack) : null;
+            if (ack.Error is null && reached is null)
+            {
+                ack.Error = PartitionErrors.OutcomeUnknown(replica.Name, why);
+            }
+            else if (ack.Error is not null && !IsConfirmed(ack))
+            {
+                ack.Error = NotConfirmed();
+            }
+
+            Complete(ack, reached);
+        }
+    }
+
+    private void Complete(in PendingAck ack, ReachedDurability? reached)
+    {
+        if (ack.Error is not null)
+        {
+            replica.Env.Metrics.ProduceRefusals.Add(1, new KeyValuePair<string, object?>("reason", ack.Error.Code));
+        }
+
+        bool hasOffset = ack.Error is null && reached != ReachedDurability.None;
+        ack.Sink.Completed(ack.CorrelationId, new ProduceOutcome(
+            ack.Error,
+            hasOffset ? ack.BaseOffset : Offset.None,
+            ack.LeaderEpoch,
+            reached ?? ReachedDurability.None,
+            ack.IsDuplicate,
+            hasOffset ? ack.AppendTimeMs : -1)
+        {
+            NextLeader = replica.NextLeader,
+        });
+    }
+
+    /// <summary>The durability reached, or null if it does not satisfy the requested acks yet.</summary>
+    private ReachedDurability? ReachedFor(in PendingAck ack)
+    {
+        bool isDurable = replica.Core.Durable.Offset >= ack.NextOffset;
+        switch (ack.Acks)
+        {
+            case RequiredAcks.None:
+                return ReachedDurability.None;
+            case RequiredAcks.Leader when isDurable:
+                return ReachedDurability.LeaderFsync;
+            case RequiredAcks.Leader when replica.Core.CountsAppended:
+                return ReachedDurability.LeaderMemory;
+            case RequiredAcks.Leader:
+                return null;
+            default:
+                if (replica.Core.HighWatermark < ack.NextOffset || !MinInSyncReplicas.Have(replica, ack.NextOffset))
+                {
+                    return null;
+                }
+
+                // Records committed while the topic was a memory topic are reported as in memory only.
+                bool isMemory = replica.Core.CountsAppended || ack.NextOffset <= _memoryUntil;
+                // Local durability implies majority durability only if there is no other voter.
+                return isMemory && !(isDurable && replica.Voters.Count == 1)
+                    ? ReachedDurability.QuorumMemory
+                    : ReachedDurability.QuorumFsync;
+        }
+    }
+
+    /// <summary>True if the error may be sent. A sequence error needs a leadership check that started after the validation (R22).</summary>
+    private bool IsConfirmed(in PendingAck ack) => ack.Round == 0 || replica.Core.ConfirmedRound >= ack.Round;
+
+    private BrokerError NotConfirmed() => PartitionErrors.NotLeader(
+        replica.Name, replica.View with { Detail = "its leader could not confirm its leadership; nothing was written" });
+}

@@ -1,0 +1,430 @@
+using System.Buffers;
+using System.Runtime.InteropServices;
+using LogBroker.Protocol;
+using LogBroker.Storage;
+
+namespace LogBroker.Replication;
+
+/// <summary>
+/// The produce path of one replica. Batches arrive on any thread and are queued. The partition's loop takes a group at a time, validates
+/// each batch, appends the accepted ones in one write, and queues an acknowledgement for each, in order. Nothing is allocated per batch:
+/// lists and buffers are reused between polls.
+/// </summary>
+internal sealed class ReplicaAppends(ReplicaContext replica, ReplicaProducers producers, ReplicaReads reads, PendingAcks acks)
+{
+    /// <summary>A larger batch is written by the loop, while its caller receives and checks the next one.</summary>
+    private const int InlineBytesMax = 16 * 1024;
+
+    private readonly ProduceQueue _queue = new(
+        replica.Self.Settings.ProduceQueueBytesMax, replica.Self.Settings.ProduceQueueBatchesMax, replica.Env.Budget);
+
+    // The group that is being appended, owned by the loop.
+    private readonly List<ProduceEntry> _taken = [];
+    private readonly List<PendingAck> _group = [];
+    private long _groupRound; // leadership check for this group's rejections, 0 for none
+    private Memory<byte>[] _batches = new Memory<byte>[16];
+
+    /// <summary>Validates a batch in place and queues it. Any thread; the result goes to the callback.</summary>
+    public ValueTask Produce(in ProduceCommand command, BatchBuffer batch, IProduceCallback sink, bool isInternal)
+    {
+        TopicInfo topic = replica.Topic;
+        var entry = new ProduceEntry
+        {
+            Sink = sink,
+            CorrelationId = command.CorrelationId,
+            Acks = command.Acks,
+            LeaderEpoch = command.LeaderEpoch,
+            ExpectedOffset = command.ExpectedOffset,
+            ExpectedKeyVersion = command.ExpectedKeyVersion,
+            DeadlineMs = replica.Self.RunningMs + command.TimeoutMs,
+            Producer = ProducerBatch.None,
+        };
+        BatchRules rules = RulesOf(topic, command);
+        entry.Error = Admit(batch, rules, isInternal, out BatchFacts facts);
+        if (entry.Error is { Code: ErrorCode.CorruptBatch } && rules.IsFromKafka && BatchMender.Rebuild(batch.Span) is { } rebuilt)
+        {
+            batch.Return();
+            batch = BatchBuffer.CopyOf(new ReadOnlySequence<byte>(rebuilt));
+            entry.Error = Admit(batch, rules, isInternal, out facts);
+        }
+
+        entry.Error ??= Recompress(topic, ref batch);
+        if (entry.Error is null)
+        {
+            entry.Buffer = batch;
+            entry.RecordsCount = facts.RecordsCount;
+            entry.Producer = command.IsFromKafka ? ProducerBatch.Of(facts).ByNumbers() : ProducerBatch.Of(facts);
+        }
+        else
+        {
+            // A rejection keeps its place in the order. The producer is read from the header, if there is one.
+            entry.Producer = ProducerBatch.OfHeader(batch.Span);
+            batch.Return();
+        }
+
+        _queue.Put(entry);
+        if (command.IsOnlyInFlight && entry.Buffer.Length <= InlineBytesMax)
+        {
+            replica.Turns.PollOrSchedule();
+        }
+        else
+        {
+            replica.Turns.ScheduleSubmitted();
+        }
+
+        return _queue.WhenCapacity();
+    }
+
+    /// <summary>Appends the queued batches in groups, one write per group. On the loop.</summary>
+    public void AppendWaiting()
+    {
+        while (true)
+        {
+            _taken.Clear();
+            _queue.Take(_taken, replica.Self.Settings.GroupAppendBytesMax);
+            if (_taken.Count == 0)
+            {
+                return;
+            }
+
+            AppendGroup();
+        }
+    }
+
+    /// <summary>Reserves queue capacity before validating, so that an overloaded broker spends no CPU on the batch.</summary>
+    private BrokerError? Admit(BatchBuffer batch, in BatchRules rules, bool isInternal, out BatchFacts facts)
+    {
+        facts = default;
+        bool needsCapacity = batch.Length <= rules.BatchBytesMax;
+        if (needsCapacity && !_queue.TryReserve(batch.Length))
+        {
+            return PartitionErrors.Busy(replica.Name, batch.Length);
+        }
+
+        BrokerError? error = rules.IsFromKafka
+            ? BatchMender.Check(batch.Span, rules, out facts)
+            : BatchValidator.Check(batch.Span, rules, out facts);
+        Invariant.Require(error is null ? needsCapacity : !isInternal);
+        if (error is not null && needsCapacity)
+        {
+            _queue.GiveBack(batch.Length);
+        }
+
+        return error;
+    }
+
+    /// <summary>Converts an admitted batch to the topic's codec, on the caller's thread, and reserves its new size in the queue.</summary>
+    private BrokerError? Recompress(TopicInfo topic, ref BatchBuffer batch)
+    {
+        int reserved = batch.Length;
+        if (!Recompression.TryApply(topic, ref batch))
+        {
+            return null;
+        }
+
+        _queue.GiveBack(reserved);
+        return _queue.TryReserve(batch.Length) ? null : PartitionErrors.Busy(replica.Name, batch.Length);
+    }
+
+    private BatchRules RulesOf(TopicInfo topic, in ProduceCommand command) => new(
+        topic.Config.AppendBytesMax,
+        topic.Config.TimestampType == TopicTimestampType.LogAppendTime ? TimestampType.LogAppendTime : TimestampType.CreateTime,
+        TimestampMsMin(topic.Config),
+        TimestampMsMax(topic.Config),
+        RequiresKeys: topic.Config.IsCompacted)
+    {
+        IsFromKafka = command.IsFromKafka,
+        IsForFirstRelease = command.IsForFirstRelease,
+    };
+
+    private long TimestampMsMin(TopicConfig config) => config.TimestampBehindMsMax == long.MaxValue
+        ? long.MinValue
+        : replica.Self.WallClockMs - config.TimestampBehindMsMax;
+
+    private long TimestampMsMax(TopicConfig config)
+    {
+        long nowMs = replica.Self.WallClockMs;
+        return nowMs + Math.Min(config.TimestampAheadMsMax, long.MaxValue - nowMs);
+    }
+
+    private void AppendGroup()
+    {
+        _group.Clear();
+        _groupRound = 0;
+        int batches = 0;
+        int bytes = 0;
+        int records = 0;
+        Offset next = replica.Core.End;
+        long nowMs = replica.Self.RunningMs;
+        long wallClockMs = replica.Self.WallClockMs;
+        foreach (ref ProduceEntry entry in CollectionsMarshal.AsSpan(_taken))
+        {
+            PendingAck ack = Validate(entry, next, nowMs, wallClockMs);
+            _group.Add(ack);
+            if (ack.Error is not null || ack.IsDuplicate)
+            {
+                continue;
+            }
+
+            Span<byte> batch = entry.Buffer.Span;
+            if (ack.AppendTimeMs >= 0)
+            {
+                BatchHeader.StampAppendTime(batch, ack.AppendTimeMs);
+            }
+
+            if (batches == _batches.Length)
+            {
+                Array.Resize(ref _batches, 2 * batches);
+            }
+
+            _batches[batches++] = entry.Buffer.Memory;
+            next = ack.NextOffset;
+            bytes += entry.Buffer.Length;
+            records += entry.RecordsCount;
+        }
+
+        if (batches > 0)
+        {
+            Write(batches, bytes, records);
+        }
+
+        foreach (ref ProduceEntry entry in CollectionsMarshal.AsSpan(_taken))
+        {
+            entry.Buffer.Return();
+        }
+
+        foreach (PendingAck ack in _group)
+        {
+            acks.Add(ack);
+        }
+    }
+
+    /// <summary>Decides on one batch: refused, duplicate, or next in the log at <paramref name="next"/>.</summary>
+    private PendingAck Validate(in ProduceEntry entry, Offset next, long nowMs, long wallClockMs)
+    {
+        var ack = new PendingAck
+        {
+            Sink = entry.Sink,
+            CorrelationId = entry.CorrelationId,
+            Acks = entry.Acks,
+            DeadlineMs = entry.DeadlineMs,
+            LeaderEpoch = replica.Core.Epoch,
+            AppendTimeMs = -1,
+            Error = entry.IsRefusedForRecords ? RefusalNow(entry, nowMs) : entry.Error ?? RefusalNow(entry, nowMs),
+        };
+        bool hasProducer = entry.Producer.Id.IsSome;
+        if (ack.Error is null && hasProducer)
+        {
+            CheckSequence(entry, ref ack);
+        }
+
+        if (entry.IsRefusedForRecords)
+        {
+            RefuseForRecords(entry, hasProducer, ref ack);
+        }
+        else if (ack.Error is null && !ack.IsDuplicate)
+        {
+            CheckConditions(entry, next, ref ack);
+        }
+
+        ack.ValidatedAt = ack.Error is not null && !ReferenceEquals(ack.Error, entry.Error) ? next : default;
+        if (hasProducer && ack.Error is { Code: not ErrorCode.ProducerFenced })
+        {
+            replica.Env.Refusals.Add(entry.Sink, replica.Name, entry.Producer);
+        }
+
+        if (ack.Error is not null || ack.IsDuplicate)
+        {
+            return ack;
+        }
+
+        ack.BaseOffset = next;
+        ack.NextOffset = next + new RecordBatch(entry.Buffer.Span).LastOffsetDelta + 1;
+        ack.AppendTimeMs = replica.Topic.Config.TimestampType == TopicTimestampType.LogAppendTime ? wallClockMs : -1;
+        foreach (IAppendCheck check in replica.Hooks.Checks)
+        {
+            check.OnAccepted(entry, ack);
+        }
+
+        if (hasProducer)
+        {
+            producers.Table.Append(entry.Producer, ack.BaseOffset, ack.NextOffset, ack.LeaderEpoch, ack.AppendTimeMs, nowMs);
+            replica.Env.Refusals.Clear(entry.Sink, replica.Name, entry.Producer);
+        }
+
+        return ack;
+    }
+
+    private BrokerError? RefusalNow(in ProduceEntry entry, long nowMs)
+    {
+        if (replica.Life != ReplicaLife.Running)
+        {
+            return replica.IsTopicDeleted
+                ? PartitionErrors.Unknown(replica.Name, isTopicKnown: false)
+                : PartitionErrors.ShuttingDown(replica.Name);
+        }
+
+        if (replica.Log.Damage is not null)
+        {
+            return replica.Quarantined();
+        }
+
+        if (!replica.View.Serves || !replica.Core.MayServe)
+        {
+            return replica.NotLeader(replica.View);
+        }
+
+        if (entry.Acks == RequiredAcks.Quorum && !MinInSyncReplicas.AreAvailable(replica))
+        {
+            return PartitionErrors.NotEnoughReplicas(replica.Name, replica.Topic.Config.InSyncReplicasMin);
+        }
+
+        return PartitionErrors.CheckEpoch(replica.Name, entry.LeaderEpoch, replica.View)
+            ?? (nowMs >= entry.DeadlineMs ? PartitionErrors.TimedOut(replica.Name) : null);
+    }
+
+    private void CheckSequence(in ProduceEntry entry, ref PendingAck ack)
+    {
+        SequenceVerdict verdict = producers.Table.Check(entry.Producer);
+        if (verdict.Error is not null
+            && producers.Table.Check(entry.Producer.ByNumbers()) is { IsDuplicate: true } stored
+            && Recompression.ExplainsMismatch(replica, entry.Buffer, stored))
+        {
+            verdict = stored;
+        }
+
+        if (verdict.IsDuplicate)
+        {
+            ack.IsDuplicate = true;
+            ack.BaseOffset = verdict.BaseOffset;
+            ack.NextOffset = verdict.NextOffset;
+            ack.LeaderEpoch = verdict.LeaderEpoch;
+            ack.AppendTimeMs = verdict.AppendTimeMs;
+            replica.Env.Metrics.ProduceDuplicates.Add(1);
+            return;
+        }
+
+        bool isGap = verdict.Error?.Code is ErrorCode.OutOfOrderSequence or ErrorCode.UnknownProducer;
+        ack.Error = isGap && replica.Env.Refusals.TryFind(entry.Sink, replica.Name, entry.Producer, out int refused)
+            ? SequenceErrors.EarlierFailed(entry.Producer, refused)
+            : verdict.Error;
+        if (ack.Error is not null)
+        {
+            // A deposed leader may lack the producer's latest batches, so confirm leadership before failing the producer.
+            RequireLeadershipCheck(ref ack);
+        }
+    }
+
+    /// <summary>
+    /// Handles a batch with records that the topic rejects. An earlier attempt may have been written under another topic configuration or
+    /// clock; then the producer gets that result. Otherwise the rejection, confirmed by a leadership check, guarantees that no attempt was
+    /// written, so the producer may resend the other records with new sequences.
+    /// </summary>
+    private void RefuseForRecords(in ProduceEntry entry, bool hasProducer, ref PendingAck ack)
+    {
+        if (ack.IsDuplicate || ack.Error is { Code: not ErrorCode.EarlierBatchFailed })
+        {
+            return;
+        }
+
+        ack.Error = entry.Error;
+        if (hasProducer)
+        {
+            RequireLeadershipCheck(ref ack);
+        }
+    }
+
+    private void CheckConditions(in ProduceEntry entry, Offset next, ref PendingAck ack)
+    {
+        ack.Error = entry.ExpectedOffset is { } expected && expected != next.Value
+            ? PartitionErrors.OffsetMismatch(replica.Name, expected, next)
+            : null;
+        foreach (IAppendCheck check in replica.Hooks.Checks)
+        {
+            ack.Error ??= check.Validate(entry, next);
+        }
+
+        if (ack.Error is { Code: ErrorCode.OffsetMismatch or ErrorCode.KeyVersionMismatch })
+        {
+            RequireLeadershipCheck(ref ack);
+        }
+    }
+
+    /// <summary>Delays the error until a majority has confirmed this replica's leadership, after the validation (R22).</summary>
+    private void RequireLeadershipCheck(ref PendingAck ack)
+    {
+        if (replica.Voters.Count > 1)
+        {
+            _groupRound = _groupRound > 0 ? _groupRound : replica.Core.BeginRound();
+            ack.Round = _groupRound;
+        }
+    }
+
+    /// <summary>Writes the group. Batches that the log rejects fail, as do their duplicates and batches validated against them.</summary>
+    private void Write(int batches, int bytes, int records)
+    {
+        AppendOutcome outcome = replica.Log.Append(_batches.AsSpan(0, batches), replica.Core.Epoch, replica.Self.WallClockMs);
+        Array.Clear(_batches, 0, batches);
+        if (outcome.Error is not null)
+        {
+            Array.ForEach(replica.Hooks.Checks, static check => check.Forget()); // they may include batches that the log rejected
+        }
+
+        Offset end = replica.Log.Bounds.End;
+        producers.Table.Commit(SettleGroup(end, outcome.Error));
+        if (outcome.Count == 0)
+        {
+            return;
+        }
+
+        if (outcome.Error is null)
+        {
+            replica.Env.Metrics.ProducedBytes.Add(bytes, replica.TopicTag);
+            replica.Env.Metrics.ProducedRecords.Add(records, replica.TopicTag);
+        }
+
+        producers.OnAppended(bytes);
+        replica.AppendedBytes += bytes;
+        replica.Core.Appended(end);
+        if (!replica.Core.CountsAppended)
+        {
+            replica.RequestFlush();
+        }
+    }
+
+    /// <summary>Reconciles the group with the actual log end; returns the number of idempotent batches that were written.</summary>
+    private int SettleGroup(Offset end, BrokerError? error)
+    {
+        int producersInLog = 0;
+        for (int i = 0; i < _group.Count; i++)
+        {
+            PendingAck ack = _group[i];
+            bool isRefused = ack.Error is not null;
+            if (isRefused && ack.ValidatedAt <= end)
+            {
+                continue;
+            }
+
+            if (!isRefused && ack.NextOffset <= end)
+            {
+                producersInLog += !ack.IsDuplicate && _taken[i].Producer.Id.IsSome ? 1 : 0;
+                if (!ack.IsDuplicate)
+                {
+                    reads.OnAppended(ack.NextOffset, _taken[i].Buffer.Length);
+                }
+
+                continue;
+            }
+
+            ack.Error = error;
+            ack.IsDuplicate = false;
+            _group[i] = ack;
+            if (_taken[i].Producer.Id.IsSome)
+            {
+                replica.Env.Refusals.Add(ack.Sink, replica.Name, _taken[i].Producer);
+            }
+        }
+
+        return producersInLog;
+    }
+}

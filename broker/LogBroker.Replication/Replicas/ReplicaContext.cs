@@ -1,0 +1,154 @@
+using LogBroker.Protocol;
+using LogBroker.Raft;
+using LogBroker.Storage;
+
+namespace LogBroker.Replication;
+
+/// <summary>
+/// State shared by the components of one replica: its log, Raft core, topic and published leader state. Each component owns the rest.
+/// Ownership: <see cref="Core"/> and all mutations belong to the partition's loop. Any thread may read the topic, the leader state, the
+/// voters, the lifecycle stage and what the log publishes, and may use <see cref="Turns"/>.
+/// </summary>
+internal sealed class ReplicaContext(
+    ReplicaEnvironment env, ReplicaScheduler turns, PartitionLog log, RaftCore core, ReplicaIdentity identity)
+{
+    private ReplicaView _view = ReplicaView.Starting;
+    private TopicInfo _topic = null!;
+    private volatile ReplicaLife _life;
+    private volatile VoterLists _lists = core.Lists;
+    private volatile IReadOnlyList<NodeId> _voters = AllVoters(core.Lists);
+
+    public ReplicaEnvironment Env => env;
+
+    public LocalNode Self { get; } = env.Self;
+
+    public ReplicaScheduler Turns => turns;
+
+    public PartitionLog Log => log;
+
+    /// <summary>Decides elections, replication and the high watermark; the replica applies its decisions.</summary>
+    public RaftCore Core => core;
+
+    /// <summary>This replica's identity when it was opened.</summary>
+    public ReplicaIdentity Identity => identity;
+
+    /// <summary>The voter sets of the log's last epoch marker (R31).</summary>
+    public VoterLists Lists => _lists;
+
+    /// <summary>All nodes in <see cref="Lists"/>, the preferred leader first. Immutable.</summary>
+    public IReadOnlyList<NodeId> Voters => _voters;
+
+    public PartitionId Id => log.Id;
+
+    /// <summary>True for the replica of the metadata partition, whose learners never wait (R43).</summary>
+    public bool IsMetadata => log.Id.Topic == MetadataPartition.TopicId;
+
+    /// <summary>Bytes that producers have appended since the replica was opened. Loop only.</summary>
+    public long AppendedBytes { get; set; }
+
+    /// <summary>The expected next leader, sent in acknowledgements while a move removes this leader. Loop only.</summary>
+    public NodeId NextLeader { get; set; }
+
+    /// <summary>The partition's index in its topic.</summary>
+    public required int Index { get; init; }
+
+    /// <summary>Sequence number of this replica in the process, in the order of opening.</summary>
+    public required int Number { get; init; }
+
+    /// <summary>The topic, as it is configured now.</summary>
+    public required TopicInfo Topic
+    {
+        get => Volatile.Read(ref _topic);
+        set => Volatile.Write(ref _topic, value);
+    }
+
+    public TopicPartition Name => new(Topic.Name, Index);
+
+    /// <summary>The label of this topic's metrics.</summary>
+    public required KeyValuePair<string, object?> TopicTag { get; init; }
+
+    public ReplicaHooks Hooks { get; } = new();
+
+    /// <summary>The leader state published to other threads.</summary>
+    public ReplicaView View => Volatile.Read(ref _view);
+
+    /// <summary>See <see cref="PartitionReplica.CorrectedView"/>; written by the tick thread.</summary>
+    public ReplicaView? CorrectedView { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
+    public ReplicaLife Life
+    {
+        get => _life;
+        set => _life = value;
+    }
+
+    /// <summary>True if the replica is stopping because its topic was deleted.</summary>
+    public bool IsTopicDeleted { get; set; }
+
+    /// <summary>True once this leadership has served; its appends enter the producer table before they commit. Loop only.</summary>
+    public bool HasServed { get; set; }
+
+    /// <summary>True when this replica serves, or follows a reachable leader.</summary>
+    public bool HasLeader => View is var view
+        && (view.Serves || (view.Leader != NodeId.None && view.Leader != env.Self.Id && env.Peers.IsReachable(view.Leader)));
+
+    /// <summary>
+    /// Publishes a new leader state. Peers learn from it what this node leads, so every change must be published (R28). An unchanged state
+    /// wakes nothing, or each poll would trigger the next.
+    /// </summary>
+    public void Publish(ReplicaView view)
+    {
+        if (view == _view)
+        {
+            return;
+        }
+
+        Volatile.Write(ref _view, view);
+        env.Peers.OnLeaderStateChanged();
+        Hooks.Each(static hook => hook.OnLeaderChanged());
+    }
+
+    /// <summary>Publishes the core's voter sets if an epoch marker has changed them.</summary>
+    public void PublishLists()
+    {
+        if (!ReferenceEquals(core.Lists, _lists))
+        {
+            _voters = AllVoters(core.Lists);
+            _lists = core.Lists;
+        }
+    }
+
+    /// <summary>Includes the log in the next group commit.</summary>
+    public void RequestFlush() => env.Threads.Flushes.Request(log);
+
+    /// <summary>Writes to the state store. A write that fails ends the process.</summary>
+    public void WriteState(StateBatch batch, bool sync) => env.Logs.StoreState(batch, $"state of partition {Name}", sync);
+
+    /// <summary>The error for a leader-only request, or null if this replica may serve it.</summary>
+    /// <param name="view">The leader state on which the response is based.</param>
+    /// <param name="asked">The leader epoch that the caller expects, or none.</param>
+    public BrokerError? RefusalOfLeader(ReplicaView view, Epoch asked)
+    {
+        if (log.Damage is not null)
+        {
+            return Quarantined();
+        }
+
+        return view.Serves ? PartitionErrors.CheckEpoch(Name, asked, view) : NotLeader(view);
+    }
+
+    /// <summary>
+    /// The error for a read, or null. Records below any replica's high watermark are committed (R29), so a new leader serves them
+    /// immediately, and a follower does if the caller allows it.
+    /// </summary>
+    public BrokerError? RefusalOfRead(ReplicaView view, Epoch asked, bool allowsFollower)
+    {
+        bool mayRead = view.Serves || view.Leader == env.Self.Id || (allowsFollower && Life == ReplicaLife.Running);
+        return !mayRead || log.Damage is not null ? RefusalOfLeader(view, asked) : PartitionErrors.CheckEpoch(Name, asked, view);
+    }
+
+    public BrokerError NotLeader(ReplicaView view) => PartitionErrors.NotLeader(Name, view, env.ClientAddressOf(view.Leader));
+
+    public BrokerError Quarantined() => PartitionErrors.Quarantined(Name, log.Damage!);
+
+    private static IReadOnlyList<NodeId> AllVoters(VoterLists lists) => lists.IsJoint ? [.. lists.Next.Union(lists.Voters)] : lists.Voters;
+}

@@ -1,0 +1,72 @@
+using System.Buffers.Binary;
+using LogBroker.Protocol;
+using LogBroker.Storage;
+
+namespace LogBroker.Replication;
+
+/// <summary>A replica's directory id, and whether it may vote with it (R22 to R25).</summary>
+/// <param name="Directory">The directory id.</param>
+/// <param name="IsReadmitted">True when it has a vote.</param>
+/// <param name="MadeFor">The id of the reassignment that created it, or that kept it (R37, R39).</param>
+internal readonly record struct ReplicaIdentity(DirectoryId Directory, bool IsReadmitted, long MadeFor = VoterLists.NoChange);
+
+/// <summary>
+/// A replica's identity in the state store, written only if it differs from the partition's initial voters: after a readmission, after
+/// damage gave this replica a new directory id (R21), and when it was created for a reassignment or deleted (R37, R39).
+/// <code>
+///   d  u8 version = 1 | 16 bytes directory id | u8 1 when readmitted
+///   d  u8 version = 2 | the same | i64 id of the reassignment that created it; only if there is one, and in a directory of format 2
+/// </code>
+/// No value means that the initial vote applies, so a deleted replica's value is kept as long as its topic exists.
+/// Failure policy: a value of another version or length is treated as lost; the replica then has no vote.
+/// </summary>
+internal static class ReplicaIdentityStore
+{
+    private const int FirstBytes = 1 + 16 + 1;
+    private const int SecondBytes = FirstBytes + 8;
+
+    /// <summary>Loads the identity of a replica whose partition was created with these voters.</summary>
+    public static ReplicaIdentity Load(
+        IStateStore store, PartitionId partition, NodeId node, DirectoryId directory, IReadOnlyList<FormedVoter> formedWith)
+    {
+        byte[]? value = store.Get(StateKey.Of(partition, StateKind.ReplicaIdentity));
+
+        // R27: an initial voter may vote from the start, with the data directory that it had then.
+        return Read(value) ?? new ReplicaIdentity(directory, value is null && formedWith.Contains(new FormedVoter(node, directory)));
+    }
+
+    /// <summary>The stored identity, or null.</summary>
+    public static ReplicaIdentity? Find(IStateStore store, PartitionId partition) =>
+        Read(store.Get(StateKey.Of(partition, StateKind.ReplicaIdentity)));
+
+    /// <summary>Adds to a batch that has to be written synced.</summary>
+    public static void Put(StateBatch batch, PartitionId partition, ReplicaIdentity identity) =>
+        batch.Put(StateKey.Of(partition, StateKind.ReplicaIdentity), ValueOf(identity));
+
+    /// <summary>Serializes in the oldest version that can represent the identity.</summary>
+    private static byte[] ValueOf(ReplicaIdentity identity)
+    {
+        bool hasMoveId = identity.MadeFor != VoterLists.NoChange;
+        var value = new byte[hasMoveId ? SecondBytes : FirstBytes];
+        value[0] = hasMoveId ? (byte)2 : (byte)1;
+        identity.Directory.Value.TryWriteBytes(value.AsSpan(1), bigEndian: true, out _);
+        value[17] = identity.IsReadmitted ? (byte)1 : (byte)0;
+        if (hasMoveId)
+        {
+            BinaryPrimitives.WriteInt64BigEndian(value.AsSpan(FirstBytes), identity.MadeFor);
+        }
+
+        return value;
+    }
+
+    private static ReplicaIdentity? Read(byte[]? value)
+    {
+        if (value is not ([1, ..] and { Length: FirstBytes }) and not ([2, ..] and { Length: SecondBytes }))
+        {
+            return null;
+        }
+
+        long madeFor = value![0] == 1 ? VoterLists.NoChange : BinaryPrimitives.ReadInt64BigEndian(value.AsSpan(FirstBytes));
+        return new ReplicaIdentity(new DirectoryId(new Guid(value.AsSpan(1, 16), bigEndian: true)), value[17] != 0, madeFor);
+    }
+}

@@ -1,0 +1,128 @@
+using System.Collections.Concurrent;
+using LogBroker.Protocol;
+using LogBroker.Raft;
+using LogBroker.Storage;
+
+namespace LogBroker.Replication;
+
+/// <summary>
+/// Input from other threads for one replica's Raft core: peer messages, persisted hard states, completed flushes, ticks and node events.
+/// Any thread enqueues and schedules the replica; its poll dequeues. Thread-safe.
+/// </summary>
+internal sealed class ReplicaInbox(ReplicaContext replica) : IFlushListener
+{
+    /// <summary>Maximum queued messages. Further ones are dropped; senders retry those that matter.</summary>
+    private const int MailMax = 10_000;
+
+    private readonly ConcurrentQueue<PeerMail> _mail = new();
+    private readonly ConcurrentQueue<HardState> _written = new();
+    private readonly Lock _flushedLock = new();
+    private FlushMark? _flushed;
+    private int _mailCount;
+    private int _tickIsDue;
+    private bool _isLeaderHeard;
+
+    /// <summary>Queues a peer message, and takes ownership of its buffer.</summary>
+    public void Deliver(PeerIdentity from, PartitionMessage message)
+    {
+        if (Interlocked.Increment(ref _mailCount) > MailMax)
+        {
+            Interlocked.Decrement(ref _mailCount);
+            message.Received?.Return();
+            return;
+        }
+
+        _mail.Enqueue(new PeerMail(from, message));
+        replica.Turns.ScheduleSubmitted();
+    }
+
+    /// <summary>A hard state of this replica is durable. On the thread that wrote it.</summary>
+    public void HardStateWritten(HardState state)
+    {
+        _written.Enqueue(state);
+        replica.Turns.Schedule();
+    }
+
+    /// <summary>A group commit made the log durable up to a mark. On the flush thread; a later mark supersedes an earlier one.</summary>
+    public void Flushed(PartitionLog log, FlushMark mark)
+    {
+        lock (_flushedLock)
+        {
+            _flushed = mark;
+        }
+
+        replica.Turns.Schedule();
+    }
+
+    /// <summary>An election tick. Ticks that the loop misses are dropped, so a starved loop causes no elections.</summary>
+    public void Tick(bool isLeaderHeard)
+    {
+        Volatile.Write(ref _isLeaderHeard, isLeaderHeard);
+        Volatile.Write(ref _tickIsDue, 1);
+        replica.Turns.Schedule();
+    }
+
+    /// <summary>A node that may lead the partition has become unreachable.</summary>
+    public void LeaderGone(NodeId node) => replica.Turns.Post(() => replica.Core.LeaderGone(node));
+
+    /// <summary>A node reports that it leads the partition.</summary>
+    public void LeaderHeard(NodeId leader, Epoch epoch) => replica.Turns.Post(() => replica.Core.OnLeaderClaim(leader, epoch));
+
+    /// <summary>The link to a peer was reconnected; messages in flight in either direction may be lost.</summary>
+    public void LinkUp(NodeId peer)
+    {
+        NodeId leader = replica.View.Leader; // may be outside the voter sets known here, and may have learners
+        if (!replica.Voters.Contains(peer) && leader != peer && leader != replica.Self.Id)
+        {
+            return;
+        }
+
+        replica.Turns.Post(() =>
+        {
+            replica.Core.PeerLost(peer);
+            if (replica.Core.Leader == peer)
+            {
+                replica.Core.Refresh();
+            }
+        });
+    }
+
+    public bool TryTakeMail(out PeerMail mail)
+    {
+        if (!_mail.TryDequeue(out mail))
+        {
+            return false;
+        }
+
+        Interlocked.Decrement(ref _mailCount);
+        return true;
+    }
+
+    public bool TryTakeWritten(out HardState state) => _written.TryDequeue(out state);
+
+    /// <summary>How far the log was flushed since the last call, or null.</summary>
+    public FlushMark? TakeFlushed()
+    {
+        lock (_flushedLock)
+        {
+            (FlushMark? mark, _flushed) = (_flushed, null);
+            return mark;
+        }
+    }
+
+    /// <summary>The newest tick since the last call, or null.</summary>
+    public RaftTick? TakeTick()
+    {
+        if (Interlocked.Exchange(ref _tickIsDue, 0) == 0)
+        {
+            return null;
+        }
+
+        VoterLists lists = replica.Core.Lists;
+        PeerRouter peers = replica.Env.Peers;
+        return new RaftTick(Volatile.Read(ref _isLeaderHeard), peers.CountReachable(lists.Voters), peers.CountReachable(lists.Next));
+    }
+}
+
+/// <summary>A message of another replica.</summary>
+internal readonly record struct PeerMail(PeerIdentity From, PartitionMessage Message);

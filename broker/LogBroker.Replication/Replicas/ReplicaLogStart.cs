@@ -1,0 +1,203 @@
+using LogBroker.Protocol;
+
+namespace LogBroker.Replication;
+
+/// <summary>
+/// Manages a replica's log start offset (R26), which retention, delete requests and other replicas advance. Deleted records must stay
+/// deleted under every leader: a deletion is acknowledged once a majority has it, each fetch carries the follower's log start, and a leader
+/// adopts the highest reported one before it serves.
+/// The log start never passes what is committed, locally durable, and covered by a stored producer snapshot.
+/// <see cref="DeleteRecords"/> may be called on any thread; the rest runs on the partition's loop.
+/// </summary>
+internal sealed class ReplicaLogStart(ReplicaContext replica, ReplicaProducers producers)
+{
+    /// <summary>Deletions that may wait for a flush and a majority; more are refused as busy.</summary>
+    private const int TrimsMax = 1_000;
+
+    /// <summary>How long a deletion waits for a flush and a majority: less than the client's timeout.</summary>
+    private const int TrimMsMax = 20_000;
+
+    private readonly List<TrimRequest> _trims = [];
+    private Offset _leadersStart = Offset.Zero; // the highest that a leader has reported
+
+    /// <summary>A pending deletion.</summary>
+    /// <param name="Before">The log start wanted.</param>
+    /// <param name="DeadlineMs">When it times out, in monotonic time.</param>
+    /// <param name="Done">Completes when a majority has it.</param>
+    private sealed record TrimRequest(Offset Before, long DeadlineMs, TaskCompletionSource<Result<Offset>> Done);
+
+    /// <summary>Number of pending deletions. Any thread; may be slightly stale.</summary>
+    public int TrimsCount => _trims.Count;
+
+    /// <summary>True while this replica still exposes committed records that other replicas have deleted.</summary>
+    public bool IsBehindOthers => replica.Core.LogStart < Offset.Min(OthersStart, replica.Core.HighWatermark);
+
+    /// <summary>The highest log start that other replicas have reported.</summary>
+    private Offset OthersStart => Offset.Max(_leadersStart, replica.Core.PeersLogStart);
+
+    /// <summary>
+    /// Advances the log start to an offset; -1 means the high watermark. Waits up to 20 seconds for the earlier records to be flushed and
+    /// for a majority to store the new start. A timeout or loss of leadership is an error: an unknown outcome if the local log start has
+    /// already moved, otherwise a definite failure.
+    /// </summary>
+    public Task<Result<Offset>> DeleteRecords(Offset before, bool validateOnly)
+    {
+        var done = new TaskCompletionSource<Result<Offset>>(TaskCreationOptions.RunContinuationsAsynchronously);
+        replica.Turns.Post(() =>
+        {
+            Offset wanted = before == Offset.None ? replica.Core.HighWatermark : before;
+            BrokerError? error = RefusalOf(wanted, validateOnly);
+            if (error is not null || validateOnly)
+            {
+                done.SetResult(error is null ? Offset.Max(wanted, replica.Core.LogStart) : error);
+                return;
+            }
+
+            _trims.Add(new TrimRequest(wanted, replica.Self.RunningMs + TrimMsMax, done));
+            if (wanted > replica.Core.Durable.Offset)
+            {
+                replica.RequestFlush();
+            }
+        });
+        return done.Task;
+    }
+
+    /// <summary>Records the log start that a leader reported.</summary>
+    public void OnLeaderLogStart(Offset start) => _leadersStart = Offset.Max(_leadersStart, start);
+
+    /// <summary>Advances the log start as far as requested and allowed. Returns true if it moved; the core then reports it.</summary>
+    public bool TryMove()
+    {
+        Offset start = replica.Core.LogStart;
+        Follow();
+        Trim();
+        return replica.Core.LogStart > start;
+    }
+
+    /// <summary>
+    /// Advances a follower's log start to its leader's, and a leader's to the highest among its voters, as far as the log is committed and
+    /// locally durable.
+    /// </summary>
+    public void Follow()
+    {
+        Offset reported = OthersStart;
+        if (reported <= replica.Core.LogStart || replica.Log.Damage is not null)
+        {
+            return;
+        }
+
+        Offset allowed = replica.Core.LogStartFor(reported).Offset;
+        if (allowed > replica.Core.LogStart)
+        {
+            _ = TryAdvance(allowed);
+        }
+
+        if (replica.Core.Durable.Offset < Offset.Min(reported, replica.Core.HighWatermark))
+        {
+            replica.RequestFlush(); // a memory topic is not flushed automatically
+        }
+    }
+
+    /// <summary>Advances the log start as far as retention requires.</summary>
+    public void Retain()
+    {
+        Offset start = replica.Log.RetentionStart(replica.Self.DeletionClockMs);
+        if (start > replica.Core.LogStart)
+        {
+            _ = TryAdvance(start);
+        }
+    }
+
+    /// <summary>Updates the core's log start and its batch start. After a compaction that batch may be a larger, empty one.</summary>
+    public void SyncLogStart()
+    {
+        LogPosition start = replica.Log.Bounds.Start;
+        replica.Core.LogStartAdvanced(start, ReplicaRecovery.RowsOf(replica.Log)[0], replica.Log.EntryStartOf(start.Offset));
+    }
+
+    /// <summary>Fails the pending deletions, because this replica is no longer the leader.</summary>
+    public void OnLeadershipLost()
+    {
+        var view = new ReplicaView(replica.Core.Leader, replica.Core.Epoch, false, "leadership was lost");
+        foreach ((Offset before, _, TaskCompletionSource<Result<Offset>> done) in _trims)
+        {
+            done.TrySetResult(before > replica.Core.LogStart
+                ? replica.NotLeader(view)
+                : PartitionErrors.TrimUnknown(replica.Name, before, "leadership was lost before a majority had it"));
+        }
+
+        _trims.Clear();
+    }
+
+    /// <summary>Fails the pending deletions, because the replica is stopping.</summary>
+    public void Stop()
+    {
+        foreach (TrimRequest trim in _trims)
+        {
+            trim.Done.TrySetResult(PartitionErrors.ShuttingDown(replica.Name));
+        }
+
+        _trims.Clear();
+    }
+
+    private BrokerError? RefusalOf(Offset wanted, bool validateOnly)
+    {
+        BrokerError? error = replica.Life == ReplicaLife.Running
+            ? replica.RefusalOfLeader(replica.View, Epoch.None)
+            : PartitionErrors.ShuttingDown(replica.Name);
+        if (error is not null)
+        {
+            return error;
+        }
+
+        if (wanted.Value < 0 || wanted > replica.Core.HighWatermark)
+        {
+            return PartitionErrors.OutOfRange(replica.Name, wanted.Value, replica.Core.LogStart, replica.Core.HighWatermark);
+        }
+
+        return !validateOnly && _trims.Count >= TrimsMax ? PartitionErrors.BusyTrims(replica.Name, TrimsMax) : null;
+    }
+
+    /// <summary>Applies pending deletions as far as the log is durable, and completes those that a majority has stored.</summary>
+    private void Trim()
+    {
+        for (int i = 0; i < _trims.Count; i++)
+        {
+            (Offset before, long deadlineMs, TaskCompletionSource<Result<Offset>> done) = _trims[i];
+            bool isHere = before <= replica.Core.LogStart || TryAdvance(before);
+            if (isHere && replica.Core.IsLogStartKept(before))
+            {
+                done.SetResult(replica.Core.LogStart);
+            }
+            else if (replica.Self.RunningMs >= deadlineMs)
+            {
+                done.SetResult(isHere
+                    ? PartitionErrors.TrimUnknown(replica.Name, before, "a majority did not have it in time")
+                    : PartitionErrors.TrimTimedOut(replica.Name, before));
+            }
+            else
+            {
+                continue;
+            }
+
+            _trims.RemoveAt(i--);
+        }
+    }
+
+    /// <summary>Returns false until the offset is committed, locally durable, and covered by a stored producer snapshot.</summary>
+    private bool TryAdvance(Offset to)
+    {
+        if (replica.Core.LogStartFor(to).Offset < to || !producers.Keeps(to))
+        {
+            return false;
+        }
+
+        replica.Log.AdvanceLogStart(to);
+        if (replica.Log.Bounds.LogStart > replica.Core.LogStart)
+        {
+            SyncLogStart();
+        }
+
+        return true;
+    }
+}

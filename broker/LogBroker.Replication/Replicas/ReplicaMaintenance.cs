@@ -1,0 +1,46 @@
+using LogBroker.Storage;
+
+namespace LogBroker.Replication;
+
+/// <summary>A replica's periodic maintenance: retention, expiry, snapshots and hints. Owned by the partition's loop.</summary>
+internal sealed class ReplicaMaintenance(ReplicaContext replica, ReplicaProducers producers, ReplicaLogStart logStart)
+{
+    public void Maintain()
+    {
+        if (replica.Life != ReplicaLife.Running || replica.Log.Damage is not null)
+        {
+            return;
+        }
+
+        producers.Expire();
+        if (replica.View.Serves)
+        {
+            logStart.Retain();
+        }
+
+        if (replica.Log.RemoveDeleted())
+        {
+            logStart.SyncLogStart();
+        }
+
+        producers.SnapshotIfDue();
+        replica.Hooks.Each(static hook => hook.Maintain());
+
+        // A memory topic is flushed only for retention, which deletes nothing that is not durable.
+        if (replica.Core.CountsAppended && replica.Log.IsDirty)
+        {
+            replica.RequestFlush();
+        }
+    }
+
+    /// <summary>Stores the high watermark, a hint for the next start.</summary>
+    public void StoreHighWatermark()
+    {
+        if (replica.Life != ReplicaLife.Stopped)
+        {
+            var batch = new StateBatch();
+            HardStateStore.PutHighWatermark(batch, replica.Id, replica.Core.HighWatermark);
+            replica.WriteState(batch, sync: false);
+        }
+    }
+}

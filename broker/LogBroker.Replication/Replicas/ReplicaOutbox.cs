@@ -1,0 +1,190 @@
+using LogBroker.Protocol;
+using LogBroker.Raft;
+using LogBroker.Storage;
+
+namespace LogBroker.Replication;
+
+/// <summary>
+/// Sends a replica's messages: those of the core and, as leader, the log entries that each follower waits for. For a follower that is
+/// catching up, entries are read on threads that may block on the disk, one read per partition at a time, in larger pieces
+/// (<see cref="CatchUpShares"/>), and yield to traffic at the log tail. Learners get what <see cref="LearnerCopies"/> allows. Owned by the
+/// partition's loop.
+/// </summary>
+internal sealed class ReplicaOutbox(ReplicaContext replica, SentProducers producers, LearnerCopies copies)
+{
+    /// <summary>A follower that lags by more records than this is in catch-up mode.</summary>
+    private const long CatchUpRecords = 50_000;
+
+    /// <summary>So is one that lags by more bytes than this, estimated from the size of the records sent last.</summary>
+    private const long CatchUpBytes = 16 * 1024 * 1024;
+
+    private bool _isColdReading;
+    private long _recordBytes;
+
+    /// <summary>
+    /// A read in flight. Entries are sent only in the epoch in which they were requested: a leader that was deposed and re-elected may have
+    /// truncated its log meanwhile, while its follower is still at the same position.
+    /// </summary>
+    internal readonly record struct ColdRead(NodeId To, LogPosition Position, Epoch Epoch);
+
+    public void Send(IReadOnlyList<RaftEnvelope> messages)
+    {
+        for (int i = 0; i < messages.Count; i++)
+        {
+            Send(messages[i].To, new PartitionMessage(replica.Id, replica.Identity.Directory, messages[i].Message));
+        }
+    }
+
+    /// <summary>As leader, responds to each waiting follower for which a response is due.</summary>
+    public void ServeFollowers()
+    {
+        copies.IsThrottled = false;
+        if (!replica.Core.IsLeader || replica.Life == ReplicaLife.Stopped)
+        {
+            return;
+        }
+
+        IReadOnlyList<Progress> peers = replica.Core.Peers;
+        for (int i = 0; i < peers.Count; i++)
+        {
+            if (replica.Core.IsReadmissionOwed(peers[i]) && producers.MayReadmit())
+            {
+                Respond(peers[i], null, readmits: true); // sent separately: its payload is not log entries
+            }
+
+            if (replica.Core.IsResponseDue(peers[i], mayReadmit: false))
+            {
+                Serve(peers[i]);
+            }
+        }
+    }
+
+    /// <summary>Sends the entries that were read, unless the follower no longer waits for them.</summary>
+    internal void TakeColdRead(in ColdRead request, Result<LogSlice> read)
+    {
+        _isColdReading = false;
+        NodeId to = request.To;
+        bool leadsStill = replica.Core.IsLeader && replica.Core.Epoch == request.Epoch && replica.Life != ReplicaLife.Stopped;
+        Progress? peer = leadsStill ? replica.Core.FindPeer(to) : null;
+        if (peer is { WantsItems: true } && peer.Position == request.Position)
+        {
+            SendEntries(peer, read);
+        }
+        else if (read.IsOk)
+        {
+            read.Value.Dispose();
+        }
+    }
+
+    private void Serve(Progress peer)
+    {
+        bool hasItems = peer.WantsItems && peer.Position < replica.Core.AppendedPosition;
+        if (!hasItems)
+        {
+            Respond(peer, null);
+            return;
+        }
+
+        long lacking = replica.Core.End - peer.Position.Offset;
+        bool isCatchUp = lacking > CatchUpRecords || lacking * _recordBytes > CatchUpBytes;
+        ClusterSettings settings = replica.Self.Settings.Cluster!;
+        int bytesMax = copies.BytesAllowed(peer, settings.FetchBytesMax);
+        if (bytesMax == 0)
+        {
+            return;
+        }
+
+        if (!replica.Env.Peers.HasCapacity(peer.Voter, isCatchUp))
+        {
+            replica.Env.Peers.WaitForCapacity(peer.Voter, replica.Turns);
+            return;
+        }
+
+        if (isCatchUp && bytesMax == settings.FetchBytesMax)
+        {
+            // Only after the capacity check, so that a follower that must wait takes no share.
+            bytesMax = copies.BytesAllowed(peer, replica.Env.CatchUps.BytesMax(peer.Voter, replica.Id, settings, replica.Self.RunningMs));
+        }
+
+        if (isCatchUp && replica.Env.Threads.Cold is { } cold)
+        {
+            ReadCold(cold, peer, bytesMax);
+            return;
+        }
+
+        SendEntries(peer, replica.Log.ReadEntries(peer.Position, bytesMax));
+    }
+
+    private void ReadCold(ColdReads cold, Progress peer, int bytesMax)
+    {
+        if (_isColdReading)
+        {
+            return;
+        }
+
+        _isColdReading = true;
+        var request = new ColdRead(peer.Voter, peer.Position, replica.Core.Epoch);
+        _ = cold.Run(() =>
+        {
+            Action taken;
+            try
+            {
+                Result<LogSlice> read = replica.Log.ReadEntries(request.Position, bytesMax);
+                taken = read is { IsOk: false, Error: { Code: ErrorCode.Busy } busy }
+                    ? () => EndColdRead(request, new IOException(busy.Message))
+                    : () => TakeColdRead(request, read);
+            }
+            catch (Exception e)
+            {
+                taken = () => EndColdRead(request, e);
+            }
+
+            replica.Turns.Post(taken);
+            return true;
+        });
+    }
+
+    /// <summary>Handles a read failure that is not caused by the log. The read is retried at the follower's next fetch.</summary>
+    private void EndColdRead(in ColdRead request, Exception why)
+    {
+        _isColdReading = false;
+        ReplicationLog.CatchUpUnreadable(replica.Self.Log, replica.Name.ToString(), request.Position.ToString(), request.To.Value, why);
+        replica.Core.PeerLost(request.To);
+    }
+
+    private void SendEntries(Progress peer, in Result<LogSlice> read)
+    {
+        if (!read.IsOk)
+        {
+            return; // on damage the leader steps down in this poll; a moved log start is reported at the next fetch
+        }
+
+        if (read.Value.Length == 0)
+        {
+            read.Value.Dispose();
+            return;
+        }
+
+        _recordBytes = read.Value.Length / Math.Max(1, read.Value.NextOffset - read.Value.BaseOffset);
+        copies.OnSent(peer, read.Value.Length);
+        Respond(peer, read.Value);
+    }
+
+    private void Respond(Progress peer, LogSlice? items, bool readmits = false)
+    {
+        FetchResult result = replica.Core.Respond(peer, items is not null, readmits);
+        if (result.Outcome != FetchOutcome.Items)
+        {
+            items?.Dispose(); // the log start has overtaken the position
+            items = null;
+        }
+
+        Send(peer.Voter, new PartitionMessage(replica.Id, replica.Identity.Directory, result)
+        {
+            Items = items,
+            AppendedMs = items is null ? 0 : replica.Log.AppendedMsOf(result.Echoed.Offset, timestampMs: 0),
+        });
+    }
+
+    private void Send(NodeId to, PartitionMessage message) => replica.Env.Peers.Send(to, producers.With(message));
+}

@@ -1,0 +1,216 @@
+using LogBroker.Protocol;
+using LogBroker.Storage;
+
+namespace LogBroker.Replication;
+
+/// <summary>
+/// Serves consumer requests to one replica (R29), and holds its parked fetches. Requests may come from any thread and use the state that
+/// the log and the replica publish. <see cref="OnAppended"/>, <see cref="ShowVisible"/> and <see cref="Truncate"/> run on the partition's
+/// loop.
+/// </summary>
+internal sealed class ReplicaReads(ReplicaContext replica)
+{
+    /// <summary>Groups of batches above the high watermark, in log order: where each ends, and its bytes.</summary>
+    private readonly Queue<(Offset Next, int Bytes)> _invisible = new();
+    private volatile bool _hasServedAsFollower;
+
+    /// <summary>True once a consumer has read here while another node led. Any thread.</summary>
+    public bool HasServedAsFollower => _hasServedAsFollower;
+
+    /// <summary>The fetches that are parked here.</summary>
+    public FetchWaiters Waiters { get; } = new();
+
+    /// <summary>Reads one partition of a fetch: an error, or a slice, which is empty at or after the high watermark.</summary>
+    /// <param name="item">The partition and offset to read.</param>
+    /// <param name="bytesMax">The size limit; at least one batch is returned.</param>
+    /// <param name="command">The whole fetch.</param>
+    /// <param name="isConfirmed">True if leadership was confirmed; only then is an offset beyond the log end out of range.</param>
+    public FetchedItem Fetch(in FetchItem item, int bytesMax, FetchCommand command, bool isConfirmed)
+    {
+        (ReplicaView view, LogBounds bounds) = OfOneEpoch();
+        BrokerError? error = replica.RefusalOfRead(view, item.LeaderEpoch, command.AllowsFollower);
+        if (error is null && view.Leader != replica.Self.Id && view.Leader != NodeId.None)
+        {
+            _hasServedAsFollower = true;
+        }
+
+        error ??= LostTail(item);
+        if (error is null && item.Offset < bounds.LogStart)
+        {
+            error = PartitionErrors.OutOfRange(replica.Name, item.Offset.Value, bounds.LogStart, bounds.HighWatermark);
+        }
+        else if (error is null && item.Offset > bounds.End && view.Leader == replica.Self.Id)
+        {
+            error = replica.Voters.Count == 1 || (isConfirmed && view.Serves)
+                ? PartitionErrors.OutOfRange(replica.Name, item.Offset.Value, bounds.LogStart, bounds.HighWatermark)
+                : PartitionErrors.NotYetServing(replica.Name);
+        }
+
+        if (error is not null || item.Offset >= bounds.HighWatermark || bytesMax <= 0)
+        {
+            return new FetchedItem(error, LogSlice.Empty(item.Offset), bounds.LogStart, bounds.HighWatermark, view.Epoch);
+        }
+
+        Result<LogSlice> read = command.SkipsEmptied
+            ? replica.Log.ReadRecords(item.Offset, bounds.HighWatermark, bytesMax)
+            : replica.Log.Read(item.Offset, bounds.HighWatermark, bytesMax);
+        if (!read.IsOk)
+        {
+            error = read.Error.Code == ErrorCode.OffsetOutOfRange
+                ? PartitionErrors.OutOfRange(replica.Name, item.Offset.Value, replica.Log.Bounds.LogStart, bounds.HighWatermark)
+                : read.Error;
+        }
+
+        LogSlice slice = read.IsOk ? read.Value : LogSlice.Empty(item.Offset);
+        return new FetchedItem(error, slice, replica.Log.Bounds.LogStart, bounds.HighWatermark, view.Epoch);
+    }
+
+    /// <summary>Updates the fetch metrics.</summary>
+    public void OnFetched(in FetchedItem item, Offset from)
+    {
+        if (item.Slice.Length > 0)
+        {
+            replica.Env.Metrics.FetchedBytes.Add(item.Slice.Length, replica.TopicTag);
+            replica.Env.Metrics.FetchedRecords.Add(item.Slice.NextOffset - from, replica.TopicTag);
+        }
+    }
+
+    /// <summary>Resolves a position in this partition to an offset.</summary>
+    public Result<OffsetAnswer> FindOffset(LogQuery query)
+    {
+        ReplicaView view = replica.View;
+        if (replica.RefusalOfLeader(view, query.LeaderEpoch) is { } error)
+        {
+            return error;
+        }
+
+        Result<OffsetAnswer> found = FindOffset(query, view);
+        return found.IsOk ? found.Value with { RecordEpoch = replica.Log.Epochs.At(found.Value.Offset) } : found;
+    }
+
+    /// <summary>Where an epoch ends, see <c>IBroker.FindEpochEnd</c>.</summary>
+    public Result<EpochEnd> FindEpochEnd(Epoch epoch, Epoch leaderEpoch)
+    {
+        while (true)
+        {
+            ReplicaView view = replica.View;
+            if (replica.RefusalOfLeader(view, leaderEpoch) is { } error)
+            {
+                return error;
+            }
+
+            LogEpochs epochs = replica.Log.Epochs;
+            EpochEnd end = EndOf(epoch, epochs, replica.Log.Bounds.End);
+            if (replica.View == view)
+            {
+                return end; // read under one leadership; a client would take an end that is too low for a truncation
+            }
+        }
+    }
+
+    /// <summary>Records bytes appended up to an offset.</summary>
+    public void OnAppended(Offset next, int bytes) => _invisible.Enqueue((next, bytes));
+
+    /// <summary>Reports to parked fetches how many bytes the high watermark passed.</summary>
+    public void ShowVisible(Offset highWatermark)
+    {
+        long bytes = 0;
+        while (_invisible.TryPeek(out (Offset Next, int Bytes) group) && group.Next <= highWatermark)
+        {
+            _invisible.Dequeue();
+            bytes += group.Bytes;
+        }
+
+        if (bytes > 0)
+        {
+            Waiters.Arrived(bytes);
+        }
+    }
+
+    /// <summary>Forgets the batches that a truncation to this end removed.</summary>
+    public void Truncate(Offset end) => _invisible.Keep(g => g.Next <= end);
+
+    /// <summary>A consistent leader state and log bounds: no record below the high watermark is from a later epoch.</summary>
+    private (ReplicaView View, LogBounds Bounds) OfOneEpoch()
+    {
+        while (true)
+        {
+            ReplicaView view = replica.View;
+            LogBounds bounds = replica.Log.Bounds;
+            if (replica.View.Epoch == view.Epoch)
+            {
+                return (view, bounds);
+            }
+        }
+    }
+
+    /// <summary>R50: refuses a reader whose offset lies after the start of an epoch that began since it read.</summary>
+    private BrokerError? LostTail(in FetchItem item)
+    {
+        LogEpochs epochs = replica.Log.Epochs;
+        if (item.LastFetchedEpoch <= Epoch.None || item.LastFetchedEpoch >= epochs.Last)
+        {
+            return null;
+        }
+
+        Offset end = EndOf(item.LastFetchedEpoch, epochs, item.Offset).End;
+        return end < item.Offset ? PartitionErrors.LostTail(replica.Name, item.Offset, end) : null;
+    }
+
+    private static EpochEnd EndOf(Epoch epoch, LogEpochs epochs, Offset logEnd)
+    {
+        if (epoch > epochs.Last)
+        {
+            return new EpochEnd(Epoch.None, Offset.None);
+        }
+
+        Epoch known = epochs.Has(epoch) ? epoch : epochs.GreatestBelow(epoch);
+        return epochs.EndOf(known, logEnd) is { } end
+            ? new EpochEnd(known, end)
+            : new EpochEnd(epoch, epochs.Markers.IsEmpty ? logEnd : epochs.Markers[0].Start);
+    }
+
+    private Result<OffsetAnswer> FindOffset(LogQuery query, ReplicaView view)
+    {
+        LogBounds bounds = replica.Log.Bounds;
+        Offset start = bounds.LogStart;
+        Offset end = bounds.HighWatermark;
+        switch (query.Kind)
+        {
+            case LogQueryKind.AfterStart when query.Value >= 0:
+                return new OffsetAnswer(query.Value < end - start ? start + query.Value : end, -1, view.Epoch);
+            case LogQueryKind.BeforeEnd when query.Value >= 0:
+                return new OffsetAnswer(query.Value < end - start ? end - query.Value : start, -1, view.Epoch);
+            case LogQueryKind.Offset when query.Value >= start.Value && query.Value <= end.Value:
+                return new OffsetAnswer(new Offset(query.Value), -1, view.Epoch);
+            case LogQueryKind.Offset:
+                return PartitionErrors.OutOfRange(replica.Name, query.Value, start, end);
+            case LogQueryKind.Timestamp:
+                return FindTimestamp(query.Value, end, view);
+            case LogQueryKind.LargestTimestamp:
+                Result<TimestampHit?> largest = replica.Log.FindLargestTimestamp(end);
+                return largest.IsOk
+                    ? new OffsetAnswer(largest.Value?.Offset ?? Offset.None, largest.Value?.TimestampMs ?? -1, view.Epoch)
+                    : largest.Error;
+            default:
+                return new BrokerError(ErrorCode.InvalidArgument, $"position: {query.Value} records must not be negative");
+        }
+    }
+
+    private Result<OffsetAnswer> FindTimestamp(long timestampMs, Offset end, ReplicaView view)
+    {
+        Result<TimestampHit?> found = replica.Log.FindTimestamp(timestampMs, end);
+        if (!found.IsOk)
+        {
+            return found.Error;
+        }
+
+        if (found.Value is { } hit)
+        {
+            return new OffsetAnswer(hit.Offset, hit.TimestampMs, view.Epoch);
+        }
+
+        // A log that was closed meanwhile has nothing either.
+        return replica.RefusalOfLeader(replica.View, Epoch.None) is { } error ? error : new OffsetAnswer(end, -1, view.Epoch);
+    }
+}

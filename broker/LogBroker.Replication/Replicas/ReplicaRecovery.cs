@@ -1,0 +1,88 @@
+using System.Collections.Immutable;
+using LogBroker.Protocol;
+using LogBroker.Raft;
+using LogBroker.Storage;
+
+namespace LogBroker.Replication;
+
+/// <summary>Starts a replica's Raft core from the recovered log and the state store (R20).</summary>
+internal static class ReplicaRecovery
+{
+    /// <summary>
+    /// R40: a sole voter that lost its state store has no leader to readmit it, so it durably restores its own vote. A partly copied log
+    /// may end at a marker from a time when this node was the only voter, so the metadata must show no later assignment.
+    /// </summary>
+    public static ReplicaIdentity IdentityOf(
+        ReplicaEnvironment env, PartitionLog log, ReplicaIdentity identity, IReadOnlyList<NodeId> voters, TopicInfo topic)
+    {
+        VoterLists lists = log.Epochs.LastLists ?? VoterLists.Of(voters);
+        if (identity.IsReadmitted || log.Epochs.Last == Epoch.None || !lists.IsOnly(env.Self.Id))
+        {
+            return identity;
+        }
+
+        IStateStore state = env.Logs.State;
+        bool isStateLost = HardStateStore.Load(state, log.Id) is null && state.Get(StateKey.Of(log.Id, StateKind.ReplicaIdentity)) is null;
+        if (!isStateLost || (topic.Id != MetadataPartition.TopicId && topic.AssignmentOf(log.Id.Index).Change > lists.Change))
+        {
+            return identity;
+        }
+
+        identity = identity with { IsReadmitted = true };
+        var batch = new StateBatch();
+        ReplicaIdentityStore.Put(batch, log.Id, identity);
+        env.Logs.StoreState(batch, "vote of the only voter of a partition");
+        return identity;
+    }
+
+    public static RaftCore Start(
+        ReplicaEnvironment env, PartitionLog log, ReplicaIdentity identity, IReadOnlyList<NodeId> voters, TopicInfo topic)
+    {
+        LogBounds bounds = log.Bounds;
+        var recovered = new RecoveredReplica(
+            StoredState(env, log),
+            RowsOf(log),
+            bounds.LogStart,
+            bounds.End,
+            HardStateStore.LoadHighWatermark(env.Logs.State, log.Id))
+        {
+            ItemStart = log.EntryStartOf(bounds.LogStart),
+        };
+        var core = new RaftCore(ConfigOf(env, log.Id, identity, voters), recovered);
+        core.CountAppended(topic.Config.Durability == TopicDurability.Memory);
+        return core;
+    }
+
+    /// <summary>The log's epoch markers in the form that the core needs: the first is the one in effect where the files start.</summary>
+    public static IReadOnlyList<EpochRow> RowsOf(PartitionLog log)
+    {
+        ImmutableArray<EpochRow> rows = log.Epochs.Markers;
+        if (rows.IsEmpty)
+        {
+            LogPosition start = log.Bounds.Start;
+            return [new EpochRow(start.Epoch, start.Offset)];
+        }
+
+        return rows[0].Start == Offset.Zero ? [new EpochRow(Epoch.None, Offset.Zero), .. rows] : rows;
+    }
+
+    private static RaftConfig ConfigOf(ReplicaEnvironment env, PartitionId id, ReplicaIdentity identity, IReadOnlyList<NodeId> voters)
+    {
+        var config = new RaftConfig(env.Self.Id, identity.Directory, voters, identity.IsReadmitted) { MadeFor = identity.MadeFor };
+        return env.Self.Settings.Cluster is not { } cluster ? config : config with
+        {
+            ElectionTicksMin = cluster.ElectionTicksMin,
+            ElectionTicksMax = cluster.ElectionTicksMax,
+            RecoveryEpoch = RecoveryMark.Load(env.Logs.State, RecoveryMark.KeyOf(id)).Epoch,
+            RaiseTicks = 60_000 / cluster.TickMs,
+            Seed = LedDigest.Of([new LedPartition(id, new Epoch(env.Self.Id.Value))]) ^ cluster.Seed,
+        };
+    }
+
+    /// <summary>Null on a single node whose log has a later epoch: the state store is stale and counts as lost (R30).</summary>
+    private static HardState? StoredState(ReplicaEnvironment env, PartitionLog log)
+    {
+        HardState? stored = HardStateStore.Load(env.Logs.State, log.Id);
+        return env.Self.Settings.Cluster is null && stored?.Epoch < log.Epochs.Last ? null : stored;
+    }
+}

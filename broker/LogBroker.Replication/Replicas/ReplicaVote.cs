@@ -1,0 +1,68 @@
+using LogBroker.Storage;
+
+namespace LogBroker.Replication;
+
+/// <summary>
+/// Updates the stored identity of a running replica when it gets its vote (R24, R37) or a later reassignment keeps it (R39). The core is
+/// notified only once the change is durable. Owned by the partition's loop, except where noted.
+/// </summary>
+internal sealed class ReplicaVote(ReplicaContext replica, ReplicaProducers producers, SentProducers sentProducers)
+{
+    private ReplicaIdentity _written = replica.Identity;
+    private long _madeFor = replica.Identity.MadeFor; // as far as it is durable
+
+    /// <summary>Stores the vote that the leader granted, together with any producer state that the local log cannot provide.</summary>
+    public void StoreReadmission()
+    {
+        var batch = new StateBatch();
+        _written = _written with { IsReadmitted = true };
+        ReplicaIdentityStore.Put(batch, replica.Id, _written);
+        if (producers.IsLacking(producers.Stored) && sentProducers.Take(replica.Core.LogStart) is { } sent)
+        {
+            producers.Replace(sent, batch);
+        }
+
+        replica.WriteState(batch, sync: true);
+        replica.Core.ReadmissionStored();
+        ReplicationLog.Readmitted(replica.Self.Log, replica.Name.ToString());
+    }
+
+    /// <summary>
+    /// Stores a higher reassignment id. One reassignment may cover thousands of replicas, so they share an fsync. Completes when it is
+    /// durable, or immediately if the replica has stopped. Any thread.
+    /// </summary>
+    public Task KeepFor(long change)
+    {
+        var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        replica.Turns.Post(() =>
+        {
+            if (replica.Life == ReplicaLife.Stopped || change <= _madeFor)
+            {
+                done.SetResult();
+                return;
+            }
+
+            Write(Math.Max(change, _written.MadeFor));
+            replica.Env.Threads.HardStates.RequestSync(() => replica.Turns.Post(() =>
+            {
+                _madeFor = Math.Max(change, _madeFor);
+                replica.Core.KeptFor(_madeFor);
+                done.SetResult();
+            }));
+        });
+        return done.Task;
+    }
+
+    private void Write(long madeFor)
+    {
+        if (replica.Env.Logs.RaiseFormat is { } raise)
+        {
+            replica.Env.Logs.Space.RetryWhileFull(raise); // R44
+        }
+
+        var batch = new StateBatch();
+        _written = _written with { MadeFor = madeFor };
+        ReplicaIdentityStore.Put(batch, replica.Id, _written);
+        replica.WriteState(batch, sync: false);
+    }
+}

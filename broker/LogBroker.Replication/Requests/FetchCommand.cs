@@ -1,0 +1,55 @@
+using LogBroker.Protocol;
+using LogBroker.Storage;
+
+namespace LogBroker.Replication;
+
+/// <summary>One partition of a fetch.</summary>
+public readonly record struct FetchItem(TopicPartition Partition, Offset Offset, int BytesMax, Epoch LeaderEpoch)
+{
+    /// <summary>The leader epoch of the last response that brought the reader to this offset, or none (R50).</summary>
+    public Epoch LastFetchedEpoch { get; init; }
+}
+
+/// <summary>A long poll.</summary>
+/// <param name="Items">At most <see cref="Limits.PartitionsPerNodeMax"/>.</param>
+/// <param name="BytesMin">Respond as soon as this many bytes are available, at least 1.</param>
+/// <param name="BytesMax">In sum; the first partition with data may exceed it by one batch.</param>
+/// <param name="WaitMsMax">0 responds immediately.</param>
+public sealed record FetchCommand(IReadOnlyList<FetchItem> Items, int BytesMin, int BytesMax, int WaitMsMax)
+{
+    /// <summary>True when a follower may serve the fetch, up to the high watermark that it knows.</summary>
+    public bool AllowsFollower { get; init; }
+
+    /// <summary>Skips batches emptied by compaction. A slice may then start after its offset, and has records if any follow.</summary>
+    public bool SkipsEmptied { get; init; }
+
+    /// <summary>The item that is served first, so that the same ones are not always starved when the response is full.</summary>
+    public int FirstItem { get; init; }
+}
+
+/// <summary>One partition's result. The slice is empty when there is an error or nothing new.</summary>
+public readonly record struct FetchedItem(
+    BrokerError? Error,
+    LogSlice Slice,
+    Offset LogStart,
+    Offset HighWatermark,
+    Epoch LeaderEpoch);
+
+/// <summary>A fetch response, in request order. Dispose it when its bytes were written.</summary>
+public sealed class FetchAnswer(FetchedItem[] items) : IDisposable
+{
+    /// <summary>One per partition of the request.</summary>
+    public ReadOnlySpan<FetchedItem> Items => items;
+
+    /// <summary>The bytes of all slices.</summary>
+    public long Bytes => items.Sum(static item => (long)item.Slice.Length);
+
+    /// <inheritdoc/>
+    public void Dispose()
+    {
+        foreach (ref readonly FetchedItem item in items.AsSpan())
+        {
+            item.Slice.Dispose();
+        }
+    }
+}

@@ -1,0 +1,96 @@
+using LogBroker.Protocol;
+using LogBroker.Storage;
+
+namespace LogBroker.Replication;
+
+/// <summary>The acknowledgement level that a producer requests. The numbers are wire values.</summary>
+public enum RequiredAcks
+{
+    /// <summary>A majority has it, as durably as the topic says.</summary>
+    Quorum = 1,
+
+    /// <summary>The leader has appended it, as durably as the topic says.</summary>
+    Leader = 2,
+
+    /// <summary>The leader has accepted it.</summary>
+    None = 3,
+}
+
+/// <summary>The durability that a batch had reached when it was acknowledged. The numbers are wire values.</summary>
+public enum ReachedDurability
+{
+    /// <summary>Accepted, not appended.</summary>
+    None = 1,
+
+    /// <summary>Leader's page cache.</summary>
+    LeaderMemory = 2,
+
+    /// <summary>Leader's disk.</summary>
+    LeaderFsync = 3,
+
+    /// <summary>Page cache of a majority.</summary>
+    QuorumMemory = 4,
+
+    /// <summary>Disk of a majority.</summary>
+    QuorumFsync = 5,
+}
+
+/// <summary>The parameters of a produce request.</summary>
+/// <param name="Partition">The partition.</param>
+/// <param name="CorrelationId">Passed back to the callback.</param>
+/// <param name="Acks">What to wait for.</param>
+/// <param name="TimeoutMs">How long to wait, 1 to <see cref="Limits.ProduceTimeoutMsMax"/>.</param>
+/// <param name="LeaderEpoch">The epoch the client expects, or <see cref="Epoch.None"/>.</param>
+public readonly record struct ProduceCommand(
+    TopicPartition Partition,
+    ulong CorrelationId,
+    RequiredAcks Acks,
+    int TimeoutMs,
+    Epoch LeaderEpoch)
+{
+    /// <summary>
+    /// The offset that the first record must get, 0 or more, or null: else <see cref="ErrorCode.OffsetMismatch"/> and nothing is written.
+    /// </summary>
+    public long? ExpectedOffset { get; init; }
+
+    /// <summary>
+    /// The offset of the newest record of the key of the batch's only record, -1 for none, or null: else
+    /// <see cref="ErrorCode.KeyVersionMismatch"/> and nothing is written. Compacted topics only.
+    /// </summary>
+    public long? ExpectedKeyVersion { get; init; }
+
+    /// <summary>True for a Kafka client, whose batch <see cref="BatchMender"/> validates and normalizes.</summary>
+    public bool IsFromKafka { get; init; }
+
+    /// <summary>True if the caller has no other batch in flight and holds no lock, so the batch may be written on its thread.</summary>
+    public bool IsOnlyInFlight { get; init; }
+
+    /// <summary>True while nodes of the first release must be able to decompress the batch.</summary>
+    internal bool IsForFirstRelease { get; init; }
+}
+
+/// <summary>The result of producing one batch: an acknowledgement, or an error.</summary>
+/// <param name="Error">Null when it was acknowledged.</param>
+/// <param name="BaseOffset">Offset of the first record; <see cref="Offset.None"/> with acks none.</param>
+/// <param name="LeaderEpoch">The epoch it was written in.</param>
+/// <param name="Durability">The durability reached.</param>
+/// <param name="IsDuplicate">True when it had been written before.</param>
+/// <param name="AppendTimeMs">Broker time for LogAppendTime topics, else -1.</param>
+public readonly record struct ProduceOutcome(
+    BrokerError? Error,
+    Offset BaseOffset,
+    Epoch LeaderEpoch,
+    ReachedDurability Durability,
+    bool IsDuplicate,
+    long AppendTimeMs)
+{
+    /// <summary>The node that a move will probably make the leader, or none.</summary>
+    public NodeId NextLeader { get; init; }
+}
+
+/// <summary>The callback for produce results. Called on the broker's own threads: hand off and return, never block or throw.</summary>
+public interface IProduceCallback
+{
+    /// <summary>One batch is done.</summary>
+    void Completed(ulong correlationId, in ProduceOutcome outcome);
+}

@@ -1,0 +1,54 @@
+using LogBroker.Protocol;
+
+namespace LogBroker.Replication;
+
+/// <summary>A batch, or a rejection that keeps its place in the order, queued for the partition's loop.</summary>
+internal struct ProduceEntry
+{
+    public IProduceCallback Sink;
+    public ulong CorrelationId;
+    public RequiredAcks Acks;
+    public Epoch LeaderEpoch;
+    public long DeadlineMs;
+
+    /// <summary>Why it was refused on arrival, or null.</summary>
+    public BrokerError? Error;
+
+    /// <summary>True if the batch is well-formed but was rejected because of some of its records.</summary>
+    public readonly bool IsRefusedForRecords => Error is not null && RefusedRecords.AreNamedBy(Error);
+
+    /// <summary>The batch; empty for a refusal.</summary>
+    public BatchBuffer Buffer;
+
+    public int RecordsCount;
+
+    /// <summary>The offset it must get, or null.</summary>
+    public long? ExpectedOffset;
+
+    /// <summary>The version that the key of its only record must have, or null.</summary>
+    public long? ExpectedKeyVersion;
+
+    /// <summary>The batch's producer fields; the id is none if it has no producer.</summary>
+    public ProducerBatch Producer;
+}
+
+/// <summary>A pending acknowledgement: the condition it waits for and the result to send.</summary>
+internal struct PendingAck
+{
+    public IProduceCallback Sink;
+    public ulong CorrelationId;
+    public RequiredAcks Acks;
+    public long DeadlineMs;
+    public BrokerError? Error;
+    public Offset BaseOffset;
+    public Offset NextOffset;
+    public Epoch LeaderEpoch;
+    public long AppendTimeMs;
+    public bool IsDuplicate;
+
+    /// <summary>The log end, including earlier batches of the group, on which the rejection was based; zero if irrelevant.</summary>
+    public Offset ValidatedAt;
+
+    /// <summary>The leadership check that must succeed before the error is sent (R22); 0 if none is needed.</summary>
+    public long Round;
+}

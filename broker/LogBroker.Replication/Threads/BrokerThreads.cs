@@ -1,0 +1,249 @@
+using LogBroker.Protocol;
+using LogBroker.Storage;
+
+namespace LogBroker.Replication;
+
+/// <summary>Runs partitions and group commits, either on threads or stepped by the caller.</summary>
+internal interface IBrokerThreads
+{
+    /// <summary>Number of logs opened in parallel at startup.</summary>
+    int ParallelOpens { get; }
+
+    FlushQueue Flushes { get; }
+
+    HardStateQueue HardStates { get; }
+
+    /// <summary>Everything that polls partitions.</summary>
+    IReadOnlyList<IWorker> Loops { get; }
+
+    /// <summary>Starts background work off the caller's thread. When pumped, work starts in call order.</summary>
+    void Start(Func<Task> work);
+
+    /// <summary>Queues a compaction on the cleaner thread; false if that thread has stopped.</summary>
+    bool TryStartCleaning(Action work);
+
+    /// <summary>Waits for the running compaction; later ones do not start.</summary>
+    void StopCleaning();
+
+    /// <summary>Calls an action at each interval. When pumped, uses the clock's timers.</summary>
+    IDisposable StartTicks(TimeProvider time, TimeSpan interval, Action tick);
+
+    /// <summary>The threads for reads that block on the disk; null to keep those reads on the caller's thread.</summary>
+    ColdReads? Cold { get; }
+
+    /// <summary>The scheduler of the n-th partition hosted.</summary>
+    IPartitionScheduler SchedulerOf(int number);
+
+    /// <summary>Waits for a task that partitions complete.</summary>
+    Task Until(Task task);
+
+    /// <summary>Waits for tasks that partitions complete.</summary>
+    Task UntilAll(IReadOnlyList<Task> tasks);
+
+    /// <summary>Ends the loops; afterwards the caller may poll. Group commits continue.</summary>
+    void StopLoops();
+}
+
+/// <summary>The threads of a real broker: one loop per core, one flush thread, and some for cold reads.</summary>
+internal sealed class BrokerThreads : IBrokerThreads
+{
+    private readonly PartitionLoop[] _loops;
+    private readonly InlinePolls _guests;
+    private readonly CleanerThread _cleaner;
+    private readonly IFatalFailure _fatal;
+
+    public BrokerThreads(LogEnvironment env, int loops)
+    {
+        int count = loops > 0 ? loops : Environment.ProcessorCount;
+        _guests = new InlinePolls(env.Fatal);
+        _loops = [.. Enumerable.Range(0, count).Select(i => new PartitionLoop(i, env.Fatal, _guests))];
+        Flushes = new FlushQueue(env, withThread: true);
+        HardStates = new HardStateQueue(env, withThread: true);
+        _cleaner = new CleanerThread(env.Fatal);
+        _fatal = env.Fatal;
+    }
+
+    public int ParallelOpens => _loops.Length;
+
+    public FlushQueue Flushes { get; }
+
+    public HardStateQueue HardStates { get; }
+
+    public IReadOnlyList<IWorker> Loops => [.. _loops, _guests];
+
+    public ColdReads? Cold { get; } = new();
+
+    public void Start(Func<Task> work) => _ = Task.Run(async () =>
+    {
+        try
+        {
+            await work();
+        }
+        catch (Exception e) when (e is not OperationCanceledException)
+        {
+            _fatal.Fail("work of the broker", e);
+        }
+    });
+
+    public bool TryStartCleaning(Action work) => _cleaner.TryRun(work);
+
+    public void StopCleaning() => _cleaner.Dispose();
+
+    public IDisposable StartTicks(TimeProvider time, TimeSpan interval, Action tick) => new TickThread(interval, tick, _fatal);
+
+    public IPartitionScheduler SchedulerOf(int number) => _loops[number % _loops.Length];
+
+    public Task Until(Task task) => task;
+
+    public Task UntilAll(IReadOnlyList<Task> tasks) => Task.WhenAll(tasks);
+
+    public void StopLoops()
+    {
+        _guests.Close();
+        foreach (PartitionLoop loop in _loops)
+        {
+            loop.Dispose();
+        }
+
+        Cold?.Dispose();
+    }
+}
+
+/// <summary>
+/// Uses no threads: a waiting caller polls partitions in scheduling order, and runs a group commit when all are idle.
+/// The same calls give the same order of disk operations. Not thread-safe.
+/// </summary>
+internal sealed class PumpedThreads(LogEnvironment env, bool isOneOfSeveral) : IBrokerThreads, IPartitionScheduler, IWorker
+{
+    private const int JoinMsMax = 30_000;
+
+    private readonly Queue<ReplicaScheduler> _scheduled = new();
+    private readonly Queue<Func<Task>> _work = new();
+
+    public int ParallelOpens => 1;
+
+    /// <summary>True when an external driver takes the steps, in any order. Waits are then asynchronous, as with real threads.</summary>
+    public bool IsDriven { get; set; } = isOneOfSeveral;
+
+    public FlushQueue Flushes { get; } = new(env, withThread: false);
+
+    public HardStateQueue HardStates { get; } = new(env, withThread: false);
+
+    public IReadOnlyList<IWorker> Loops => [this];
+
+    public bool HasWork => _scheduled.Count > 0;
+
+    public long StepsDone { get; private set; }
+
+    public ColdReads? Cold => null;
+
+    public IPartitionScheduler SchedulerOf(int number) => this;
+
+    public void Schedule(ReplicaScheduler replica)
+    {
+        if (replica.TryMarkScheduled())
+        {
+            _scheduled.Enqueue(replica);
+        }
+    }
+
+    public void Start(Func<Task> work) => _work.Enqueue(work);
+
+    public bool TryStartCleaning(Action work)
+    {
+        _work.Enqueue(() =>
+        {
+            work();
+            return Task.CompletedTask;
+        });
+        return true;
+    }
+
+    public void StopCleaning()
+    {
+    }
+
+    public IDisposable StartTicks(TimeProvider time, TimeSpan interval, Action tick) =>
+        time.CreateTimer(static t => ((Action)t!)(), tick, interval, interval);
+
+    /// <summary>One of several brokers cannot progress alone, so it returns the task for their driver to complete.</summary>
+    public Task Until(Task task)
+    {
+        if (IsDriven)
+        {
+            return task;
+        }
+
+        while (!task.IsCompleted && Step())
+        {
+        }
+
+        // Nothing is left to do here, but a task that joins others is completed on a thread of the pool.
+        Invariant.Require(task.IsCompleted || ((IAsyncResult)task).AsyncWaitHandle.WaitOne(JoinMsMax));
+        return task;
+    }
+
+    public Task UntilAll(IReadOnlyList<Task> tasks)
+    {
+        if (IsDriven)
+        {
+            return Waiting.All(tasks);
+        }
+
+        foreach (Task task in tasks)
+        {
+            Until(task);
+        }
+
+        return Task.WhenAll(tasks);
+    }
+
+    /// <summary>Runs one step, preferring scheduled polls; false when idle.</summary>
+    public bool Step() => PollOne() || StartOne() || WriteHardStates() || Flush();
+
+    public bool PollOne()
+    {
+        if (!_scheduled.TryDequeue(out ReplicaScheduler? replica))
+        {
+            return false;
+        }
+
+        replica.ClearScheduled();
+        replica.Poll();
+        StepsDone++;
+        return true;
+    }
+
+    /// <summary>Starts the oldest queued work; false if there is none.</summary>
+    public bool StartOne()
+    {
+        if (!_work.TryDequeue(out Func<Task>? work))
+        {
+            return false;
+        }
+
+        _ = Guarded(work);
+        return true;
+    }
+
+    public bool WriteHardStates() => HardStates.RunTurn() > 0;
+
+    /// <summary>Runs a group commit; false if none was requested.</summary>
+    public bool Flush() => Flushes.RunFlush() > 0;
+
+    private async Task Guarded(Func<Task> work)
+    {
+        try
+        {
+            await work();
+        }
+        catch (Exception e) when (e is not OperationCanceledException)
+        {
+            env.Fatal.Fail("work of the broker", e);
+        }
+    }
+
+    public void StopLoops()
+    {
+    }
+}

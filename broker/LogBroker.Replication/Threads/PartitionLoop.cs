@@ -1,0 +1,116 @@
+using LogBroker.Storage;
+
+namespace LogBroker.Replication;
+
+/// <summary>Schedules polls of partitions that have work. Thread-safe.</summary>
+internal interface IPartitionScheduler
+{
+    /// <summary>Schedules a call of <see cref="ReplicaScheduler.Poll"/>, after those scheduled earlier.</summary>
+    void Schedule(ReplicaScheduler replica);
+
+    /// <summary>Polls on the caller's thread, if that is possible now; see <see cref="InlinePolls"/>.</summary>
+    bool TryPollHere(ReplicaScheduler replica) => false;
+}
+
+/// <summary>
+/// The thread for a share of the partitions, one per core. Polls scheduled replicas in order. An exception from a partition means a bug or
+/// a failed disk and terminates the process.
+/// </summary>
+internal sealed class PartitionLoop : IPartitionScheduler, IWorker, IDisposable
+{
+    private readonly IFatalFailure _fatal;
+    private readonly InlinePolls _guests;
+    private readonly Thread _thread;
+    private readonly Lock _lock = new();
+    private readonly AutoResetEvent _wake = new(false);
+    private List<ReplicaScheduler> _scheduled = [];
+    private List<ReplicaScheduler> _polling = [];
+    private volatile bool _isStopping;
+    private long _polls;
+
+    public PartitionLoop(int index, IFatalFailure fatal, InlinePolls guests)
+    {
+        _fatal = fatal;
+        _guests = guests;
+        _thread = new Thread(Run) { IsBackground = true, Name = $"partitions-{index}" };
+        _thread.Start();
+    }
+
+    /// <inheritdoc/>
+    public bool HasWork
+    {
+        get
+        {
+            lock (_lock)
+            {
+                return _scheduled.Count + _polling.Count > 0;
+            }
+        }
+    }
+
+    /// <inheritdoc/>
+    public long StepsDone => Volatile.Read(ref _polls);
+
+    public void Schedule(ReplicaScheduler replica)
+    {
+        if (!replica.TryMarkScheduled())
+        {
+            return;
+        }
+
+        bool isFirst;
+        lock (_lock)
+        {
+            isFirst = _scheduled.Count == 0;
+            _scheduled.Add(replica);
+        }
+
+        if (isFirst)
+        {
+            _wake.Set();
+        }
+    }
+
+    public bool TryPollHere(ReplicaScheduler replica) => _guests.TryPoll(replica);
+
+    /// <summary>Stops the thread without polling the replicas that are still scheduled.</summary>
+    public void Dispose()
+    {
+        _isStopping = true;
+        _wake.Set();
+        _thread.Join();
+    }
+
+    private void Run()
+    {
+        try
+        {
+            while (true)
+            {
+                _wake.WaitOne();
+                if (_isStopping)
+                {
+                    return;
+                }
+
+                lock (_lock)
+                {
+                    (_scheduled, _polling) = (_polling, _scheduled);
+                }
+
+                foreach (ReplicaScheduler replica in _polling)
+                {
+                    replica.ClearScheduled();
+                    replica.Poll();
+                    Volatile.Write(ref _polls, _polls + 1);
+                }
+
+                _polling.Clear();
+            }
+        }
+        catch (Exception e)
+        {
+            _fatal.Fail($"{Thread.CurrentThread.Name} loop", e);
+        }
+    }
+}

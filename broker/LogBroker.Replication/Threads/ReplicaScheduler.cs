@@ -1,0 +1,124 @@
+using System.Collections.Concurrent;
+
+namespace LogBroker.Replication;
+
+/// <summary>
+/// Schedules the work of one replica. Any thread with work schedules it, and the partition's loop polls it; posted actions run in the next
+/// poll. One thread polls at a time, without locking or blocking: a thread that finds a poll in progress makes that poll repeat, so no work
+/// submitted before its call is missed.
+/// After <see cref="Close"/> the loop may be gone, so a thread that submits work polls inline to complete it. Thread-safe.
+/// </summary>
+/// <param name="scheduler">The partition's loop.</param>
+/// <param name="work">Does all pending work, <see cref="RunPosted"/> included.</param>
+internal sealed class ReplicaScheduler(IPartitionScheduler scheduler, Action work)
+{
+    private readonly ConcurrentQueue<Action> _posted = new();
+    private Action? _polled;
+    private int _isScheduled;
+    private int _polls;
+    private volatile bool _isClosed;
+
+    public void Schedule() => scheduler.Schedule(this);
+
+    /// <summary>Schedules a poll for submitted work, which is completed even if the loop is gone.</summary>
+    public void ScheduleSubmitted()
+    {
+        scheduler.Schedule(this);
+        PollIfClosed();
+    }
+
+    /// <summary>Like <see cref="ScheduleSubmitted"/>, for an otherwise idle caller: polls inline if possible.</summary>
+    public void PollOrSchedule()
+    {
+        if (!scheduler.TryPollHere(this))
+        {
+            ScheduleSubmitted();
+        }
+    }
+
+    /// <summary>Runs an action in the next poll.</summary>
+    public void Post(Action action)
+    {
+        _posted.Enqueue(action);
+        ScheduleSubmitted();
+    }
+
+    /// <summary>Runs what was posted. For the poll only.</summary>
+    public void RunPosted()
+    {
+        while (_posted.TryDequeue(out Action? action))
+        {
+            action();
+        }
+    }
+
+    /// <summary>
+    /// Registers a one-time callback for the end of the current or next poll, replacing any pending one. A full fence: the caller either
+    /// sees what a poll has published, or is called back for that poll.
+    /// </summary>
+    public void AfterNextPoll(Action polled) => Interlocked.Exchange(ref _polled, polled);
+
+    /// <summary>For the scheduler: returns false if the replica is already scheduled.</summary>
+    public bool TryMarkScheduled() => Interlocked.Exchange(ref _isScheduled, 1) == 0;
+
+    /// <summary>For the scheduler, before a poll. A full fence: the poll sees the work of callers that found the flag set.</summary>
+    public void ClearScheduled() => Interlocked.Exchange(ref _isScheduled, 0);
+
+    /// <summary>Does all pending work. Only the loop calls it, until the loop has stopped.</summary>
+    public void Poll()
+    {
+        if (Interlocked.Increment(ref _polls) != 1)
+        {
+            return;
+        }
+
+        int seen;
+        do
+        {
+            seen = Volatile.Read(ref _polls);
+            work();
+        }
+        while (Interlocked.Add(ref _polls, -seen) != 0);
+
+        NotifyPolled();
+    }
+
+    /// <summary>Polls once, unless a poll is scheduled or running. Work submitted meanwhile is left to the loop.</summary>
+    public bool TryPollOnce()
+    {
+        if (Volatile.Read(ref _isScheduled) != 0 || Interlocked.CompareExchange(ref _polls, 1, 0) != 0)
+        {
+            return false;
+        }
+
+        work();
+        if (Interlocked.Exchange(ref _polls, 0) != 1)
+        {
+            ScheduleSubmitted();
+        }
+
+        NotifyPolled();
+        return true;
+    }
+
+    /// <summary>Polls if the loop may be gone, whether the close or the submitted work came first.</summary>
+    public void PollIfClosed()
+    {
+        Interlocked.MemoryBarrier(); // submitted work must be visible before the flag is read
+        if (_isClosed)
+        {
+            Poll();
+        }
+    }
+
+    /// <summary>The loop is not needed any more.</summary>
+    public void Close() => _isClosed = true;
+
+    private void NotifyPolled()
+    {
+        if (Volatile.Read(ref _polled) is not null)
+        {
+            Interlocked.Exchange(ref _polled, null)?.Invoke();
+        }
+    }
+}

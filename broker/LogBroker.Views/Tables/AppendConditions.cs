@@ -1,0 +1,97 @@
+using LogBroker.Protocol;
+using LogBroker.Storage;
+
+namespace LogBroker.Views;
+
+/// <summary>
+/// Validates appends that expect a key version. The leader checks them after the producer's sequence, so a retry of a batch that succeeded
+/// is recognized as a duplicate. A key's newest record is in the tail (keys appended since the first condition), or else in the table view.
+/// Owned by the partition's loop.
+/// </summary>
+internal sealed class AppendConditions(PartitionReplica replica, ReplicaTable table, TableHost host) : IAppendCheck
+{
+    private TailKeys? _tail; // of this leadership, since the first condition on a key
+    private bool _checksKeys;
+
+    /// <inheritdoc/>
+    public BrokerError? Validate(in ProduceEntry entry, Offset next) =>
+        entry.ExpectedKeyVersion is { } version ? RefusalOfKey(entry, version, next) : null;
+
+    /// <summary>Tracks an accepted batch, so that later conditions in the same append group see it.</summary>
+    public void OnAccepted(in ProduceEntry entry, in PendingAck ack)
+    {
+        if (_tail is not { } tail)
+        {
+            return;
+        }
+
+        if (table.ViewIfUsed is { } view)
+        {
+            tail.Forget(view.Applied);
+        }
+
+        tail.Add(entry.Buffer.Memory, ack.BaseOffset, ack.AppendTimeMs);
+        _tail = tail.IsFull ? null : tail; // the next condition starts a new tail
+    }
+
+    /// <summary>Called when a leader starts serving. Tracks keys right away if key conditions were used before.</summary>
+    public void Begin() => _tail = _checksKeys ? new TailKeys(replica.Core.End) : null;
+
+    /// <summary>Drops the tail, because its records may not be in the log.</summary>
+    public void Forget() => _tail = null;
+
+    /// <summary>
+    /// Checks a key version. A key's newest record is unknown until the view reaches the start of the tail, which takes the flush in
+    /// progress or, once, building the view.
+    /// </summary>
+    private BrokerError? RefusalOfKey(in ProduceEntry entry, long expected, Offset next)
+    {
+        if (!replica.Topic.Config.IsCompacted)
+        {
+            return TableErrors.NotATable(replica.Name);
+        }
+
+        using var memory = new RecordMemory();
+        ReadOnlyMemory<byte> batch = entry.Buffer.Memory;
+        if (entry.RecordsCount != 1
+            || RecordReader.TryOpen(batch, InflationBounds.BytesMax, memory, out RecordReader reader) is not null
+            || !reader.MoveNext()
+            || reader.Current.Key is not { } key)
+        {
+            return TableErrors.NotOneKey(replica.Name, entry.RecordsCount);
+        }
+
+        TableView view = table.View;
+        _checksKeys = true;
+        _tail ??= new TailKeys(next);
+        if (!view.IsReady || view.Applied < _tail.From)
+        {
+            view.Advance();
+            return TableErrors.TableBehind(replica.Name, view);
+        }
+
+        try
+        {
+            long actual = VersionOf(view, _tail, key);
+            return actual == expected ? null : TableErrors.KeyVersionMismatch(replica.Name, expected, actual);
+        }
+        catch (Exception e) when (e is IOException or ObjectDisposedException)
+        {
+            return TableErrors.TableBehind(replica.Name, view);
+        }
+    }
+
+    /// <summary>Uses the deletion clock, so a forward clock jump expires no key: a write allowed by that would be permanent.</summary>
+    private long VersionOf(TableView view, TailKeys tail, ReadOnlyMemory<byte> key)
+    {
+        long nowMs = replica.Self.DeletionClockMs;
+        tail.Forget(view.Applied);
+        if (tail.TryFind(key, out TailKey newest))
+        {
+            return !newest.IsTombstone && view.IsVisible(newest.Offset, newest.TimestampMs, nowMs) ? newest.Offset : -1;
+        }
+
+        ITableStore store = host.Store ?? throw new ObjectDisposedException(nameof(TableHost));
+        return view.Find(store, key, nowMs).Offset;
+    }
+}

@@ -1,0 +1,45 @@
+using System.Globalization;
+using LogBroker.Protocol;
+using static LogBroker.Replication.PartitionErrors;
+
+namespace LogBroker.Views;
+
+/// <summary>Errors of reads by key and of conditions on keys.</summary>
+internal static class TableErrors
+{
+    public static BrokerError KeyVersionMismatch(TopicPartition partition, long expected, long actual) => With(
+        Named(
+            partition,
+            ErrorCode.KeyVersionMismatch,
+            actual < 0
+                ? $"partition {partition} has no record of the key, and one at offset {expected} was expected; nothing was written"
+                : expected < 0
+                    ? $"partition {partition} has a record of the key at offset {actual}, and none was expected; nothing was written"
+                    : $"the key's newest record in partition {partition} has offset {actual}, not {expected}; nothing was written"),
+        ("expected", expected.ToString(CultureInfo.InvariantCulture)),
+        ("actual", actual.ToString(CultureInfo.InvariantCulture)));
+
+    public static BrokerError NotATable(TopicPartition partition) => Named(
+        partition,
+        ErrorCode.NotATable,
+        $"topic {ShownValue.Of(partition.Topic)} is not compacted, so it has no newest record of a key; "
+            + "cleanup.policy must have compact");
+
+    public static BrokerError NotOneKey(TopicPartition partition, int records) => Named(
+        partition,
+        ErrorCode.InvalidArgument,
+        $"expected_key_version: the batch must have exactly one record, with a key; it has {records}");
+
+    public static BrokerError TableBehind(TopicPartition partition, TableView table)
+    {
+        TableFreshness freshness = table.Freshness;
+        return With(
+            Named(
+                partition,
+                ErrorCode.Busy,
+                $"the table of partition {partition} is at offset {freshness.Applied} of {freshness.HighWatermark}"
+                    + (table.Fault is { } fault ? $": it cannot apply its log: {fault}" : " and is catching up")),
+            ("applied", freshness.Applied.ToString()),
+            ("highWatermark", freshness.HighWatermark.ToString()));
+    }
+}

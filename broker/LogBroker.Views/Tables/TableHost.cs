@@ -1,0 +1,98 @@
+using LogBroker.Protocol;
+using LogBroker.Storage;
+
+namespace LogBroker.Views;
+
+/// <summary>Attaches a table to each replica, holds their store, opened on first use, and schedules their work. Thread-safe.</summary>
+internal sealed class TableHost(Func<ITableStore> open, IBrokerThreads threads, ClusterView cluster, ClusterMetrics metrics)
+    : IReplicaPlugin, IDisposable
+{
+    private readonly Lock _gate = new();
+    private ITableStore? _store;
+    private bool _isClosed;
+
+    public ClusterMetrics Metrics => metrics;
+
+    /// <summary>The store; null when the node is stopping.</summary>
+    /// <exception cref="DiskException">It cannot be opened.</exception>
+    public ITableStore? Store
+    {
+        get
+        {
+            ITableStore? store = Volatile.Read(ref _store);
+            return store ?? Open();
+        }
+    }
+
+    /// <summary>Runs work for a view on a background thread.</summary>
+    public void Start(Action work) => threads.Start(() =>
+    {
+        work();
+        return Task.CompletedTask;
+    });
+
+    /// <inheritdoc/>
+    public void Attach(PartitionReplica replica)
+    {
+        var table = new ReplicaTable(replica, this);
+        replica.Hooks.Add(table);
+        replica.Hooks.Checks = [.. replica.Hooks.Checks, new AppendConditions(replica, table, this)];
+    }
+
+    /// <summary>Drops a deleted replica's data. Leftovers are never mistaken for the view of a recreated replica.</summary>
+    public void OnDeleted(PartitionId partition)
+    {
+        try
+        {
+            if (Volatile.Read(ref _store) is { } store)
+            {
+                Drop(store, partition);
+            }
+        }
+        catch (DiskException)
+        {
+            // This only wastes space: the data of unknown topics is dropped when the store opens.
+        }
+    }
+
+    /// <summary>Closes the store; later uses throw <see cref="ObjectDisposedException"/>.</summary>
+    public void Dispose()
+    {
+        lock (_gate)
+        {
+            _isClosed = true;
+            _store?.Dispose();
+            Volatile.Write(ref _store, null);
+        }
+    }
+
+    private ITableStore? Open()
+    {
+        lock (_gate)
+        {
+            if (_isClosed || _store is not null)
+            {
+                return _store;
+            }
+
+            ITableStore store = open();
+            foreach ((byte[] key, _) in store.Scan(TableKeys.Marks, [], int.MaxValue, long.MaxValue))
+            {
+                PartitionId partition = TableKeys.PartitionOf(key);
+                if (cluster.Hosted.Catalog.Find(partition.Topic) is null)
+                {
+                    Drop(store, partition);
+                }
+            }
+
+            Volatile.Write(ref _store, store);
+            return store;
+        }
+    }
+
+    private static void Drop(ITableStore store, PartitionId partition)
+    {
+        store.Clear(TableKeys.Entry(partition, []));
+        store.Write(new StateBatch().Delete(TableKeys.Mark(partition)));
+    }
+}

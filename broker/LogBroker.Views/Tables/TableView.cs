@@ -1,0 +1,415 @@
+using LogBroker.Protocol;
+using LogBroker.Storage;
+
+namespace LogBroker.Views;
+
+/// <summary>
+/// Materializes the newest record of each key of one compacted partition, up to an offset that is stored in the same batch as the changes.
+/// It holds only committed records, so log truncation never rolls it back.
+/// It is created on this node's first read by key, on a leader or follower, and kept current until the process exits. A compacted topic
+/// that is never read by key costs nothing, and a new leader continues from its view or builds it once.
+/// It is rebuilt if the stored position does not match the log (another data directory, a lost tail, a reset), or if it is so old that
+/// compaction may have dropped tombstones after it.
+/// Ownership: one run at a time updates it (<see cref="Advance"/>), on any thread; readers use the store and the published fields.
+/// Failure policy: after a disk error the view stays where it is, and the next trigger retries.
+/// </summary>
+internal sealed partial class TableView(PartitionReplica replica, TableHost host)
+{
+    private const int ScanBytesMax = 256 * 1024;
+    private const int ScanEntriesMax = 1_000;
+
+    private readonly TableFold _fold = new();
+    private readonly List<(Offset At, TaskCompletionSource<bool> Reached)> _waiters = [];
+    private Epoch _epoch;
+    private bool _isLoaded;
+    private long _applied = -1;
+    private long _entries;
+    private long _behindSinceMs;
+    private Offset _tombstonesDropped = Offset.Zero; // no tombstone before this offset was missed
+    private int _wanted;
+    private volatile bool _isReady;
+    private volatile bool _mustRebuild;
+    private volatile bool _isSuspended;
+    private volatile string? _fault;
+
+    /// <summary>Everything before this offset is in the view; none until the view is loaded.</summary>
+    public Offset Applied => new(Volatile.Read(ref _applied));
+
+    /// <summary>
+    /// False until the view has first caught up with the committed records. Also false while it may lack a key whose older record was
+    /// compacted away before the newer one arrived, or a record that a changed TTL revives. Reads the flags in the opposite order to the
+    /// writes in <see cref="Rebuild"/>.
+    /// </summary>
+    public bool IsReady => !_isSuspended && _isReady && IsConsistent && Volatile.Read(ref _ttlMs) == replica.Topic.Config.TableTtlMs;
+
+    private bool IsConsistent => Applied >= replica.Consistency.From || IsLogEmpty;
+
+    private bool IsLogEmpty => replica.Log.Bounds is var bounds && bounds.End <= bounds.LogStart;
+
+    /// <summary>Why the last update failed, or null.</summary>
+    public string? Fault => _fault;
+
+    public long Entries => Volatile.Read(ref _entries);
+
+    public TableFreshness Freshness
+    {
+        get
+        {
+            Offset applied = Offset.Max(Applied, Offset.Zero);
+            long sinceMs = Volatile.Read(ref _behindSinceMs);
+            Offset highWatermark = replica.Log.Bounds.HighWatermark;
+            long behindMs = applied >= highWatermark ? 0 : Math.Max(1, sinceMs == 0 ? 1 : replica.Self.RunningMs - sinceMs);
+            return new TableFreshness(applied, highWatermark, Math.Max(behindMs, replica.Lag.BehindMs));
+        }
+    }
+
+    /// <summary>Schedules an update, for example because more records are committed. Any thread.</summary>
+    public void Advance()
+    {
+        TrackLag();
+        if (Interlocked.Increment(ref _wanted) == 1)
+        {
+            host.Start(Run);
+        }
+    }
+
+    /// <summary>Stops serving reads because the log is about to be reset; they resume once the view is reset too. Any thread.</summary>
+    public void Suspend() => _isSuspended = true;
+
+    /// <summary>Rebuilds the view after the log was reset to a new start offset. Any thread.</summary>
+    public void Rebuild()
+    {
+        lock (_waiters)
+        {
+            _mustRebuild = true;
+            _isReady = false;
+            _isSuspended = false;
+        }
+
+        Advance();
+    }
+
+    /// <summary>Completes when everything before the offset is in the view; false if an update failed (<see cref="Fault"/>).</summary>
+    public Task<bool> Reached(Offset at)
+    {
+        lock (_waiters)
+        {
+            if (IsReady && Applied >= at)
+            {
+                return Task.FromResult(true);
+            }
+
+            Advance();
+            int known = _waiters.FindIndex(w => w.At == at);
+            if (known >= 0)
+            {
+                return _waiters[known].Reached.Task;
+            }
+
+            var reached = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
+            _waiters.Add((at, reached));
+            return reached.Task;
+        }
+    }
+
+    /// <summary>The newest record of a key, as of the applied offset. Any thread.</summary>
+    /// <exception cref="DiskException">The disk could not be read.</exception>
+    public TableRecord Find(ITableStore store, ReadOnlyMemory<byte> key) => Find(store, key, replica.Self.WallClockMs);
+
+    /// <summary>The same, with the given time deciding what has expired.</summary>
+    public TableRecord Find(ITableStore store, ReadOnlyMemory<byte> key, long nowMs)
+    {
+        byte[] entryKey = TableKeys.Entry(replica.Id, key.Span);
+        if (store.Get(entryKey) is not { } value)
+        {
+            return TableRecord.None(key);
+        }
+
+        TableRecord record = TableKeys.RecordOf(key, value);
+        return IsVisible(record.Offset, record.TimestampMs, nowMs) ? record : TableRecord.None(key);
+    }
+
+    /// <summary>A page of keys in order. Any thread.</summary>
+    /// <exception cref="DiskException">The disk could not be read.</exception>
+    public TablePage Scan(ITableStore store, ReadOnlySpan<byte> prefix, ReadOnlyMemory<byte>? after, long entriesMax)
+    {
+        TableFreshness freshness = Freshness;
+        long nowMs = replica.Self.WallClockMs;
+        int count = (int)Math.Min(entriesMax, ScanEntriesMax);
+        byte[] from = after is { } key ? TableKeys.Entry(replica.Id, key.Span) : [];
+        IReadOnlyList<KeyValuePair<byte[], byte[]>> page =
+            store.Scan(TableKeys.Entry(replica.Id, prefix), from, count, ScanBytesMax);
+        var entries = new List<TableRecord>(page.Count);
+        long bytes = 0;
+        foreach ((byte[] entryKey, byte[] value) in page)
+        {
+            bytes += entryKey.Length + value.Length;
+            TableRecord record = TableKeys.RecordOf(TableKeys.RecordKeyOf(entryKey), value);
+            if (IsVisible(record.Offset, record.TimestampMs, nowMs))
+            {
+                entries.Add(record);
+            }
+        }
+
+        bool isLast = page.Count < count && bytes < ScanBytesMax;
+
+        // A bare `null` would become empty memory: arrays convert to memory, and so does a null one.
+        ReadOnlyMemory<byte>? next = isLast ? default(ReadOnlyMemory<byte>?) : TableKeys.RecordKeyOf(page[^1].Key);
+        return new TablePage(entries, next, freshness);
+    }
+
+    /// <summary>False for a record before the log start or older than <c>table.ttl.ms</c>.</summary>
+    public bool IsVisible(long offset, long timestampMs, long nowMs) =>
+        !IsExpired(timestampMs, nowMs, replica.Topic.Config.TableTtlMs) && !IsBeforeStart(offset);
+
+    /// <summary>Runs one step, and reschedules itself if there is more work or another update was requested meanwhile.</summary>
+    private void Run()
+    {
+        int seen = Volatile.Read(ref _wanted);
+        bool hasMore = Step();
+        if (hasMore || Interlocked.Add(ref _wanted, -seen) != 0)
+        {
+            host.Start(Run);
+        }
+    }
+
+    /// <summary>True when there is more to do right away.</summary>
+    private bool Step()
+    {
+        try
+        {
+            if (host.Store is not { } store)
+            {
+                return false;
+            }
+
+            Load(store);
+            bool hasMore = ApplySlice(store, out string? fault);
+            SetFault(fault);
+            return Sweep(store) || hasMore;
+        }
+        catch (ObjectDisposedException)
+        {
+            return false; // the node is stopping
+        }
+        catch (IOException e)
+        {
+            SetFault(e.Message);
+            return false;
+        }
+    }
+
+    /// <summary>Records a fault and fails all waiters, because the next retry may be far off. Later callers wait again.</summary>
+    private void SetFault(string? fault)
+    {
+        if (fault is not null && _fault is null)
+        {
+            TableLog.TableFailed(replica.Self.Log, replica.Name.ToString(), fault);
+        }
+
+        _fault = fault;
+        if (fault is null)
+        {
+            return;
+        }
+
+        lock (_waiters)
+        {
+            foreach ((_, TaskCompletionSource<bool> reached) in _waiters)
+            {
+                reached.SetResult(false);
+            }
+
+            _waiters.Clear();
+        }
+    }
+
+    /// <summary>Resumes from the stored position if it matches the log; otherwise rebuilds the view.</summary>
+    private void Load(ITableStore store)
+    {
+        long ttlMs = replica.Topic.Config.TableTtlMs;
+        if (_isLoaded && _ttlMs != ttlMs && HasClearedWhatIsShown(ttlMs, _clearedBelowMs))
+        {
+            _mustRebuild = true;
+        }
+
+        if (!_isLoaded || _mustRebuild)
+        {
+            LoadNow(store, ttlMs);
+        }
+
+        Volatile.Write(ref _ttlMs, ttlMs);
+    }
+
+    private void LoadNow(ITableStore store, long ttlMs)
+    {
+        _tombstonesDropped = replica.Log.TombstonesDroppedUpTo;
+        LogBounds bounds = replica.Log.Bounds;
+        TableMark? stored = _mustRebuild ? null : TableKeys.MarkOf(store.Get(TableKeys.Mark(replica.Id)));
+        if (stored is { } mark && mark.Replica == MarkedReplica && LogReplayer.CanResume(replica.Log, bounds, mark.Applied)
+            && HasMissedNoDeletion(mark, bounds) && !HasClearedWhatIsShown(ttlMs, mark.ClearedBelowMs))
+        {
+            _epoch = mark.Applied.Epoch;
+            _clearedBelowMs = mark.ClearedBelowMs;
+            Volatile.Write(ref _entries, mark.Entries);
+            Volatile.Write(ref _applied, mark.Applied.Offset.Value);
+        }
+        else
+        {
+            _mustRebuild = false;
+            _isReady = false;
+            _sweepAfter = null;
+            _clearedBelowMs = long.MinValue;
+
+            // Delete the mark first: a view without entries must not claim an applied offset.
+            store.Write(new StateBatch().Delete(TableKeys.Mark(replica.Id)));
+            store.Clear(TableKeys.Entry(replica.Id, []));
+            _epoch = bounds.Start.Epoch;
+            Volatile.Write(ref _entries, 0);
+            Volatile.Write(ref _applied, bounds.LogStart.Value);
+            host.Metrics.TableRebuilds.Add(1);
+            TableLog.TableRebuilding(replica.Self.Log, replica.Name.ToString(), bounds.LogStart.Value, bounds.HighWatermark.Value);
+        }
+
+        _isLoaded = true;
+    }
+
+    private DirectoryId MarkedReplica =>
+        replica.Context.Identity is { MadeFor: not VoterLists.NoChange } made && made.Directory != replica.Self.Disk
+            ? made.Directory : default;
+
+    /// <summary>
+    /// Compaction drops a tombstone <c>delete.retention.ms</c> after first seeing it, so a view that was offline longer would keep the key.
+    /// The log tracks its own dropped tombstones; for those that other replicas dropped earlier, the view's age decides.
+    /// </summary>
+    private bool HasMissedNoDeletion(in TableMark mark, LogBounds bounds) => mark.Applied.Offset >= _tombstonesDropped
+        && (mark.Applied.Offset >= bounds.End || replica.Self.WallClockMs - mark.WrittenAtMs < replica.Topic.Config.DeleteRetentionMs);
+
+    /// <summary>True if a compaction planned before this view existed removed a tombstone that the view has not applied.</summary>
+    private bool HasJustMissedADeletion(Offset applied)
+    {
+        Offset dropped = replica.Log.TombstonesDroppedUpTo;
+        bool isMissed = dropped > _tombstonesDropped && applied < dropped;
+        _tombstonesDropped = dropped;
+        return isMissed;
+    }
+
+    /// <summary>Applies one slice of the log; true when there is more.</summary>
+    private bool ApplySlice(ITableStore store, out string? fault)
+    {
+        fault = null;
+        LogBounds bounds = replica.Log.Bounds;
+        Offset applied = Applied;
+        if (applied < bounds.LogStart)
+        {
+            // The records in between were deleted, and the view's older entries are hidden from readers.
+            (applied, _epoch) = (bounds.LogStart, bounds.Start.Epoch);
+            Volatile.Write(ref _applied, applied.Value);
+        }
+
+        if (applied >= bounds.HighWatermark)
+        {
+            CompleteWaiters();
+            return false;
+        }
+
+        Result<int> bytes = LogReplayer.Step(replica.Log, applied, bounds.HighWatermark, (batches, _, next) =>
+        {
+            if (HasJustMissedADeletion(applied))
+            {
+                lock (_waiters)
+                {
+                    (_mustRebuild, _isReady) = (true, false);
+                }
+
+                return null;
+            }
+
+            try
+            {
+                Apply(store, batches, next);
+                return null;
+            }
+            finally
+            {
+                _fold.Clear();
+            }
+        });
+        fault = bytes.Error?.Message;
+        return bytes.IsOk && (bytes.Value > 0 || replica.Log.Bounds.LogStart > applied);
+    }
+
+    private void Apply(ITableStore store, ReadOnlyMemory<byte> batches, Offset next)
+    {
+        _fold.Fold(batches);
+        if (_fold.Unreadable > 0)
+        {
+            TableLog.TableSkipped(replica.Self.Log, replica.Name.ToString(), _fold.Unreadable, next.Value);
+        }
+
+        var changes = new StateBatch();
+        long entries = _entries;
+        foreach ((ReadOnlyMemory<byte> key, LogRecord record) in _fold.Newest)
+        {
+            byte[] entryKey = TableKeys.Entry(replica.Id, key.Span);
+            bool isThere = store.Has(entryKey);
+            if (record.Value is { } value)
+            {
+                changes.Put(entryKey, TableKeys.EntryValue(record.Offset.Value, record.TimestampMs, value.Span));
+                entries += isThere ? 0 : 1;
+            }
+            else if (isThere)
+            {
+                changes.Delete(entryKey);
+                entries--;
+            }
+        }
+
+        PutMark(changes, new LogPosition(_fold.LastEpoch, next), entries, _clearedBelowMs);
+        store.Write(changes);
+        _epoch = _fold.LastEpoch;
+        Volatile.Write(ref _entries, entries);
+        Volatile.Write(ref _applied, next.Value);
+        if (next >= replica.Log.Bounds.HighWatermark || _isReady)
+        {
+            CompleteWaiters();
+        }
+    }
+
+    private void PutMark(StateBatch changes, LogPosition applied, long entries, long clearedBelowMs) =>
+        changes.Put(
+            TableKeys.Mark(replica.Id),
+            TableKeys.MarkValue(new TableMark(applied, entries, replica.Self.WallClockMs, clearedBelowMs, MarkedReplica)));
+
+    /// <summary>Completes the waiters whose offset the view has reached.</summary>
+    private void CompleteWaiters()
+    {
+        lock (_waiters)
+        {
+            _isReady = !_mustRebuild;
+            for (int i = _waiters.Count - 1; i >= 0 && IsReady; i--)
+            {
+                if (Applied >= _waiters[i].At)
+                {
+                    _waiters[i].Reached.SetResult(true);
+                    _waiters.RemoveAt(i);
+                }
+            }
+        }
+
+        if (Applied >= replica.Log.Bounds.HighWatermark)
+        {
+            Volatile.Write(ref _behindSinceMs, 0);
+            TrackLag();
+        }
+    }
+
+    /// <summary>Records when the view started lagging.</summary>
+    private void TrackLag()
+    {
+        if (Applied < replica.Log.Bounds.HighWatermark)
+        {
+            Interlocked.CompareExchange(ref _behindSinceMs, Math.Max(1, replica.Self.RunningMs), 0);
+        }
+    }
+}
