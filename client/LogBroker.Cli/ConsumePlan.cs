@@ -12,10 +12,10 @@ internal sealed record ConsumePlan
     /// <summary>Where to begin in partitions that <see cref="Offsets"/> does not name.</summary>
     public Position From { get; init; } = Position.Start;
 
-    /// <summary>Where to end; null follows for ever.</summary>
+    /// <summary>The end position; null follows indefinitely.</summary>
     public Position? Until { get; init; }
 
-    /// <summary>The end that was asked for; null when none was.</summary>
+    /// <summary>The end that the user gave explicitly, or null.</summary>
     public Position? SaidUntil { get; init; }
 
     /// <summary>Where to begin, by partition.</summary>
@@ -27,7 +27,7 @@ internal sealed record ConsumePlan
     /// <summary>True when partitions that <see cref="Offsets"/> does not name are read too.</summary>
     public bool ReadsOthers { get; init; } = true;
 
-    /// <summary>Puts the options together.</summary>
+    /// <summary>Builds a plan from the options.</summary>
     /// <exception cref="CliException">One is malformed, or two contradict each other.</exception>
     public static ConsumePlan Parse(string? from, string? until, IEnumerable<string> partitions, bool follows, TimeProvider time)
     {
@@ -62,17 +62,17 @@ internal sealed record ConsumePlan
     }
 
     /// <summary>Reads one position.</summary>
-    /// <exception cref="CliException">It is none.</exception>
+    /// <exception cref="CliException">The text is not a position.</exception>
     public static Position ParsePosition(string text, string option, TimeProvider time) =>
         Position.TryParse(text, out Position position, time)
             ? position
             : throw CliException.Usage(
-                $"{option}: '{text}' is no position",
-                "expected start, end, an offset such as 47, +10 behind the start, -10 in front of the end, @-1h, 2026-02-14 or "
+                $"{option}: '{text}' is not a position",
+                "expected start, end, an offset such as 47, +10 after the start, -10 before the end, @-1h, 2026-02-14 or "
                 + "'2026-02-14 08:30' (UTC; or with a zone: 2026-02-14T08:30+02:00)");
 
-    /// <summary>Reads <c>-p 0 -p 2,4-6</c>; null when nothing is said.</summary>
-    /// <exception cref="CliException">An entry is no number or span of numbers.</exception>
+    /// <summary>Reads <c>-p 0 -p 2,4-6</c>; null when the option is absent.</summary>
+    /// <exception cref="CliException">An entry is not a number or a range of numbers.</exception>
     public static int[]? ParsePartitions(IEnumerable<string> texts)
     {
         var partitions = new SortedSet<int>();
@@ -84,7 +84,7 @@ internal sealed record ConsumePlan
             if (ends.Length > 2 || !TryNumber(ends[0], out int first) || !TryNumber(ends[^1], out int last) || last < first
                 || last - first > 100_000)
             {
-                throw CliException.Usage($"--partition: '{part}' is no partition", "for example -p 0, -p 0,2 or -p 0-5");
+                throw CliException.Usage($"--partition: '{part}' is not a partition", "for example -p 0, -p 0,2 or -p 0-5");
             }
 
             for (int partition = first; partition <= last; partition++)
@@ -113,7 +113,7 @@ internal sealed record ConsumePlan
                 || !long.TryParse(part.AsSpan(equals + 1), NumberStyles.None, CultureInfo.InvariantCulture, out long offset)
                 || !offsets.TryAdd(partition, offset))
             {
-                throw CliException.Usage($"{option}: '{part}' is no PARTITION=OFFSET", $"for example {option} 0=120,1=98");
+                throw CliException.Usage($"{option}: '{part}' is not PARTITION=OFFSET", $"for example {option} 0=120,1=98");
             }
         }
 

@@ -4,17 +4,17 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cli;
 
-/// <summary>Failures of the SDK in the words, and with the exit code, of the command line.</summary>
+/// <summary>Maps SDK failures to the command line's messages and exit codes.</summary>
 internal static class ErrorText
 {
     /// <summary>The hint for an address that is not a gRPC port.</summary>
-    public const string GrpcPortHint = "-s takes the gRPC port of a broker: by default 7070; the line 'LogBroker ready' names it";
+    public const string GrpcPortHint = "-s takes the gRPC port of a broker: by default 7070; the line 'LogBroker ready' shows it";
 
     // Source: RFC 9113, section 7.
     private const long Http2ProtocolError = 0x1;
     private const long Http2Http11Required = 0xd;
     private const string DeadlinePassed = "The deadline of the call passed.";
-    private const string LeadersHint = "who leads what is in: logbroker cluster partitions";
+    private const string LeadersHint = "see the partition leaders with: logbroker cluster partitions";
 
     /// <summary>One line, without the program's name.</summary>
     public static string Of(LogBrokerException failure, CommandContext context)
@@ -35,13 +35,13 @@ internal static class ErrorText
             return $"{server} does not speak gRPC";
         }
 
-        string message = failure.Message.Replace(DeadlinePassed, $"{server} did not answer in time", StringComparison.Ordinal);
+        string message = failure.Message.Replace(DeadlinePassed, $"{server} did not respond in time", StringComparison.Ordinal);
         if (failure is OutcomeUnknownException && failure.Partition is null)
         {
             return "outcome unknown: " + message;
         }
 
-        // A producer begins with what became of the record: "not sent to orders/0 within 30 s".
+        // A producer's message starts with the record's result: "not sent to orders/0 within 30 s".
         if (failure is ServerUnreachableException && !message.StartsWith("not ", StringComparison.Ordinal)
             && !message.StartsWith("cannot ", StringComparison.OrdinalIgnoreCase)
             && !message.Contains("can be reached", StringComparison.OrdinalIgnoreCase))
@@ -52,14 +52,14 @@ internal static class ErrorText
         return message;
     }
 
-    /// <summary>What to do about it, or null.</summary>
+    /// <summary>Returns a hint on what to do, or null.</summary>
     public static string? HintOf(LogBrokerException failure, CommandContext context)
     {
         string? hint = Hint(failure, context);
         return hint is not null && failure.Message.EndsWith(hint, StringComparison.Ordinal) ? null : hint;
     }
 
-    /// <summary>The words for a partition that is not there.</summary>
+    /// <summary>The message for a partition that does not exist.</summary>
     public static string NoPartition(string topic, int partition, int partitions) =>
         $"topic {topic} has no partition {partition}: it has {HumanSize.Counted(partitions, "partition")}, from 0";
 
@@ -74,18 +74,18 @@ internal static class ErrorText
     private static bool IsOfStream(Exception? failure) =>
         failure is not null && (failure is IOException || IsOfStream(failure.InnerException));
 
-    /// <summary>A port that no client has business with.</summary>
+    /// <summary>Whether the port is one that gRPC clients cannot use.</summary>
     private static bool IsOtherPort(LogBrokerException failure) => IsOtherProtocol(failure) || IsPeerPort(failure);
 
-    /// <summary>Nodes offer each other none of the services that every broker has for clients.</summary>
+    /// <summary>The peer port serves none of the client services, so it reports them as unknown.</summary>
     private static bool IsPeerPort(LogBrokerException failure) =>
         failure.Message.StartsWith("Unknown service 'logbroker.v1.Cluster'", StringComparison.Ordinal)
         || failure.Message.StartsWith("Unknown service 'logbroker.v1.Topics'", StringComparison.Ordinal);
 
-    /// <summary>A server of HTTP/1.1 says so in HTTP/2.</summary>
+    /// <summary>An HTTP/1.1 server responds to HTTP/2 with HTTP_1_1_REQUIRED.</summary>
     private static bool IsHttpPort(Exception failure) => IsProtocolError(failure, Http2Http11Required);
 
-    /// <summary>What answers there is no gRPC server: the broker's HTTP port, or another program.</summary>
+    /// <summary>The server does not speak gRPC: it is the broker's HTTP port, or another program.</summary>
     private static bool IsOtherProtocol(Exception failure) =>
         IsProtocolError(failure, Http2ProtocolError) || IsProtocolError(failure, Http2Http11Required);
 
@@ -105,7 +105,7 @@ internal static class ErrorText
     private static bool IsOfHandshake(Exception? failure) =>
         failure is not null && (failure is AuthenticationException || IsOfHandshake(failure.InnerException));
 
-    /// <summary>The command that gives the missing right, or null when the broker has not named it.</summary>
+    /// <summary>Returns the command that grants the missing permission, or null if the error does not name the permission.</summary>
     private static string? AllowingCommand(IReadOnlyDictionary<string, string> details, CommandContext context)
     {
         if (!details.TryGetValue("principal", out string? principal) || !details.TryGetValue("name", out string? name)
@@ -117,10 +117,10 @@ internal static class ErrorText
 
         if (name == TopicName.ClusterMetadata)
         {
-            return null; // no rule opens it
+            return null; // no ACL grants access to it
         }
 
-        // These commands are refused at their first question, and would be again with that right alone.
+        // These commands fail at their first Describe request, and would fail again with only that permission.
         operation = (operation, context.Arguments.CommandResult.Command.Name) switch
         {
             (AccessOperation.Describe, "produce") => AccessOperation.Write,
@@ -137,13 +137,13 @@ internal static class ErrorText
     {
         _ when IsOtherPort(failure) => GrpcPortHint,
         ErrorCode.Unauthenticated when IsOfHandshake(failure) =>
-            "--tls-ca FILE names the cluster's authority; logbroker certs list shows hosts and expiry",
+            "--tls-ca FILE sets the cluster's CA certificate; logbroker certs list shows hosts and expiry",
         ErrorCode.Unauthenticated when context.Connection is { Credentials: null, Tls: null or { CertificateFile: null } } =>
-            "say who you are: --tls-dir DIR with a tls.crt, or --tls-ca FILE --user NAME; "
-            + "a profile holds only for the servers that it names",
+            "authenticate: --tls-dir DIR with a tls.crt, or --tls-ca FILE --user NAME; "
+            + "a profile applies only to the servers that it lists",
         ErrorCode.NotAuthorized when AllowingCommand(failure.Details, context) is { } command =>
-            "unless a rule denies it, an administrator allows it with: " + command,
-        ErrorCode.NodeHasReplicas => "what would move is shown by --move --dry-run",
+            "unless an ACL denies it, an administrator can allow it with: " + command,
+        ErrorCode.NodeHasReplicas => "preview the moves with --move --dry-run",
         ErrorCode.OutcomeUnknown when context.IsAboutCluster && failure.Topic is null => "the command is safe to repeat",
         ErrorCode.UnknownUser => "see: logbroker user list",
         ErrorCode.None when IsOfHandshake(failure) =>
@@ -154,13 +154,13 @@ internal static class ErrorText
         ErrorCode.None when failure.Partition is not null && failure.InnerException is not ServerUnreachableException => LeadersHint,
         ErrorCode.None when WasClosedByServer(failure) =>
             "the connection was closed: the broker may have stopped, or this is its Kafka port; " + GrpcPortHint,
-        ErrorCode.None => $"is the broker running? start one with logbrokerd, or say where it is with -s HOST:PORT (now {context.Servers})",
+        ErrorCode.None => $"is the broker running? start one with logbrokerd, or set its address with -s HOST:PORT (now {context.Servers})",
         ErrorCode.UnknownTopicOrPartition when failure.Topic is { } topic && failure.Partition is null =>
             context.IsAboutTopics ? "see: logbroker topic list" : $"create it with: logbroker topic create {topic}",
         ErrorCode.UnknownTopicOrPartition or ErrorCode.OffsetOutOfRange when failure.Topic is { } topic =>
-            $"where each partition begins and ends is in: logbroker topic describe {topic}",
+            $"see each partition's offset range with: logbroker topic describe {topic}",
         ErrorCode.NotLeader when !context.IsAboutCluster => LeadersHint,
-        ErrorCode.NotLeader => "what is wrong is in: logbroker cluster status",
+        ErrorCode.NotLeader => "check the cluster with: logbroker cluster status",
         var reason => ErrorCatalogue.Get(reason).ClientAction,
     };
 }

@@ -3,16 +3,16 @@ using System.CommandLine.Help;
 
 namespace LogBroker.Cli;
 
-/// <summary>The help of a command: what it is for, examples, then everything else.</summary>
+/// <summary>Writes the help of a command: description, examples, then everything else.</summary>
 internal static class HelpWriter
 {
-    /// <summary>What the exit codes mean.</summary>
+    /// <summary>The meaning of the exit codes.</summary>
     public const string ExitCodes = "0 ok, 1 unexpected, 2 usage, 3 not found, 4 conflict, 5 not allowed, 6 unavailable, 7 timeout, "
         + "8 done in part, 9 damaged data found, 10 check: warning, 11 check: critical, 130 interrupted.";
 
     private const int WidthMax = 110;
 
-    /// <summary>Writes it.</summary>
+    /// <summary>Writes the help of one command.</summary>
     public static void Write(TextWriter output, Command command, GlobalOptions globals)
     {
         output.WriteLine(command.Description);
@@ -68,7 +68,7 @@ internal static class HelpWriter
         return Path(command, null) + sub + arguments + " [options]";
     }
 
-    /// <summary>The words that lead to a command, from below <paramref name="root"/> or with the program's name.</summary>
+    /// <summary>Returns a command's path, relative to <paramref name="root"/> or starting with the program's name.</summary>
     public static string Path(Command command, Command? root)
     {
         var words = new List<string>();
@@ -80,13 +80,13 @@ internal static class HelpWriter
         return string.Join(' ', words);
     }
 
-    /// <summary>All commands below that do something.</summary>
+    /// <summary>Returns all visible leaf commands.</summary>
     public static IEnumerable<Command> Leaves(Command command) =>
         command.Subcommands.SelectMany(c => c.Subcommands.Count > 0 ? Leaves(c) : [c]).Where(c => !c.Hidden);
 
     private static bool IsBuiltIn(Option option) => option is HelpOption or VersionOption || option.Hidden;
 
-    /// <summary>An option as it is typed, and what it is for.</summary>
+    /// <summary>Returns an option's names and description, as the help shows them.</summary>
     public static (string Name, string Description) Shown(Option option)
     {
         string aliases = string.Join(", ", option.Aliases.Where(a => a.Length == 2).Append(option.Name));
@@ -131,7 +131,7 @@ internal static class HelpWriter
         }
     }
 
-    /// <summary>Text in lines, broken at spaces.</summary>
+    /// <summary>Wraps text at spaces.</summary>
     public static IEnumerable<string> Wrapped(string text, int columns)
     {
         while (text.Length > columns)

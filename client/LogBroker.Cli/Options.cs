@@ -4,7 +4,7 @@ using System.Globalization;
 
 namespace LogBroker.Cli;
 
-/// <summary>Makes options and arguments whose complaints a person understands.</summary>
+/// <summary>Creates options and arguments with readable error messages.</summary>
 internal static class Options
 {
     /// <summary>An option with a text.</summary>
@@ -52,7 +52,7 @@ internal static class Options
             if (value is not null && !words.Contains(value))
             {
                 string? near = Suggestions.Nearest(value, words);
-                result.AddError($"{name}: '{value}' is none of {string.Join(", ", words)}"
+                result.AddError($"{name}: '{value}' is not one of {string.Join(", ", words)}"
                     + (near is null ? "" : $"; did you mean '{near}'?"));
             }
         });
@@ -66,8 +66,8 @@ internal static class Options
     public static Argument<string[]> Topics() =>
         new("topic") { HelpName = "TOPIC", Description = "One or more topics.", Arity = ArgumentArity.OneOrMore };
 
-    /// <summary>Refuses options that have no meaning here; <paramref name="why"/> follows the name of the first that is given.</summary>
-    /// <exception cref="CliException">One is given.</exception>
+    /// <summary>Rejects options that do not apply. <paramref name="why"/> follows the name of the first one given.</summary>
+    /// <exception cref="CliException">One of the options is given.</exception>
     public static void Refuse(ParseResult arguments, Option[] options, string why)
     {
         if (Array.Find(options, o => arguments.GetResult(o) is { Implicit: false }) is { } given)
@@ -94,8 +94,8 @@ internal static class Options
         }
 
         result.AddError(max == long.MaxValue
-            ? $"{name}: '{text}' is no whole number of at least {min}"
-            : $"{name}: '{text}' is no whole number from {min} to {max}");
+            ? $"{name}: '{text}' is not a whole number of at least {min}"
+            : $"{name}: '{text}' is not a whole number from {min} to {max}");
         return null;
     }
 }

@@ -11,7 +11,7 @@ internal sealed class OutageNotice(CommandContext context) : ILogger
     /// <summary>A shorter interruption, such as a change of leader, is not reported.</summary>
     internal static readonly TimeSpan SilentFor = TimeSpan.FromSeconds(5);
 
-    /// <summary>When nothing was tried again for this long, the outage is over.</summary>
+    /// <summary>An outage is over after this long without a retry.</summary>
     internal static readonly TimeSpan OverAfter = TimeSpan.FromSeconds(10);
 
     private const int MemberWaitsEvent = 412;

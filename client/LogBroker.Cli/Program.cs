@@ -11,7 +11,7 @@ if (args is ["version"] or ["--version"])
     }
     catch (BrokenPipeException)
     {
-        // Nobody wants to know.
+        // The reader closed stdout.
     }
     catch (OutputFailedException e)
     {
@@ -22,8 +22,8 @@ if (args is ["version"] or ["--version"])
     return 0;
 }
 
-// The first Ctrl-C, SIGTERM or closed terminal asks the command to end well; the second ends the process at once. Programs that start
-// others, such as timeout, pass one on that the terminal has sent to both: what comes at the same moment is no second one.
+// The first Ctrl-C, SIGTERM or SIGHUP stops the command gracefully; the second ends the process immediately. Wrappers such as
+// timeout forward a signal that the terminal has already sent to both, so signals within 300 ms count as one.
 using var interrupted = new CancellationTokenSource();
 long firstAt = 0;
 void Interrupt(PosixSignalContext signal)

@@ -1,8 +1,7 @@
 namespace LogBroker.Cli;
 
 /// <summary>
-/// One line on stderr that says how far long work has come, drawn anew a few times a second, from the second second on. Only when a
-/// person reads stderr; otherwise nothing is ever written. Thread-safe.
+/// A progress line on stderr, redrawn a few times a second after the first second. Written only to a terminal. Thread-safe.
 /// </summary>
 internal sealed class ProgressLine : IDisposable
 {
@@ -24,7 +23,7 @@ internal sealed class ProgressLine : IDisposable
         _timer = host.Time.CreateTimer(_ => Draw(), null, FirstAfter, Every);
     }
 
-    /// <summary>Begins; null when nobody would see it.</summary>
+    /// <summary>Starts the line. Returns null when quiet, or when stderr is not a capable terminal.</summary>
     public static ProgressLine? Start(CommandContext context, Func<(double? Share, string Text)> state)
     {
         ProgressLine? line = context.IsQuiet || !context.Host.StderrIsTerminal || context.Host.Environment("TERM") == "dumb"
@@ -34,7 +33,7 @@ internal sealed class ProgressLine : IDisposable
         return line;
     }
 
-    /// <summary>Takes the line away, until it is drawn again.</summary>
+    /// <summary>Erases the line until it is drawn again.</summary>
     public void Clear()
     {
         lock (_lock)

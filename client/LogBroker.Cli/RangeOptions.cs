@@ -2,8 +2,8 @@ using System.CommandLine;
 
 namespace LogBroker.Cli;
 
-/// <summary>The options that say which records of a topic a command reads.</summary>
-/// <param name="untilDefault">Where it ends without <c>--until</c>, for the help.</param>
+/// <summary>The options that select which records of a topic a command reads.</summary>
+/// <param name="untilDefault">The end without <c>--until</c>, for the help.</param>
 internal sealed class RangeOptions(string untilDefault = "the end as it is now")
 {
     /// <summary>Where to begin.</summary>
@@ -15,7 +15,7 @@ internal sealed class RangeOptions(string untilDefault = "the end as it is now")
     /// <summary>Which partitions.</summary>
     public Option<string[]> Partitions { get; } = Options.Many("--partition", "-p", "N", "Only these partitions: 0, 0,2 or 0-5.");
 
-    /// <summary>Puts them together, and tells a person in which zone a time was taken.</summary>
+    /// <summary>Builds the plan, and tells the user in which time zone a time was interpreted.</summary>
     /// <exception cref="CliException">One is malformed, or two contradict each other.</exception>
     public ConsumePlan Read(CommandContext context, bool follows)
     {

@@ -1,8 +1,7 @@
 namespace LogBroker.Cli;
 
 /// <summary>
-/// Holds <c>produce --rate</c>: waits when it is ahead of the schedule, and does not try to make up for more than a second that was
-/// lost. Not thread-safe.
+/// Enforces <c>produce --rate</c>: waits when ahead of schedule, and makes up for at most one lost second. Not thread-safe.
 /// </summary>
 internal sealed class RecordPacer(RecordRate rate, TimeProvider time)
 {

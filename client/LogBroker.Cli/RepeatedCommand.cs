@@ -5,15 +5,12 @@ using System.Text;
 
 namespace LogBroker.Cli;
 
-/// <summary>
-/// The command of this run as one that a person can type again, in any terminal: its options with some values changed, and what the
-/// environment said about the broker.
-/// </summary>
+/// <summary>Rebuilds this run's command line for any terminal: its options, some changed, plus the environment's broker settings.</summary>
 internal static class RepeatedCommand
 {
     /// <summary>Writes the command.</summary>
     /// <param name="context">The run.</param>
-    /// <param name="arguments">What stands after the command's name.</param>
+    /// <param name="arguments">The arguments after the command's name.</param>
     /// <param name="changes">Options by name with their new value; null leaves one out, and any other value sets a switch.</param>
     public static string Of(CommandContext context, IReadOnlyList<string> arguments, IReadOnlyDictionary<string, string?> changes)
     {
@@ -49,7 +46,7 @@ internal static class RepeatedCommand
         return string.Join(' ', [HelpWriter.Path(command, null), .. hasDash ? [.. words, "--", .. names] : names.Concat(words)]);
     }
 
-    /// <summary>One word for a POSIX shell; control characters as <c>$'\n'</c>, which the larger shells have.</summary>
+    /// <summary>Quotes a word for a POSIX shell. Control characters use <c>$'\n'</c>, which bash, zsh and ksh support.</summary>
     internal static string Quoted(string word)
     {
         if (word.Length > 0 && word[0] is not ('=' or '~' or '#')

@@ -3,14 +3,14 @@ using System.Runtime.Versioning;
 
 namespace LogBroker.Cli;
 
-/// <summary>The reader of our stdout has gone: nobody wants more, and that is no error.</summary>
-internal sealed class BrokenPipeException() : IOException("the reader of the output has gone");
+/// <summary>The reader closed our stdout. This is not an error.</summary>
+internal sealed class BrokenPipeException() : IOException("the reader closed the output");
 
-/// <summary>The output cannot be written, and what is buffered of it is lost: a full disk, say.</summary>
+/// <summary>The output cannot be written, for example to a full disk. Buffered output is lost.</summary>
 internal sealed class OutputFailedException(string why) : IOException("cannot write the output: " + why);
 
 /// <summary>
-/// A standard output that tells when its reader has gone, which the one of System.Console hides, and that shares the file position with
+/// A stdout stream that reports a broken pipe, which System.Console hides, and that shares the file position with
 /// other programs of the same shell group, which a FileStream does not. Not thread-safe.
 /// </summary>
 internal sealed partial class StandardStream : Stream
@@ -30,7 +30,7 @@ internal sealed partial class StandardStream : Stream
     public static Stream OpenOutput() =>
         OperatingSystem.IsWindows() ? Console.OpenStandardOutput() : new StandardStream(1);
 
-    /// <summary>The file that stdin stands at the beginning of; null when it is none, or when the system does not say.</summary>
+    /// <summary>Returns the file that stdin is redirected from, if it is at position 0. Null otherwise, or if the OS cannot tell.</summary>
     public static string? InputFile()
     {
         try
@@ -46,7 +46,7 @@ internal sealed partial class StandardStream : Stream
         }
     }
 
-    /// <summary>True when stdout is a pipe that nobody reads any more.</summary>
+    /// <summary>True when stdout is a pipe whose read end is closed.</summary>
     public static bool OutputReaderHasGone()
     {
         if (OperatingSystem.IsWindows())

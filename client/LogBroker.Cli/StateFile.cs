@@ -13,8 +13,8 @@ internal static class StateFile
 
     private const int BytesMax = 16 * 1024 * 1024;
 
-    /// <summary>Reads it; null when the file is missing or empty.</summary>
-    /// <exception cref="CliException">The file is something else.</exception>
+    /// <summary>Reads the state; null when the file is missing or empty.</summary>
+    /// <exception cref="CliException">The file is unreadable, or is not this command's state.</exception>
     public static T? Load<T>(string path, JsonTypeInfo<T> type, string command, Func<T, bool> isValid)
         where T : class
     {
@@ -39,10 +39,10 @@ internal static class StateFile
 
         return state is not null && isValid(state)
             ? state
-            : throw CliException.Usage($"--state: {path} is no state of {command}", OtherFileHint);
+            : throw CliException.Usage($"--state: {path} is not a state file of {command}", OtherFileHint);
     }
 
-    /// <summary>Replaces the file in one step.</summary>
+    /// <summary>Replaces the file atomically.</summary>
     /// <exception cref="CliException">It cannot be written.</exception>
     public static void Save<T>(string path, T state, JsonTypeInfo<T> type)
     {

@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace LogBroker.Cli;
 
-/// <summary>Brings the log of the SDK to stderr with <c>-v</c>; without it only an <see cref="OutageNotice"/> is made of it.</summary>
+/// <summary>Writes the SDK's log to stderr with <c>-v</c>. Without it, the log only feeds an <see cref="OutageNotice"/>.</summary>
 internal sealed class StderrLogger(TextWriter stderr) : ILogger
 {
     /// <summary>The factory for a run; without <c>-v</c> only <paramref name="notice"/> listens, if there is one.</summary>

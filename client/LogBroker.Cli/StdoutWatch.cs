@@ -1,9 +1,6 @@
 namespace LogBroker.Cli;
 
-/// <summary>
-/// Ends a run when nobody reads stdout any more: one that follows may have nothing to write for hours, and would not notice. Disposing it
-/// ends the watching.
-/// </summary>
+/// <summary>Ends a run when stdout's reader exits, which a following run with nothing to write would not notice. Dispose to stop.</summary>
 internal sealed class StdoutWatch : IAsyncDisposable
 {
     private static readonly TimeSpan CheckEvery = TimeSpan.FromMilliseconds(500);
@@ -11,8 +8,8 @@ internal sealed class StdoutWatch : IAsyncDisposable
     private readonly ITimer _timer;
     private volatile bool _readerHasGone;
 
-    /// <param name="host">Where stdout and the clock are.</param>
-    /// <param name="stop">Cancelled when the reader has gone.</param>
+    /// <param name="host">Provides stdout and the clock.</param>
+    /// <param name="stop">Cancelled when the reader closes stdout.</param>
     public StdoutWatch(CliHost host, CancellationTokenSource stop) => _timer = host.Time.CreateTimer(
         _ =>
         {
@@ -26,7 +23,7 @@ internal sealed class StdoutWatch : IAsyncDisposable
         CheckEvery,
         CheckEvery);
 
-    /// <summary>True when that is why the run was ended.</summary>
+    /// <summary>True when the run was ended because stdout was closed.</summary>
     public bool ReaderHasGone => _readerHasGone;
 
     /// <inheritdoc/>

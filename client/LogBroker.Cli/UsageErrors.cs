@@ -4,10 +4,10 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cli;
 
-/// <summary>Says what is wrong with a command line: one line, the nearest word that would have been right, how it is used.</summary>
+/// <summary>Reports a command line error: one line, the nearest valid word, and the usage.</summary>
 internal static class UsageErrors
 {
-    /// <summary>What the tools of Kafka call our options.</summary>
+    /// <summary>Maps the options of Kafka's tools to ours.</summary>
     private static readonly Dictionary<string, string> KafkaNames = new()
     {
         ["--bootstrap-server"] = "--servers",
@@ -23,7 +23,7 @@ internal static class UsageErrors
         ["--delete-config"] = "--unset",
     };
 
-    /// <summary>Writes it and returns the exit code.</summary>
+    /// <summary>Writes the error and returns the exit code.</summary>
     public static ExitCode Write(TextWriter stderr, ParseResult parsed, CommandTree tree)
     {
         Command command = parsed.CommandResult.Command;
@@ -35,11 +35,11 @@ internal static class UsageErrors
         return ExitCode.Usage;
     }
 
-    /// <summary>What was typed wrongly says more than what is missing.</summary>
+    /// <summary>Prefers an error in a given option to a missing argument, because it is more informative.</summary>
     private static ParseError Foremost(ParseResult parsed) =>
         parsed.Errors.FirstOrDefault(e => e.SymbolResult is OptionResult { IdentifierToken: not null }) ?? parsed.Errors[0];
 
-    /// <summary>The parser takes an unknown option for an argument; nobody means that, unless <c>--</c> says so.</summary>
+    /// <summary>Finds an unknown option that the parser took for an argument. With <c>--</c> it counts as an argument.</summary>
     public static string? UnknownOption(ParseResult parsed)
     {
         if (parsed.Tokens.Any(t => t.Type == TokenType.DoubleDash))
@@ -58,7 +58,7 @@ internal static class UsageErrors
         string word = isOption ? token.Split('=')[0] : token;
         if (!isOption && command.Options.Any(o => o.Name == "--password-stdin"))
         {
-            return "unexpected argument, which is not shown: a password is asked for, or read by --password-stdin or --password-file";
+            return "unexpected argument, which is not shown: a password is prompted for, or read by --password-stdin or --password-file";
         }
 
         IEnumerable<string> candidates = isOption

@@ -4,29 +4,25 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cli;
 
-/// <summary>
-/// What <c>--watch</c> does: looks every second and shows whatever changed, until Ctrl-C or until nobody reads stdout any more.
-/// </summary>
+/// <summary>Implements <c>--watch</c>: polls every second and shows each change, until Ctrl-C or until stdout is closed.</summary>
 internal static class WatchLoop
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
-    /// <summary>Refuses the one format that cannot be written again and again.</summary>
-    /// <exception cref="CliException">It is asked for.</exception>
+    /// <summary>Rejects <c>-o json</c>, the one format that cannot be written repeatedly.</summary>
+    /// <exception cref="CliException">The format is JSON.</exception>
     public static void RefuseDocument(CommandContext context)
     {
         if (context.Format == OutputFormat.Json)
         {
-            throw CliException.Usage("--watch is no single document", "use -o jsonl");
+            throw CliException.Usage("--watch writes several documents", "use -o jsonl");
         }
     }
 
-    /// <summary>Looks again and again.</summary>
-    /// <param name="context">The command's.</param>
-    /// <param name="look">
-    /// Takes a look: its shape, which differs when there is something to show, and what shows it, which is given the time of day.
-    /// </param>
-    /// <param name="ct">Ends it.</param>
+    /// <summary>Polls until stopped.</summary>
+    /// <param name="context">The command's context.</param>
+    /// <param name="look">Polls once. Returns a fingerprint of the state, and a callback that shows it with the time of day.</param>
+    /// <param name="ct">Stops the loop.</param>
     public static async Task<ExitCode> RunAsync(
         CommandContext context, Func<CancellationToken, Task<(string Shape, Func<string, Task> Show)>> look, CancellationToken ct)
     {

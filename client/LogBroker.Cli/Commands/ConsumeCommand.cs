@@ -163,7 +163,7 @@ internal static class ConsumeCommand
         public Option<string?> SessionTimeout { get; } = Options.Text(
             "--session-timeout", null, "TIME", "With -g: the member expires after this time. Default 45s; the broker allows 6s to 30m.");
 
-        public Option<string?> Format { get; } = Options.Text("--format", "-f", "FORMAT", "How to write a record; see below.");
+        public Option<string?> Format { get; } = Options.Text("--format", "-f", "FORMAT", "The output format of a record; see below.");
 
         public Option<string?> Delimiter { get; } =
             Options.Text("--delimiter", "-D", "DELIM", "What to write after each record. Default: \\n. As in produce.");

@@ -242,7 +242,7 @@ internal sealed class ConsumeRun(
                     ["--count"] = countMax is { } count ? OutputText.Plain(count - sink.Count) : null,
                 };
                 context.Note(
-                    $"stopped after {HumanSize.Counted(sink.Count, "record")}; go on with: "
+                    $"stopped after {HumanSize.Counted(sink.Count, "record")}; resume with: "
                     + RepeatedCommand.Of(context, [topic], changes));
             }
         }

@@ -8,7 +8,7 @@ namespace LogBroker.Cli;
 /// <summary><c>dead-letter list</c> and <c>dead-letter replay</c>.</summary>
 internal static class DeadLetterCommands
 {
-    /// <summary>The group of commands.</summary>
+    /// <summary>Creates the command group.</summary>
     public static CliCommand Create() => new("dead-letter", "List and replay the records that a group's handler failed on.")
     {
         List(),
@@ -51,7 +51,7 @@ internal static class DeadLetterCommands
     {
         var words = new SourceOptions();
         var change = new TopicChange();
-        Option<string?> format = Options.Text("--format", "-f", "FORMAT", "How to write a record, as in consume.");
+        Option<string?> format = Options.Text("--format", "-f", "FORMAT", "The output format of a record, as in consume.");
         return new CliCommand("replay", "Write a group's dead letters to stdout, and mark them as replayed.")
         {
             Arguments = { words.Topic },
@@ -62,7 +62,7 @@ internal static class DeadLetterCommands
                 ("dead-letter replay orders -g billing -o jsonl --yes > failed.jsonl", "for a program that handles them"),
             ],
             Details = "Each record has the topic, partition, offset and time of the original.\n"
-                + "Once it is written, no later replay takes it, here or in the SDK.\n"
+                + "Once it is written, later replays skip it, here and in the SDK.\n"
                 + "Do not produce the records to their topic again: every other group would get them twice.",
             Run = async (context, ct) =>
             {
@@ -76,7 +76,7 @@ internal static class DeadLetterCommands
                 }
                 else
                 {
-                    string request = $"write the dead letters of group {source.Group} to stdout, so that no later replay takes them?";
+                    string request = $"write the dead letters of group {source.Group} to stdout, and mark them as replayed?";
                     await context.ConfirmAsync(context.Arguments.GetValue(change.Yes), request, ct);
                     await ReplayAsync(client, source, sink, ct);
                 }
@@ -96,7 +96,7 @@ internal static class DeadLetterCommands
         }
     }
 
-    /// <summary>A record is done when it is flushed. When stdout fails, the replay stops before that record.</summary>
+    /// <summary>Marks a record as replayed once it is flushed. If stdout fails, the replay stops before that record.</summary>
     private static async Task ReplayAsync(LogBrokerClient client, Source source, RecordSink sink, CancellationToken ct)
     {
         var options = new HandlerOptions
@@ -171,7 +171,7 @@ internal static class DeadLetterCommands
         public Option<string?> Group { get; } = Options.Text("--group", "-g", "GROUP", "The group whose handler failed. Required.");
 
         public Option<string?> DeadLetterTopic { get; } =
-            Options.Text("--dead-letter-topic", null, "TOPIC", "Where its dead letters are. Default: TOPIC.dead.");
+            Options.Text("--dead-letter-topic", null, "TOPIC", "The dead-letter topic. Default: TOPIC.dead.");
 
         public async Task<Source> ReadAsync(CommandContext context, LogBrokerClient client, CancellationToken ct)
         {
@@ -189,7 +189,7 @@ internal static class DeadLetterCommands
                 throw new CliException(
                     ExitCode.NotFound,
                     $"there is no dead-letter topic {dead}; the first record that fails creates it",
-                    "TOPIC is the topic of the original records; --dead-letter-topic names another place");
+                    "TOPIC is the topic of the original records; --dead-letter-topic selects another dead-letter topic");
             }
         }
     }

@@ -7,30 +7,30 @@ namespace LogBroker.Cli;
 /// <summary><c>dev</c>: a cluster of real brokers on this machine, for trying things.</summary>
 internal static class DevCommands
 {
-    /// <summary>The group.</summary>
+    /// <summary>Creates the command group.</summary>
     public static CliCommand Create() => new("dev", "A local cluster of real brokers, for trying things.")
     {
         DevUpCommand.Create(),
         Status(),
-        Signal("kill", "Kill a node's process, as a crash would (SIGKILL).", "node 2 dies at once", KillAsync),
-        Signal("pause", "Stop a node's process in its tracks (SIGSTOP).", "node 2 hangs", PauseAsync),
-        Signal("resume", "Let a paused node go on (SIGCONT).", "node 2 goes on", ResumeAsync),
+        Signal("kill", "Kill a node's process, as a crash would (SIGKILL).", "node 2 dies immediately", KillAsync),
+        Signal("pause", "Suspend a node's process (SIGSTOP).", "node 2 hangs", PauseAsync),
+        Signal("resume", "Resume a paused node (SIGCONT).", "node 2 continues", ResumeAsync),
         Restart(),
         Down(),
     };
 
-    /// <summary>Where the cluster is.</summary>
+    /// <summary>The <c>--dir</c> option: the cluster's directory.</summary>
     internal static Option<string?> DirectoryOption() => Options.Text(
-        "--dir", "-d", "DIR", "Where its data, logs and state are; default: logbroker-dev below XDG_STATE_HOME or ~/.local/state.");
+        "--dir", "-d", "DIR", "Directory for data, logs and state; default: logbroker-dev in XDG_STATE_HOME or ~/.local/state.");
 
-    /// <summary>What <see cref="DirectoryOption"/> says, in full.</summary>
+    /// <summary>Returns the absolute path from <see cref="DirectoryOption"/>, or the default.</summary>
     internal static string DirectoryOf(CommandContext context, Option<string?> option) =>
         Path.GetFullPath(context.Arguments.GetValue(option) ?? DevCluster.DefaultDirectory(context.Host.Environment));
 
     private static CliCommand Status()
     {
         Option<string?> directory = DirectoryOption();
-        return new CliCommand("status", "Show which nodes run, and what the cluster says of itself.")
+        return new CliCommand("status", "Show which nodes are running, and the cluster's health.")
         {
             Options = { directory },
             Examples = [("dev status", "processes, ports, logs, health"), ("dev status -o json | jq -r .servers", "what clients need")],
@@ -39,8 +39,8 @@ internal static class DevCommands
                 string root = DirectoryOf(context, directory);
                 DevState state = DevState.Load(root) ?? throw DevCluster.NoCluster(root);
                 string summary = state.Nodes.Any(n => n.Condition == ProcessCondition.Paused)
-                    ? "no node runs, but some are paused; let them go on with: logbroker dev resume N"
-                    : "no node runs; start them with: logbroker dev up";
+                    ? "no node is running, but some are paused; resume them with: logbroker dev resume N"
+                    : "no node is running; start them with: logbroker dev up";
                 if (state.Nodes.Any(n => n.Condition == ProcessCondition.Running))
                 {
                     context.UseServers(state.Servers);
@@ -82,7 +82,7 @@ internal static class DevCommands
                 if (chosen.Condition == ProcessCondition.Gone)
                 {
                     throw new CliException(
-                        ExitCode.Conflict, $"node {chosen.NodeId} does not run", $"start it with: logbroker dev restart {chosen.NodeId}");
+                        ExitCode.Conflict, $"node {chosen.NodeId} is not running", $"start it with: logbroker dev restart {chosen.NodeId}");
                 }
 
                 string words = await act(context, cluster, chosen, ct);
@@ -103,13 +103,13 @@ internal static class DevCommands
     {
         node.Process!.Signal(DevProcess.Stop);
         return Task.FromResult(
-            $"paused node {node.NodeId}, process {node.Process.ProcessId}; go on with: logbroker dev resume {node.NodeId}");
+            $"paused node {node.NodeId}, process {node.Process.ProcessId}; resume it with: logbroker dev resume {node.NodeId}");
     }
 
     private static Task<string> ResumeAsync(CommandContext context, DevCluster cluster, DevNode node, CancellationToken ct)
     {
         node.Process!.Signal(DevProcess.Continue);
-        return Task.FromResult($"node {node.NodeId} goes on");
+        return Task.FromResult($"resumed node {node.NodeId}");
     }
 
     private static CliCommand Restart()
@@ -118,14 +118,14 @@ internal static class DevCommands
         var node = new Argument<string?>("node")
         {
             HelpName = "N",
-            Description = "The node; without it all that do not run.",
+            Description = "The node. Default: all stopped nodes.",
             Arity = ArgumentArity.ZeroOrOne,
         };
-        return new CliCommand("restart", "Start what does not run; a node that is named and runs is stopped first.")
+        return new CliCommand("restart", "Start stopped nodes; a named node that is running is stopped first.")
         {
             Arguments = { node },
             Options = { directory },
-            Examples = [("dev restart 2", "node 2 comes back"), ("dev restart", "all that do not run")],
+            Examples = [("dev restart 2", "node 2 comes back"), ("dev restart", "all stopped nodes")],
             Details = "Returns when the processes are started; see: logbroker cluster health --wait-healthy",
             Run = async (context, ct) =>
             {
@@ -140,7 +140,7 @@ internal static class DevCommands
                     cluster.Start(one);
                 }
 
-                string words = nodes.Count == 0 ? "all nodes run"
+                string words = nodes.Count == 0 ? "all nodes are running"
                     : $"started node {string.Join(" and ", nodes.Select(n => n.NodeId))}";
                 OutputRecord[] started = [.. nodes.Select(n => DevRecords.Node(cluster.Root, cluster.Node(n.NodeId)))];
                 context.Outcome(new OutputRecord { { "nodes", started } }, words);
@@ -153,10 +153,10 @@ internal static class DevCommands
     {
         Option<string?> directory = DirectoryOption();
         Option<bool> wipe = Options.Switch("--wipe", null, "Remove its data, logs and state as well.");
-        return new CliCommand("down", "Stop all nodes (SIGTERM, and SIGKILL for one that has not ended after --timeout, default 15s).")
+        return new CliCommand("down", "Stop all nodes (SIGTERM, and SIGKILL for one that has not exited after --timeout, default 15s).")
         {
             Options = { directory, wipe },
-            Examples = [("dev down", "logbroker dev up goes on with its data"), ("dev down --wipe", "as if it had never been")],
+            Examples = [("dev down", "logbroker dev up restarts it with its data"), ("dev down --wipe", "also removes its data")],
             Run = async (context, ct) =>
             {
                 using DevCluster cluster = DevCluster.Open(DirectoryOf(context, directory));
@@ -187,9 +187,9 @@ internal static class DevCommands
         };
     }
 
-    private static Argument<string> NodeArgument() => new("node") { HelpName = "N", Description = "The number of the node, from 1." };
+    private static Argument<string> NodeArgument() => new("node") { HelpName = "N", Description = "The node id, from 1." };
 
     private static int ParseNode(string text) => int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out int id) && id >= 1
         ? id
-        : throw CliException.Usage($"'{text}' is no number of a node", "they are in: logbroker dev status");
+        : throw CliException.Usage($"'{text}' is not a node id", "list the nodes with: logbroker dev status");
 }

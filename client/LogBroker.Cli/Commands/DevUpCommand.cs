@@ -4,7 +4,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cli;
 
-/// <summary><c>dev up</c>: starts a local cluster and returns when it is whole.</summary>
+/// <summary><c>dev up</c>: starts a local cluster and returns when it is ready.</summary>
 internal static class DevUpCommand
 {
     private const int NodesDefault = 3;
@@ -16,25 +16,25 @@ internal static class DevUpCommand
     public static CliCommand Create()
     {
         Option<string?> directory = DevCommands.DirectoryOption();
-        Option<long?> nodes = Options.Number("--nodes", "-n", "N", $"How many nodes; default {NodesDefault}.", 1, NodesMax);
+        Option<long?> nodes = Options.Number("--nodes", "-n", "N", $"The number of nodes; default {NodesDefault}.", 1, NodesMax);
         Option<long?> basePort = Options.Number(
-            "--base-port", null, "PORT", "Node N serves gRPC on PORT + 10 (N - 1), peers, HTTP and Kafka next to it; default: free ones.",
+            "--base-port", null, "PORT", "Node N serves gRPC on PORT + 10 (N - 1), and peers, HTTP, Kafka next to it; default: free ports.",
             1024, BasePortMax);
         Option<string?> server = Options.Text(
             "--server-path", null, "FILE",
-            "The logbrokerd to run; default LOGBROKERD, then beside this program, on the PATH, or of a checkout.");
-        return new CliCommand("up", "Start a local cluster, and say how to use it.")
+            "The logbrokerd to run; default LOGBROKERD, then beside this program, on the PATH, or in a checkout.");
+        return new CliCommand("up", "Start a local cluster, and show how to use it.")
         {
             Options = { nodes, directory, basePort, server },
             Examples =
             [
                 ("dev up", "three nodes on this machine"),
-                ("dev up --nodes 1 --dir /tmp/one", "one node, somewhere else"),
+                ("dev up --nodes 1 --dir /tmp/one", "one node, in another directory"),
                 ("dev kill 2", "and see what happens: logbroker cluster health --watch"),
-                ("dev down --wipe", "away with it"),
+                ("dev down --wipe", "stop it and remove its data"),
             ],
-            Details = "Returns when all nodes answer and every partition is in sync, at most after --timeout (default 60s).\n"
-                + "What is there already is used: the nodes that do not run are started with their data.\n"
+            Details = "Returns when all nodes respond and every partition is in sync, at most after --timeout (default 60s).\n"
+                + "An existing cluster is reused: stopped nodes are started with their data.\n"
                 + "The processes outlive this program and its terminal.\n"
                 + "stdout is for the shell: eval \"$(logbroker dev up)\"",
             Run = async (context, ct) =>
@@ -67,7 +67,7 @@ internal static class DevUpCommand
         {
             throw new CliException(
                 ExitCode.Conflict,
-                $"the cluster in {root} begins at port {cluster.State.Nodes[0].GrpcPort}, not {port}",
+                $"the cluster in {root} has base port {cluster.State.Nodes[0].GrpcPort}, not {port}",
                 "remove it with logbroker dev down --wipe, or choose another --dir");
         }
 
@@ -93,7 +93,7 @@ internal static class DevUpCommand
     {
         (_, ClusterHealth health) = await ClusterWatch.UntilAsync(
             context,
-            "is not whole",
+            "is not ready",
             (view, _) => IsWhole(view, state.Nodes.Count),
             (_, h) => h.Summary,
             ct,
@@ -101,7 +101,9 @@ internal static class DevUpCommand
         return health.Summary;
     }
 
-    /// <summary>Not the same as healthy: a disk that is nearly full is no reason to wait.</summary>
+    /// <summary>
+    /// Whether all nodes have joined and all partitions are in sync. Unlike the health check, ignores a nearly full disk.
+    /// </summary>
     internal static bool IsWhole(ClusterView view, int nodes) =>
         view.IsFormed && view.Nodes.Count == nodes && view.Nodes.All(n => n is { Presence: NodePresence.Online, HasJoined: true })
         && view.ControllerNodeId != 0 && view.Partitions.All(p => !p.IsLeaderless && !p.IsUnderReplicated);
@@ -116,11 +118,11 @@ internal static class DevUpCommand
                     string said = string.Join('\n', DevCluster.LastLines(root, node.NodeId, LogLinesShown).Select(line => "  " + line));
                     throw new CliException(
                         ExitCode.Unexpected,
-                        $"node {node.NodeId} ended; the last lines of {DevCluster.LogFile(root, node.NodeId)}:\n{said}",
-                        "the other nodes go on; stop them with: logbroker dev down");
+                        $"node {node.NodeId} exited; the last lines of {DevCluster.LogFile(root, node.NodeId)}:\n{said}",
+                        "the other nodes keep running; stop them with: logbroker dev down");
                 case ProcessCondition.Paused:
                     throw new CliException(
-                        ExitCode.Conflict, $"node {node.NodeId} is paused", $"let it go on with: logbroker dev resume {node.NodeId}");
+                        ExitCode.Conflict, $"node {node.NodeId} is paused", $"resume it with: logbroker dev resume {node.NodeId}");
             }
         }
     }

@@ -7,19 +7,19 @@ namespace LogBroker.Cli;
 /// <summary><c>group reset</c> and <c>group delete</c>.</summary>
 internal static class GroupChangeCommands
 {
-    /// <summary>Shows, and with <c>--apply</c> sets, where a group reads.</summary>
+    /// <summary>Shows a plan for a group's committed offsets, and applies it with <c>--apply</c>.</summary>
     public static CliCommand Reset()
     {
         Argument<string> group = GroupCommands.Group();
         var topics = new Argument<string[]>("topic")
         {
             HelpName = "TOPIC",
-            Description = "Only these topics. Default: all for which it has committed something.",
+            Description = "Only these topics. Default: all topics with committed offsets.",
             Arity = ArgumentArity.ZeroOrMore,
         };
         var target = new ResetTarget();
-        Option<bool> apply = Options.Switch("--apply", null, "Change it. Without this the plan is shown and nothing changes.");
-        Option<bool> yes = Options.Switch("--yes", "-y", "As in other commands that change something; this one never asks.");
+        Option<bool> apply = Options.Switch("--apply", null, "Set the offsets. Without this, only show the plan.");
+        Option<bool> yes = Options.Switch("--yes", "-y", "Accepted for consistency; this command never prompts.");
         return new CliCommand("reset", "Show what a group's offsets would be set to; --apply sets them.")
         {
             Arguments = { group, topics },
@@ -29,10 +29,10 @@ internal static class GroupChangeCommands
                 ("group reset billing --to start", "the plan to read everything again; changes nothing"),
                 ("group reset billing orders --to @-1h --apply", "the last hour of one topic again"),
                 ("group reset billing orders --to 1=48 --apply", "partition 1 continues at offset 48; the others stay"),
-                ("group reset billing --to-group billing-old --apply", "goes on where another group is"),
+                ("group reset billing --to-group billing-old --apply", "copies another group's offsets"),
                 ("group reset billing --to-file billing.tsv --apply", "back to what group export wrote"),
             ],
-            Details = "While the group has members nothing can be changed: stop them first. A group that does not exist is made.",
+            Details = "The group must have no active members: stop them first. A group that does not exist is created.",
             Run = (context, ct) =>
             {
                 string name = GroupCommands.CheckedGroup(context.Arguments.GetRequiredValue(group));
@@ -60,7 +60,7 @@ internal static class GroupChangeCommands
             int deleted = planned.Changes.Count(c => c.DeletedOffset is not null);
             if (deleted > 0)
             {
-                context.Note($"{HumanSize.Counted(deleted, "offset")} had fallen below the log start, which takes its place");
+                context.Note($"{HumanSize.Counted(deleted, "offset")} had fallen below the log start offset, which is used instead");
             }
 
             if (!applies)
@@ -87,18 +87,18 @@ internal static class GroupChangeCommands
             throw new CliException(
                 ExitCode.Timeout,
                 $"outcome unknown: the offsets of group {group} may or may not have been set: {ErrorText.Of(e, context)}",
-                $"look with: logbroker group export {group}");
+                $"check with: logbroker group export {group}");
         }
         catch (OperationCanceledException) when (ct.IsCancellationRequested)
         {
             context.Note(isSent
-                ? $"interrupted: the offsets of group {group} may or may not have been set; look with: logbroker group export {group}"
+                ? $"interrupted: the offsets of group {group} may or may not have been set; check with: logbroker group export {group}"
                 : "interrupted: nothing was changed");
             return ExitCode.Interrupted;
         }
     }
 
-    /// <summary>Forgets whole groups.</summary>
+    /// <summary>Deletes groups and their committed offsets.</summary>
     public static CliCommand Delete()
     {
         var names = new Argument<string[]>("group")
@@ -107,16 +107,16 @@ internal static class GroupChangeCommands
             Description = "One or more groups.",
             Arity = ArgumentArity.OneOrMore,
         };
-        Option<bool> ifExists = Options.Switch("--if-exists", null, "A group that does not exist is fine.");
+        Option<bool> ifExists = Options.Switch("--if-exists", null, "Do not fail if a group does not exist.");
         var change = new TopicChange();
-        return new CliCommand("delete", "Forget groups without members, and what they have committed.")
+        return new CliCommand("delete", "Delete groups without members, and their committed offsets.")
         {
             Arguments = { names },
             Options = { ifExists, change.Yes, change.DryRun },
             Examples =
             [
-                ("group delete billing-old", "says what would be forgotten, and asks"),
-                ("group delete billing-old --yes", "without asking"),
+                ("group delete billing-old", "shows what would be deleted, and prompts"),
+                ("group delete billing-old --yes", "without a prompt"),
             ],
             Run = async (context, ct) =>
             {
@@ -142,7 +142,7 @@ internal static class GroupChangeCommands
                 if (!isDry && found.Count > 0)
                 {
                     string what = found.Count == 1 ? $"group {found[0].Group}" : $"{found.Count} groups";
-                    await context.ConfirmAsync(context.Arguments.GetValue(change.Yes), $"delete {what} for good?", ct);
+                    await context.ConfirmAsync(context.Arguments.GetValue(change.Yes), $"delete {what} permanently?", ct);
                 }
 
                 foreach (GroupDescription one in found)

@@ -4,11 +4,11 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cli;
 
-/// <summary><c>group list</c>, <c>describe</c> and <c>export</c>; the group that holds the others.</summary>
+/// <summary>The <c>group</c> command, with <c>list</c>, <c>describe</c> and <c>export</c>.</summary>
 internal static class GroupCommands
 {
-    /// <summary>The group.</summary>
-    public static CliCommand Create() => new("group", "Look at consumer groups, and set where they read.")
+    /// <summary>Creates the command group.</summary>
+    public static CliCommand Create() => new("group", "Inspect consumer groups, and reset their offsets.")
     {
         List(),
         Describe(),
@@ -17,7 +17,7 @@ internal static class GroupCommands
         Export(),
     };
 
-    /// <summary>The group that a command is about.</summary>
+    /// <summary>The GROUP argument.</summary>
     public static Argument<string> Group() => new("group") { HelpName = "GROUP", Description = "The group." };
 
     private static CliCommand List() => new("list", "List groups, from all nodes.")
@@ -34,7 +34,7 @@ internal static class GroupCommands
             context.Output.List("groups", groups.Select(GroupRecords.Summary));
             if (groups.Count == 0 && context.Format == OutputFormat.Table)
             {
-                context.Note("no groups yet; one begins with its first member: logbroker consume TOPIC -g GROUP");
+                context.Note("no groups yet; the first member creates one: logbroker consume TOPIC -g GROUP");
             }
 
             return ExitCode.Ok;
@@ -44,8 +44,8 @@ internal static class GroupCommands
     private static CliCommand Describe()
     {
         Argument<string> group = Group();
-        Option<bool> watch = Options.Switch("--watch", "-w", "Go on looking, and show whatever changes, until Ctrl-C.");
-        return new CliCommand("describe", "Show a group: state, members, who has what, how far it is, and what it waits for.")
+        Option<bool> watch = Options.Switch("--watch", "-w", "Keep polling and show every change, until Ctrl-C.");
+        return new CliCommand("describe", "Show a group: state, members, assignments, lag, and what it is waiting for.")
         {
             Arguments = { group },
             Options = { watch },
@@ -53,7 +53,7 @@ internal static class GroupCommands
             [
                 ("group describe billing", "members, partitions, lag in records and in time"),
                 ("group describe billing --watch", "again whenever something changes"),
-                ("group describe billing -o json | jq .lag", "how many records it is behind"),
+                ("group describe billing -o json | jq .lag", "the total lag in records"),
             ],
             Run = async (context, ct) =>
             {
@@ -74,13 +74,13 @@ internal static class GroupCommands
     private static CliCommand Export()
     {
         Argument<string> group = Group();
-        return new CliCommand("export", "Write what a group has committed, in the form that group reset --to-file reads.")
+        return new CliCommand("export", "Write a group's committed offsets, in the format that group reset --to-file reads.")
         {
             Arguments = { group },
             Examples =
             [
                 ("group export billing > billing.tsv", "topic, partition and offset, a line for each"),
-                ("group reset billing --to-file billing.tsv --apply", "sets it back to that"),
+                ("group reset billing --to-file billing.tsv --apply", "restores those offsets"),
             ],
             Run = async (context, ct) =>
             {
@@ -89,7 +89,7 @@ internal static class GroupCommands
                 IReadOnlyList<GroupOffset> offsets = await client.Groups.GetCommittedAsync(name, ct);
                 if (offsets.Count == 0)
                 {
-                    // An unknown group is said to be that; one that has committed nothing is an empty list.
+                    // Throws for an unknown group. A group without committed offsets yields an empty list.
                     await client.Groups.DescribeAsync(name, ct);
                 }
 
@@ -99,8 +99,8 @@ internal static class GroupCommands
         };
     }
 
-    /// <summary>A group id that the broker would take.</summary>
-    /// <exception cref="CliException">It is none.</exception>
+    /// <summary>Validates a group id by the broker's rules.</summary>
+    /// <exception cref="CliException">The id is invalid.</exception>
     public static string CheckedGroup(string group)
     {
         try

@@ -12,7 +12,7 @@ internal sealed class GroupConsumeRun(
 {
     private const int BatchMax = 1_000;
 
-    /// <summary>Reads until the count, or the interruption.</summary>
+    /// <summary>Reads until the count is reached or the run is interrupted.</summary>
     public async Task<ExitCode> RunAsync(CancellationToken ct)
     {
         await using LogBrokerClient client = context.CreateLastingClient();
@@ -27,7 +27,7 @@ internal sealed class GroupConsumeRun(
             }
             catch (OperationCanceledException) when (stop.IsCancellationRequested)
             {
-                // Interrupted, enough was read, or nobody listens; what was written is proven.
+                // Interrupted, count reached, or stdout closed. The records that were written count as processed.
             }
             finally
             {
@@ -47,12 +47,12 @@ internal sealed class GroupConsumeRun(
         }
 
         context.Note(
-            $"stopped after {HumanSize.Counted(sink.Count, "record")}; the group goes on where it was: "
+            $"stopped after {HumanSize.Counted(sink.Count, "record")}; resume from the committed offsets with: "
             + RepeatedCommand.Of(context, [.. options.Topics], new Dictionary<string, string?>()));
         return ExitCode.Interrupted;
     }
 
-    /// <summary>Nobody there at the beginning is said at once; later it may be a restart.</summary>
+    /// <summary>Fails fast if no broker is reachable at startup. Later outages may be restarts, so they are retried.</summary>
     private async Task RequireBrokerAsync(LogBrokerClient client, CancellationToken ct)
     {
         try
@@ -61,7 +61,7 @@ internal sealed class GroupConsumeRun(
         }
         catch (LogBrokerException e) when (e is not ServerUnreachableException)
         {
-            // Somebody is there, and what is wrong may pass: the membership judges that.
+            // A broker responded and the error may be transient. The group membership handles it.
         }
     }
 
@@ -79,14 +79,14 @@ internal sealed class GroupConsumeRun(
             sink.Flush();
             if (sink.Count >= countMax)
             {
-                // The next ask proves what was written, and ends it.
+                // The next poll marks the written records as processed and ends the loop.
                 await GiveBackAsync(consumer, batch.Skip(written));
                 await stop.CancelAsync();
             }
         }
     }
 
-    /// <summary>When the count ends within a batch, the rest of the batch is not this run's to prove.</summary>
+    /// <summary>Seeks back when the count ends within a batch, so that the rest of the batch is not committed.</summary>
     private static async Task GiveBackAsync(Consumer consumer, IEnumerable<ConsumedRecord> rest)
     {
         var from = new Dictionary<TopicPartition, long>();
@@ -103,7 +103,7 @@ internal sealed class GroupConsumeRun(
             }
             catch (LogBrokerException e) when (e.Reason == ErrorCode.NotAssigned)
             {
-                // It was taken away meanwhile: nothing of it is proven any more, and it comes again with whoever has it.
+                // The partition was revoked: nothing more is committed for it, and its new owner receives these records.
             }
         }
     }

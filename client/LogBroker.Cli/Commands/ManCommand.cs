@@ -9,7 +9,7 @@ internal static class ManCommand
 {
     private static readonly (string Name, string Text)[] Variables =
     [
-        ("LOGBROKER_SERVERS", "The brokers to ask first, as --servers."),
+        ("LOGBROKER_SERVERS", "The bootstrap servers, as --servers."),
         ("LOGBROKER_PROFILE", "The profile, in place of the current one."),
         ("LOGBROKER_PROFILES", "The file of profiles. Default: logbroker/profiles.json below XDG_CONFIG_HOME or ~/.config."),
         ("LOGBROKER_TIMEOUT", "As --timeout."),
@@ -95,12 +95,12 @@ internal static class ManCommand
         }
     }
 
-    /// <summary>Text that cannot be taken for a request, in lines of less than 80 bytes where it has spaces.</summary>
+    /// <summary>Escapes text so that roff cannot read it as a request, and wraps it at spaces to under 80 bytes.</summary>
     private static string Text(string text) => text.Length == 0
         ? "\\&"
         : string.Join('\n', HelpWriter.Wrapped(Escaped(text.Trim()), 76).Select(l => (l.StartsWith('.') ? "\\&" : "") + l.Trim()));
 
-    /// <summary>Hyphens and quotes stay those of ASCII, so that what is copied from the page runs.</summary>
+    /// <summary>Keeps hyphens and quotes ASCII, so that commands copied from the page run.</summary>
     private static string Escaped(string text)
     {
         var escaped = new StringBuilder();

@@ -3,14 +3,14 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cli;
 
-/// <summary>Warns of a <c>max.message.bytes</c> that no gRPC request has room for. It is no error: Kafka's clients can use it.</summary>
+/// <summary>Warns when <c>max.message.bytes</c> exceeds the gRPC request limit. Not an error: Kafka clients can use it.</summary>
 internal static class MessageSizeNote
 {
     private const string TopicKey = "max.message.bytes";
     private const string BrokerKey = "Limits:MaxRequestBytes";
     private const int RequestOverheadBytes = Limits.RequestBytesMax - Limits.BatchBytesMax;
 
-    /// <summary>Looks at configuration that the broker has taken.</summary>
+    /// <summary>Checks a topic configuration that the broker has accepted.</summary>
     public static async Task WriteAsync(
         CommandContext context, LogBrokerClient client, IReadOnlyDictionary<string, string> config, CancellationToken ct)
     {
@@ -38,7 +38,7 @@ internal static class MessageSizeNote
         }
         catch (LogBrokerException)
         {
-            // Who may create a topic need not be allowed to read the broker's configuration.
+            // A user who may create a topic may lack the permission to read the broker's configuration.
         }
     }
 }

@@ -15,8 +15,8 @@ internal sealed class ProduceCommand
         With -i jsonl each line is an object as consume -o jsonl writes it: key, value (or keyBase64, valueBase64), headers,
         timestampMs; topic and offset are ignored, and so is partition without --keep-partitions.
         With -i csv each row below the header becomes a JSON object of strings. The separator, a title and UTF-16 are recognised.
-        Lost connections and broker restarts are survived for 2 minutes, or as long as --timeout says, without losing, doubling or
-        reordering records. How many were acknowledged is said on stderr; -o jsonl writes a receipt per record.
+        Lost connections and broker restarts are retried for 2 minutes, or for --timeout, without losing, duplicating or
+        reordering records. The number of acknowledged records goes to stderr; -o jsonl writes a receipt per record.
         """;
 
     private readonly Argument<string> _topic = Options.Topic();
@@ -27,14 +27,14 @@ internal sealed class ProduceCommand
         Arity = ArgumentArity.ZeroOrOne,
     };
 
-    private readonly Option<string?> _delimiter = Options.Text("--delimiter", "-D", "DELIM", "What ends a record. Default: \\n.");
+    private readonly Option<string?> _delimiter = Options.Text("--delimiter", "-D", "DELIM", "The record delimiter. Default: \\n.");
     private readonly Option<string?> _input = Options.Choice(
-        "--input", "-i", "FORMAT", "lines (default), jsonl, csv, or bytes: as lines, but nothing is taken for text.",
+        "--input", "-i", "FORMAT", "lines (default), jsonl, csv, or bytes: like lines, but without text decoding.",
         "lines", "jsonl", "csv", "bytes");
 
-    private readonly Option<string?> _keyDelimiter = Options.Text("--key-delimiter", "-K", "DELIM", "What stands between key and value.");
+    private readonly Option<string?> _keyDelimiter = Options.Text("--key-delimiter", "-K", "DELIM", "The separator of key and value.");
     private readonly Option<string?> _keyRegex = Options.Text(
-        "--key-regex", null, "REGEX", "Takes the key out of the record: the first group, or the whole match. ^ and $ match at lines.");
+        "--key-regex", null, "REGEX", "Extracts the key from the record: the first group, or the whole match. ^ and $ match per line.");
 
     private readonly Option<string?> _keyField = Options.Text(
         "--key-field", null, "FIELD", "Takes the key from a field of a JSON value, such as customer.id, or from a column of CSV.");
@@ -43,7 +43,7 @@ internal sealed class ProduceCommand
     private readonly Option<string[]> _headers = Options.Many("--header", "-H", "KEY:VALUE", "A header of every record.");
     private readonly Option<long?> _partition = Options.Number("--partition", "-p", "N", "The partition of every record.", 0, int.MaxValue);
     private readonly Option<bool> _tombstone = Options.Switch(
-        "--tombstone", null, "Send null values, which delete keys: of -k alone, without input; else each record is a key.");
+        "--tombstone", null, "Send null values, which delete keys: only -k without input, otherwise each record is a key.");
 
     private readonly Option<string?> _rate = RateOption();
     private readonly Option<string?> _acks = Options.Choice(
@@ -54,24 +54,24 @@ internal sealed class ProduceCommand
         [.. StockPartitioners.Names]);
     private readonly Option<string?> _compression = CompressionOption();
     private readonly Option<long?> _compressionLevel = Options.Number(
-        "--compression-level", null, "N", "How hard the codec tries: gzip 1 to 9, lz4 1 to 17, zstd up to 22.", int.MinValue, int.MaxValue);
+        "--compression-level", null, "N", "The codec's level: gzip 1 to 9, lz4 1 to 17, zstd up to 22.", int.MinValue, int.MaxValue);
 
     private readonly Option<bool> _keepPartitions =
-        Options.Switch("--keep-partitions", null, "With -i jsonl: into the partition that the line names.");
+        Options.Switch("--keep-partitions", null, "With -i jsonl: use the partition given in each line.");
     private readonly Option<long?> _skip =
-        Options.Number("--skip", null, "N", "Skip the first records of the input, as a resume hint says.", 0);
+        Options.Number("--skip", null, "N", "Skip the first N records of the input, to resume a run.", 0);
 
     private readonly CsvInputOptions _csv = new();
     private readonly FollowOptions _follow = new();
 
     /// <summary><c>--rate</c>.</summary>
-    public static Option<string?> RateOption() => Options.Text("--rate", null, "RATE", "At most so many records: 500, 5k/s, 300/m.");
+    public static Option<string?> RateOption() => Options.Text("--rate", null, "RATE", "The maximum record rate: 500, 5k/s, 300/m.");
 
     /// <summary><c>--compression</c>.</summary>
     public static Option<string?> CompressionOption() => Options.Choice(
         "--compression", "-z", "CODEC", "none (default), gzip, snappy, lz4 or zstd.", "none", "gzip", "snappy", "lz4", "zstd");
 
-    /// <summary>What <c>--compression</c> says.</summary>
+    /// <summary>Parses the value of <c>--compression</c>.</summary>
     public static Compression CompressionOf(string? codec) => codec is null ? Compression.None : Enum.Parse<Compression>(codec, true);
 
     /// <summary>The command.</summary>
@@ -89,9 +89,9 @@ internal sealed class ProduceCommand
             Examples =
             [
                 ("produce orders < orders.txt", "one record per line"),
-                ("produce orders orders.txt -K : --rate 5k/s", "key in front of the first colon, 5,000 records a second"),
+                ("produce orders orders.txt -K : --rate 5k/s", "key before the first colon, 5,000 records a second"),
                 ("produce orders orders.csv -i csv --key-field id", "each row as a JSON object, with the column id as key"),
-                ("produce logs --follow app.log --state app.state", "as tail -F; the next run goes on where this one stops"),
+                ("produce logs --follow app.log --state app.state", "as tail -F; the next run resumes where this one stops"),
                 ("produce orders -k 42 -H source:web", "key 42, a header, values from the terminal"),
                 ("produce packages Packages -D '\\n\\n' --key-regex '^Package: (.*)$'", "stanzas with an empty line between them"),
                 ("produce orders -i jsonl < orders.jsonl", "what consume -o jsonl has written"),
@@ -151,7 +151,7 @@ internal sealed class ProduceCommand
             ? throw CliException.Usage($"--compression-level needs a codec with levels, and {name} has none", "add -z zstd, lz4 or gzip")
             : level >= min && level <= max
                 ? (int)level
-                : throw CliException.Usage($"--compression-level {level} is no level of {name}", $"use {min} to {max}");
+                : throw CliException.Usage($"--compression-level {level} is not valid for {name}", $"use {min} to {max}");
     }
 
     private RecordTemplate Template(ParseResult arguments) => new()
@@ -227,12 +227,12 @@ internal sealed class ProduceCommand
         {
             var file = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite, 1, FileOptions.SequentialScan);
 
-            // Lines may be records that an application has compressed itself, so there the name must say gzip too.
+            // A plain input may hold records that an application compressed itself, so for lines the file name must indicate gzip too.
             string form = context.Arguments.GetValue(_input) ?? "lines";
             bool isGzip = (form is "csv" or "jsonl" || (form == "lines" && GzipInput.IsNamed(path))) && GzipInput.IsIn(file);
             return new ProduceInput(isGzip ? new GzipInput(file) : file, file.CanSeek && !isGzip ? file.Length : null)
             {
-                // What <(command) names is gone when the command ends.
+                // The path of a <(command) substitution no longer exists after the command ends.
                 Path = path.StartsWith("/dev/fd/", StringComparison.Ordinal) ? null : path,
             };
         }
@@ -243,7 +243,7 @@ internal sealed class ProduceCommand
         }
     }
 
-    /// <summary>What makes records of an input.</summary>
+    /// <summary>Returns a factory that turns an input stream into a record source.</summary>
     private Func<Stream, IRecordSource> Reader(CommandContext context, RecordTemplate template)
     {
         string? keyField = context.Arguments.GetValue(_keyField);

@@ -4,8 +4,8 @@ using LogBroker.Protocol;
 namespace LogBroker.Cli;
 
 /// <summary>
-/// One run of <c>produce</c>: reads, paces and hands over records in memory that is bounded by the producer's buffer, and counts what
-/// becomes of them. A record that is refused for what it is (too large, say) does not stop the others; any other failure does.
+/// One run of <c>produce</c>: reads, rate-limits and enqueues records, with memory bounded by the producer's buffer, and counts the
+/// results. A record that is itself invalid (too large, for example) does not stop the others; any other failure does.
 /// </summary>
 internal sealed class ProduceRun(
     CommandContext context, string topic, IRecordSource source, ProduceInput input, long skipped)
@@ -26,7 +26,7 @@ internal sealed class ProduceRun(
         await using LogBrokerClient client = context.CreateLastingClient();
         if (input.IsTyped || _followed is not null)
         {
-            _ = await client.Topics.GetAsync(topic, ct); // before somebody types or waits for nothing
+            _ = await client.Topics.GetAsync(topic, ct); // fail before the user types or waits
         }
 
         Producer producer = client.CreateProducer(options);
@@ -40,7 +40,7 @@ internal sealed class ProduceRun(
             }
             catch (OperationCanceledException) when (stop.IsCancellationRequested)
             {
-                // Interrupted, or stopped by a failure that the tally has: what was handed over is still waited for.
+                // Interrupted, or stopped by a failure that the tally recorded. Records already enqueued are still flushed.
             }
 
             bool isAnswered = await FlushAsync(producer, ct);
@@ -54,7 +54,7 @@ internal sealed class ProduceRun(
 
         if (badInput is null && !stop.IsCancellationRequested && _tally.Summary().HandedOver == 0)
         {
-            _ = await client.Topics.GetAsync(topic, ct); // no record has asked whether there is such a topic
+            _ = await client.Topics.GetAsync(topic, ct); // no record was sent, so check that the topic exists
         }
 
         ExitCode exit = Report(badInput, ct.IsCancellationRequested);
@@ -66,7 +66,7 @@ internal sealed class ProduceRun(
         return exit;
     }
 
-    /// <summary>Waits for the answers, after Ctrl-C for a few seconds only. False when some are missing.</summary>
+    /// <summary>Waits for all acknowledgements, or only a few seconds after Ctrl-C. Returns false if some are missing.</summary>
     public static async Task<bool> FlushAsync(Producer producer, CancellationToken interrupted)
     {
         using var patience = new CancellationTokenSource();
@@ -78,7 +78,7 @@ internal sealed class ProduceRun(
         }
         catch (Exception e) when (e is OperationCanceledException or LogBrokerException)
         {
-            // Every record has a callback, so the report knows what became of them.
+            // Every record has a callback, so the report has each one's result.
             return false;
         }
     }
@@ -90,19 +90,19 @@ internal sealed class ProduceRun(
             return Task.CompletedTask;
         }
 
-        _tally.Refused = error => context.Error($"{input.Path}: left out: {error.Message}", null);
+        _tally.Refused = error => context.Error($"{input.Path}: skipped: {error.Message}", null);
         return Checkpoints.KeepAsync(producer, () => _followed.Place, Answered, context.Host.Time, stop);
     }
 
     private void Answered(FollowState? place)
     {
-        // When the broker has refused all, the command is more likely wrong than the records: they stay for the mended one.
+        // If the broker rejected every record, the command is probably wrong. Keep the position so that a corrected run resends them.
         bool areAllRefused = _tally.Summary() is { Acknowledged: 0, Failed: > 0 };
         _followed!.Keep(_tally.HasStopped || areAllRefused ? null : place);
         _tally.FlushReceipts();
     }
 
-    /// <summary>Returns what was wrong with the input, or null.</summary>
+    /// <summary>Enqueues all records. Returns the input error, or null.</summary>
     private async Task<CliException?> HandOverAsync(Producer producer, RecordRate? rate, CancellationToken ct)
     {
         RecordPacer? pacer = rate is { } some ? new RecordPacer(some, context.Host.Time) : null;
@@ -192,7 +192,7 @@ internal sealed class ProduceRun(
             context.Error(badInput.Message, badInput.Hint);
             if (!isInterrupted && sum is { Failure: null, Unanswered: 0, Acknowledged: > 0 })
             {
-                context.Note("what stands in front of it is written; when it is mended, " + GoOn(sum));
+                context.Note("the records before it were written; fix the input, then " + GoOn(sum));
             }
         }
 
@@ -212,7 +212,7 @@ internal sealed class ProduceRun(
     {
         if (sum.Unanswered > 0)
         {
-            context.Note($"interrupted: {HumanSize.Counted(sum.Unanswered, "record")} without an answer may or may not have been written");
+            context.Note($"interrupted: {HumanSize.Counted(sum.Unanswered, "record")} not acknowledged and possibly written");
         }
         else if (_followed is not null ? !_tally.HasStopped : sum.Failed == 0 && input.CanComeAgain)
         {
@@ -233,8 +233,8 @@ internal sealed class ProduceRun(
         }
 
         string command = RepeatedCommand.Of(context, input.Path is { } path ? [topic, path] : [topic], changes);
-        return input.Redirected is { } file ? $"go on with: {command} < {RepeatedCommand.Quoted(file)}"
-            : (input.Path is null ? "with the same input again, go on with: " : "go on with: ") + command;
+        return input.Redirected is { } file ? $"resume with: {command} < {RepeatedCommand.Quoted(file)}"
+            : (input.Path is null ? "pass the same input again and resume with: " : "resume with: ") + command;
     }
 
     private (double? Share, string Text) ProgressState()
@@ -242,7 +242,7 @@ internal sealed class ProduceRun(
         ProduceSummary sum = _tally.Summary();
         double seconds = Math.Max(0.001, context.Host.Time.GetElapsedTime(_startedAt).TotalSeconds);
         double? share = input.Length is { } length and > 0 ? (double)source.BytesRead / length : null;
-        string waiting = sum.Unanswered > 0 ? $", {HumanSize.Count(sum.Unanswered)} on the way" : "";
+        string waiting = sum.Unanswered > 0 ? $", {HumanSize.Count(sum.Unanswered)} in flight" : "";
         string rate = HumanSize.Count((long)(sum.Acknowledged / seconds));
         return (share, $"{HumanSize.Counted(sum.Acknowledged, "record")} acknowledged{waiting}, {rate}/s");
     }

@@ -3,21 +3,19 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cli;
 
-/// <summary>What the tally wants to know of a record when its answer comes.</summary>
+/// <summary>The per-record state passed to the delivery callback.</summary>
 /// <param name="Number">Its number in the input, from 1.</param>
-/// <param name="Bytes">Of key and value.</param>
+/// <param name="Bytes">The size of key and value.</param>
 internal sealed record ProducedRecord(long Number, int Bytes);
 
 /// <summary>The counts of a run at one moment.</summary>
 internal sealed record ProduceSummary
 {
-    /// <summary>Records given to the producer.</summary>
+    /// <summary>Records enqueued in the producer.</summary>
     public long HandedOver { get; init; }
 
-    /// <summary>Records acknowledged.</summary>
     public long Acknowledged { get; init; }
 
-    /// <summary>Records failed.</summary>
     public long Failed { get; init; }
 
     /// <summary>Bytes of keys and values acknowledged.</summary>
@@ -26,16 +24,16 @@ internal sealed record ProduceSummary
     /// <summary>The first failure, or null.</summary>
     public LogBrokerException? Failure { get; init; }
 
-    /// <summary>The record that it happened to.</summary>
+    /// <summary>The input number of the record that failed first.</summary>
     public long FailedRecord { get; init; }
 
     /// <summary>Count, first and last offset by partition.</summary>
     public IReadOnlyList<(int Partition, long Records, long First, long Last)> Partitions { get; init; } = [];
 
-    /// <summary>Records without an answer.</summary>
+    /// <summary>Records still in flight.</summary>
     public long Unanswered => HandedOver - Acknowledged - Failed;
 
-    /// <summary>As <c>-o json</c> shows it.</summary>
+    /// <summary>Returns the summary for <c>-o json</c>.</summary>
     public OutputRecord ToRecord(string topic, TimeSpan elapsed) => new()
     {
         { "topic", topic },
@@ -57,8 +55,8 @@ internal sealed record ProduceSummary
 }
 
 /// <summary>
-/// Counts what becomes of records, and with <c>-o jsonl</c>, <c>tsv</c> or <c>csv</c> writes a receipt for each. Thread-safe: answers
-/// come on the producer's threads.
+/// Counts delivery results, and with <c>-o jsonl</c>, <c>tsv</c> or <c>csv</c> writes a receipt per record. Thread-safe, because
+/// delivery callbacks run on the producer's threads.
 /// </summary>
 internal sealed class ProduceTally(CommandContext context)
 {
@@ -78,16 +76,16 @@ internal sealed class ProduceTally(CommandContext context)
     /// <summary>True after such a failure.</summary>
     public bool HasStopped { get; private set; }
 
-    /// <summary>Is told of each record that is refused for what it is.</summary>
+    /// <summary>Called for each record that is rejected because the record itself is invalid.</summary>
     public Action<LogBrokerException>? Refused { get; set; }
 
-    /// <summary>Counts a record that the producer is about to get.</summary>
+    /// <summary>Counts a record that is about to be enqueued.</summary>
     public void HandedOver() => Interlocked.Increment(ref _handedOver);
 
-    /// <summary>The producer did not take the record that was counted last.</summary>
+    /// <summary>Undoes the last count, because the record was not enqueued.</summary>
     public void NotTaken() => Interlocked.Decrement(ref _handedOver);
 
-    /// <summary>The end of a record.</summary>
+    /// <summary>The delivery callback.</summary>
     public void OnDelivered(object? state, in ProduceReceipt receipt, LogBrokerException? error)
     {
         var record = (ProducedRecord)state!;
@@ -111,7 +109,7 @@ internal sealed class ProduceTally(CommandContext context)
         }
     }
 
-    /// <summary>A record failed.</summary>
+    /// <summary>Counts a failed record, and stops the run unless the error concerns only that record.</summary>
     public void Failed(long number, LogBrokerException error)
     {
         lock (_lock)
@@ -135,7 +133,7 @@ internal sealed class ProduceTally(CommandContext context)
         }
     }
 
-    /// <summary>Hands the receipts so far to the operating system.</summary>
+    /// <summary>Flushes the receipts to stdout.</summary>
     public void FlushReceipts()
     {
         lock (_lock)
@@ -144,7 +142,7 @@ internal sealed class ProduceTally(CommandContext context)
         }
     }
 
-    /// <summary>The counts now.</summary>
+    /// <summary>Returns a snapshot of the counts.</summary>
     public ProduceSummary Summary()
     {
         lock (_lock)
@@ -182,7 +180,7 @@ internal sealed class ProduceTally(CommandContext context)
         }
         catch (IOException)
         {
-            // The reader of the receipts has gone; the records are written all the same.
+            // The reader of the receipts closed the pipe. The records are still produced.
         }
     }
 

@@ -4,12 +4,12 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cli;
 
-/// <summary><c>profile set</c>, <c>use</c>, <c>list</c> and <c>delete</c>. They ask no broker.</summary>
+/// <summary><c>profile set</c>, <c>use</c>, <c>list</c> and <c>delete</c>. They do not contact a broker.</summary>
 internal static class ProfileCommands
 {
     private const int NameCharsMax = 64;
 
-    /// <summary>The group.</summary>
+    /// <summary>Creates the command group.</summary>
     public static CliCommand Create() => new("profile", "Keep servers and credentials under a name.") { Set(), Use(), List(), Delete() };
 
     private static Argument<string> Name() => new("name") { HelpName = "NAME", Description = "The profile." };
@@ -18,7 +18,7 @@ internal static class ProfileCommands
     {
         Argument<string> name = Name();
         var password = new PasswordSource();
-        Option<string?> token = Options.Text("--token-file", null, "FILE", "Send the token that this file has at the time.");
+        Option<string?> token = Options.Text("--token-file", null, "FILE", "Read the token from this file on every use.");
         return new CliCommand("set", "Create or replace a profile, from -s, --tls, --tls-dir, --tls-ca and --user.")
         {
             Arguments = { name },
@@ -26,9 +26,9 @@ internal static class ProfileCommands
             Examples =
             [
                 ("profile set admin -s host1,host2 --tls-dir certs/admin", "with a client certificate"),
-                ("profile set shop -s host1 --tls-ca ca.crt --user shop", "asks for the password, and keeps it"),
+                ("profile set shop -s host1 --tls-ca ca.crt --user shop", "prompts for the password, and stores it"),
             ],
-            Details = "The first profile becomes the current one. Of files, a profile keeps the paths.",
+            Details = "The first profile becomes the current one. For files, a profile stores the path, not the content.",
             Run = async (context, ct) =>
             {
                 string chosen = context.Arguments.GetRequiredValue(name);
@@ -75,7 +75,7 @@ internal static class ProfileCommands
         {
             if ((profile.PasswordFile ?? profile.TokenFile) is { } kept)
             {
-                // Refuses a pipe, which the next command would not find.
+                // Rejects a pipe, because the next command could not read it.
                 PemFiles.ReadText(kept);
             }
 
@@ -123,7 +123,7 @@ internal static class ProfileCommands
         return new CliCommand("delete", "Delete a profile.")
         {
             Arguments = { name },
-            Examples = [("profile delete shop", "the files that it names stay")],
+            Examples = [("profile delete shop", "the files that it refers to are kept")],
             Run = (context, _) =>
             {
                 ProfileFile file = Load(context);
@@ -161,7 +161,7 @@ internal static class ProfileCommands
         string[] variables = ["LOGBROKER_SERVERS", "LOGBROKER_PROFILE"];
         foreach (string variable in variables.Where(v => !string.IsNullOrWhiteSpace(context.Host.Environment(v))))
         {
-            context.Note($"note: {variable} is set, and goes before the current profile; unset it");
+            context.Note($"note: {variable} is set, and overrides the current profile; unset it");
         }
     }
 

@@ -7,8 +7,8 @@ namespace LogBroker.Cli;
 /// <summary><c>quota set</c>, <c>list</c> and <c>delete</c>.</summary>
 internal static class QuotaCommands
 {
-    /// <summary>The group.</summary>
-    public static CliCommand Create() => new("quota", "Limit what users, client ids and addresses take.") { Set(), List(), Delete() };
+    /// <summary>Creates the command group.</summary>
+    public static CliCommand Create() => new("quota", "Manage quotas for users, client ids and IP addresses.") { Set(), List(), Delete() };
 
     private static Argument<string[]> Words(string limits) => new("words")
     {
@@ -21,7 +21,7 @@ internal static class QuotaCommands
     private static CliCommand Set()
     {
         Argument<string[]> words = Words("KEY=VALUE for some of");
-        return new CliCommand("set", "Set limits. Each node counts for itself.")
+        return new CliCommand("set", "Set limits. Each node enforces them separately.")
         {
             Arguments = { words },
             Examples =

@@ -4,46 +4,46 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cli;
 
-/// <summary><c>cluster reassign</c>: shows a plan, the controller's or the caller's own, and carries it out when told to.</summary>
+/// <summary><c>cluster reassign</c>: shows a plan, from the controller or from <c>--to</c>, and starts it with <c>--apply</c>.</summary>
 internal sealed class ReassignCommand
 {
     private const string Help =
         """
-        Without --to the plan has the fewest moves that even out racks, bytes and leaders. Nothing changes without --apply.
-        With --to and one --partition, the first node is the preferred leader. Of several partitions each begins one node later in the
-        list, so that leaders are spread; with --replicas each takes only so many nodes of it.
+        Without --to the plan has the fewest moves that balance racks, bytes and leaders. Nothing changes without --apply.
+        With --to and one --partition, the first node is the preferred leader. With several partitions the list is rotated by one node
+        for each, so that leaders are spread; with --replicas N each partition uses only the first N nodes.
         """;
 
     private readonly Option<string[]> _topics = Options.Many("--topic", "-t", "TOPIC", "Only this topic may move. Default: all.");
     private readonly Option<string[]> _partitions = Options.Many("--partition", "-p", "N", "With --to: only these: 0, 0,2 or 0-5.");
-    private readonly Option<string?> _to = Options.Text("--to", null, "N,…", "The nodes that they are to be on, such as 4,5,6.");
+    private readonly Option<string?> _to = Options.Text("--to", null, "N,…", "The target nodes, such as 4,5,6.");
     private readonly Option<long?> _replicas =
-        Options.Number("--replicas", "-r", "N", "Replicas that each partition is to have. Default: as now.", 1, int.MaxValue);
+        Options.Number("--replicas", "-r", "N", "The target replication factor. Default: unchanged.", 1, int.MaxValue);
 
-    private readonly Option<bool> _apply = Options.Switch("--apply", null, "Begin the moves.");
+    private readonly Option<bool> _apply = Options.Switch("--apply", null, "Start the moves.");
     private readonly Option<bool> _wait = MoveWait.Option("the moves are done");
 
     /// <summary>The command.</summary>
     public static CliCommand Create()
     {
         var it = new ReassignCommand();
-        return new CliCommand("reassign", "Plan moves of replicas between nodes, and begin them.")
+        return new CliCommand("reassign", "Plan moves of replicas between nodes, and start them.")
         {
             Options = { it._topics, it._partitions, it._to, it._replicas, it._apply, it._wait },
             Examples =
             [
-                ("cluster reassign", "shows what would even out the nodes"),
+                ("cluster reassign", "shows a plan that balances the nodes"),
                 ("cluster reassign --apply --wait", "does it"),
                 ("cluster reassign --replicas 3 --apply", "three replicas of everything"),
                 ("cluster reassign -t orders --to 4,5,6 --apply", "a whole topic to these nodes"),
-                ("cluster reassign -t orders -p 0 --to 5,4,6 --apply", "one partition; node 5 is to lead it"),
+                ("cluster reassign -t orders -p 0 --to 5,4,6 --apply", "one partition; node 5 is the preferred leader"),
             ],
             Details = Help,
             Run = it.RunAsync,
         };
     }
 
-    /// <summary>The nodes of one of several partitions: the list, begun at another place for each.</summary>
+    /// <summary>Returns the target nodes of one partition: the list, rotated by <paramref name="turn"/>.</summary>
     internal static int[] Rotated(int[] nodes, int turn, int replicas) =>
         [.. Enumerable.Range(turn, replicas).Select(place => nodes[place % nodes.Length])];
 
@@ -73,7 +73,7 @@ internal sealed class ReassignCommand
             return ExitCode.Ok;
         }
 
-        // A plan counts moves that are under way as done, so a command that is typed again waits for those too.
+        // A plan counts moves in progress as done, so a repeated command must wait for those too.
         HashSet<(string, int)> named = [.. wanted.Select(w => (w.Topic, w.Partition))];
         await new MoveWait(context, client).ForMovesAsync(
             wanted,

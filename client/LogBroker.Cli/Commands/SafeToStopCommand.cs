@@ -57,10 +57,10 @@ internal static class SafeToStopCommand
         ClusterView view = await ClusterSurvey.TakeAsync(context, topic: null, ct);
         if (view.Nodes.All(known => known.NodeId != node))
         {
-            throw new CliException(ExitCode.NotFound, $"there is no node {node}", "they are in: logbroker cluster nodes");
+            throw new CliException(ExitCode.NotFound, $"there is no node {node}", "list the nodes with: logbroker cluster nodes");
         }
 
-        // A node that is cut off, or has just started, cannot speak for the others.
+        // A node that is partitioned away, or has just started, has no reliable view of the others.
         if (view.ControllerNodeId == 0 && view.Nodes.Any(known => known.NodeId == node && known.Status is null))
         {
             throw new CliException(

@@ -7,7 +7,7 @@ namespace LogBroker.Cli;
 /// <summary><c>search</c>: its options; <see cref="SearchRun"/> does the work.</summary>
 internal static class SearchCommand
 {
-    /// <summary>How much of a condition is shown on each side of a fault.</summary>
+    /// <summary>Characters of a condition shown on each side of a syntax error.</summary>
     private const int ShownChars = 36;
 
     private const string Help =
@@ -23,7 +23,7 @@ internal static class SearchCommand
     public static CliCommand Create()
     {
         var words = new Words();
-        var command = new CliCommand("search", "Find records by text or by conditions; the brokers do the looking.")
+        var command = new CliCommand("search", "Find records by text or by conditions; the search runs on the brokers.")
         {
             Arguments = { words.Topic, words.Text },
             Options =
@@ -34,7 +34,7 @@ internal static class SearchCommand
             Examples =
             [
                 ("search orders 'A-4711'", "text in the key, the value or a header"),
-                ("search orders refund -i --from @-1h", "in any case, in the last hour"),
+                ("search orders refund -i --from @-1h", "ignoring case, in the last hour"),
                 ("search orders --where 'key = customer-7'", "all records of a key"),
                 ("search orders -w 'value.total > 100 and header.source = web' -n 10", "by a JSON field and a header; ten at most"),
                 ("search orders -w 'value.error exists' -o jsonl", "with partition, offset, time and headers"),
@@ -81,7 +81,7 @@ internal static class SearchCommand
         if (text.Length == 0 && conditions == 0)
         {
             throw CliException.Usage(
-                "nothing to look for: give a text or --where",
+                "nothing to search for: give a text or --where",
                 $"all records are shown by: logbroker consume {RepeatedCommand.Quoted(topic)}");
         }
 
@@ -112,7 +112,7 @@ internal static class SearchCommand
         }
     }
 
-    /// <summary>What may stand on the command line.</summary>
+    /// <summary>The command's arguments and options.</summary>
     private sealed class Words
     {
         public Argument<string> Topic { get; } = Options.Topic();
@@ -120,25 +120,25 @@ internal static class SearchCommand
         public Argument<string?> Text { get; } = new("text")
         {
             HelpName = "TEXT",
-            Description = "Text in the key, the value or a header; no pattern. Put -- in front of text that begins with a dash.",
+            Description = "Text in the key, the value or a header; not a pattern. Put -- before text that begins with a dash.",
             Arity = ArgumentArity.ZeroOrOne,
         };
 
         public Option<string[]> Where { get; } = Options.Many("--where", "-w", "CONDITION", "Must hold for a record; see below.");
 
-        public Option<bool> IgnoreCase { get; } = Options.Switch("--ignore-case", "-i", "Upper and lower case are the same.");
+        public Option<bool> IgnoreCase { get; } = Options.Switch("--ignore-case", "-i", "Match case-insensitively.");
 
         public RangeOptions Range { get; } = new();
 
-        public Option<long?> Count { get; } = Options.Number("--count", "-n", "N", "Stop after so many matches.", 1);
+        public Option<long?> Count { get; } = Options.Number("--count", "-n", "N", "Stop after N matches.", 1);
 
-        public Option<string?> Format { get; } = Options.Text("--format", "-f", "FORMAT", "How to write a record; see below.");
+        public Option<string?> Format { get; } = Options.Text("--format", "-f", "FORMAT", "The output format of a record; see below.");
 
         public Option<string?> Delimiter { get; } =
-            Options.Text("--delimiter", "-D", "DELIM", "What to write behind each record. Default: \\n.");
+            Options.Text("--delimiter", "-D", "DELIM", "Written after each record. Default: \\n.");
 
         public Option<string?> KeyDelimiter { get; } =
-            Options.Text("--key-delimiter", "-K", "DELIM", "Write the key and this in front of the value.");
+            Options.Text("--key-delimiter", "-K", "DELIM", "Write the key and this delimiter before the value.");
 
         public CsvOutputOptions Csv { get; } = new();
     }

@@ -3,12 +3,12 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cli;
 
-/// <summary>One run of <c>search</c>: matches go to stdout; progress, and at the end what was searched, to stderr.</summary>
+/// <summary>One run of <c>search</c>: matches go to stdout; progress and the final summary go to stderr.</summary>
 internal sealed class SearchRun(CommandContext context, string topic, SearchQuery query, RecordSink sink)
 {
     private readonly Lock _lock = new();
 
-    /// <summary>The newest one. The timer of the progress line reads it too.</summary>
+    /// <summary>The latest progress. The progress line's timer reads it too.</summary>
     private SearchProgress Progress
     {
         get
@@ -28,7 +28,7 @@ internal sealed class SearchRun(CommandContext context, string topic, SearchQuer
         }
     }
 
-    /// <summary>Searches until the end, the count, or the interruption.</summary>
+    /// <summary>Searches until the range ends, the count is reached or the run is interrupted.</summary>
     public async Task<ExitCode> RunAsync(CancellationToken ct)
     {
         await using LogBrokerClient client = context.CreateLastingClient();
@@ -84,8 +84,8 @@ internal sealed class SearchRun(CommandContext context, string topic, SearchQuer
     }
 
     /// <param name="client">The client.</param>
-    /// <param name="shared">The progress line when it shares a terminal with the matches, and must make room for them.</param>
-    /// <param name="ct">Ends it.</param>
+    /// <param name="shared">The progress line when it shares a terminal with the matches, and must be cleared first.</param>
+    /// <param name="ct">Cancels the search.</param>
     private async Task WriteMatchesAsync(LogBrokerClient client, ProgressLine? shared, CancellationToken ct)
     {
         await using IAsyncEnumerator<SearchEvent> events = client.SearchEventsAsync(topic, query, ct).GetAsyncEnumerator(ct);
@@ -119,7 +119,7 @@ internal sealed class SearchRun(CommandContext context, string topic, SearchQuer
     {
         if (progress.RecordsDeleted > 0)
         {
-            context.Note($"warning: {HumanSize.Counted(progress.RecordsDeleted, "record")} had been deleted when the search got there");
+            context.Note($"warning: {HumanSize.Counted(progress.RecordsDeleted, "record")} had been deleted before they were searched");
         }
 
         context.Note(
@@ -128,7 +128,7 @@ internal sealed class SearchRun(CommandContext context, string topic, SearchQuer
             + (progress.IsLimitReached ? "; --count is reached, and there may be more" : ""));
         if (progress.Matches == 0 && IsCondition(query.Text))
         {
-            context.Note($"hint: this was looked for as text; as a condition it is --where {RepeatedCommand.Quoted(query.Text)}");
+            context.Note($"hint: this was searched as plain text; for a condition use --where {RepeatedCommand.Quoted(query.Text)}");
         }
     }
 }

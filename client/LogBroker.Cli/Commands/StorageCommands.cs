@@ -4,11 +4,11 @@ using LogBroker.Storage;
 
 namespace LogBroker.Cli;
 
-/// <summary><c>storage segments</c> and <c>verify</c>; the group that holds <c>dump</c> and <c>recover</c> too.</summary>
+/// <summary>The <c>storage</c> command, with <c>segments</c> and <c>verify</c>.</summary>
 internal static class StorageCommands
 {
-    /// <summary>The group.</summary>
-    public static CliCommand Create() => new("storage", "Look into a data directory without a broker, or recover from it.")
+    /// <summary>Creates the command group.</summary>
+    public static CliCommand Create() => new("storage", "Inspect a data directory without a broker, or recover from it.")
     {
         Segments(),
         StorageDumpCommand.Create(),
@@ -28,7 +28,7 @@ internal static class StorageCommands
             [
                 ("storage segments data", "all topics of a data directory"),
                 ("storage segments data --topic orders -p 0", "one partition"),
-                ("storage segments data -o json | jq '[.segments[].bytes] | add'", "bytes in all"),
+                ("storage segments data -o json | jq '[.segments[].bytes] | add'", "total bytes"),
             ],
             Details = "Every batch is read and checked, as in storage verify.",
             Run = (context, ct) =>
@@ -63,9 +63,9 @@ internal static class StorageCommands
                 ("storage verify data -o json | jq .damaged", "for scripts"),
             ],
             Details =
-                "Checked are header and checksum of every batch, dense offsets, the order of epochs, and the entries of both indexes.\n"
-                + "Notes are what the broker puts right by itself at its next start, such as a torn tail; they are no damage. Beside a\n"
-                + "running broker, what it appends meanwhile may show as a note.",
+                "Checks the header and checksum of every batch, contiguous offsets, the order of epochs, and the entries of both indexes.\n"
+                + "A note is not damage: the broker repairs it at its next start, such as a torn tail. If the broker is\n"
+                + "running, data that it appends during the check may show as a note.",
             Run = (context, ct) =>
                 Task.FromResult(RunVerify(context, filter.Find(context, context.Arguments.GetRequiredValue(directory)), ct)),
         };

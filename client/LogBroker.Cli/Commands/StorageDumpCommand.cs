@@ -7,23 +7,22 @@ namespace LogBroker.Cli;
 /// <summary><c>storage dump</c>: batches, or the records in them, straight from segment files.</summary>
 internal static class StorageDumpCommand
 {
-    /// <summary>The command.</summary>
     public static CliCommand Create()
     {
         Argument<string> directory = StoragePlace.Argument("A data directory, a topic's or partition's directory in it, or one .log file.");
         StorageFilter filter = new();
-        Option<bool> records = Options.Switch("--records", "-r", "Dump records; without it batches and epoch rows.");
-        Option<long?> from = Options.Number("--from", null, "OFFSET", "Begin at this offset.", 0);
-        Option<long?> until = Options.Number("--until", null, "OFFSET", "End in front of this offset.", 0);
-        Option<long?> count = Options.Number("--count", "-n", "N", "Stop after so many.", 1);
-        Option<string?> format = Options.Text("--format", "-f", "FORMAT", "How to write a record, as in consume; implies --records.");
+        Option<bool> records = Options.Switch("--records", "-r", "Dump records; without it, batches and epoch markers.");
+        Option<long?> from = Options.Number("--from", null, "OFFSET", "Start at this offset.", 0);
+        Option<long?> until = Options.Number("--until", null, "OFFSET", "End before this offset.", 0);
+        Option<long?> count = Options.Number("--count", "-n", "N", "Stop after N batches or records.", 1);
+        Option<string?> format = Options.Text("--format", "-f", "FORMAT", "The record format, as in consume; implies --records.");
         return new CliCommand("dump", "Show the batches or records of segments.")
         {
             Arguments = { directory },
             Options = { filter.Topic, filter.Partitions, filter.Internal, records, from, until, count, format },
             Examples =
             [
-                ("storage dump data --topic orders -p 0", "batches and epoch rows of a partition, with the voters after a move"),
+                ("storage dump data --topic orders -p 0", "batches and epoch markers of a partition, with the voters after a move"),
                 ("storage dump data --topic orders --records -o jsonl", "records, as consume -o jsonl writes them"),
                 ("storage dump data/topics/orders~1a2b3c4d/0/00000000000000000000.log --from 47 -n 1", "one batch"),
             ],
@@ -161,10 +160,10 @@ internal static class StorageDumpCommand
 
     private static int[] Numbers(IReadOnlyList<NodeId>? nodes) => [.. (nodes ?? []).Select(n => n.Value)];
 
-    /// <summary>What of a segment to dump.</summary>
+    /// <summary>The offsets to dump, and the maximum count.</summary>
     private sealed record DumpRange(long From, long Until, long CountMax)
     {
-        /// <summary>True when a batch has offsets in the range; an epoch row counts as its start.</summary>
+        /// <summary>Whether a batch has offsets in the range. An epoch marker counts as its base offset.</summary>
         public bool Holds(RecordBatch batch) =>
             batch.BaseOffset.Value < Until && Math.Max(batch.NextOffset.Value, batch.BaseOffset.Value + 1) > From;
     }

@@ -5,13 +5,13 @@ using LogBroker.Storage;
 
 namespace LogBroker.Cli;
 
-/// <summary>A partition on disk, by the names of its directories.</summary>
-/// <param name="Topic">Its topic, as far as the directory's name has it.</param>
-/// <param name="Partition">Its number, -1 if the directory has another name.</param>
+/// <summary>A partition on disk, identified by its directory names.</summary>
+/// <param name="Topic">The topic name, as it appears in the directory name.</param>
+/// <param name="Partition">The partition number, or -1 if the directory name is not a number.</param>
 /// <param name="Directory">The directory.</param>
 internal sealed record StoragePlace(string Topic, int Partition, string Directory)
 {
-    /// <summary>The argument that says where to look.</summary>
+    /// <summary>The DIR argument.</summary>
     public static Argument<string> Argument(string description) => new("dir") { HelpName = "DIR", Description = description };
 
     /// <summary>The partition of a directory <c>topics/NAME~ID/PARTITION</c>.</summary>
@@ -35,14 +35,14 @@ internal sealed class StorageFilter
     /// <summary>Some partitions.</summary>
     public Option<string[]> Partitions { get; } = Options.Many("--partition", "-p", "N", "Only these partitions: 0, 0,2 or 0-5.");
 
-    /// <summary>The broker's own topics too.</summary>
-    public Option<bool> Internal { get; } = Options.Switch("--internal", null, "The broker's own topics too; their names begin with __.");
+    /// <summary>Includes internal topics.</summary>
+    public Option<bool> Internal { get; } = Options.Switch("--internal", null, "Include internal topics, whose names begin with __.");
 
-    /// <summary>True when the command is about everything.</summary>
+    /// <summary>True when the command always includes internal topics.</summary>
     public bool DefaultsToInternal { get; init; }
 
     /// <summary>The partitions under a path.</summary>
-    /// <exception cref="CliException">There is nothing, or nothing that was asked for.</exception>
+    /// <exception cref="CliException">There are no partitions, or none matches the filter.</exception>
     public StoragePlace[] Find(CommandContext context, string path)
     {
         if (!System.IO.Directory.Exists(path))

@@ -5,11 +5,11 @@ using LogBroker.Storage;
 
 namespace LogBroker.Cli;
 
-/// <summary><c>storage recover</c>: brings back partitions whose majority is gone for good.</summary>
+/// <summary><c>storage recover</c>: recovers partitions whose majority is permanently lost.</summary>
 internal sealed class StorageRecoverCommand
 {
     private readonly Argument<string> _directory = StoragePlace.Argument("The data directory of a surviving node.");
-    private readonly Option<string?> _lost = Options.Text("--lost", null, "NODES", "The nodes whose data is gone for good, such as 2,3.");
+    private readonly Option<string?> _lost = Options.Text("--lost", null, "NODES", "The permanently lost nodes, such as 2,3.");
     private readonly Option<string?> _survivors = Options.Text(
         "--survivors", null, "NODES", "All surviving nodes, if the directory's list of members is out of date.");
     private readonly Option<bool> _apply = Options.Switch("--apply", null, "Recover at the next start. Without it nothing changes.");
@@ -18,7 +18,7 @@ internal sealed class StorageRecoverCommand
     public static CliCommand Create()
     {
         var it = new StorageRecoverCommand();
-        return new CliCommand("recover", "Serve the last copy of partitions whose majority is gone for good.")
+        return new CliCommand("recover", "Serve the last copy of partitions whose majority is permanently lost.")
         {
             Arguments = { it._directory },
             Options = { it._lost, it._survivors, it._apply },
@@ -79,7 +79,7 @@ internal sealed class StorageRecoverCommand
     {
         ParseResult given = context.Arguments;
         NodeId[] lost = NodesOf(given, _lost)
-            ?? throw CliException.Usage("--lost is missing", "name the nodes whose data is gone for good, for example --lost 2,3");
+            ?? throw CliException.Usage("--lost is missing", "name the nodes whose data is permanently lost, for example --lost 2,3");
         var recovery = new OfflineRecovery(HostSystem.Disk, Path.TrimEndingDirectorySeparator(given.GetRequiredValue(_directory)));
         Result<RecoveryPreview> preview = recovery.Preview(lost, NodesOf(given, _survivors), ct);
         bool applies = given.GetValue(_apply);

@@ -16,7 +16,7 @@ internal sealed class StorageWalk(CommandContext context)
     /// <summary>Bytes of batches so far.</summary>
     public long Bytes { get; private set; }
 
-    /// <summary>Each segment, when it has been checked.</summary>
+    /// <summary>Yields each segment after it has been checked.</summary>
     public IEnumerable<(StoragePlace Place, SegmentReport Segment)> Over(StoragePlace[] places, CancellationToken ct)
     {
         IDisk disk = HostSystem.Disk;

@@ -8,7 +8,7 @@ namespace LogBroker.Cli;
 /// <summary><c>table get</c> and <c>table scan</c>: compacted topics by key.</summary>
 internal static class TableCommands
 {
-    /// <summary>The group.</summary>
+    /// <summary>Creates the command group.</summary>
     public static CliCommand Create() => new("table", "Read compacted topics by key.")
     {
         Get(),
@@ -16,13 +16,13 @@ internal static class TableCommands
     };
 
     private static Option<bool> Linearizable() => Options.Switch(
-        "--linearizable", "-l", "See everything that was acknowledged before; the leader proves that it leads.");
+        "--linearizable", "-l", "See all writes acknowledged before the read; the leader confirms its leadership first.");
 
     private static Option<bool> FromFollowers() => Options.Switch(
-        "--from-followers", null, "Read from any replica, not from leaders only; perhaps a moment older.");
+        "--from-followers", null, "Read from any replica, not only the leader; values may be slightly stale.");
 
     private static Option<bool> Hex() => Options.Switch(
-        "--hex", null, "Keys are hexadecimal digits, as keys that are no text are shown: 0xff006b.");
+        "--hex", null, "Keys are given in hexadecimal, the way binary keys are shown: 0xff006b.");
 
     private static ReadOnlyMemory<byte> Bytes(string key, bool isHex)
     {
@@ -46,7 +46,7 @@ internal static class TableCommands
         Option<bool> fromFollowers = FromFollowers();
         Option<bool> hex = Hex();
         Option<string?> partitioner = Options.Choice(
-            "--partitioner", null, "NAME", "Look only where murmur2, crc32 or fnv1a puts a key; by default in all three places.",
+            "--partitioner", null, "NAME", "Read only the partition that murmur2, crc32 or fnv1a picks. Default: try all three.",
             [.. StockPartitioners.Names]);
         return new CliCommand("get", "Show the newest value of keys.")
         {
@@ -55,10 +55,10 @@ internal static class TableCommands
             Examples =
             [
                 ("table get stock apples", "key, value, partition, offset, time"),
-                ("table get stock apples pears -o json", "several, with how fresh the answer is"),
+                ("table get stock apples pears -o json", "several keys, with freshness"),
                 ("table get stock apples | cut -f2", "the value alone"),
             ],
-            Details = "Exit code 3 when a key is not there; the others are shown all the same.",
+            Details = "Exit code 3 when a key is not found; the other keys are still shown.",
             Run = async (context, ct) =>
             {
                 TableReadOptions options = Read(context, linearizable, fromFollowers) with
@@ -87,7 +87,7 @@ internal static class TableCommands
     {
         Argument<string> topic = Options.Topic();
         Option<string?> prefix = Options.Text("--prefix", "-x", "TEXT", "Only keys that begin with this.");
-        Option<long?> count = Options.Number("--count", "-n", "N", "Stop after so many keys.", 1);
+        Option<long?> count = Options.Number("--count", "-n", "N", "Stop after N keys.", 1);
         Option<bool> linearizable = Linearizable();
         Option<bool> fromFollowers = FromFollowers();
         Option<bool> hex = Hex();
@@ -98,7 +98,7 @@ internal static class TableCommands
             Examples =
             [
                 ("table scan stock", "all keys"),
-                ("table scan stock --prefix fruit/ -n 10", "the first ten that begin so"),
+                ("table scan stock --prefix fruit/ -n 10", "the first ten with this prefix"),
                 ("table scan stock -o jsonl", "with offsets, times and freshness"),
             ],
             Run = async (context, ct) =>
@@ -154,7 +154,7 @@ internal static class TableCommands
         return record;
     }
 
-    /// <summary>Bytes that are no text are hexadecimal. JSON has UTF-8 as a string, and the rest as base64 under another name.</summary>
+    /// <summary>Shows binary data as hexadecimal. JSON has UTF-8 as a string, and other bytes as base64 under another name.</summary>
     private static void Add(OutputRecord record, string name, ReadOnlyMemory<byte> bytes)
     {
         if (OutputText.IsText(bytes.Span))

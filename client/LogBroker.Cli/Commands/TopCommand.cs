@@ -4,13 +4,13 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cli;
 
-/// <summary><c>top</c>: a screen that stays up to date, or single looks for programs.</summary>
+/// <summary><c>top</c>: a live screen, or single samples for scripts.</summary>
 internal static class TopCommand
 {
     private const string Help =
         """
-        Keys: q, Esc or Ctrl-C leave; left and right (or s) choose the column to sort by; r reverses; Tab goes to the next list; up, down,
-        PgUp, PgDn, Home and End scroll. Without a terminal, or with -o or -n, it writes the rates of one interval and ends.
+        Keys: q, Esc or Ctrl-C quit; left and right (or s) choose the column to sort by; r reverses; Tab goes to the next list; up, down,
+        PgUp, PgDn, Home and End scroll. Without a terminal, or with -o or -n, it writes the rates of one interval and exits.
         """;
 
     private static readonly TimeSpan IntervalMin = TimeSpan.FromMilliseconds(100);
@@ -20,8 +20,8 @@ internal static class TopCommand
     /// <summary>The command.</summary>
     public static CliCommand Create()
     {
-        Option<string?> interval = Options.Text("--interval", "-d", "TIME", "The time between two looks. Default 2s.");
-        Option<long?> count = Options.Number("--count", "-n", "N", "Write so many looks, one below the other, and end.", 1);
+        Option<string?> interval = Options.Text("--interval", "-d", "TIME", "The time between two samples. Default 2s.");
+        Option<long?> count = Options.Number("--count", "-n", "N", "Write N samples, one after another, and exit.", 1);
         return new CliCommand("top", "Watch the rates of topics, the lag of groups, and the nodes.")
         {
             Options = { interval, count },
@@ -41,10 +41,10 @@ internal static class TopCommand
     {
         if (context.Format == OutputFormat.Csv || (context.Format == OutputFormat.Json && count > 1))
         {
-            throw CliException.Usage(count > 1 ? "-n is no single document" : "three lists are no single table", "use -o jsonl");
+            throw CliException.Usage(count > 1 ? "-n writes several documents" : "CSV cannot hold three tables", "use -o jsonl");
         }
 
-        // With the patience and the words of any other command, when nobody answers.
+        // If no broker responds, fail with the same timeout and message as other commands.
         await using (LogBrokerClient client = context.CreateClient())
         {
             await client.Cluster.GetMetadataAsync(null, ct);
@@ -62,7 +62,7 @@ internal static class TopCommand
     {
         var screen = new TopScreen(context);
         ExitCode exit = ExitCode.Ok;
-        await sampler.TakeAsync(ct); // the first look had to connect, so its numbers are later than its time
+        await sampler.TakeAsync(ct); // the first sample had to connect, so its timestamp is too early
         for (long look = 0; look < count; look++)
         {
             TopSample sample = await NextAsync(context, sampler, interval, ct);

@@ -12,7 +12,7 @@ internal static class TopicAlterCommands
     {
         Argument<string> name = Options.Topic();
         Option<string[]> set = Options.Many("--set", "-c", "KEY=VALUE", "A new value.");
-        Option<string[]> unset = Options.Many("--unset", null, "KEY", "Back to the default.");
+        Option<string[]> unset = Options.Many("--unset", null, "KEY", "Reset to the default.");
         var change = new TopicChange();
         return new CliCommand("alter", "Change a topic's configuration.")
         {
@@ -20,8 +20,8 @@ internal static class TopicAlterCommands
             Options = { set, unset, change.Yes, change.DryRun },
             Examples =
             [
-                ("topic alter orders --set retention.ms=86400000", "shows the change and asks"),
-                ("topic alter orders --unset retention.ms --yes", "back to the default, without asking"),
+                ("topic alter orders --set retention.ms=86400000", "shows the change and prompts"),
+                ("topic alter orders --unset retention.ms --yes", "back to the default, without a prompt"),
                 ("topic alter orders --set segment.bytes=1048576 --dry-run", "is it valid, and what would change?"),
             ],
             Run = async (context, ct) =>
@@ -80,8 +80,8 @@ internal static class TopicAlterCommands
             Options = { change.Yes, change.DryRun },
             Examples =
             [
-                ("topic add-partitions orders 12", "so that there are 12"),
-                ("topic add-partitions orders +2 --yes", "two more, without asking"),
+                ("topic add-partitions orders 12", "12 in total"),
+                ("topic add-partitions orders +2 --yes", "two more, without a prompt"),
             ],
             Details = "Records stay where they are, but their keys may map to other partitions from now on:\n"
                 + "order per key holds only among records written before, and among those written after.",
@@ -91,7 +91,7 @@ internal static class TopicAlterCommands
                 string text = context.Arguments.GetRequiredValue(total);
                 if (!int.TryParse(text.AsSpan(text.StartsWith('+') ? 1 : 0), out int number) || number < 1)
                 {
-                    throw CliException.Usage($"'{text}' is no number of partitions", "for example 12, or +2 for two more");
+                    throw CliException.Usage($"'{text}' is not a number of partitions", "for example 12, or +2 for two more");
                 }
 
                 await using LogBrokerClient client = context.CreateClient();

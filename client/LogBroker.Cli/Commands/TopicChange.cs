@@ -3,17 +3,17 @@ using LogBroker.Client;
 
 namespace LogBroker.Cli;
 
-/// <summary>What the commands that change a topic have in common: <c>--yes</c>, <c>--dry-run</c> and the diff on stderr.</summary>
+/// <summary>Shared parts of the commands that change a topic: <c>--yes</c>, <c>--dry-run</c> and the diff on stderr.</summary>
 internal sealed class TopicChange
 {
-    /// <summary>Do not ask.</summary>
-    public Option<bool> Yes { get; } = Options.Switch("--yes", "-y", "Do not ask. Needed where there is no terminal to ask on.");
+    /// <summary>Skips the confirmation prompt.</summary>
+    public Option<bool> Yes { get; } = Options.Switch("--yes", "-y", "Do not ask for confirmation. Required without a terminal.");
 
     /// <summary>Let the broker check everything and change nothing.</summary>
     public Option<bool> DryRun { get; } =
         Options.Switch("--dry-run", null, "Let the broker check everything and show the change, but change nothing.");
 
-    /// <summary>Writes a line of a diff: red for what goes, green for what comes.</summary>
+    /// <summary>Writes a diff line: red for a removal, green for an addition.</summary>
     public static void DiffLine(CommandContext context, char sign, string text)
     {
         bool hasColor = context.Host.StderrIsTerminal && CliHost.ColorIsWelcome(context.Host.Environment) && context.WantsColor;
@@ -21,7 +21,7 @@ internal sealed class TopicChange
         context.Note(!hasColor ? line : sign == '-' ? $"\e[31m{line}\e[0m" : sign == '+' ? $"\e[32m{line}\e[0m" : line);
     }
 
-    /// <summary>Writes how the configuration changes.</summary>
+    /// <summary>Writes the configuration diff. Returns whether anything differs.</summary>
     public static bool ConfigDiff(CommandContext context, TopicDescription before, TopicDescription after)
     {
         bool differs = false;
@@ -46,7 +46,7 @@ internal sealed class TopicChange
     }
 
     /// <summary>Reads <c>key=value</c> pairs.</summary>
-    /// <exception cref="CliException">One has no equals sign, or a key comes twice.</exception>
+    /// <exception cref="CliException">A pair has no equals sign, or a key is repeated.</exception>
     public static Dictionary<string, string> ParsePairs(IEnumerable<string> pairs, string option)
     {
         var parsed = new Dictionary<string, string>(StringComparer.Ordinal);
@@ -55,7 +55,7 @@ internal sealed class TopicChange
             int equals = pair.IndexOf('=');
             if (equals <= 0)
             {
-                throw CliException.Usage($"{option}: '{pair}' is no KEY=VALUE", "for example retention.ms=86400000");
+                throw CliException.Usage($"{option}: '{pair}' is not KEY=VALUE", "for example retention.ms=86400000");
             }
 
             if (!parsed.TryAdd(pair[..equals].Trim(), pair[(equals + 1)..].Trim()))

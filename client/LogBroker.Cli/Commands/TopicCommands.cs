@@ -4,11 +4,11 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cli;
 
-/// <summary><c>topic list</c>, <c>describe</c> and <c>create</c>; the group that holds the others.</summary>
+/// <summary>The <c>topic</c> command, with <c>list</c>, <c>describe</c> and <c>create</c>.</summary>
 internal static class TopicCommands
 {
-    /// <summary>The group.</summary>
-    public static CliCommand Create() => new("topic", "Create, look at and change topics.")
+    /// <summary>Creates the command group.</summary>
+    public static CliCommand Create() => new("topic", "Create, inspect and change topics.")
     {
         CreateTopic(),
         List(),
@@ -24,12 +24,12 @@ internal static class TopicCommands
     {
         Argument<string> name = Options.Topic();
         Option<long?> partitions = Options.Number(
-            "--partitions", "-p", "N", "How many partitions; default: what the broker has as default.", 1, int.MaxValue);
+            "--partitions", "-p", "N", "The number of partitions; default: the broker's default.", 1, int.MaxValue);
         Option<long?> replicas = Options.Number(
-            "--replication-factor", "-r", "N", "Copies of each partition; default: 3, or the number of nodes if there are fewer.", 1,
+            "--replication-factor", "-r", "N", "Replicas of each partition; default: 3, or the number of nodes if there are fewer.", 1,
                 int.MaxValue);
         Option<string[]> config = Options.Many("--config", "-c", "KEY=VALUE", "Configuration, such as retention.ms=86400000.");
-        Option<bool> ifNotExists = Options.Switch("--if-not-exists", null, "An existing topic is fine, and is left as it is.");
+        Option<bool> ifNotExists = Options.Switch("--if-not-exists", null, "Do not fail if the topic exists; leave it as it is.");
         Option<bool> dryRun = new TopicChange().DryRun;
         return new CliCommand("create", "Create a topic.")
         {
@@ -39,7 +39,7 @@ internal static class TopicCommands
             [
                 ("topic create orders", "with the broker's defaults"),
                 ("topic create orders -p 6 -c retention.ms=86400000", "six partitions, records kept for a day"),
-                ("topic create orders -r 3", "three copies of each: one node may be lost"),
+                ("topic create orders -r 3", "three replicas: tolerates the loss of one node"),
                 ("topic create orders --if-not-exists", "for scripts"),
             ],
             Run = async (context, ct) =>
@@ -75,7 +75,7 @@ internal static class TopicCommands
 
                 context.Outcome(
                     TopicRecords.Whole(created),
-                    isDry ? $"topic {topic} can be created; nothing was (dry run)" : $"created topic {topic} with {Shape(created)}");
+                    isDry ? $"topic {topic} can be created; nothing changed (dry run)" : $"created topic {topic} with {Shape(created)}");
                 ExplainReplicas(context, (int)(context.Arguments.GetValue(replicas) ?? 0), created.ReplicationFactor);
                 await MessageSizeNote.WriteAsync(context, client, pairs, ct);
                 return ExitCode.Ok;
@@ -96,7 +96,7 @@ internal static class TopicCommands
         }
     }
 
-    /// <summary>The topic that could not be created. When there is none, the refusal says more.</summary>
+    /// <summary>Describes the topic that could not be created. If it does not exist, rethrows the more informative create error.</summary>
     private static async Task<TopicDescription> ExistingAsync(
         LogBrokerClient client, string topic, LogBrokerException refusal, CancellationToken ct)
     {
@@ -112,7 +112,7 @@ internal static class TopicCommands
 
     private static CliCommand List()
     {
-        Option<bool> all = Options.Switch("--internal", null, "The broker's own topics too; their names begin with __.");
+        Option<bool> all = Options.Switch("--internal", null, "Include internal topics, whose names begin with __.");
         return new CliCommand("list", "List topics.")
         {
             Options = { all },
@@ -164,7 +164,7 @@ internal static class TopicCommands
                 ("topic describe orders", "everything about it: leaders and replicas, offsets, configuration"),
                 ("topic describe orders -o json | jq '.partitions[].highWatermark'", "where each partition ends"),
             ],
-            Details = "With -o json one topic is one object, several are {\"topics\": […]}. How far behind the replicas are is in:\n"
+            Details = "With -o json one topic is one object, several are {\"topics\": […]}. For replica lag, see:\n"
                 + "logbroker cluster partitions --topic TOPIC",
             Run = async (context, ct) =>
             {

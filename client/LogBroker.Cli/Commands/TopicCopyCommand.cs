@@ -9,8 +9,8 @@ internal sealed class TopicCopyCommand
 {
     private const string Help =
         """
-        Keys, values, headers, timestamps, tombstones, partitions and the order in each partition stay. Offsets are the target's own.
-        A target that is not there is created with the partitions and the configuration of the source. Positions are those of consume.
+        Preserves keys, values, headers, timestamps, tombstones, partitions and the order in each partition, but not offsets.
+        A missing target is created with the partitions and the configuration of the source. Positions are as in consume.
         Ctrl-C prints the command that resumes the copy. With --state the same command resumes it, also after a crash.
         """;
 
@@ -23,12 +23,12 @@ internal sealed class TopicCopyCommand
         "--to-servers", null, "HOST:PORT,…", "The target's cluster. The TLS options and credentials of the source are not used for it.");
 
     private readonly Option<bool> _repartition =
-        Options.Switch("--repartition", null, "Choose partitions anew, by key: for a target with another number of them.");
+        Options.Switch("--repartition", null, "Repartition by key, for a target with a different partition count.");
 
     private readonly Option<bool> _alterTarget = Options.Switch(
-        "--alter-target", null, "Add missing partitions, and lift limits that refuse a record until the end. Implied for a new target.");
+        "--alter-target", null, "Add missing partitions, and temporarily lift limits that reject a record. Implied for a new target.");
 
-    private readonly Option<string?> _state = Options.Text("--state", null, "FILE", "Keep the progress there, and resume from there.");
+    private readonly Option<string?> _state = Options.Text("--state", null, "FILE", "Save progress to this file, and resume from it.");
     private readonly Option<string?> _rate = ProduceCommand.RateOption();
     private readonly Option<string?> _compression = ProduceCommand.CompressionOption();
     private readonly Option<bool> _yes = Options.Switch("--yes", "-y", "Do not ask when the target has records already.");
@@ -37,7 +37,7 @@ internal sealed class TopicCopyCommand
     public static CliCommand Create()
     {
         var it = new TopicCopyCommand();
-        return new CliCommand("copy", "Copy records to another topic, also of another cluster.")
+        return new CliCommand("copy", "Copy records to another topic, in the same or another cluster.")
         {
             Arguments = { it._source, it._target },
             Options =
@@ -49,7 +49,7 @@ internal sealed class TopicCopyCommand
             [
                 ("topic copy orders orders-backup", "everything"),
                 ("topic copy orders orders --to-profile test --from @-1h", "the last hour, to another cluster"),
-                ("topic copy orders orders-wide --repartition --follow", "to a topic with more partitions, and what comes"),
+                ("topic copy orders orders-wide --repartition --follow", "to a topic with more partitions, including new records"),
             ],
             Details = Help,
             Run = it.RunAsync,
@@ -106,6 +106,6 @@ internal sealed class TopicCopyCommand
         var saved = ConsumePlan.Parse(state.From, null, [], follows: false, context.Host.Time);
         return plan.Partitions is null || plan.Partitions.SequenceEqual(saved.Offsets.Keys.Order())
             ? plan with { From = saved.From, Offsets = saved.Offsets, ReadsOthers = saved.ReadsOthers }
-            : throw CliException.Usage("--state: the file is for other partitions than --partition names", StateFile.OtherFileHint);
+            : throw CliException.Usage("--state: the file's partitions differ from those of --partition", StateFile.OtherFileHint);
     }
 }

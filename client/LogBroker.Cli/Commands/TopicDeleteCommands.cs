@@ -4,15 +4,15 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cli;
 
-/// <summary><c>topic trim</c> and <c>topic delete</c>: what they remove is gone for good.</summary>
+/// <summary><c>topic trim</c> and <c>topic delete</c>. Neither can be undone.</summary>
 internal static class TopicDeleteCommands
 {
-    /// <summary>Removes records from the front.</summary>
+    /// <summary>Deletes the oldest records.</summary>
     public static CliCommand Trim()
     {
         Argument<string> name = Options.Topic();
         Option<string?> before =
-            Options.Text("--before", "-b", "POSITION", "Delete the records in front of this: end, an offset, -1000, @-1h or 2026-02-14.");
+            Options.Text("--before", "-b", "POSITION", "Delete the records before this: end, an offset, -1000, @-1h or 2026-02-14.");
         before.Required = true;
         Option<string[]> partitions = Options.Many("--partition", "-p", "N", "Only this partition.");
         var change = new TopicChange();
@@ -63,7 +63,7 @@ internal static class TopicDeleteCommands
                 }
 
                 await context.ConfirmAsync(
-                    context.Arguments.GetValue(change.Yes), $"delete {HumanSize.Counted(records, "record")} of topic {topic} for good?",
+                    context.Arguments.GetValue(change.Yes), $"delete {HumanSize.Counted(records, "record")} of topic {topic} permanently?",
                     ct);
                 WriteTrimmed(
                     context,
@@ -79,7 +79,7 @@ internal static class TopicDeleteCommands
     public static CliCommand Delete()
     {
         Argument<string[]> names = Options.Topics();
-        Option<bool> ifExists = Options.Switch("--if-exists", null, "A topic that does not exist is fine.");
+        Option<bool> ifExists = Options.Switch("--if-exists", null, "Do not fail if a topic does not exist.");
         var change = new TopicChange();
         return new CliCommand("delete", "Delete topics with all their records.")
         {
@@ -87,8 +87,8 @@ internal static class TopicDeleteCommands
             Options = { ifExists, change.Yes, change.DryRun },
             Examples =
             [
-                ("topic delete orders", "says what would be lost, and asks"),
-                ("topic delete orders payments --yes", "without asking"),
+                ("topic delete orders", "shows what would be deleted, and prompts"),
+                ("topic delete orders payments --yes", "without a prompt"),
             ],
             Run = async (context, ct) =>
             {
@@ -122,13 +122,13 @@ internal static class TopicDeleteCommands
                 if (!isDry && found.Count > 0)
                 {
                     string what = found.Count == 1 ? $"topic {found[0].Name}" : $"{found.Count} topics";
-                    await context.ConfirmAsync(context.Arguments.GetValue(change.Yes), $"delete {what} for good?", ct);
+                    await context.ConfirmAsync(context.Arguments.GetValue(change.Yes), $"delete {what} permanently?", ct);
                 }
 
                 var deleted = new List<OutputRecord>();
                 foreach (TopicDescription topic in found)
                 {
-                    // With its id: not one of the same name that somebody created meanwhile.
+                    // Delete by id, so that a topic recreated under the same name in the meantime is not deleted.
                     string id = await client.Topics.DeleteAsync(topic.Name, topic.TopicId, isDry, ct);
                     deleted.Add(new OutputRecord { { "name", topic.Name }, { "topicId", id } });
                 }
@@ -148,8 +148,8 @@ internal static class TopicDeleteCommands
     }
 
     /// <summary>
-    /// The new log starts. One offset for many partitions means "as far as there is something"; for one it is meant exactly, and the
-    /// broker says if there is no such offset.
+    /// Returns the new log start offsets. With several partitions, an offset is capped at each high watermark. With one partition it is
+    /// exact, and the broker rejects it if it is out of range.
     /// </summary>
     private static async Task<IReadOnlyList<(int Partition, long Offset)>> TargetsAsync(
         LogBrokerClient client, TopicDescription topic, Position position, int[]? chosen, CancellationToken ct)

@@ -2,7 +2,7 @@ using LogBroker.Client;
 
 namespace LogBroker.Cli;
 
-/// <summary>Topics as output, with the names of the proto.</summary>
+/// <summary>Converts topics to output records, with the field names of the proto.</summary>
 internal static class TopicRecords
 {
     /// <summary>A line of <c>topic list</c>.</summary>
@@ -43,7 +43,7 @@ internal static class TopicRecords
         { "documentation", entry.Documentation, null, false },
     };
 
-    /// <summary>Who set a value, in a word.</summary>
+    /// <summary>Returns the word for a value's origin.</summary>
     public static string Origin(ConfigOrigin origin) => origin switch
     {
         ConfigOrigin.Default => "default",

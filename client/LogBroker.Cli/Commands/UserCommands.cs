@@ -7,13 +7,13 @@ namespace LogBroker.Cli;
 /// <summary><c>whoami</c>, and <c>user set</c>, <c>list</c> and <c>delete</c>.</summary>
 internal static class UserCommands
 {
-    /// <summary>The group.</summary>
-    public static CliCommand Create() => new("user", "Keep the users who have a password.") { Set(), List(), Delete() };
+    /// <summary>Creates the command group.</summary>
+    public static CliCommand Create() => new("user", "Manage users and their passwords.") { Set(), List(), Delete() };
 
     /// <summary>The command.</summary>
-    public static CliCommand WhoAmI() => new("whoami", "Show who you are to the broker.")
+    public static CliCommand WhoAmI() => new("whoami", "Show the principal that the broker authenticates you as.")
     {
-        Examples = [("whoami", "by the current profile"), ("whoami --user shop", "try a password")],
+        Examples = [("whoami", "with the current profile"), ("whoami --user shop", "try a password")],
         Run = async (context, ct) =>
         {
             await using LogBrokerClient client = context.CreateClient();
@@ -29,7 +29,7 @@ internal static class UserCommands
         },
     };
 
-    /// <summary>Makes a client, and says so when users and rules have no effect on its broker; the caller disposes of it.</summary>
+    /// <summary>Creates a client, and warns if its broker does not enforce users and ACLs. The caller disposes of it.</summary>
     public static async Task<LogBrokerClient> ConnectAsync(CommandContext context, CancellationToken ct)
     {
         LogBrokerClient client = context.CreateClient();
@@ -50,7 +50,7 @@ internal static class UserCommands
         CallerDescription caller = await client.Access.WhoAmIAsync(ct);
         if (caller.Method == "none")
         {
-            context.Note("note: this broker has no authentication, so passwords and access rules are kept but not enforced");
+            context.Note("note: this broker has no authentication, so passwords and ACLs are stored but not enforced");
         }
 
         return caller;
@@ -66,8 +66,8 @@ internal static class UserCommands
         {
             Arguments = { name },
             Options = { password.Stdin, password.File },
-            Examples = [("user set shop", "asks for the password"), ("user set shop --password-file shop.txt", "for scripts")],
-            Details = "A password has 8 to 1,024 bytes. A new user may do nothing until logbroker acl allow says so.",
+            Examples = [("user set shop", "prompts for the password"), ("user set shop --password-file shop.txt", "for scripts")],
+            Details = "A password has 8 to 1,024 bytes. A new user has no permissions; grant them with logbroker acl allow.",
             Run = async (context, ct) =>
             {
                 string user = UserNames.Of(context.Arguments.GetRequiredValue(name), "NAME");
@@ -86,7 +86,7 @@ internal static class UserCommands
 
     private static CliCommand List() => new("list", "List the users who have a password.")
     {
-        Examples = [("user list", "not those of certificates and tokens, which the broker does not keep")],
+        Examples = [("user list", "certificate and token users are not stored, so not listed")],
         Run = async (context, ct) =>
         {
             await using LogBrokerClient client = await ConnectAsync(context, ct);
@@ -103,11 +103,11 @@ internal static class UserCommands
     {
         Argument<string> name = Name();
         Option<bool> yes = new TopicChange().Yes;
-        return new CliCommand("delete", "Delete a user's password, and end the calls that it let in.")
+        return new CliCommand("delete", "Delete a user's password, and end the calls authenticated with it.")
         {
             Arguments = { name },
             Options = { yes },
-            Examples = [("user delete shop", "the user's access rules stay")],
+            Examples = [("user delete shop", "the user's ACLs are kept")],
             Run = async (context, ct) =>
             {
                 string user = UserNames.Of(context.Arguments.GetRequiredValue(name), "NAME");
@@ -116,7 +116,7 @@ internal static class UserCommands
                 await client.Access.DeleteUserAsync(user, ct);
                 context.Outcome(
                     new OutputRecord { { "name", user } },
-                    $"deleted user {user}; access rules stay until: logbroker acl delete {RepeatedCommand.Quoted(user)}");
+                    $"deleted user {user}; remove the ACLs with: logbroker acl delete {RepeatedCommand.Quoted(user)}");
                 return ExitCode.Ok;
             },
         };

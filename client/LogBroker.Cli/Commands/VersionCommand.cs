@@ -4,7 +4,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cli;
 
-/// <summary><c>version</c>, which asks nobody and loads next to nothing.</summary>
+/// <summary><c>version</c>: contacts no broker and loads almost nothing.</summary>
 internal static class VersionCommand
 {
     /// <summary>The version of this program.</summary>
@@ -16,7 +16,7 @@ internal static class VersionCommand
     public static CliCommand Create() => new("version", "Show the version of this program.")
     {
         Examples = [("version", ""), ("version -o json | jq -r .version", "")],
-        Details = "The version of the broker is in: logbroker cluster status",
+        Details = "For the broker's version, see: logbroker cluster status",
         Run = (context, _) =>
         {
             if (context.HasOutputFormat)

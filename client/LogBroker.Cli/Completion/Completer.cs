@@ -2,7 +2,7 @@ using System.CommandLine;
 
 namespace LogBroker.Cli;
 
-/// <summary>Finds in the command tree what may stand at the cursor: a command, an option, or a value of an option or argument.</summary>
+/// <summary>Finds the completions at the cursor in the command tree: a command, an option, or an option's or argument's value.</summary>
 internal sealed class Completer(CommandTree tree, CliHost host)
 {
     private readonly List<string> _arguments = [];
@@ -12,7 +12,7 @@ internal sealed class Completer(CommandTree tree, CliHost host)
     private Option? _waiting;
     private bool _hasOptionsEnded;
 
-    /// <summary>What begins like the word at the cursor. One call for each instance.</summary>
+    /// <summary>Returns the candidates that start with the word at the cursor. Call once per instance.</summary>
     public async Task<Offer> CompleteAsync(TypedLine line, CancellationToken ct)
     {
         foreach (string word in line.Words)
@@ -98,7 +98,7 @@ internal sealed class Completer(CommandTree tree, CliHost host)
             return current.Length == 0 ? OptionNames() : Offer.Nothing;
         }
 
-        // What is to be created is none of what is there.
+        // Do not suggest existing names for something that is being created.
         Offer offer = _command.Name == "create" ? Offer.Nothing : await Values().OfAsync(argument, argument.HelpName, ct);
         bool isList = argument.Arity.MaximumNumberOfValues > 1;
         return offer with { Candidates = [.. offer.Candidates.Where(c => !isList || !_arguments.Contains(c.Word))] };

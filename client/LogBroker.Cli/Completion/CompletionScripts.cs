@@ -1,8 +1,8 @@
 namespace LogBroker.Cli;
 
 /// <summary>
-/// What each shell loads. A script knows no command: it gives the line to <c>logbroker __complete</c> and shows the answer, so it stays
-/// right when the program is upgraded. The answer is an <see cref="Offer"/>: its kind in the first line, then a candidate a line.
+/// The completion script of each shell. A script has no list of commands: it passes the line to <c>logbroker __complete</c>, so it
+/// stays valid after an upgrade. The response is an <see cref="Offer"/>: its kind on the first line, then one candidate per line.
 /// </summary>
 internal static class CompletionScripts
 {

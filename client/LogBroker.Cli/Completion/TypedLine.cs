@@ -2,16 +2,16 @@ using System.Text;
 
 namespace LogBroker.Cli;
 
-/// <summary>A command line up to the cursor, cut into words as a shell would cut it. Nothing in it is expanded but <c>~/</c>.</summary>
+/// <summary>A command line up to the cursor, split into words as a shell would. The only expansion is <c>~/</c>.</summary>
 /// <param name="Words">The finished words, without the program's name.</param>
-/// <param name="Current">The word at the cursor, without its quotes; empty when none is begun.</param>
+/// <param name="Current">The word at the cursor, without its quotes; empty between words.</param>
 /// <param name="OpenQuote">The quote that this word has opened, or null.</param>
 internal sealed record TypedLine(IReadOnlyList<string> Words, string Current, char? OpenQuote)
 {
-    /// <summary>Cuts a line.</summary>
+    /// <summary>Splits a line.</summary>
     /// <param name="line">From the program's name to the cursor.</param>
-    /// <param name="escape">What takes the meaning from the next character: a backslash, or PowerShell's backtick.</param>
-    /// <param name="home">What <c>~</c> stands for, or null.</param>
+    /// <param name="escape">The escape character: a backslash, or PowerShell's backtick.</param>
+    /// <param name="home">The home directory that <c>~</c> expands to, or null.</param>
     public static TypedLine Parse(string line, char escape, string? home)
     {
         var words = new List<string>();

@@ -5,18 +5,18 @@ using LogBroker.Client;
 namespace LogBroker.Cli;
 
 /// <summary>
-/// The values of an option or argument, known by what the help calls them. Names of topics and groups come from the broker. Somebody
-/// waits with a finger on the key: whatever fails or takes long gives no names, and no message.
+/// Completes the value of an option or argument by its help name. Topic and group names come from the broker. The user is waiting,
+/// so a failure or a slow response yields no names and no message.
 /// </summary>
 /// <param name="host">The environment.</param>
 /// <param name="tree">All commands.</param>
-/// <param name="command">The one that is typed.</param>
-/// <param name="connection">The typed options that say where the broker is.</param>
+/// <param name="command">The command being typed.</param>
+/// <param name="connection">The connection options typed so far.</param>
 internal sealed class ValueCompletion(CliHost host, CommandTree tree, Command command, IReadOnlyList<string> connection)
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
 
-    /// <summary>The values; <paramref name="helpName"/> is what the help calls them.</summary>
+    /// <summary>Returns the values for a symbol with the given <paramref name="helpName"/>.</summary>
     public async Task<Offer> OfAsync(Symbol symbol, string? helpName, CancellationToken ct)
     {
         string? group = command.Parents.FirstOrDefault()?.Name;
@@ -45,7 +45,7 @@ internal sealed class ValueCompletion(CliHost host, CommandTree tree, Command co
     private static async Task<IEnumerable<string>> UsersAsync(LogBrokerClient client, CancellationToken ct) =>
         (await client.Access.ListUsersAsync(ct)).Select(u => u.Name);
 
-    /// <summary>Every topic has all keys, so any one tells them.</summary>
+    /// <summary>Every topic has all configuration keys, so any topic can supply them.</summary>
     private static async Task<IEnumerable<string>> TopicKeysAsync(LogBrokerClient client, CancellationToken ct) =>
         (await client.Topics.ListAsync(includeInternal: true, ct).FirstOrDefaultAsync(ct)) is { } any
             ? (await client.Topics.GetAsync(any.Name, ct)).Config.Select(c => c.Key)
@@ -66,7 +66,7 @@ internal sealed class ValueCompletion(CliHost host, CommandTree tree, Command co
     private async Task<IEnumerable<string>> AskAsync(
         Func<LogBrokerClient, CancellationToken, Task<IEnumerable<string>>> ask, CancellationToken ct)
     {
-        // Without a terminal, so that nobody is asked for a password.
+        // No terminal, so that there is no password prompt.
         var silent = new CliHost { Stdout = Stream.Null, Stderr = TextWriter.Null, Stdin = Stream.Null, Environment = host.Environment };
         try
         {

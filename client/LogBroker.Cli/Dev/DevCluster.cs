@@ -5,12 +5,12 @@ using LogBroker.Protocol;
 namespace LogBroker.Cli;
 
 /// <summary>
-/// A local cluster: real processes, one directory. Owns the directory while a command changes something: a second command is refused
-/// meanwhile. A process is signalled only when it is certainly one that was started here.
+/// A local cluster of real processes in one directory. Locks the directory while a command changes something, so a concurrent command
+/// is rejected. Signals a process only when it is certainly one that was started here.
 /// </summary>
 internal sealed class DevCluster : IDisposable
 {
-    /// <summary>How long a node may take to end by SIGTERM before it is killed.</summary>
+    /// <summary>How long a node may take to exit after SIGTERM before it is killed.</summary>
     public static readonly TimeSpan StopTimeMax = TimeSpan.FromSeconds(15);
 
     private static readonly TimeSpan KillTimeMax = TimeSpan.FromSeconds(5);
@@ -24,13 +24,12 @@ internal sealed class DevCluster : IDisposable
         _lock = @lock;
     }
 
-    /// <summary>Where everything of it is.</summary>
+    /// <summary>The cluster's directory.</summary>
     public string Root { get; }
 
-    /// <summary>What is known of it.</summary>
     public DevState State { get; private set; }
 
-    /// <summary>The directory that is meant when none is named.</summary>
+    /// <summary>The directory used when none is given.</summary>
     public static string DefaultDirectory(Func<string, string?> environment)
     {
         string state = environment("XDG_STATE_HOME") is { Length: > 0 } xdg ? xdg
@@ -39,8 +38,8 @@ internal sealed class DevCluster : IDisposable
         return Path.Combine(state, "logbroker-dev");
     }
 
-    /// <summary>Takes the cluster in a directory, or makes a new one where there is none.</summary>
-    /// <exception cref="CliException">Another command has it.</exception>
+    /// <summary>Locks and opens the cluster in a directory, or creates one.</summary>
+    /// <exception cref="CliException">Another command holds the lock.</exception>
     public static DevCluster OpenOrCreate(string directory, Func<DevState> create)
     {
         if (OperatingSystem.IsWindows())
@@ -72,8 +71,8 @@ internal sealed class DevCluster : IDisposable
         }
     }
 
-    /// <summary>Takes the cluster in a directory.</summary>
-    /// <exception cref="CliException">There is none, or another command has it.</exception>
+    /// <summary>Locks and opens the cluster in a directory.</summary>
+    /// <exception cref="CliException">There is none, or another command holds the lock.</exception>
     public static DevCluster Open(string directory)
     {
         if (DevState.Load(directory) is null)
@@ -84,20 +83,20 @@ internal sealed class DevCluster : IDisposable
         return OpenOrCreate(directory, () => throw NoCluster(directory));
     }
 
-    /// <summary>There is none.</summary>
+    /// <summary>The error for a directory without a cluster.</summary>
     public static CliException NoCluster(string directory) =>
-        new(ExitCode.NotFound, $"there is no local cluster in {directory}", "make one with: logbroker dev up");
+        new(ExitCode.NotFound, $"there is no local cluster in {directory}", "create one with: logbroker dev up");
 
     /// <summary>The log file of a node.</summary>
     public static string LogFile(string directory, int nodeId) => Path.Combine(directory, $"node-{nodeId}.log");
 
-    /// <summary>The node with a number.</summary>
+    /// <summary>Returns the node with an id.</summary>
     /// <exception cref="CliException">There is none.</exception>
     public DevNode Node(int nodeId) => State.Nodes.FirstOrDefault(n => n.NodeId == nodeId)
         ?? throw new CliException(
-            ExitCode.NotFound, $"there is no node {nodeId}: they are 1 to {State.Nodes.Count}", "see: logbroker dev status");
+            ExitCode.NotFound, $"there is no node {nodeId}: the ids are 1 to {State.Nodes.Count}", "see: logbroker dev status");
 
-    /// <summary>Starts a node that does not run.</summary>
+    /// <summary>Starts a stopped node.</summary>
     public void Start(DevNode node)
     {
         string log = LogFile(Root, node.NodeId);
@@ -105,7 +104,7 @@ internal sealed class DevCluster : IDisposable
         Keep(node with { Process = process });
     }
 
-    /// <summary>From now on with another program.</summary>
+    /// <summary>Sets the server command for later starts.</summary>
     public void UseServer(IReadOnlyList<string> command)
     {
         State = State with { ServerCommand = command };
@@ -117,11 +116,11 @@ internal sealed class DevCluster : IDisposable
     {
         if (node.Process!.Signal(DevProcess.Kill) && !await node.Process.WaitForEndAsync(KillTimeMax, time, ct))
         {
-            throw new CliException(ExitCode.Timeout, $"process {node.Process.ProcessId} of node {node.NodeId} does not go away");
+            throw new CliException(ExitCode.Timeout, $"process {node.Process.ProcessId} of node {node.NodeId} did not exit");
         }
     }
 
-    /// <summary>Ends nodes by SIGTERM, all at once; those that have not gone in time by SIGKILL. Returns these.</summary>
+    /// <summary>Sends SIGTERM to all nodes, then SIGKILL to those that do not exit in time. Returns the killed nodes.</summary>
     public static async Task<IReadOnlyList<int>> StopAsync(
         IReadOnlyList<DevNode> nodes, TimeSpan limit, TimeProvider time, CancellationToken ct)
     {
@@ -129,7 +128,7 @@ internal sealed class DevCluster : IDisposable
         {
             node.Process!.Signal(DevProcess.Terminate);
 
-            // One that is paused would not hear of it.
+            // A paused process would not handle the signal.
             node.Process.Signal(DevProcess.Continue);
         }
 
@@ -148,14 +147,14 @@ internal sealed class DevCluster : IDisposable
         return killed;
     }
 
-    /// <summary>Forgets the processes of nodes that do not run.</summary>
+    /// <summary>Clears the process entries of stopped nodes.</summary>
     public void ForgetEnded()
     {
         State = State with { Nodes = [.. State.Nodes.Select(n => n.Condition == ProcessCondition.Gone ? n with { Process = null } : n)] };
         State.Save(Root);
     }
 
-    /// <summary>Removes everything that was made here, and nothing else; the directory too when it is empty then.</summary>
+    /// <summary>Removes only the files that this class created, and the directory if it is then empty.</summary>
     public void Wipe()
     {
         foreach (DevNode node in State.Nodes)
@@ -191,7 +190,7 @@ internal sealed class DevCluster : IDisposable
             return [];
         }
 
-        // Windows refuses a reader who does not allow the node to go on writing.
+        // Windows rejects a reader that does not share write access with the node.
         using var reader = new StreamReader(new FileStream(log, FileMode.Open, FileAccess.Read, FileShare.ReadWrite));
         var lines = new Queue<string>();
         while (reader.ReadLine() is { } line)
@@ -221,7 +220,7 @@ internal sealed class DevCluster : IDisposable
         }
         catch (IOException)
         {
-            throw new CliException(ExitCode.Conflict, $"another 'logbroker dev' is at work in {directory}", "try again when it is done");
+            throw new CliException(ExitCode.Conflict, $"another 'logbroker dev' is running in {directory}", "try again when it is done");
         }
     }
 

@@ -16,7 +16,7 @@ internal static class DevPorts
     private const int PerNode = 10;
     private const int Step = 100;
 
-    /// <summary>Takes ports that are free now; the search begins at a place that depends on the directory.</summary>
+    /// <summary>Picks ports that are free now. The search starts at a point derived from the directory.</summary>
     /// <exception cref="CliException">A port of <paramref name="basePort"/> is taken, or none are free.</exception>
     public static IReadOnlyList<DevNode> Choose(int nodes, int? basePort, string directory)
     {
@@ -62,6 +62,6 @@ internal static class DevPorts
         }
     }
 
-    /// <summary>A number that is the same in every run.</summary>
+    /// <summary>A hash that is stable across runs (FNV-1a).</summary>
     private static uint HashOf(string text) => text.Aggregate(2_166_136_261u, (hash, c) => (hash ^ c) * 16_777_619u);
 }

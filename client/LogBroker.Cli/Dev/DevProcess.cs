@@ -6,27 +6,27 @@ using LogBroker.Storage;
 
 namespace LogBroker.Cli;
 
-/// <summary>What a process is doing.</summary>
+/// <summary>The state of a process.</summary>
 internal enum ProcessCondition
 {
-    /// <summary>It is gone, or its number belongs to another one by now.</summary>
+    /// <summary>Exited, or its id has been reused by another process.</summary>
     Gone,
 
-    /// <summary>It runs or waits.</summary>
+    /// <summary>Running or sleeping.</summary>
     Running,
 
-    /// <summary>It is stopped by SIGSTOP.</summary>
+    /// <summary>Stopped by SIGSTOP.</summary>
     Paused,
 }
 
 /// <summary>
-/// A process that can be told from any other. Process ids are used again, so the time of its start and the boot of the machine are stored
-/// too. A signal goes to exactly this process or to none. Elsewhere than on Linux the work is that of
+/// Identifies a process uniquely. Process ids are reused, so the start time and the machine's boot id are stored
+/// too. A signal goes to exactly this process or to none. On systems other than Linux it delegates to
 /// <see cref="PortableProcess"/>. Immutable.
 /// </summary>
-/// <param name="ProcessId">Its number.</param>
-/// <param name="StartTicks">When it started, in clock ticks since the machine did: field 22 of /proc/PID/stat.</param>
-/// <param name="BootId">Which start of the machine that was.</param>
+/// <param name="ProcessId">The process id.</param>
+/// <param name="StartTicks">The start time, in clock ticks since boot: field 22 of /proc/PID/stat.</param>
+/// <param name="BootId">The machine's boot id.</param>
 internal sealed partial record DevProcess(int ProcessId, long StartTicks, string BootId)
 {
     /// <summary>SIGKILL.</summary>
@@ -45,9 +45,7 @@ internal sealed partial record DevProcess(int ProcessId, long StartTicks, string
     private const nint PidfdSendSignal = 424;
     private const nint PidfdOpen = 434;
 
-    /// <summary>
-    /// Starts a program in a session of its own, so that it outlives this one and its terminal; what it writes is appended to a file.
-    /// </summary>
+    /// <summary>Starts a program in its own session, so that it outlives this one and its terminal. Appends its output to a file.</summary>
     public static DevProcess Start(string logFile, string directory, IReadOnlyList<string> command)
     {
         if (!HostSystem.CallsLinux)
@@ -55,7 +53,7 @@ internal sealed partial record DevProcess(int ProcessId, long StartTicks, string
             return PortableProcess.Start(logFile, directory, command);
         }
 
-        // The shell and setsid replace themselves: the number stays that of the process made here.
+        // The shell and setsid both exec, so the process id stays that of the process started here.
         var start = new ProcessStartInfo("/bin/sh", ["-c", "exec setsid \"$@\" >>\"$0\" 2>&1 </dev/null", logFile, .. command])
         {
             WorkingDirectory = directory,
@@ -67,11 +65,11 @@ internal sealed partial record DevProcess(int ProcessId, long StartTicks, string
         return Of(process.Id) ?? new DevProcess(process.Id, -1, CurrentBootId());
     }
 
-    /// <summary>The process that has this number now, or null.</summary>
+    /// <summary>Returns the process that has this id now, or null.</summary>
     public static DevProcess? Of(int processId) =>
         Read(processId) is { } stat ? new DevProcess(processId, stat.StartTicks, CurrentBootId()) : null;
 
-    /// <summary>What it is doing.</summary>
+    /// <summary>The process's current state.</summary>
     public ProcessCondition Condition => !IsOfLinux ? PortableProcess.ConditionOf(this)
         : Read(ProcessId) is not { } stat || stat.StartTicks != StartTicks || BootId != CurrentBootId() ? ProcessCondition.Gone
         : stat.State switch
@@ -84,7 +82,7 @@ internal sealed partial record DevProcess(int ProcessId, long StartTicks, string
     [SupportedOSPlatformGuard("linux")]
     private bool IsOfLinux => OperatingSystem.IsLinux() && BootId != PortableProcess.NoBootId;
 
-    // A killed process is a zombie while a thread of it still waits for the disk, with all that it holds.
+    // A killed process shows as a zombie while one of its threads still waits for the disk, and it still holds its resources.
     private bool HasOtherThreads
     {
         get
@@ -108,7 +106,7 @@ internal sealed partial record DevProcess(int ProcessId, long StartTicks, string
             return PortableProcess.Signal(this, signal);
         }
 
-        // A handle taken before the look at /proc cannot come to mean another process after it.
+        // A pidfd opened before /proc is checked cannot refer to another process afterwards.
         int handle = (int)SystemCall(PidfdOpen, ProcessId, 0, 0, 0);
         try
         {
@@ -128,7 +126,7 @@ internal sealed partial record DevProcess(int ProcessId, long StartTicks, string
         }
     }
 
-    /// <summary>Waits until it is gone; false when it is not in time.</summary>
+    /// <summary>Waits until the process exits; false on timeout.</summary>
     public async Task<bool> WaitForEndAsync(TimeSpan limit, TimeProvider time, CancellationToken ct)
     {
         long begin = time.GetTimestamp();
@@ -145,7 +143,7 @@ internal sealed partial record DevProcess(int ProcessId, long StartTicks, string
         return true;
     }
 
-    /// <summary>Reads what stands after the name of the program, which may itself hold spaces and brackets.</summary>
+    /// <summary>Parses the fields after the program name, which may itself contain spaces and parentheses.</summary>
     internal static (char State, long StartTicks)? ParseStat(string stat)
     {
         string[] fields = stat[(stat.LastIndexOf(')') + 1)..].Split(' ', StringSplitOptions.RemoveEmptyEntries);

@@ -3,7 +3,7 @@ namespace LogBroker.Cli;
 /// <summary>A local cluster as output.</summary>
 internal static class DevRecords
 {
-    /// <summary>The whole.</summary>
+    /// <summary>The status of the whole cluster.</summary>
     public static OutputRecord Status(string directory, DevState state, string summary)
     {
         int running = state.Nodes.Count(n => n.Condition == ProcessCondition.Running);

@@ -4,43 +4,40 @@ using LogBroker.Protocol;
 namespace LogBroker.Cli;
 
 /// <summary>A node of a local cluster. Immutable.</summary>
-/// <param name="NodeId">Its number.</param>
-/// <param name="GrpcPort">Where clients reach it.</param>
-/// <param name="PeerPort">Where other nodes reach it.</param>
-/// <param name="HttpPort">Where its health and metrics are.</param>
+/// <param name="NodeId">The node id.</param>
+/// <param name="GrpcPort">The port for gRPC clients.</param>
+/// <param name="PeerPort">The port for other nodes.</param>
+/// <param name="HttpPort">The port for health and metrics.</param>
 /// <param name="Process">The process that was started last, or null.</param>
 internal sealed record DevNode(int NodeId, int GrpcPort, int PeerPort, int HttpPort, DevProcess? Process)
 {
-    /// <summary>Where Kafka clients reach it: the fourth of its ports.</summary>
+    /// <summary>The port for Kafka clients: the node's fourth port.</summary>
     public int KafkaPort => GrpcPort + 3;
 
     /// <summary>HOST:PORT for clients.</summary>
     public string Address => $"127.0.0.1:{GrpcPort}";
 
-    /// <summary>What its process is doing.</summary>
+    /// <summary>The state of the node's process.</summary>
     public ProcessCondition Condition => Process?.Condition ?? ProcessCondition.Gone;
 }
 
-/// <summary>
-/// What is known of a local cluster, in the file <c>cluster.json</c> of its directory: replaced as a whole, so that a reader sees the old
-/// or the new one. Immutable.
-/// </summary>
-/// <param name="ServerCommand">The program of the nodes and what stands before its flags.</param>
-/// <param name="Nodes">In order of number.</param>
+/// <summary>The state of a local cluster, in <c>cluster.json</c> in its directory. The file is replaced atomically. Immutable.</summary>
+/// <param name="ServerCommand">The server's command line, without its flags.</param>
+/// <param name="Nodes">The nodes, ordered by id.</param>
 internal sealed record DevState(IReadOnlyList<string> ServerCommand, IReadOnlyList<DevNode> Nodes)
 {
     private const int Version = 1;
 
-    /// <summary>What clients of it are told.</summary>
+    /// <summary>The bootstrap servers for gRPC clients.</summary>
     public string Servers => string.Join(',', Nodes.Select(n => n.Address));
 
-    /// <summary>What Kafka clients of it are told: their bootstrap.servers.</summary>
+    /// <summary>The bootstrap.servers for Kafka clients.</summary>
     public string KafkaServers => string.Join(',', Nodes.Select(n => $"127.0.0.1:{n.KafkaPort}"));
 
     /// <summary>The file in a directory.</summary>
     public static string PathIn(string directory) => Path.Combine(directory, "cluster.json");
 
-    /// <summary>Reads it; null when there is none.</summary>
+    /// <summary>Reads the state file; null when there is none.</summary>
     /// <exception cref="CliException">It is damaged or of another version.</exception>
     public static DevState? Load(string directory)
     {
@@ -66,11 +63,11 @@ internal sealed record DevState(IReadOnlyList<string> ServerCommand, IReadOnlyLi
         catch (Exception e) when (e is JsonException or KeyNotFoundException or FormatException or InvalidOperationException)
         {
             throw new CliException(
-                ExitCode.Conflict, $"{path} cannot be read: {e.Message}", "remove it when none of its nodes runs any more");
+                ExitCode.Conflict, $"{path} cannot be read: {e.Message}", "remove it after all its nodes have stopped");
         }
     }
 
-    /// <summary>Writes it.</summary>
+    /// <summary>Writes the state file.</summary>
     public void Save(string directory)
     {
         var bytes = new MemoryStream();
@@ -100,7 +97,7 @@ internal sealed record DevState(IReadOnlyList<string> ServerCommand, IReadOnlyLi
         File.Move(temporary, PathIn(directory), overwrite: true);
     }
 
-    /// <summary>The same with one node replaced.</summary>
+    /// <summary>Returns a copy with one node replaced.</summary>
     public DevState With(DevNode node) => this with { Nodes = [.. Nodes.Select(n => n.NodeId == node.NodeId ? node : n)] };
 
     private static DevNode ReadNode(JsonElement node) => new(

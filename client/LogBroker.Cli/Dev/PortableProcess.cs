@@ -5,31 +5,31 @@ using System.Globalization;
 namespace LogBroker.Cli;
 
 /// <summary>
-/// Starts and signals a <see cref="DevProcess"/> by the calls of .NET and the shell of the system, for Windows and macOS. A process is
-/// known by its number and the time of its start. Windows has no signals: there a node is stopped by killing it, and cannot be paused.
+/// Starts and signals a <see cref="DevProcess"/> through .NET and the system shell, for Windows and macOS. A process is
+/// identified by its id and start time. Windows has no signals: there a node is stopped by killing it, and cannot be paused.
 /// </summary>
 internal static class PortableProcess
 {
-    /// <summary>Stands for the boot, which need not be known: the start is a time of day here.</summary>
+    /// <summary>A placeholder boot id. None is needed, because the start time is wall-clock time here.</summary>
     public const string NoBootId = "portable";
 
-    /// <summary>On Linux each process works the start of another one out from the time since the boot, and they differ a little.</summary>
+    /// <summary>On Linux each process derives another's start time from the uptime, so the results differ slightly.</summary>
     private const long StartToleranceTicks = TimeSpan.TicksPerSecond;
 
-    /// <summary>Starts a program that outlives this one and its terminal; what it writes is appended to a file.</summary>
+    /// <summary>Starts a program that outlives this one and its terminal. Appends its output to a file.</summary>
     public static DevProcess Start(string logFile, string directory, IReadOnlyList<string> command)
     {
         ProcessStartInfo start = OperatingSystem.IsWindows()
-            // By the desktop's shell, for else the node would inherit our output, and a pipe behind it would never end.
+            // Use the desktop shell: otherwise the node would inherit our output, and a pipe that reads it would never close.
             ? new("cmd.exe", WindowsArguments(logFile, command)) { UseShellExecute = true, WindowStyle = ProcessWindowStyle.Hidden }
-            // Ctrl-C and a closed terminal are not for it: what a shell ignores, the program that replaces it ignores too.
+            // The node must ignore Ctrl-C and a closed terminal. Signals that a shell ignores stay ignored after exec.
             : new("/bin/sh", ["-c", "trap '' HUP INT QUIT; exec \"$@\" >>\"$0\" 2>&1 </dev/null", logFile, .. command]);
         start.WorkingDirectory = directory;
         using Process process = Process.Start(start)!;
         return new DevProcess(process.Id, StartOf(process) ?? -1, NoBootId);
     }
 
-    /// <summary>What it is doing.</summary>
+    /// <summary>Returns the process's current state.</summary>
     public static ProcessCondition ConditionOf(DevProcess known)
     {
         using Process? process = Find(known);
@@ -73,13 +73,13 @@ internal static class PortableProcess
 
         if (signal is DevProcess.Kill or DevProcess.Terminate)
         {
-            process.Kill(entireProcessTree: true); // it is the shell, and the node its child
+            process.Kill(entireProcessTree: true); // the process is the shell, and the node is its child
         }
 
         return true;
     }
 
-    /// <summary>With /s the shell takes the outer quotes off, and no others. A path of Windows has no quote in it.</summary>
+    /// <summary>With /s, cmd strips only the outer quotes. A Windows path cannot contain a quote.</summary>
     internal static string WindowsArguments(string logFile, IReadOnlyList<string> command) =>
         $"/d /s /c \"{string.Join(' ', command.Select(word => $"\"{word}\""))} >>\"{logFile}\" 2>&1 <nul\"";
 
@@ -104,7 +104,7 @@ internal static class PortableProcess
         return null;
     }
 
-    /// <summary>Null when it has ended, or is another user's.</summary>
+    /// <summary>Returns null when the process has exited, or belongs to another user.</summary>
     private static long? StartOf(Process process)
     {
         try

@@ -3,7 +3,8 @@ using LogBroker.Protocol;
 namespace LogBroker.Cli;
 
 /// <summary>
-/// Finds logbrokerd: where the user says, beside this program or its command as a .NET tool, on the path, or in the build output of a
+/// Finds logbrokerd: at the path that the user gives, beside this program or its command as a .NET tool, on the path, or in the build
+/// output of a
 /// checkout. The checkout is around this program, or around the working directory when this program is installed as a tool.
 /// </summary>
 internal static class ServerLocator
@@ -11,22 +12,22 @@ internal static class ServerLocator
     private const string Name = "logbrokerd";
 
     /// <summary>The command that runs it: the program, or <c>dotnet</c> and its assembly.</summary>
-    /// <param name="option">What <c>--server-path</c> says: the file, or a directory with it.</param>
+    /// <param name="option">The value of <c>--server-path</c>: the file, or a directory with it.</param>
     /// <param name="environment">Environment variables.</param>
     /// <param name="ownDirectory">Where this program is.</param>
-    /// <param name="workingDirectory">Where it was called.</param>
-    /// <exception cref="CliException">It is nowhere; the message says all places.</exception>
+    /// <param name="workingDirectory">The current directory.</param>
+    /// <exception cref="CliException">It was not found; the message lists the places searched.</exception>
     public static IReadOnlyList<string> Find(
         string? option, Func<string, string?> environment, string ownDirectory, string workingDirectory)
     {
         if (option is not null)
         {
-            return At(option) ?? throw CliException.Usage($"--server-path: {option} is no {Name}, and no directory with one");
+            return At(option) ?? throw CliException.Usage($"--server-path: {option} is neither {Name} nor a directory with it");
         }
 
         if (environment("LOGBROKERD") is { Length: > 0 } variable)
         {
-            return At(variable) ?? throw CliException.Usage($"LOGBROKERD: {variable} is no {Name}, and no directory with one");
+            return At(variable) ?? throw CliException.Usage($"LOGBROKERD: {variable} is neither {Name} nor a directory with it");
         }
 
         IEnumerable<string> path = (environment("PATH") ?? "").Split(Path.PathSeparator, StringSplitOptions.RemoveEmptyEntries);
@@ -37,7 +38,7 @@ internal static class ServerLocator
                 ExitCode.NotFound,
                 $"{Name} was not found: not beside this program ({ownDirectory}), not on the PATH, and in no "
                     + $"broker/LogBroker.Server/bin/{{Release,Debug}}/net10.0 above it or above {workingDirectory}",
-                "install the .NET tool logbrokerd, or say where it is with --server-path FILE or the variable LOGBROKERD; "
+                "install the .NET tool logbrokerd, or give its path with --server-path FILE or the variable LOGBROKERD; "
                     + "in a checkout: dotnet build broker/LogBroker.Server");
     }
 
@@ -53,7 +54,7 @@ internal static class ServerLocator
     private static IReadOnlyList<string> Command(string file) =>
         file.EndsWith(".dll", StringComparison.OrdinalIgnoreCase) ? [DotnetPath, Path.GetFullPath(file)] : [Path.GetFullPath(file)];
 
-    /// <summary>The one that runs this program, when one does.</summary>
+    /// <summary>The dotnet host that runs this program, if any; otherwise the one on the PATH.</summary>
     private static string DotnetPath =>
         Environment.ProcessPath is { } own && Path.GetFileNameWithoutExtension(own) == "dotnet" ? own : "dotnet";
 

@@ -4,16 +4,16 @@ using Microsoft.Win32.SafeHandles;
 namespace LogBroker.Cli;
 
 /// <summary>
-/// Knows a file again by what was read of it: its first and its last bytes. A name or a size does not: a log is renamed, copied, and
-/// truncated and filled again between two looks.
+/// A fingerprint of a file: the first and last bytes of what was read. A name or size is not enough, because a log may be renamed,
+/// copied, or truncated and refilled between two polls.
 /// </summary>
-/// <param name="Bytes">How many were read.</param>
-/// <param name="Hash">Of both ends of them.</param>
+/// <param name="Bytes">The number of bytes read.</param>
+/// <param name="Hash">The hash of their first and last bytes.</param>
 internal sealed record FileMark(long Bytes, string Hash)
 {
     private const int EndBytes = 1024;
 
-    /// <summary>Of a file that is empty or not there. Every file has these bytes.</summary>
+    /// <summary>The mark of an empty or missing file. It matches every file.</summary>
     public static FileMark Empty { get; } = new(0, Convert.ToHexStringLower(SHA256.HashData([])));
 
     /// <summary>The mark of the first bytes of a file; null when it has fewer.</summary>

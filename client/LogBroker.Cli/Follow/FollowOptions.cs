@@ -2,21 +2,21 @@ using System.CommandLine;
 
 namespace LogBroker.Cli;
 
-/// <summary>What <c>produce --follow</c> is asked to do.</summary>
-/// <param name="Topic">Where the records go.</param>
+/// <summary>The settings of <c>produce --follow</c>.</summary>
+/// <param name="Topic">The target topic.</param>
 /// <param name="Path">The name that is followed.</param>
 internal sealed record FollowPlan(string Topic, string Path)
 {
     /// <summary>The file of <see cref="FollowState"/>, or null.</summary>
     public string? StatePath { get; init; }
 
-    /// <summary>True leaves out what the file has now, unless there is a state.</summary>
+    /// <summary>True skips the file's current content, unless there is a saved state.</summary>
     public bool BeginsAtEnd { get; init; }
 
-    /// <summary>Records to leave out of the first file.</summary>
+    /// <summary>Records to skip in the first file.</summary>
     public long Skipped { get; init; }
 
-    /// <summary>False when every byte counts.</summary>
+    /// <summary>False when the input is binary and no byte may be dropped.</summary>
     public bool IsText { get; init; }
 }
 
@@ -27,15 +27,15 @@ internal sealed class FollowOptions
         Options.Switch("--follow", "-F", "Wait for new lines of FILE, also when it is truncated or rotated, until Ctrl-C.");
 
     private readonly Option<string?> _state =
-        Options.Text("--state", null, "FILE", "With --follow: keep there how far it has come, and go on from there.");
+        Options.Text("--state", null, "FILE", "With --follow: save progress to this file, and resume from it.");
 
     private readonly Option<string?> _from = Options.Choice(
-        "--from", null, "WHERE", "With --follow: start (default), or end for new lines only. A state goes before it.", "start", "end");
+        "--from", null, "WHERE", "With --follow: start (default), or end for new lines only. A saved state overrides it.", "start", "end");
 
     /// <summary>All of them.</summary>
     public Option[] All => [_follow, _state, _from];
 
-    /// <summary>What they say; null without <c>--follow</c>.</summary>
+    /// <summary>Builds the plan; null without <c>--follow</c>.</summary>
     /// <exception cref="CliException">They contradict each other or the file.</exception>
     public FollowPlan? Plan(ParseResult given, string topic, string? path, long? skipped)
     {

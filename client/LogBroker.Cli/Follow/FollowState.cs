@@ -3,22 +3,22 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cli;
 
-/// <summary>How far <c>produce --follow</c> has come, as <c>--state</c> keeps it.</summary>
+/// <summary>The progress of <c>produce --follow</c>, as saved by <c>--state</c>.</summary>
 /// <param name="Topic">Where the records went.</param>
-/// <param name="Mark">The file.</param>
-/// <param name="Records">How many of its records are done.</param>
+/// <param name="Mark">The file's fingerprint.</param>
+/// <param name="Records">The number of its records that are done.</param>
 internal sealed partial record FollowState(string Topic, FileMark Mark, long Records)
 {
-    /// <summary>With <c>--from end</c>: the records that end within so many bytes of the file are not sent.</summary>
+    /// <summary>With <c>--from end</c>: the records that end within this many bytes of the file are not sent.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public long OldBytes { get; init; }
 
-    /// <summary>With <c>-i csv</c>: what the rows are read by.</summary>
+    /// <summary>With <c>-i csv</c>: the header that applies to the rows.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public CsvHeader? Header { get; init; }
 
-    /// <summary>Reads it; null when the file is not there or empty.</summary>
-    /// <exception cref="CliException">The file is something else, or is for another topic.</exception>
+    /// <summary>Reads the state; null when the file is missing or empty.</summary>
+    /// <exception cref="CliException">The file is not a state file, or is for another topic.</exception>
     public static FollowState? Load(string path, string topic)
     {
         FollowState? state = StateFile.Load(path, Json.Default.FollowState, "produce", static loaded =>
@@ -28,7 +28,7 @@ internal sealed partial record FollowState(string Topic, FileMark Mark, long Rec
             : throw CliException.Usage($"--state: {path} is for topic {ShownValue.Of(state.Topic)}", StateFile.OtherFileHint);
     }
 
-    /// <summary>Replaces the file in one step.</summary>
+    /// <summary>Replaces the file atomically.</summary>
     /// <exception cref="CliException">It cannot be written.</exception>
     public void Save(string path) => StateFile.Save(path, this, Json.Default.FollowState);
 

@@ -3,14 +3,14 @@ using Microsoft.Win32.SafeHandles;
 namespace LogBroker.Cli;
 
 /// <summary>
-/// The bytes of a file that grows. At the end of the file a read waits, so half a line is never taken for a whole one. The stream ends
-/// when the file is truncated, or when another one has taken its name and everything of this one is read. Not thread-safe.
+/// Streams a growing file. A read at the end of the file waits, so a partial line is never read as a whole one. The stream ends
+/// when the file is truncated, or when another file has replaced it and this one is fully read. Not thread-safe.
 /// </summary>
 internal sealed class FollowedFile : InputStream
 {
     private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>A writer may still finish its lines in a file that was renamed: so many looks must find nothing new.</summary>
+    /// <summary>A writer may still append to a renamed file, so this many polls must find nothing new.</summary>
     private const int QuietLooks = 10;
 
     private const int RewrittenBytesMin = 1024;
@@ -22,11 +22,11 @@ internal sealed class FollowedFile : InputStream
     private bool _isOver;
     private bool _isInHole;
 
-    /// <param name="context">Has the clock, and takes notes.</param>
+    /// <param name="context">Provides the clock and stderr.</param>
     /// <param name="path">The name that is followed.</param>
-    /// <param name="file">What is read; the stream closes it.</param>
-    /// <param name="isText">True leaves out the zeros in front that a writer leaves when it keeps its place in a truncated file.</param>
-    /// <param name="oldBytes">So many are read before any other: see <see cref="IsBeyondOld"/>.</param>
+    /// <param name="file">The file to read; the stream closes it.</param>
+    /// <param name="isText">True skips the leading zeros left by a writer that keeps its position in a truncated file.</param>
+    /// <param name="oldBytes">The bytes that predate the run, which are read separately: see <see cref="IsBeyondOld"/>.</param>
     public FollowedFile(CommandContext context, string path, SafeFileHandle file, bool isText, long oldBytes)
     {
         _context = context;
@@ -36,13 +36,13 @@ internal sealed class FollowedFile : InputStream
         OldBytes = oldBytes;
     }
 
-    /// <summary>What was read so far.</summary>
+    /// <summary>The fingerprint of what was read so far.</summary>
     public FileMark Mark { get; private set; } = FileMark.Empty;
 
-    /// <summary>What the file had when <c>--from end</c> began; else 0.</summary>
+    /// <summary>The file's size when <c>--from end</c> began; otherwise 0.</summary>
     public long OldBytes { get; }
 
-    /// <summary>With <c>-i csv</c>: the header of the file before, until the reader finds one in this file.</summary>
+    /// <summary>With <c>-i csv</c>: the header of the previous file, until the reader finds one in this file.</summary>
     public CsvHeader? Header { get; set; }
 
     /// <summary>True from the first read that asks for more than <see cref="OldBytes"/>.</summary>
@@ -61,7 +61,7 @@ internal sealed class FollowedFile : InputStream
         }
     }
 
-    /// <summary>Opens what rotation has made of a file: one beside it whose name begins alike, with the bytes of the mark.</summary>
+    /// <summary>Opens the rotated version of a file: a sibling with a similar name that matches the mark.</summary>
     public static (SafeFileHandle File, string Name)? OpenRotated(string path, FileMark mark)
     {
         foreach (FileInfo other in Beside(path).OrderByDescending(f => f.LastWriteTimeUtc))
@@ -78,14 +78,14 @@ internal sealed class FollowedFile : InputStream
             }
             catch (UnauthorizedAccessException)
             {
-                // Somebody else's file.
+                // Another user's file.
             }
         }
 
         return null;
     }
 
-    /// <summary>At the end: files with this name and a number or date that were written later. Rotation was quicker than reading.</summary>
+    /// <summary>At end of file: the rotated files written after this one, which means that rotation overtook reading.</summary>
     public string[] Overtakers() => _isCopy || !Mark.IsOf(_file) ? [] :
     [
         .. Beside(_path).Where(f => f.LastWriteTimeUtc > File.GetLastWriteTimeUtc(_file)).Select(f => f.Name)
@@ -104,7 +104,7 @@ internal sealed class FollowedFile : InputStream
         IsNumbered(name, path) && Path.GetFileName(path) is var own && name.StartsWith(own, StringComparison.Ordinal)
         && name[own.Length] is '.' or '-';
 
-    /// <summary>Waits until it is time to look at a file again.</summary>
+    /// <summary>Waits one poll interval.</summary>
     public static Task PauseAsync(CommandContext context, CancellationToken ct) => Task.Delay(LookEvery, context.Host.Time, ct);
 
     /// <inheritdoc/>
@@ -117,7 +117,7 @@ internal sealed class FollowedFile : InputStream
             int wanted = IsBeyondOld ? buffer.Length : (int)Math.Min(buffer.Length, OldBytes - Mark.Bytes);
             int read = RandomAccess.Read(_file, buffer.Span[..wanted], Mark.Bytes);
 
-            // In this order: when the old mark still holds, the bytes and the new mark are of the same file.
+            // Order matters: if the old mark still matches afterwards, the bytes and the new mark come from the same file.
             if (FileMark.Of(_file, Mark.Bytes + read) is not { } next || !Mark.IsOf(_file))
             {
                 if (!await IsRewrittenAsync(cancellationToken).ConfigureAwait(false))
@@ -176,8 +176,8 @@ internal sealed class FollowedFile : InputStream
     }
 
     /// <summary>
-    /// Changes over to the file that has taken the name, when it begins with what was read: rsync and editors replace a file that way.
-    /// After a rotation the same lines are new ones.
+    /// Switches to the file that now has the name, if it starts with what was read: rsync and editors replace a file that way.
+    /// After a rotation, identical lines are new records.
     /// </summary>
     private bool TryContinueInReplacement()
     {
@@ -193,10 +193,10 @@ internal sealed class FollowedFile : InputStream
         return true;
     }
 
-    /// <summary>Waits a moment for a truncated file to get back what was read of it, as it does when cp overwrites it.</summary>
+    /// <summary>Waits briefly for a truncated file to regain the content already read, as happens when cp overwrites it.</summary>
     private async Task<bool> IsRewrittenAsync(CancellationToken ct)
     {
-        // A short file may well get the same lines again as new ones.
+        // A short file may well receive the same lines again as new records.
         if (Mark.Bytes < RewrittenBytesMin || WasRotated())
         {
             return false;
@@ -218,7 +218,7 @@ internal sealed class FollowedFile : InputStream
         return rotated?.Name.Count(char.IsDigit) > Path.GetFileName(_path).Count(char.IsDigit);
     }
 
-    /// <summary>The file was truncated. Where it was copied first, the copy has what was not read yet.</summary>
+    /// <summary>Handles truncation. If the file was copied first (copytruncate), continues with the unread rest in the copy.</summary>
     private void GoOnInCopy()
     {
         if (!_isCopy && OpenRotated(_path, Mark) is var (copy, name))
@@ -234,7 +234,7 @@ internal sealed class FollowedFile : InputStream
         }
     }
 
-    /// <summary>True when the name is another file's, and that has bytes: until then the writer may not have changed over.</summary>
+    /// <summary>True when another, non-empty file has the name. While that file is empty, the writer may not have switched yet.</summary>
     private bool HasSuccessor()
     {
         try
@@ -245,7 +245,7 @@ internal sealed class FollowedFile : InputStream
         }
         catch (UnauthorizedAccessException) when (new FileInfo(_path) is { Exists: true, Length: 0 })
         {
-            return false; // rotation makes the file first, and gives it its owner then
+            return false; // rotation creates the file before it sets the owner
         }
     }
 }

@@ -5,8 +5,8 @@ using Microsoft.Win32.SafeHandles;
 namespace LogBroker.Cli;
 
 /// <summary>
-/// The records of one file after another that has the followed name. Each file is read from its beginning by a reader of its own, so it
-/// may have its own byte-order mark and header. A malformed record is reported and left out: nobody is there to mend it.
+/// Reads the records of each successive file with the followed name. Each file gets its own reader, so it may have its own
+/// byte-order mark and header. A malformed record is reported and skipped, because the command runs unattended.
 /// </summary>
 internal sealed class FollowedSource(CommandContext context, FollowPlan plan, Func<Stream, IRecordSource> read) : IRecordSource, IDisposable
 {
@@ -22,17 +22,16 @@ internal sealed class FollowedSource(CommandContext context, FollowPlan plan, Fu
     /// <inheritdoc/>
     public long BytesRead => _records?.BytesRead ?? 0;
 
-    /// <summary>What it was asked to do.</summary>
     public FollowPlan Plan => plan;
 
-    /// <summary>The place behind the last record that the producer has; null before the first. Thread-safe.</summary>
+    /// <summary>The position after the last enqueued record; null before the first. Thread-safe.</summary>
     public FollowState? Place
     {
         get
         {
             lock (_lock)
             {
-                // A count alone, for --skip, does not say where the old records end.
+                // A bare count, for --skip, cannot express where the old records end.
                 return _taken.File is { } file && (file.IsBeyondOld || plan.StatePath is not null)
                     ? new FollowState(plan.Topic, _taken.Mark, _taken.Records) { OldBytes = file.OldBytes, Header = _taken.Header }
                     : null;
@@ -40,7 +39,7 @@ internal sealed class FollowedSource(CommandContext context, FollowPlan plan, Fu
         }
     }
 
-    /// <summary>The producer has the record that was read last.</summary>
+    /// <summary>Marks the last record read as enqueued.</summary>
     public void Taken()
     {
         lock (_lock)
@@ -49,7 +48,7 @@ internal sealed class FollowedSource(CommandContext context, FollowPlan plan, Fu
         }
     }
 
-    /// <summary>Keeps a place in front of which the broker has answered for every record.</summary>
+    /// <summary>Saves a position before which every record has been acknowledged or rejected.</summary>
     /// <exception cref="CliException">It cannot be written.</exception>
     public void Keep(FollowState? place)
     {
@@ -84,14 +83,14 @@ internal sealed class FollowedSource(CommandContext context, FollowPlan plan, Fu
         }
         catch (NotSupportedException)
         {
-            throw CliException.Usage($"--follow: {plan.Path} is no regular file", "a pipe is read until it ends, without --follow");
+            throw CliException.Usage($"--follow: {plan.Path} is not a regular file", "a pipe is read until it ends, without --follow");
         }
     }
 
     /// <inheritdoc/>
     public void Dispose() => _file?.Dispose();
 
-    /// <summary>Null for a record that is left out, and between two files.</summary>
+    /// <summary>Returns null for a skipped record, and between two files.</summary>
     private async ValueTask<ProducerRecord?> NextAsync(CancellationToken ct)
     {
         ProducerRecord? record = null;
@@ -114,7 +113,7 @@ internal sealed class FollowedSource(CommandContext context, FollowPlan plan, Fu
 
             Use(await OpenAsync(ct).ConfigureAwait(false), 0, Inherited(_file.Header));
             _skipped = 0;
-            context.Note($"{plan.Path} begins anew");
+            context.Note($"reading {plan.Path} from its start again");
             return null;
         }
 
@@ -132,10 +131,10 @@ internal sealed class FollowedSource(CommandContext context, FollowPlan plan, Fu
 
         if (!isOld)
         {
-            context.Error($"{plan.Path}: left out: {fault!.Message}", _hasGoodRecord ? null : fault.Hint);
+            context.Error($"{plan.Path}: skipped: {fault!.Message}", _hasGoodRecord ? null : fault.Hint);
         }
 
-        // Until one record is good, an option may be wrong: the mended command must find these records again.
+        // Until one record is valid, an option may be wrong, so a corrected command must be able to read these records again.
         if (isOld || _hasGoodRecord)
         {
             Taken();
@@ -154,14 +153,14 @@ internal sealed class FollowedSource(CommandContext context, FollowPlan plan, Fu
         {
             FileMark mark = (file is null ? null : FileMark.Of(file, RandomAccess.GetLength(file))) ?? FileMark.Empty;
             state = new FollowState(plan.Topic, mark, 0) { OldBytes = plan.BeginsAtEnd ? mark.Bytes : 0 };
-            Keep(state); // a state that cannot be written is found before the first record
+            Keep(state); // detects an unwritable state file before the first record
             Use(file ?? await OpenAsync(ct).ConfigureAwait(false), state.OldBytes, null);
             return;
         }
 
         bool isSame = state.Mark.Bytes > 0 && file is not null && state.Mark.IsOf(file);
 
-        // Without a record the mark is of nothing, or perhaps of a header alone, and fits the next file too.
+        // With no records, the mark covers nothing or only a header, so it matches the next file too.
         bool isUnsure = state.Records == 0 && (isSame || state.Mark.Bytes == 0);
         if ((isUnsure ? OpenRotatedSince(state.Mark) : isSame ? null : FollowedFile.OpenRotated(plan.Path, state.Mark))
             is var (rotated, name))
@@ -180,7 +179,7 @@ internal sealed class FollowedSource(CommandContext context, FollowPlan plan, Fu
 
         if (state.Mark.Bytes > 0)
         {
-            context.Note($"warning: the file that {plan.StatePath} is about is gone; what was added to it since the last run is not sent");
+            context.Note($"warning: the file that {plan.StatePath} tracks is gone; lines added to it since the last run are not sent");
         }
 
         Use(file ?? await OpenAsync(ct).ConfigureAwait(false), 0, Inherited(state.Header));

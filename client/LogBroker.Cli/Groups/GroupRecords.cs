@@ -4,7 +4,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cli;
 
-/// <summary>Groups as output, with the names of the proto.</summary>
+/// <summary>Converts groups to output records, with the field names of the proto.</summary>
 internal static partial class GroupRecords
 {
     /// <summary>A line of <c>group list</c>.</summary>
@@ -19,7 +19,7 @@ internal static partial class GroupRecords
         { "protocolType", group.ProtocolType, null, false },
     };
 
-    /// <summary>A whole group; <paramref name="at"/> is the time of the look when it is one of many.</summary>
+    /// <summary>A full group description. <paramref name="at"/> is the poll time under <c>--watch</c>.</summary>
     public static OutputRecord Whole(GroupDescription group, GroupLag lag, string? at)
     {
         var record = new OutputRecord();
@@ -80,7 +80,7 @@ internal static partial class GroupRecords
         { "deletedOffset", change.DeletedOffset, null, false },
     };
 
-    /// <summary>What must change to be worth showing: not how long somebody has been silent, or has left.</summary>
+    /// <summary>A fingerprint for <c>--watch</c>. It omits the time since a heartbeat and countdowns, which always change.</summary>
     public static string Shape(GroupDescription group) => string.Join(
         '\n',
         group.Members.Select(m => $"{m.MemberId} {m.Epoch} {m.State} {string.Join(' ', m.Held)} {string.Join(' ', m.Revoking)}")
@@ -88,7 +88,7 @@ internal static partial class GroupRecords
             .Concat(group.Partitions.Select(p => $"{p.Topic}/{p.Partition} {p.MemberId} {p.Committed} {p.LogStart} {p.HighWatermark}"))
             .Append($"{group.State} {group.Epoch} {group.CoordinatorNodeId} {Countdown().Replace(group.WaitingFor, "")}"));
 
-    /// <summary>Who is in a group and what they have, in one line each.</summary>
+    /// <summary>Lists the members with their client ids and addresses.</summary>
     public static string Names(GroupDescription group) => string.Join(
         ", ",
         group.Members.Select(m => $"{m.MemberId} ({m.ClientId}{(m.Address.Length > 0 ? $" at {m.Address}" : "")})"));
@@ -128,14 +128,14 @@ internal static partial class GroupRecords
         return record;
     }
 
-    /// <summary>What is not known is not zero.</summary>
+    /// <summary>Shows unknown lag as <c>?</c>, not as zero.</summary>
     private static void Lag(OutputRecord record, long? records, TimeSpan? time)
     {
         record.Add("lag", records, records is { } count ? HumanSize.Count(count) : "?");
         record.Add("lagMs", time is { } span ? (long)span.TotalMilliseconds : null, time is { } age ? HumanSize.Duration(age) : "?");
     }
 
-    /// <summary>How the sentence about what is waited for ends.</summary>
+    /// <summary>Matches the countdown at the end of the <c>WaitingFor</c> text.</summary>
     [GeneratedRegex(@" in \d+ ms$")]
     private static partial Regex Countdown();
 

@@ -5,10 +5,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cli;
 
-/// <summary>
-/// What <c>group export</c> writes, read back: topic, partition and offset between tabs, or a JSON object on each line, or one document
-/// with a list of offsets.
-/// </summary>
+/// <summary>Parses the output of <c>group export</c>: tab-separated lines, JSON lines, or one JSON document of offsets.</summary>
 internal static class OffsetFile
 {
     /// <summary>Reads a file; <c>-</c> is stdin.</summary>
@@ -39,7 +36,7 @@ internal static class OffsetFile
     }
 
     /// <summary>Reads the text of a file.</summary>
-    /// <exception cref="CliException">A line is malformed, or a partition comes twice.</exception>
+    /// <exception cref="CliException">A line is malformed, or a partition is repeated.</exception>
     public static Dictionary<TopicPartition, long> Parse(string text)
     {
         var offsets = new Dictionary<TopicPartition, long>();
@@ -69,7 +66,7 @@ internal static class OffsetFile
                 || !int.TryParse(parts[1], NumberStyles.None, CultureInfo.InvariantCulture, out int partition)
                 || !long.TryParse(parts[2], NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out long offset))
             {
-                throw Malformed($"line {number} is not TOPIC, PARTITION and OFFSET between tabs");
+                throw Malformed($"line {number} is not TOPIC, PARTITION and OFFSET separated by tabs");
             }
 
             Add(offsets, new TopicPartition(parts[0], partition), offset);
@@ -119,7 +116,7 @@ internal static class OffsetFile
         }
         catch (JsonException)
         {
-            throw Malformed($"line {number} is no JSON");
+            throw Malformed($"line {number} is not JSON");
         }
     }
 
@@ -133,7 +130,7 @@ internal static class OffsetFile
         JsonElement topic = Field(entry, "topic", where);
         if (topic.ValueKind != JsonValueKind.String)
         {
-            throw Malformed($"{where}: \"topic\" is {Kind(topic)}, not a text");
+            throw Malformed($"{where}: \"topic\" is {Kind(topic)}, not a string");
         }
 
         long partition = Number(entry, "partition", where);
@@ -160,19 +157,19 @@ internal static class OffsetFile
     {
         JsonValueKind.Object => "an object",
         JsonValueKind.Array => "a list",
-        JsonValueKind.String => "a text",
+        JsonValueKind.String => "a string",
         JsonValueKind.Number => element.GetRawText(),
         JsonValueKind.Null => "null",
-        _ => "a truth value",
+        _ => "a boolean",
     };
 
     private static void Add(Dictionary<TopicPartition, long> offsets, TopicPartition partition, long offset)
     {
         if (!offsets.TryAdd(partition, offset))
         {
-            throw Malformed($"{partition} comes twice");
+            throw Malformed($"{partition} appears twice");
         }
     }
 
-    private static CliException Malformed(string why) => CliException.Usage("--to-file: " + why, "it reads what group export writes");
+    private static CliException Malformed(string why) => CliException.Usage("--to-file: " + why, "expected the output of group export");
 }

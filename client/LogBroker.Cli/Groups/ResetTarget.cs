@@ -10,13 +10,13 @@ internal sealed class ResetTarget
     public Option<string?> To { get; } =
         Options.Text("--to", null, "POSITION", "A position as in consume --from, or offsets by partition: 0=120,1=98.");
 
-    public Option<string?> ToGroup { get; } = Options.Text("--to-group", null, "GROUP", "What another group has committed.");
+    public Option<string?> ToGroup { get; } = Options.Text("--to-group", null, "GROUP", "Copy another group's committed offsets.");
 
-    public Option<string?> ToFile { get; } = Options.Text("--to-file", null, "FILE", "What group export wrote; - is stdin.");
+    public Option<string?> ToFile { get; } = Options.Text("--to-file", null, "FILE", "The output of group export; - is stdin.");
 
     public Option<string[]> Partitions { get; } = Options.Many("--partition", "-p", "N", "Only these partitions: 0, 0,2 or 0-5.");
 
-    /// <summary>Makes the plan, and changes nothing.</summary>
+    /// <summary>Builds the plan without changing anything.</summary>
     public async Task<OffsetPlan> PlanAsync(
         CommandContext context, LogBrokerClient client, string group, string[]? topics, CancellationToken ct)
     {
@@ -44,7 +44,7 @@ internal sealed class ResetTarget
         string? toFile = context.Arguments.GetValue(ToFile);
         if (new[] { to, toGroup, toFile }.Count(t => t is not null) != 1)
         {
-            throw CliException.Usage("say where to: one of --to, --to-group and --to-file");
+            throw CliException.Usage("give exactly one of --to, --to-group and --to-file");
         }
 
         if (to is not null && to.Contains('='))
@@ -70,7 +70,7 @@ internal sealed class ResetTarget
             : throw new CliException(ExitCode.NotFound, $"--to-file: there are no offsets of {string.Join(", ", topics!)} in {toFile}");
     }
 
-    /// <summary>A group that has nothing to give is misspelled more often than meant.</summary>
+    /// <summary>Fails if the other group has no committed offsets, because its name is probably misspelled.</summary>
     private static async Task<OffsetPlan> PlanToGroupAsync(
         LogBrokerClient client, string group, string other, string[]? topics, CancellationToken ct)
     {

@@ -3,8 +3,8 @@ using LogBroker.Protocol;
 namespace LogBroker.Cli;
 
 /// <summary>
-/// Cuts a stream at a delimiter into pieces, in memory bounded by the longest piece. A delimiter at the very end ends the last piece and
-/// begins none. Not thread-safe.
+/// Splits a stream at a delimiter, with memory bounded by the longest piece. A trailing delimiter ends the last piece and does not
+/// start another. Not thread-safe.
 /// </summary>
 internal sealed class ChunkReader(Stream input, byte[] delimiter, int pieceBytesMax = Limits.BatchBytesMax)
 {
@@ -25,7 +25,7 @@ internal sealed class ChunkReader(Stream input, byte[] delimiter, int pieceBytes
     public bool IsUnterminated { get; private set; }
 
     /// <summary>The next piece without its delimiter, valid until the next call; null at the end.</summary>
-    /// <exception cref="CliException">A piece is longer than allowed. The next call goes on behind it.</exception>
+    /// <exception cref="CliException">A piece is longer than allowed. The next call continues after it.</exception>
     public async ValueTask<ReadOnlyMemory<byte>?> ReadAsync(CancellationToken ct)
     {
         while (true)

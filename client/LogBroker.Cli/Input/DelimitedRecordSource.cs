@@ -14,8 +14,8 @@ internal sealed class DelimitedRecordSource(
     /// <inheritdoc/>
     public long BytesRead => chunks.BytesRead;
 
-    /// <summary>Compiles <c>--key-regex</c>: ^ and $ match at lines.</summary>
-    /// <exception cref="CliException">It is no regular expression.</exception>
+    /// <summary>Compiles <c>--key-regex</c>: ^ and $ match per line.</summary>
+    /// <exception cref="CliException">The pattern is invalid.</exception>
     public static Regex CompileKeyRegex(string pattern)
     {
         try
@@ -60,7 +60,7 @@ internal sealed class DelimitedRecordSource(
             if (at < 0)
             {
                 throw CliException.BadRecord(
-                    $"record {chunks.Count} has no key delimiter: {Start(piece.Span)}", "-K says what stands between key and value");
+                    $"record {chunks.Count} has no key delimiter: {Start(piece.Span)}", "-K sets the delimiter between key and value");
             }
 
             key = piece[..at];

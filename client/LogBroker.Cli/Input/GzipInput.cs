@@ -3,12 +3,12 @@ using System.IO.Compression;
 namespace LogBroker.Cli;
 
 /// <summary>
-/// The content of a gzip file, which may have several members. The project file turns on strict validation, without which a file that is
-/// cut off would end as if it were whole. Not thread-safe.
+/// Decompresses a gzip file, which may have several members. The project file turns on strict validation; without it a truncated
+/// file would end as if it were complete. Not thread-safe.
 /// </summary>
 internal sealed class GzipInput : InputStream
 {
-    /// <summary>The hint for gzip that arrives in another way.</summary>
+    /// <summary>The hint for gzip data that arrives where it is not decompressed.</summary>
     public const string PipeHint = "name the .gz file as the argument FILE, without --follow, or pipe it through gzip -dc";
 
     private readonly FileStream _file;
@@ -26,7 +26,7 @@ internal sealed class GzipInput : InputStream
     /// <summary>The first bytes of gzip.</summary>
     public static ReadOnlySpan<byte> Magic => [0x1f, 0x8b, 0x08];
 
-    /// <summary>True for a name that says gzip.</summary>
+    /// <summary>True for a name that ends in .gz.</summary>
     public static bool IsNamed(string path) => path.EndsWith(".gz", StringComparison.OrdinalIgnoreCase);
 
     /// <summary>True for a regular file that begins as gzip does.</summary>
@@ -50,7 +50,7 @@ internal sealed class GzipInput : InputStream
         }
         catch (InvalidDataException)
         {
-            throw CliException.Usage($"the gzip data of {_file.Name} is cut off or damaged", Hint);
+            throw CliException.Usage($"the gzip data of {_file.Name} is truncated or damaged", Hint);
         }
     }
 

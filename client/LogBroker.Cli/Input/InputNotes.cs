@@ -3,7 +3,7 @@ using LogBroker.Protocol;
 namespace LogBroker.Cli;
 
 /// <summary>
-/// Writes notes to stderr, once each, when the input was perhaps read otherwise than meant: as text, or byte for byte although it looks
+/// Writes notes to stderr, once each, when the input may not have been read as intended: as text, or byte for byte although it looks
 /// like text from Windows.
 /// </summary>
 internal sealed class InputNotes(CommandContext context, SavedInput input, byte[] delimiter)
@@ -15,7 +15,7 @@ internal sealed class InputNotes(CommandContext context, SavedInput input, byte[
     private bool _hasSaidEmpty;
     private bool _hasSaidBinary;
 
-    /// <summary>False when empty lines are left out.</summary>
+    /// <summary>False when empty lines are skipped.</summary>
     public bool WritesEmptyLines { get; init; }
 
     /// <summary>True, with a note, when the rest of the input is text that ends in the end-of-file mark of DOS.</summary>
@@ -25,13 +25,13 @@ internal sealed class InputNotes(CommandContext context, SavedInput input, byte[
             && OutputText.IsText(rest) && !rest.ContainsAnyInRange((byte)1, (byte)8);
         if (drops)
         {
-            context.Note("the Ctrl-Z at the end of the input is left out; -i bytes keeps it");
+            context.Note("the Ctrl-Z at the end of the input is dropped; -i bytes keeps it");
         }
 
         return drops;
     }
 
-    /// <summary>Looks at a record as it was cut out of the input; <paramref name="number"/> counts from 1.</summary>
+    /// <summary>Checks a record as split from the input. <paramref name="number"/> counts from 1.</summary>
     public void Look(long number, ReadOnlySpan<byte> record)
     {
         if (number == 1 && input.Form is { } form)
@@ -69,7 +69,7 @@ internal sealed class InputNotes(CommandContext context, SavedInput input, byte[
                 record[..^1].Contains((byte)'\r') && record.IndexOf("\r\n"u8) < 0
                     ? $"record {number} has a \\r in it; if the lines of the input end in \\r alone, add -D '\\r'"
                 : number == 1
-                    ? $"the lines of the input end in \\r\\n, as in Windows, and the \\r stays in the records; -D '{ends}' leaves it out"
+                    ? $"the lines of the input end in \\r\\n, as in Windows, and the \\r stays in the records; -D '{ends}' removes it"
                     : $"the input has mixed line ends: record {number} is the first with \\r\\n, and the \\r stays in it");
         }
         else if (!isPlain && !_hasSaidReturn && delimiter is [(byte)'\r', (byte)'\n'] && record.Contains((byte)'\n'))

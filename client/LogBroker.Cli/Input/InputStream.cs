@@ -1,6 +1,6 @@
 namespace LogBroker.Cli;
 
-/// <summary>What a stream is that can only be read, and only asynchronously.</summary>
+/// <summary>Base class of read-only, asynchronous-only streams.</summary>
 internal abstract class InputStream : Stream
 {
     /// <inheritdoc/>

@@ -21,7 +21,7 @@ internal sealed class JsonlRecordSource(ChunkReader chunks, RecordTemplate templ
     private bool _isInDocument;
     private bool _hasWarnedOfSeconds;
 
-    /// <summary>Takes warnings.</summary>
+    /// <summary>Receives warnings.</summary>
     public Action<string>? Note { get; init; }
 
     /// <inheritdoc/>
@@ -45,7 +45,7 @@ internal sealed class JsonlRecordSource(ChunkReader chunks, RecordTemplate templ
             }
         }
 
-        return _isInDocument ? throw CliException.Usage($"the document of consume -o json is cut off after line {chunks.Count}") : null;
+        return _isInDocument ? throw CliException.Usage($"the document of consume -o json is truncated after line {chunks.Count}") : null;
     }
 
     private ProducerRecord Parse(ReadOnlyMemory<byte> line)
@@ -60,11 +60,11 @@ internal sealed class JsonlRecordSource(ChunkReader chunks, RecordTemplate templ
                 : line.Span[0] == '[' ? "for a JSON array: jq -c '.[]'"
                 : line.Span.StartsWith(GzipInput.Magic) ? GzipInput.PipeHint
                 : "expected one object per line, in the form of consume -o jsonl";
-            throw CliException.BadRecord($"line {chunks.Count} is no record: {Cause(line.Span, e)}", hint);
+            throw CliException.BadRecord($"line {chunks.Count} is not a record: {Cause(line.Span, e)}", hint);
         }
     }
 
-    /// <summary>What people do not see comes first; the parser's own words are for programmers.</summary>
+    /// <summary>Explains a parse error. Invisible causes come first, because the parser's own message is cryptic.</summary>
     private static string Cause(ReadOnlySpan<byte> line, Exception e)
     {
         if (SavedText.Utf16ByMark(line) is not null)
@@ -79,7 +79,7 @@ internal sealed class JsonlRecordSource(ChunkReader chunks, RecordTemplate templ
 
         if (line.StartsWith("```"u8) || line.StartsWith("//"u8) || line[0] == '#')
         {
-            return line[0] == '`' ? "it is the code fence of Markdown" : "it is a comment, which JSON does not have";
+            return line[0] == '`' ? "it is a Markdown code fence" : "it is a comment, which JSON does not have";
         }
 
         if (line[..^1].Contains((byte)'\r'))

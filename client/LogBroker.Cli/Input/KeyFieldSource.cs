@@ -4,7 +4,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cli;
 
-/// <summary><c>--key-field</c>: gives records the key that stands in their JSON value. Empty lines are left out.</summary>
+/// <summary><c>--key-field</c>: takes each record's key from a field of its JSON value. Skips empty lines.</summary>
 internal sealed class KeyFieldSource(IRecordSource source, string path, bool isTombstone) : IRecordSource
 {
     private const int NamesShownMax = 20;
@@ -27,7 +27,7 @@ internal sealed class KeyFieldSource(IRecordSource source, string path, bool isT
                 return record; // a tombstone of -i jsonl has no field, and keeps its key
             }
 
-            // With -i jsonl an empty value is no empty line.
+            // With -i jsonl an empty value is not an empty line.
             if (source is not DelimitedRecordSource || value.Span.IndexOfAnyExcept(" \t\r\n"u8) >= 0)
             {
                 return record with { Key = KeyOf(value.Span), Value = isTombstone ? null : record.Value };
@@ -55,7 +55,7 @@ internal sealed class KeyFieldSource(IRecordSource source, string path, bool isT
                 JsonTokenType.None => throw CliException.BadRecord(
                     $"record {_number} has no field {ShownValue.Of(path)}", Fields(JsonFields.NamesOf(value))),
                 JsonTokenType.Null or JsonTokenType.StartObject or JsonTokenType.StartArray => throw CliException.BadRecord(
-                    $"record {_number}: the field {ShownValue.Of(path)} is no string, number or boolean",
+                    $"record {_number}: the field {ShownValue.Of(path)} is not a string, number or boolean",
                     "a field inside another is named with a dot: customer.id"),
                 _ when key.IsEmpty => throw CliException.BadRecord($"record {_number}: the field {ShownValue.Of(path)} is empty"),
                 _ => key,
@@ -64,7 +64,7 @@ internal sealed class KeyFieldSource(IRecordSource source, string path, bool isT
         catch (JsonException)
         {
             throw CliException.BadRecord(
-                $"record {_number} is no JSON object, or more than one: {DelimitedRecordSource.Start(value)}",
+                $"record {_number} is not exactly one JSON object: {DelimitedRecordSource.Start(value)}",
                 "--key-field needs one whole object in each line (jq -c writes that), or -i csv");
         }
     }

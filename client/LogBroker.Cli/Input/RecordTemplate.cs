@@ -3,7 +3,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cli;
 
-/// <summary>What the flags of <c>produce</c> say about every record: <c>-k</c>, <c>-H</c>, <c>-p</c>, <c>--tombstone</c>.</summary>
+/// <summary>The flags of <c>produce</c> that apply to every record: <c>-k</c>, <c>-H</c>, <c>-p</c>, <c>--tombstone</c>.</summary>
 internal sealed record RecordTemplate
 {
     /// <summary>The key of every record, or null.</summary>

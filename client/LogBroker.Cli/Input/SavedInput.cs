@@ -10,8 +10,8 @@ namespace LogBroker.Cli;
 /// to decide. Not thread-safe.
 /// </summary>
 /// <param name="input">The bytes.</param>
-/// <param name="isJson">True when each line is JSON: no byte-order mark is needed to see UTF-16, and the reader leaves marks out.</param>
-/// <param name="keepsReturns">True when the records' delimiter has a return in it.</param>
+/// <param name="isJson">True when each line is JSON: no byte-order mark is needed to see UTF-16, and the reader drops marks.</param>
+/// <param name="keepsReturns">True when the records' delimiter contains a carriage return.</param>
 internal sealed class SavedInput(Stream input, bool isJson, bool keepsReturns) : InputStream
 {
     private static readonly Encoding StrictUtf8 = new UTF8Encoding(false, throwOnInvalidBytes: true);
@@ -22,11 +22,11 @@ internal sealed class SavedInput(Stream input, bool isJson, bool keepsReturns) :
     private TextCleaner? _cleaner;
     private bool _isBegun;
 
-    /// <summary>In words for the user, what kind of text it was taken for; null for bytes.</summary>
+    /// <summary>The detected text encoding, worded for the user; null for bytes.</summary>
     public string? Form { get; private set; }
 
     /// <inheritdoc/>
-    /// <exception cref="CliException">UTF-16 ends in the middle.</exception>
+    /// <exception cref="CliException">The input stops being valid UTF-16.</exception>
     public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
     {
         if (!_isBegun)
@@ -96,15 +96,15 @@ internal sealed class SavedInput(Stream input, bool isJson, bool keepsReturns) :
             catch (DecoderFallbackException)
             {
                 throw CliException.Usage(
-                    "the input begins in UTF-16 and does not go on in it",
-                    "files in two encodings were joined, or it is cut; save it as UTF-8");
+                    "the input begins in UTF-16 but does not continue in it",
+                    "files in two encodings were joined, or it is truncated; save it as UTF-8");
             }
         }
 
         return _cleaner is null ? utf8 : _cleaner.Clean(utf8, isAtEnd: bytes.IsEmpty);
     }
 
-    /// <summary>A mark alone says little: a line after it, or some more bytes, say whether it is one.</summary>
+    /// <summary>A byte-order mark alone is weak evidence. A full line or more bytes are needed to confirm it.</summary>
     private static bool NeedsMore(ReadOnlySpan<byte> start)
     {
         bool isUtf16 = SavedText.Utf16ByMark(start) is not null;
@@ -113,7 +113,9 @@ internal sealed class SavedInput(Stream input, bool isJson, bool keepsReturns) :
                 && start[..^(isUtf16 ? 1 : 0)].IndexOf((byte)'\n') < 0);
     }
 
-    /// <summary>Bytes that happen to begin like a mark are no text: they do not decode, or have characters that nobody types.</summary>
+    /// <summary>
+    /// Rejects binary data that happens to start like a byte-order mark: it fails to decode, or has unprintable characters.
+    /// </summary>
     private static bool IsText(Encoding strict, ReadOnlySpan<byte> start)
     {
         char[] chars = new char[start.Length];
@@ -130,7 +132,7 @@ internal sealed class SavedInput(Stream input, bool isJson, bool keepsReturns) :
                 }
             }
 
-            // Half of all pairs of bytes are some character of Asia; few are a line end.
+            // Half of all byte pairs decode to some CJK character, but few decode to a line end.
             return strict == StrictUtf8 || text.Contains('\n') || !text[1..].ContainsAnyExceptInRange('\0', '\u024f');
         }
         catch (DecoderFallbackException)

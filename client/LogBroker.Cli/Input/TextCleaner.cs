@@ -3,8 +3,8 @@ using LogBroker.Protocol;
 namespace LogBroker.Cli;
 
 /// <summary>
-/// Takes out of UTF-8 text what Windows adds to it: byte-order marks before lines (there are several where files were joined), and
-/// the return before each line end. Works piece by piece. Not thread-safe.
+/// Removes what Windows adds to UTF-8 text: byte-order marks at line starts (several if files were concatenated), and
+/// the carriage return before each line end. Works piece by piece. Not thread-safe.
 /// </summary>
 internal sealed class TextCleaner(bool keepsReturns)
 {
@@ -12,7 +12,7 @@ internal sealed class TextCleaner(bool keepsReturns)
     private int _markBytes;
     private bool _hasReturn;
 
-    /// <summary>The next piece without them; what may be the beginning of one waits for the piece after it.</summary>
+    /// <summary>Returns the cleaned piece. A possible partial mark or line end is held back for the next piece.</summary>
     public byte[] Clean(ReadOnlySpan<byte> text, bool isAtEnd)
     {
         ReadOnlySpan<byte> mark = SavedText.Utf8Mark;
@@ -58,7 +58,7 @@ internal sealed class TextCleaner(bool keepsReturns)
         return clean[..count];
     }
 
-    /// <summary>What looked like the beginning of a mark was none.</summary>
+    /// <summary>Emits the held-back bytes that turned out not to be a byte-order mark.</summary>
     private int PutMark(byte[] clean, int count)
     {
         SavedText.Utf8Mark[.._markBytes].CopyTo(clean.AsSpan(count));

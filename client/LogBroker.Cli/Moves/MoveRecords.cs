@@ -2,7 +2,7 @@ using LogBroker.Client;
 
 namespace LogBroker.Cli;
 
-/// <summary>Plans and moves as output. Programs get the names of the proto; a table has shorter ones, so that it fits a terminal.</summary>
+/// <summary>Plans and moves as output. Machine formats use the proto's names; a table uses shorter ones to fit a terminal.</summary>
 internal static class MoveRecords
 {
     /// <summary>A plan: its moves, and each node before and after.</summary>
@@ -15,7 +15,7 @@ internal static class MoveRecords
         { "nodes", plan.Nodes.Select(node => format == OutputFormat.Table ? Shown(node) : Plain(node)).ToArray() },
     };
 
-    /// <summary>All that <c>cluster moves</c> knows, as one document.</summary>
+    /// <summary>The whole <c>cluster moves</c> report as one document.</summary>
     public static OutputRecord Report(MovesReport report) => new()
     {
         { "summary", MoveWords.Summary(report) },

@@ -5,45 +5,45 @@ using LogBroker.Protocol;
 namespace LogBroker.Cli;
 
 /// <summary>
-/// What <c>--wait</c> does behind a change: it looks at the moves until the controller says that they have ended. It outlasts elections
-/// and nodes that go away, and has no limit but <c>--timeout</c>. For one wait.
+/// Implements <c>--wait</c> after a reassignment: polls the moves until the controller reports that they have ended. It survives
+/// elections and node failures, and only <c>--timeout</c> limits it. Single use.
 /// </summary>
 internal sealed class MoveWait(CommandContext context, LogBrokerClient client)
 {
     private static readonly TimeSpan IntervalFirst = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan IntervalMax = TimeSpan.FromSeconds(1);
 
-    /// <summary>How often a log, which has no progress line, is told how far it is.</summary>
+    /// <summary>Interval of progress messages when there is no progress line, such as in a log.</summary>
     private static readonly TimeSpan NoteInterval = TimeSpan.FromSeconds(10);
 
-    /// <summary>How long an end must be the wrong one before that is believed: a node may be a moment behind the controller.</summary>
+    /// <summary>How long a wrong result must persist before it is reported, because a node may briefly lag the controller.</summary>
     private static readonly TimeSpan DoubtTime = TimeSpan.FromSeconds(2);
 
-    private volatile string _state = "nobody answered yet";
+    private volatile string _state = "no response yet";
 
     /// <summary>The option.</summary>
     public static Option<bool> Option(string until) =>
         Options.Switch("--wait", null, $"Return when {until}. Only --timeout limits the wait.");
 
-    /// <summary>Waits until no partition of a scope moves, and each of the wanted ones is on its nodes.</summary>
-    /// <exception cref="CliException">The time is over, or some have ended on other nodes.</exception>
+    /// <summary>Waits until no partition in scope is moving, and each reassigned partition is on its target nodes.</summary>
+    /// <exception cref="CliException">The wait timed out, or some partitions ended up on other nodes.</exception>
     public Task ForMovesAsync(IReadOnlyCollection<WantedNodes> wanted, Func<PartitionMove, bool> scope, CancellationToken ct) =>
         RunAsync(scope, report => !report.Moves.Any(move => !move.HasEnded && scope(move)), () => AstrayAsync(wanted, ct), ct);
 
     /// <summary>Waits until a node is removed.</summary>
-    /// <exception cref="CliException">The time is over, or the removal was called off.</exception>
+    /// <exception cref="CliException">The wait timed out, or the removal was cancelled.</exception>
     public Task ForRemovalAsync(int node, CancellationToken ct) => RunAsync(
         move => move.FromNodeIds.Contains(node) || move.ToNodeIds.Contains(node),
         report => !report.RemovingNodeIds.Contains(node),
         async () => (await client.Cluster.ListNodesAsync(server: null, ct)).Nodes.Any(n => n.NodeId == node)
-            ? $"node {node} stays: its removal was called off"
+            ? $"node {node} stays: its removal was cancelled"
             : null,
         ct);
 
     /// <param name="scope">The moves whose progress is shown.</param>
     /// <param name="isOver">True when a report of the controller leaves nothing to wait for.</param>
-    /// <param name="fault">Says then what is not as it was asked for, or null.</param>
-    /// <param name="ct">Ends it.</param>
+    /// <param name="fault">Then describes how the result differs from the request, or returns null.</param>
+    /// <param name="ct">Cancels the wait.</param>
     private async Task RunAsync(
         Func<PartitionMove, bool> scope, Func<MovesReport, bool> isOver, Func<Task<string?>> fault, CancellationToken ct)
     {
@@ -71,7 +71,7 @@ internal sealed class MoveWait(CommandContext context, LogBrokerClient client)
                 if (time.GetElapsedTime(begin) + interval >= context.Timeout)
                 {
                     string after = $"not done after {HumanSize.Duration(context.Timeout.Value)}: {_state}";
-                    throw new CliException(ExitCode.Timeout, after, "the moves go on; " + MoveWords.WatchHint);
+                    throw new CliException(ExitCode.Timeout, after, "the moves continue; " + MoveWords.WatchHint);
                 }
 
                 if (progress is null && time.GetElapsedTime(noted) >= NoteInterval)
@@ -85,7 +85,7 @@ internal sealed class MoveWait(CommandContext context, LogBrokerClient client)
         }
         catch (OperationCanceledException) when (ct.IsCancellationRequested)
         {
-            context.Note("the moves go on; " + MoveWords.WatchHint);
+            context.Note("the moves continue; " + MoveWords.WatchHint);
             throw;
         }
     }
@@ -106,10 +106,10 @@ internal sealed class MoveWait(CommandContext context, LogBrokerClient client)
         }
     }
 
-    /// <summary>The partitions that are not on their wanted nodes, in a sentence; null for none. Deleted ones do not count.</summary>
+    /// <summary>Describes the partitions that are not on their target nodes, or returns null. Ignores deleted partitions.</summary>
     private async Task<string?> AstrayAsync(IReadOnlyCollection<WantedNodes> wanted, CancellationToken ct)
     {
-        // All at once need a right on all topics, which who names a few may lack.
+        // Listing all topics at once needs a permission on all of them, which a user who names only a few may lack.
         const int SinglyMax = 20;
         string?[] topics = [.. wanted.Select(w => w.Topic).Distinct()];
         var places = new Dictionary<(string, int), IReadOnlyList<int>>();
@@ -124,7 +124,7 @@ internal sealed class MoveWait(CommandContext context, LogBrokerClient client)
             }
             catch (LogBrokerException e) when (e.Reason == ErrorCode.NotAuthorized)
             {
-                context.Note($"the moves have ended; where, cannot be checked: {e.Message}");
+                context.Note($"the moves have ended, but their result cannot be checked: {e.Message}");
             }
         }
 
@@ -134,6 +134,6 @@ internal sealed class MoveWait(CommandContext context, LogBrokerClient client)
                 .Where(w => places.TryGetValue((w.Topic, w.Partition), out var nodes) && !nodes.Order().SequenceEqual(w.NodeIds.Order()))
                 .Select(w => $"{w.Topic}/{w.Partition}"),
         ];
-        return astray.Length == 0 ? null : $"somebody cancelled or changed the move of {ClusterHealth.Names(astray)}";
+        return astray.Length == 0 ? null : $"another request cancelled or changed the move of {ClusterHealth.Names(astray)}";
     }
 }

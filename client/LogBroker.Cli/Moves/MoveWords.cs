@@ -2,10 +2,10 @@ using LogBroker.Client;
 
 namespace LogBroker.Cli;
 
-/// <summary>Plans and moves in a sentence. Pure.</summary>
+/// <summary>Describes plans and moves in a sentence. Pure.</summary>
 internal static class MoveWords
 {
-    /// <summary>Where to look while moves go on.</summary>
+    /// <summary>The hint for watching moves in progress.</summary>
     public const string WatchHint = "see: logbroker cluster moves --watch";
 
     /// <summary><c>12 MiB/s</c>.</summary>
@@ -15,16 +15,16 @@ internal static class MoveWords
     public static string Size(MovePlan plan) =>
         $"{HumanSize.Counted(plan.Moves.Count, "partition")}, {HumanSize.Bytes(plan.BytesToCopy)} to copy";
 
-    /// <summary>What is under way, which nodes leave, and the throttle.</summary>
+    /// <summary>Summarizes the moves in progress, the nodes being removed, and the throttle.</summary>
     public static string Summary(MovesReport report) => string.Join("; ", new[]
     {
         Progress([.. report.Moves.Where(move => !move.HasEnded)]),
         report.RemovingNodeIds.Count == 0 ? "" : $"to be removed: node {string.Join(" and ", report.RemovingNodeIds)}",
         report.ThrottleBytesPerSecond == 0 ? "" : $"throttle {Rate(report.ThrottleBytesPerSecond)} per node",
-        report.IsFromController ? "" : "the controller did not answer, so the newest change may be missing",
+        report.IsFromController ? "" : "the controller did not respond, so the newest change may be missing",
     }.Where(part => part.Length > 0));
 
-    /// <summary>How far open moves are. While none gets on, it says what the oldest one waits for.</summary>
+    /// <summary>Describes the progress of unfinished moves. If none progresses, shows what the oldest one is waiting for.</summary>
     public static string Progress(IReadOnlyList<PartitionMove> open)
     {
         if (open.Count == 0)
@@ -37,7 +37,7 @@ internal static class MoveWords
         if (rate == 0 || open.All(move => move.TimeLeft is null))
         {
             PartitionMove oldest = open.OrderBy(move => move.State != MoveState.Copying).ThenByDescending(move => move.TimeInState).First();
-            return $"{count}; {oldest.Topic}/{oldest.Partition} since {HumanSize.Duration(oldest.TimeInState)}: "
+            return $"{count}; {oldest.Topic}/{oldest.Partition} for {HumanSize.Duration(oldest.TimeInState)}: "
                 + OutputText.Visible(oldest.Reason);
         }
 

@@ -3,22 +3,22 @@ using System.Globalization;
 
 namespace LogBroker.Cli;
 
-/// <summary>Nodes on the command line.</summary>
+/// <summary>Parses node ids on the command line.</summary>
 internal static class NodeNumbers
 {
-    /// <summary>An argument that is a node.</summary>
-    public static Argument<string> Argument(string helpName = "N", string description = "The number of the node.", string name = "node") =>
+    /// <summary>Creates a node id argument.</summary>
+    public static Argument<string> Argument(string helpName = "N", string description = "The node id.", string name = "node") =>
         new(name) { HelpName = helpName, Description = description };
 
-    /// <summary>Reads one.</summary>
-    /// <exception cref="CliException">It is none.</exception>
+    /// <summary>Parses a node id.</summary>
+    /// <exception cref="CliException">The text is not a node id.</exception>
     public static int Parse(string text) =>
         int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out int id) && id >= 1
             ? id
-            : throw CliException.Usage($"'{text}' is no number of a node", "they are in: logbroker cluster nodes");
+            : throw CliException.Usage($"'{text}' is not a node id", "list the nodes with: logbroker cluster nodes");
 
-    /// <summary>Reads <c>4,5,6</c>, in its order.</summary>
-    /// <exception cref="CliException">One is none, or is there twice.</exception>
+    /// <summary>Parses <c>4,5,6</c>, keeping the order.</summary>
+    /// <exception cref="CliException">An id is invalid or repeated.</exception>
     public static int[] ParseList(string text, string option)
     {
         int[] nodes = [.. text.Split(',', StringSplitOptions.TrimEntries).Select(Parse)];

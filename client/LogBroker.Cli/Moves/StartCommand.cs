@@ -4,7 +4,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cli;
 
-/// <summary>The command line that starts a node which was added.</summary>
+/// <summary>Builds the command line that starts a newly added node.</summary>
 internal static class StartCommand
 {
     /// <summary>More than one, so that the node joins while a member is down.</summary>
@@ -22,7 +22,7 @@ internal static class StartCommand
         ["Listeners:Security"] = "--listener-security",
     };
 
-    /// <summary>Asks the cluster whom the node can join through, and what it must bring.</summary>
+    /// <summary>Builds the command from the cluster's reachable members and its security settings.</summary>
     public static async Task<string> OfAsync(CommandContext context, LogBrokerClient client, int node, string peer, CancellationToken ct)
     {
         ClusterNodes cluster = await client.Cluster.ListNodesAsync(server: null, ct);

@@ -3,10 +3,10 @@ using LogBroker.Client;
 
 namespace LogBroker.Cli;
 
-/// <summary>Where a command connects to and as whom: by its options, then the environment, then the profile.</summary>
+/// <summary>Resolves a command's servers and credentials: from its options, then the environment, then the profile.</summary>
 internal static class ConnectionChoice
 {
-    /// <summary>What the options alone say, with paths that hold in any working directory.</summary>
+    /// <summary>The settings from the options alone, with absolute paths.</summary>
     public static ClientProfile Given(CommandContext context) => new()
     {
         Servers = context.Arguments.GetValue(context.Globals.Servers)?.Trim() is { Length: > 0 } servers ? servers : null,
@@ -16,7 +16,7 @@ internal static class ConnectionChoice
         User = context.Arguments.GetValue(context.Globals.User) is { } user ? UserNames.Of(user, "--user") : null,
     };
 
-    /// <summary>Puts it together, and asks a person for a password that is missing.</summary>
+    /// <summary>Builds the client options, and prompts for a missing password.</summary>
     public static LogBrokerClientOptions Make(CommandContext context) =>
         Make(context, Given(context), context.Arguments.GetValue(context.Globals.Profile), context.Host.Environment);
 
@@ -41,8 +41,8 @@ internal static class ConnectionChoice
     });
 
     /// <summary>
-    /// A damaged file of profiles is passed over when the servers are named and no profile is. But it may have asked for TLS to these
-    /// servers, so not where records would then cross a network in plaintext without anybody having said so.
+    /// Ignores a damaged profiles file when servers are given and no profile is named. The file may have required TLS for these
+    /// servers, so it is still an error if records would then cross a network in plaintext without the user having chosen that.
     /// </summary>
     private static ClientProfile Completed(CommandContext context, ClientProfile given, string? profile, Func<string, string?> environment)
     {
@@ -64,7 +64,7 @@ internal static class ConnectionChoice
             {
                 throw CliException.Usage(
                     e.Message,
-                    $"a profile may ask for TLS to {servers}; to go on without the file, add --tls or set LOGBROKER_PROFILES=/dev/null");
+                    $"a profile may require TLS to {servers}; to run without the file, add --tls or set LOGBROKER_PROFILES=/dev/null");
             }
 
             context.Note($"warning: no profile is used: {e.Message}");
@@ -74,10 +74,10 @@ internal static class ConnectionChoice
 
     private static bool IsLoopback(string server) => Uri.TryCreate("http://" + server, UriKind.Absolute, out Uri? uri) && uri.IsLoopback;
 
-    /// <summary>True for the variables that say where the file of profiles is.</summary>
+    /// <summary>True for the variables that locate the profiles file.</summary>
     private static bool IsOfFile(string variable) => variable is "LOGBROKER_PROFILES" or "XDG_CONFIG_HOME" or "HOME" or "USERPROFILE";
 
-    /// <summary>Makes a usage error of what the SDK finds wrong with options and files.</summary>
+    /// <summary>Turns the SDK's errors about options and files into usage errors.</summary>
     public static T Checked<T>(Func<T> make)
     {
         try

@@ -3,13 +3,13 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cli;
 
-/// <summary>Asks a person for a password, without showing it.</summary>
+/// <summary>Prompts for a password without echoing it.</summary>
 internal static class PasswordPrompt
 {
-    /// <exception cref="CliException">There is no terminal, or the person gave up.</exception>
+    /// <exception cref="CliException">There is no terminal, or the user cancelled.</exception>
     public static string Ask(CliHost host, string request, string otherWays) => host.AskHidden is { } ask
         ? ask(request + ": ") ?? throw new CliException(ExitCode.Interrupted, "no password was given")
-        : throw CliException.Usage($"the {request} is needed, and there is no terminal to ask on", otherWays);
+        : throw CliException.Usage($"the {request} is needed, and there is no terminal for a prompt", otherWays);
 
     /// <summary>Reads a line from the terminal of the process; null after Ctrl-C or Ctrl-D.</summary>
     public static string? FromTerminal(string request)

@@ -3,16 +3,16 @@ using LogBroker.Client;
 
 namespace LogBroker.Cli;
 
-/// <summary>Where a command takes a password from: stdin, a file or the terminal. Never an argument, which other users can see.</summary>
+/// <summary>Reads a password from stdin, a file or the terminal. Never from an argument, which other users can see.</summary>
 internal sealed class PasswordSource
 {
     private const string Ways = "give it with --password-stdin or --password-file FILE";
 
-    public Option<bool> Stdin { get; } = Options.Switch("--password-stdin", null, "Read the password from stdin, in place of asking.");
+    public Option<bool> Stdin { get; } = Options.Switch("--password-stdin", null, "Read the password from stdin instead of prompting.");
 
     public Option<string?> File { get; } = Options.Text("--password-file", null, "FILE", "Read the password from this file.");
 
-    /// <summary>Reads it. A person types a new one twice.</summary>
+    /// <summary>Reads the password. On a terminal, a new password is typed twice.</summary>
     public async Task<string> ReadAsync(CommandContext context, string user, bool isNew, CancellationToken ct)
     {
         bool isStdin = context.Arguments.GetValue(Stdin);
@@ -28,7 +28,7 @@ internal sealed class PasswordSource
         }
 
         string password = PasswordPrompt.Ask(context.Host, $"{(isNew ? "new " : "")}password of {user}", Ways);
-        return !isNew || password == PasswordPrompt.Ask(context.Host, "the same again", Ways)
+        return !isNew || password == PasswordPrompt.Ask(context.Host, "repeat the password", Ways)
             ? password
             : throw CliException.Usage("the two passwords differ; nothing was changed", "run the command again");
 

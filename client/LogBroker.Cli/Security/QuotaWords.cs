@@ -4,14 +4,14 @@ using LogBroker.Protocol;
 namespace LogBroker.Cli;
 
 /// <summary>The arguments of <c>quota</c>, such as <c>user=shop producer_byte_rate=1MiB</c>.</summary>
-/// <param name="Entity">Whom they are about.</param>
+/// <param name="Entity">The user, client id or address that they apply to.</param>
 /// <param name="Limits">The keys that they name, each with the text of its value or null.</param>
 internal sealed record QuotaWords(QuotaEntity Entity, IReadOnlyDictionary<string, string?> Limits)
 {
-    /// <summary>Stands for each one that has no quota of its own.</summary>
+    /// <summary>The default entity: applies to each user, client id or address without its own quota.</summary>
     public const string Default = "*";
 
-    /// <exception cref="CliException">A word is unknown or repeated, or they name nobody.</exception>
+    /// <exception cref="CliException">A word is unknown or repeated, or no entity is named.</exception>
     public static QuotaWords Parse(string[] words)
     {
         var pairs = new Dictionary<string, string?>();
@@ -27,12 +27,12 @@ internal sealed record QuotaWords(QuotaEntity Entity, IReadOnlyDictionary<string
         var entity = new QuotaEntity(string.IsNullOrEmpty(user) ? user : UserNames.Bare(user, "user"), Take("client-id"), Take("ip"));
         if (pairs.Keys.Except(QuotaKeys.All).FirstOrDefault() is { } unknown)
         {
-            throw CliException.Usage($"{ShownValue.Of(unknown)} is none of user, client-id, ip, {string.Join(", ", QuotaKeys.All)}");
+            throw CliException.Usage($"{ShownValue.Of(unknown)} is not one of user, client-id, ip, {string.Join(", ", QuotaKeys.All)}");
         }
 
         return entity != default
             ? new QuotaWords(entity, pairs)
-            : throw CliException.Usage("nobody is named; add user=NAME, client-id=NAME or ip=ADDRESS");
+            : throw CliException.Usage("no entity is named; add user=NAME, client-id=NAME or ip=ADDRESS");
 
         string? Take(string kind) => !pairs.Remove(kind.Replace('-', '_'), out string? name) ? null
             : name is Default or "<default>" ? QuotaEntity.Default
@@ -40,12 +40,12 @@ internal sealed record QuotaWords(QuotaEntity Entity, IReadOnlyDictionary<string
             : throw CliException.Usage($"{kind} has no name; write {kind}=NAME, or '{kind}={Default}' for the default");
     }
 
-    /// <summary>A limit for a person's eye.</summary>
+    /// <summary>Formats a limit for display.</summary>
     public static string Shown(string key, double value) =>
         IsBytes(key) ? HumanSize.Bytes((long)value) + "/s" : value.ToString(CultureInfo.InvariantCulture);
 
     /// <summary>The limits as numbers.</summary>
-    /// <exception cref="CliException">There is none, or one is no positive number.</exception>
+    /// <exception cref="CliException">There is none, or one is not a positive number.</exception>
     public Dictionary<string, double> Values() => Limits.Count > 0
         ? Limits.ToDictionary(limit => limit.Key, limit => ValueOf(limit.Key, limit.Value ?? ""))
         : throw CliException.Usage($"no limit is named; add KEY=VALUE for some of {string.Join(", ", QuotaKeys.All)}");
@@ -59,6 +59,6 @@ internal sealed record QuotaWords(QuotaEntity Entity, IReadOnlyDictionary<string
             : double.TryParse(amount, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out double number) ? number
             : 0;
         return value > 0 && double.IsFinite(value) ? value : throw CliException.Usage(
-            $"{key}: {ShownValue.Of(text)} is no number above 0; write it like {key}={(IsBytes(key) ? "1MiB" : "50")}");
+            $"{key}: {ShownValue.Of(text)} is not a number above 0; write it like {key}={(IsBytes(key) ? "1MiB" : "50")}");
     }
 }

@@ -5,20 +5,20 @@ using static LogBroker.Protocol.AccessOperation;
 
 namespace LogBroker.Cli;
 
-/// <summary>The options of <c>acl</c>. The same words make rules and find them again.</summary>
+/// <summary>The options of <c>acl</c>. The same options create ACLs and filter them.</summary>
 internal sealed class RuleOptions
 {
     private readonly Argument<string?> _user = new("user") { HelpName = "USER", Description = "A user, or '*' for every user." };
     private readonly Option<string[]> _topics = Options.Many("--topic", "-t", "TOPIC", "A topic, or '*' for every topic.");
     private readonly Option<string[]> _groups = Options.Many("--group", "-g", "GROUP", "A group, or '*' for every group.");
-    private readonly Option<bool> _cluster = Options.Switch("--cluster", null, "The cluster: its state, users, rules and quotas.");
-    private readonly Option<bool> _prefix = Options.Switch("--prefix", null, "All topics and groups whose names begin like these.");
+    private readonly Option<bool> _cluster = Options.Switch("--cluster", null, "The cluster: its state, users, ACLs and quotas.");
+    private readonly Option<bool> _prefix = Options.Switch("--prefix", null, "All topics and groups whose names start with these.");
     private readonly Option<string?> _host = Options.Text("--host", null, "IP", "Only for calls from this address.");
     private readonly Option<string[]> _operations = Options.Many("--operation", null, "NAME,…", $"Some of: {OperationNames}.");
     private readonly Option<bool> _producer = Options.Switch("--producer", null, "write, describe and create on the topics.");
     private readonly Option<bool> _consumer = Options.Switch("--consumer", null, "read and describe on the topics, read on the groups.");
     private readonly Option<string?> _permission =
-        Options.Choice("--permission", null, "WHICH", "Only rules that allow, or only those that deny.", "allow", "deny");
+        Options.Choice("--permission", null, "WHICH", "Only ACLs that allow, or only those that deny.", "allow", "deny");
 
     private static string OperationNames => string.Join(", ", Enum.GetValues<AccessOperation>().Select(Word));
 
@@ -40,7 +40,7 @@ internal sealed class RuleOptions
         return command;
     }
 
-    /// <summary>The rules that the command line describes.</summary>
+    /// <summary>The ACLs that the command line describes.</summary>
     public AccessRule[] Rules(ParseResult given, AccessPermission permission) =>
     [
         .. Parts(given, AccessPattern.Literal).Select(part => new AccessRule(
@@ -55,7 +55,7 @@ internal sealed class RuleOptions
         }),
     ];
 
-    /// <summary>The filters that the command line describes; <paramref name="pattern"/> holds without <c>--prefix</c>.</summary>
+    /// <summary>The filters that the command line describes; <paramref name="pattern"/> applies without <c>--prefix</c>.</summary>
     public AccessRuleFilter[] Filters(ParseResult given, AccessPattern pattern)
     {
         AccessPermission? permission = given.GetValue(_permission) is { } word ? Enum.Parse<AccessPermission>(word, true) : null;
@@ -93,7 +93,7 @@ internal sealed class RuleOptions
 
         if ((isProducer || isConsumer) && !resources.Exists(r => r.Resource == AccessResource.Topic))
         {
-            throw CliException.Usage($"{(isProducer ? _producer : _consumer).Name} is about topics; add --topic TOPIC");
+            throw CliException.Usage($"{(isProducer ? _producer : _consumer).Name} needs a topic; add --topic TOPIC");
         }
 
         var parts = new List<AccessRuleFilter>();
@@ -131,7 +131,7 @@ internal sealed class RuleOptions
         string bare = text.Trim().Replace("-", "").Replace("_", "");
         return bare.All(char.IsAsciiLetter) && Enum.TryParse(bare, ignoreCase: true, out AccessOperation operation)
             ? operation
-            : throw CliException.Usage($"--operation: {ShownValue.Of(text)} is none of {OperationNames}");
+            : throw CliException.Usage($"--operation: {ShownValue.Of(text)} is not one of {OperationNames}");
     }
 
     private static string NotEmpty(string text, Option option) =>

@@ -2,15 +2,15 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cli;
 
-/// <summary>Users as a person types them: <c>orders</c> or <c>User:orders</c>.</summary>
+/// <summary>Parses user names as typed: <c>orders</c> or <c>User:orders</c>.</summary>
 internal static class UserNames
 {
-    /// <summary>The name of a user with a password. One with a colon is not shown, for it may be NAME:PASSWORD.</summary>
+    /// <summary>The name of a user with a password. A name with a colon is not echoed, because it may be NAME:PASSWORD.</summary>
     public static string Of(string text, string field) => Bare(text, field) is var name && name.Contains(':')
         ? throw CliException.Usage($"{field} has a colon; give the name alone: a password is never taken from the command line")
         : name;
 
-    /// <summary>Warns of a name that the broker has accepted, but that may match nobody.</summary>
+    /// <summary>Warns of a name that the broker has accepted, but that may match no user.</summary>
     public static void WarnOf(CommandContext context, string? user)
     {
         if (user is not null && PrincipalNames.WarningOf(user) is { } warning)

@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace LogBroker.Cli;
 
-/// <summary>Sizes and spans for a person's eye; programs get plain numbers.</summary>
+/// <summary>Formats sizes and durations for people. Machine formats use plain numbers.</summary>
 internal static class HumanSize
 {
     private static readonly string[] Units = ["B", "KiB", "MiB", "GiB", "TiB", "PiB"];

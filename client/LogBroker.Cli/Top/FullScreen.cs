@@ -2,7 +2,7 @@ using System.Text;
 
 namespace LogBroker.Cli;
 
-/// <summary>A terminal that a command has for itself. Disposing it gives the terminal back as it was.</summary>
+/// <summary>A terminal that a command uses exclusively. Disposing it restores the terminal.</summary>
 internal interface IFullScreen : IDisposable
 {
     /// <summary>Its size now.</summary>

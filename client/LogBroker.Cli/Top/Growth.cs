@@ -1,10 +1,8 @@
 namespace LogBroker.Cli;
 
-/// <summary>How fast numbers of partitions grow from look to look. One that a look does not have is forgotten. Thread-safe.</summary>
+/// <summary>Computes growth rates of per-partition values between samples. Drops values that a sample lacks. Thread-safe.</summary>
 /// <param name="time">The clock.</param>
-/// <param name="mayShrink">
-/// False for a number that never falls, so a lower one is the late word of a follower and its return is no growth.
-/// </param>
+/// <param name="mayShrink">False for a monotonic value: a lower one is a stale follower's, and its recovery is not growth.</param>
 internal sealed class Growth(TimeProvider time, bool mayShrink)
 {
     private readonly Lock _lock = new();
@@ -12,7 +10,7 @@ internal sealed class Growth(TimeProvider time, bool mayShrink)
     private Dictionary<(string, string, int), (long Value, long At)> _now = [];
     private long _lookedAt;
 
-    /// <summary>Begins a look. Its numbers count as of now: leaders answer at once, though the look may wait for a dead node.</summary>
+    /// <summary>Starts a sample. Values are timestamped now: leaders respond promptly, even if the sample waits for a dead node.</summary>
     public void BeginLook()
     {
         lock (_lock)
@@ -21,7 +19,7 @@ internal sealed class Growth(TimeProvider time, bool mayShrink)
         }
     }
 
-    /// <summary>The sum of their rates, to a tenth; null when none was known before. A negative number is an unknown one.</summary>
+    /// <summary>Returns the sum of the rates, rounded to a tenth; null without earlier values. A negative value means unknown.</summary>
     public double? PerSecond(IEnumerable<((string Owner, string Topic, int Partition) Key, long Value)> numbers)
     {
         double? sum = null;

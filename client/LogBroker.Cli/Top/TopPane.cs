@@ -1,15 +1,15 @@
 namespace LogBroker.Cli;
 
-/// <summary>One list on the screen of <c>top</c>, with its order and how far it is scrolled.</summary>
-/// <param name="noun">What its rows are.</param>
-/// <param name="titles">Of its columns; the first is the name.</param>
-/// <param name="sortedBy">The column that orders it at first.</param>
+/// <summary>One list on the <c>top</c> screen, with its sort order and scroll position.</summary>
+/// <param name="noun">The plural noun for its rows.</param>
+/// <param name="titles">The column titles; the first is the name.</param>
+/// <param name="sortedBy">The initial sort column.</param>
 internal sealed class TopPane(string noun, string[] titles, int sortedBy)
 {
     private const int Gap = 2;
     private const int NameColumnsMin = 12;
 
-    /// <summary>Numbers get room to grow, so that the columns do not move with every look.</summary>
+    /// <summary>Leaves space for numbers to grow, so that the columns do not move with every sample.</summary>
     private const int ColumnsMin = 9;
 
     private static readonly Comparer<object?> Order = Comparer<object?>.Create(
@@ -20,7 +20,7 @@ internal sealed class TopPane(string noun, string[] titles, int sortedBy)
     private int _first;
     private int _rowsShown = 1;
 
-    /// <summary>Changes the order or the place. Other keys change nothing.</summary>
+    /// <summary>Handles the sort and scroll keys, and ignores others.</summary>
     public void Press(ConsoleKeyInfo key)
     {
         int step = key.Key == ConsoleKey.RightArrow || key.KeyChar is 's' or '>' ? 1
@@ -39,7 +39,7 @@ internal sealed class TopPane(string noun, string[] titles, int sortedBy)
         };
     }
 
-    /// <summary>The rows in its order: amounts from the largest, names from A, the unknown last.</summary>
+    /// <summary>Sorts the rows: amounts descending, names ascending, unknown values last.</summary>
     public OutputRecord[] Sorted(OutputRecord[] rows)
     {
         IOrderedEnumerable<OutputRecord> known = rows.OrderBy(r => ValueOf(r, _sortedBy) is null);
@@ -47,7 +47,7 @@ internal sealed class TopPane(string noun, string[] titles, int sortedBy)
         return [.. (Descends(rows) ? known.ThenByDescending(value, Order) : known.ThenBy(value, Order)).ThenBy(r => ValueOf(r, 0), Order)];
     }
 
-    /// <summary>The header, and at most <paramref name="height"/> lines below it. Columns that have no room are left out.</summary>
+    /// <summary>The header, and at most <paramref name="height"/> lines below it. Columns that do not fit are omitted.</summary>
     public List<string> Lines(OutputRecord[] rows, string? failure, int width, int height)
     {
         _rowsShown = Math.Max(1, rows.Length > height && height > 1 ? height - 1 : height);

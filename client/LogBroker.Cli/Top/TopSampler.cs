@@ -7,12 +7,12 @@ namespace LogBroker.Cli;
 /// <param name="Failure">Why there are none, or null.</param>
 internal sealed record TopList(OutputRecord[] Rows, LogBrokerException? Failure = null);
 
-/// <summary>One look at a cluster.</summary>
+/// <summary>One sample of a cluster.</summary>
 internal sealed record TopSample(DateTimeOffset Time, ClusterHealth? Health, TopList Topics, TopList Groups, TopList Nodes);
 
 /// <summary>
-/// Looks at a cluster again and again over the same connections. A list that fails, for a missing right or a dead node, leaves the others
-/// as they are. One look at a time.
+/// Samples a cluster repeatedly over the same connections. A list that fails, because of a missing permission or a dead node, does
+/// not affect the others. One sample at a time.
 /// </summary>
 internal sealed class TopSampler : IAsyncDisposable
 {
@@ -33,7 +33,7 @@ internal sealed class TopSampler : IAsyncDisposable
         _commits = new Growth(context.Host.Time, mayShrink: true);
     }
 
-    /// <summary>Looks. Rates are those since the last look, and unknown in the first.</summary>
+    /// <summary>Takes a sample. Rates are measured since the previous sample, and are unknown in the first.</summary>
     public async Task<TopSample> TakeAsync(CancellationToken ct)
     {
         ClusterHealth? health = null;

@@ -2,12 +2,12 @@ using System.Globalization;
 
 namespace LogBroker.Cli;
 
-/// <summary>What <c>top</c> shows on a terminal of some size, and what its keys do.</summary>
+/// <summary>Lays out the <c>top</c> screen for a terminal size, and handles its keys.</summary>
 internal sealed class TopScreen(CommandContext context)
 {
     private const string Keys = "q quit   ←→ sort   r reverse   Tab next list   ↑↓ scroll";
 
-    /// <summary>The health and the keys.</summary>
+    /// <summary>The health line and the key help line.</summary>
     private const int FrameLines = 2;
 
     /// <summary>An empty line and a header.</summary>
@@ -22,10 +22,10 @@ internal sealed class TopScreen(CommandContext context)
 
     private int _chosen;
 
-    /// <summary>Text in at most so many columns.</summary>
+    /// <summary>Truncates text to a number of columns.</summary>
     public static string Cut(string text, int columns) => text.Length <= columns ? text : text[..Math.Max(0, columns - 1)] + "…";
 
-    /// <summary>A look as data, in the order of the screen.</summary>
+    /// <summary>Converts a sample to an output record, in screen order.</summary>
     public OutputRecord Record(TopSample sample) => new()
     {
         { "timestampMs", sample.Time.ToUnixTimeMilliseconds(), TimestampText.Of(sample.Time.ToUnixTimeMilliseconds()) },
@@ -35,7 +35,7 @@ internal sealed class TopScreen(CommandContext context)
         { "nodes", _panes[2].Sorted(sample.Nodes.Rows) },
     };
 
-    /// <summary>Takes a key.</summary>
+    /// <summary>Handles a key press.</summary>
     public void Press(ConsoleKeyInfo key)
     {
         if (key.Key == ConsoleKey.Tab)
@@ -48,7 +48,7 @@ internal sealed class TopScreen(CommandContext context)
         }
     }
 
-    /// <summary>Exactly <paramref name="height"/> lines. A terminal that is too low for all lists shows the chosen one.</summary>
+    /// <summary>Exactly <paramref name="height"/> lines. A terminal that is too short for all lists shows the chosen one.</summary>
     public List<string> Lines(TopSample sample, int width, int height)
     {
         TopList[] lists = [sample.Topics, sample.Groups, sample.Nodes];
@@ -61,7 +61,7 @@ internal sealed class TopScreen(CommandContext context)
             string? failure = lists[i].Failure is { } e ? ErrorText.Of(e, context) : null;
             string[] pane = [.. _panes[i].Lines(lists[i].Rows, failure, width, rows).Select(line => Cut(line, width))];
 
-            // Reverse video is no colour, and without it nobody would see which list the keys are for.
+            // Reverse video is not a colour, so it is always used: it shows which list has the focus.
             lines.AddRange(["", i == _chosen ? $"\e[7m{pane[0].PadRight(width)}\e[0m" : Styled(pane[0], "1"), .. pane[1..]]);
         }
 
