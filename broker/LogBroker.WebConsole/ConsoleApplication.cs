@@ -7,8 +7,8 @@ using Microsoft.Extensions.Logging;
 namespace LogBroker.WebConsole;
 
 /// <summary>
-/// The web console: one page with its scripts, and the JSON calls behind it. It reaches the cluster through the SDK with the credentials
-/// of who has signed in, so rights, quotas and audit are those of the gRPC port. The host refuses foreign origins. Thread-safe.
+/// The web console: one page with its scripts, and its JSON API. It calls the cluster through the SDK with the authenticated user's
+/// credentials, so ACLs, quotas and audit are those of the gRPC port. The host rejects foreign origins. Thread-safe.
 /// </summary>
 public sealed partial class ConsoleApplication : IAsyncDisposable
 {
@@ -30,7 +30,7 @@ public sealed partial class ConsoleApplication : IAsyncDisposable
     private readonly TimeProvider _time;
     private readonly ILogger _log;
 
-    /// <summary>A console for a node. It connects when the first call comes.</summary>
+    /// <summary>Creates the console of a node. It connects on the first call.</summary>
     public ConsoleApplication(IConsoleHost host, TimeProvider time, ILogger log)
     {
         (_time, _log) = (time, log);
@@ -38,7 +38,7 @@ public sealed partial class ConsoleApplication : IAsyncDisposable
         _signIn = new SignInApi(host, _sessions);
     }
 
-    /// <summary>Answers a request for / or for anything below /console.</summary>
+    /// <summary>Serves a request for / or for any path under /console.</summary>
     public async Task ServeAsync(HttpContext context)
     {
         IHeaderDictionary headers = context.Response.Headers;
@@ -68,7 +68,7 @@ public sealed partial class ConsoleApplication : IAsyncDisposable
         }
     }
 
-    /// <summary>Ends all sessions, and with them what they run.</summary>
+    /// <summary>Ends all sessions and cancels their calls.</summary>
     public ValueTask DisposeAsync() => _sessions.DisposeAsync();
 
     private async Task CallAsync(string name, Exchange exchange)
@@ -84,8 +84,8 @@ public sealed partial class ConsoleApplication : IAsyncDisposable
         if (!room.Wait(0))
         {
             throw new LogBrokerException(ErrorCode.Busy, route.IsStream
-                ? $"the console of this node runs {StreamsMax} live views, searches and exports, which is its limit; close one"
-                : $"the console of this node works on {CallsMax} requests, which is its limit; try again");
+                ? $"the console of this node is at its limit of {StreamsMax} live views, searches and exports; close one"
+                : $"the console of this node is at its limit of {CallsMax} concurrent requests; try again");
         }
 
         using var timeout = new CancellationTokenSource(route.IsStream ? Timeout.InfiniteTimeSpan : CallTime, _time);
@@ -96,7 +96,7 @@ public sealed partial class ConsoleApplication : IAsyncDisposable
         }
         catch (OperationCanceledException) when (session.Ended.IsCancellationRequested)
         {
-            throw new LogBrokerException(ErrorCode.ShuttingDown, "the session has ended, or the node stops");
+            throw new LogBrokerException(ErrorCode.ShuttingDown, "the session has ended, or the node is shutting down");
         }
         finally
         {
@@ -113,10 +113,10 @@ public sealed partial class ConsoleApplication : IAsyncDisposable
             case ArgumentException or FormatException or JsonException or BadHttpRequestException:
                 return new BrokerError(ErrorCode.InvalidArgument, failure.Message);
             case OperationCanceledException:
-                return new BrokerError(ErrorCode.Timeout, $"the cluster did not answer within {CallTime.TotalSeconds} s");
+                return new BrokerError(ErrorCode.Timeout, $"the cluster did not respond within {CallTime.TotalSeconds} s");
             default:
                 Failed(_log, path, failure);
-                return new BrokerError(ErrorCode.Internal, "the console failed; the log of the broker says more");
+                return new BrokerError(ErrorCode.Internal, "the console failed; see the broker's log");
         }
     }
 

@@ -5,7 +5,7 @@ using Microsoft.AspNetCore.Http;
 
 namespace LogBroker.WebConsole;
 
-/// <summary>The files of the directory Assets, which are part of the assembly. Immutable.</summary>
+/// <summary>Serves the files of the Assets directory, which are embedded in the assembly. Immutable.</summary>
 internal sealed class StaticFiles
 {
     private const string Prefix = "/console/assets/";
@@ -25,7 +25,7 @@ internal sealed class StaticFiles
         });
     }
 
-    /// <summary>Sends an asset. Every other address gets the one page, whose scripts find the view.</summary>
+    /// <summary>Sends an asset. Every other path gets the single page, whose scripts route to the view.</summary>
     public async Task ServeAsync(HttpContext context)
     {
         (HttpRequest request, HttpResponse response) = (context.Request, context.Response);
@@ -44,7 +44,7 @@ internal sealed class StaticFiles
             return;
         }
 
-        // What / answers depends on who asks, so it is never kept.
+        // The response to / depends on the client, so it is never cached.
         response.Headers.CacheControl = name == Page ? "no-store" : "no-cache";
         response.Headers.ETag = file.Tag;
         if (request.Headers.IfNoneMatch == file.Tag)

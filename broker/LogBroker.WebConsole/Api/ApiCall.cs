@@ -4,29 +4,29 @@ using LogBroker.Protocol;
 
 namespace LogBroker.WebConsole;
 
-/// <summary>A call of somebody who may come in.</summary>
-/// <param name="Exchange">Request and answer.</param>
-/// <param name="Session">Whose it is.</param>
+/// <summary>An API call that has a session.</summary>
+/// <param name="Exchange">The request and response.</param>
+/// <param name="Session">The caller's session.</param>
 /// <param name="Time">The clock.</param>
-/// <param name="Over">Fires when the browser has gone, the session has ended or the time is up.</param>
+/// <param name="Over">Fires when the browser disconnects, the session ends or the call times out.</param>
 internal sealed record ApiCall(Exchange Exchange, Session Session, TimeProvider Time, CancellationToken Over)
 {
     public LogBrokerClient Client => Session.Client;
 
     public string Topic => Required("topic");
 
-    /// <summary>A parameter of the address; null when it is missing or empty.</summary>
+    /// <summary>A query parameter; null when it is missing or empty.</summary>
     public string? Text(string name) => Exchange.Context.Request.Query[name] is [{ Length: > 0 } text, ..] ? text : null;
 
     public string Required(string name) => Text(name) ?? throw new ArgumentException($"the parameter {name} is missing");
 
-    /// <summary>A parameter that is a number from 0.</summary>
+    /// <summary>A parameter that is a non-negative number.</summary>
     public long? Number(string name, long max = long.MaxValue - 1) =>
         Text(name) is not { } text ? null
         : long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out long number) && number <= max ? number
         : throw new ArgumentException($"{name} is {ShownValue.Of(text)}; it must be a whole number from 0 to {max}");
 
-    /// <summary>The one partition that is asked for, or null for all.</summary>
+    /// <summary>The requested partition, or null for all.</summary>
     public int[]? Partitions => Number("partition", int.MaxValue) is { } one ? [(int)one] : null;
 
     /// <summary>A parameter that is a position, as the command line writes them.</summary>

@@ -9,7 +9,7 @@ internal static class ClusterApi
     private const int TroubledMax = 200;
     private const int MovesMax = 200;
 
-    /// <summary>What <c>logbroker cluster status</c> and <c>logbroker cluster moves</c> know.</summary>
+    /// <summary>Returns the data of <c>logbroker cluster status</c> and <c>logbroker cluster moves</c>.</summary>
     public static async Task<object> DescribeAsync(ApiCall call)
     {
         Task<object?> moving = MovesAsync(call);
@@ -37,12 +37,12 @@ internal static class ClusterApi
         BrokerNode node = nodes.FirstOrDefault(n => n.NodeId == id && n.Address.Length > 0)
             ?? throw new ArgumentException($"there is no node {id}; the nodes are {string.Join(", ", nodes.Select(n => n.NodeId))}");
 
-        // A client that knows one server cannot turn to another.
+        // A client with a single server cannot fail over to another node.
         await using var client = new LogBrokerClient(call.Session.Quick.Options with { Servers = node.Address });
         return new { Nodes = nodes.Select(n => n.NodeId), Settings = await client.Cluster.ListConfigAsync(call.Over) };
     }
 
-    /// <summary>The moves under way; null when nobody tells them, which is no reason to show nothing else.</summary>
+    /// <summary>Returns the moves in progress, or null on failure, so that the rest of the page still shows.</summary>
     private static async Task<object?> MovesAsync(ApiCall call)
     {
         try

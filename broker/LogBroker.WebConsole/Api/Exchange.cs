@@ -6,7 +6,7 @@ using Microsoft.AspNetCore.Http.Features;
 
 namespace LogBroker.WebConsole;
 
-/// <summary>One request and its answer in JSON: one object, or a stream of them, a line each.</summary>
+/// <summary>One request and its JSON response: one object, or a stream with one object per line.</summary>
 internal sealed class Exchange(HttpContext context)
 {
     private const string Lines = "application/x-ndjson";
@@ -25,7 +25,7 @@ internal sealed class Exchange(HttpContext context)
 
     public HttpContext Context => context;
 
-    /// <summary>The body. It must say that it is JSON, which no form of another site can.</summary>
+    /// <summary>Reads the body. Requires the JSON content type, which a cross-site form cannot send.</summary>
     public async Task<T> ReadAsync<T>(int bytesMax = BodyBytesUsual)
     {
         if (!context.Request.HasJsonContentType())
@@ -40,10 +40,10 @@ internal sealed class Exchange(HttpContext context)
 
     public Task AnswerAsync(object response) => WriteAsync("application/json", response, context.RequestAborted);
 
-    /// <summary>Sends one line of a stream at once.</summary>
+    /// <summary>Sends one line of a stream immediately.</summary>
     public Task SendAsync(object line, CancellationToken cancellation) => WriteAsync(Lines, line, cancellation);
 
-    /// <summary>Tells an error: as the answer, or as the last line of a stream. A download is broken off instead.</summary>
+    /// <summary>Reports an error, as the response or as the last line of a stream. A download is aborted instead.</summary>
     public Task FailAsync(BrokerError error)
     {
         ErrorCatalogueEntry entry = ErrorCatalogue.Get(error.Code);

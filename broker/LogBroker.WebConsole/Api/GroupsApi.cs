@@ -10,7 +10,7 @@ internal static class GroupsApi
     private const int AskedAtOnce = 8;
     private const int PlanBytesMax = 4 * 1024 * 1024;
 
-    /// <summary>The first groups whose ids have a text. Lag costs calls for each group, so not all are listed.</summary>
+    /// <summary>Lists the first groups whose ids contain the filter. Lag costs calls for each group, so the list is capped.</summary>
     public static async Task<object> ListAsync(ApiCall call)
     {
         string filter = call.Text("filter") ?? "";
@@ -42,7 +42,7 @@ internal static class GroupsApi
         return new { };
     }
 
-    /// <summary>What a reset would do. Nothing changes.</summary>
+    /// <summary>Plans a reset without changing anything.</summary>
     public static async Task<object> PlanAsync(ApiCall call)
     {
         Position to = Position.Parse(call.Required("to").Trim(), call.Time);
@@ -50,7 +50,7 @@ internal static class GroupsApi
         return (await call.Client.Groups.PlanResetAsync(call.Required("group"), to, topics, call.Over)).Changes;
     }
 
-    /// <summary>Sets the offsets that the user has seen in the plan, not what its position means by now.</summary>
+    /// <summary>Sets the offsets that the user saw in the plan, instead of resolving the position again.</summary>
     public static async Task<object> ResetAsync(ApiCall call)
     {
         Target[] targets = await call.Exchange.ReadAsync<Target[]>(PlanBytesMax);
@@ -60,7 +60,7 @@ internal static class GroupsApi
         return await plan.ApplyAsync(cancellationToken: call.Over);
     }
 
-    /// <summary>Null when it is not known in time.</summary>
+    /// <summary>Returns null when the lag cannot be fetched in time.</summary>
     private static async Task<GroupLag?> LagAsync(ApiCall call, string group)
     {
         try

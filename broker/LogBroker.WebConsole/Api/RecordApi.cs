@@ -4,7 +4,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.WebConsole;
 
-/// <summary>Single records: one in full, those of a table, a new one.</summary>
+/// <summary>Reads one record in full, looks up table keys, and produces a record.</summary>
 internal static class RecordApi
 {
     private const int TableRowsMax = 200;
@@ -58,7 +58,7 @@ internal static class RecordApi
         };
         await using Producer producer = call.Client.CreateProducer(new() { DeliveryTimeout = call.Client.Options.RequestTimeout });
 
-        // Not cancelled: the producer's own answer tells "not written" from "outcome unknown".
+        // Not cancelled, because only the producer's own result distinguishes "not written" from "outcome unknown".
         return await producer.ProduceAsync(call.Topic, record, CancellationToken.None);
     }
 

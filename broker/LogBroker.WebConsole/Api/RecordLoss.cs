@@ -4,7 +4,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.WebConsole;
 
-/// <summary>What a change of a topic's settings deletes. The numbers are upper bounds, because retention deletes whole segments.</summary>
+/// <summary>Estimates what a topic configuration change deletes. Upper bounds, because retention deletes whole segments.</summary>
 /// <param name="Records">The records that the topic has.</param>
 /// <param name="Expired">The records that were appended longer ago than <paramref name="RetentionMs"/>.</param>
 /// <param name="RetentionMs">The new limit of age, where it is tighter; else null.</param>

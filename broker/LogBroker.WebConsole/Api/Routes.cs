@@ -2,12 +2,12 @@ using System.Collections.Frozen;
 
 namespace LogBroker.WebConsole;
 
-/// <summary>What answers a call.</summary>
-/// <param name="Serve">Writes the answer.</param>
-/// <param name="IsStream">True when it runs for as long as the browser wants.</param>
+/// <summary>The handler of an API call.</summary>
+/// <param name="Serve">Writes the response.</param>
+/// <param name="IsStream">True when it runs until the browser disconnects.</param>
 internal sealed record Route(Func<ApiCall, Task> Serve, bool IsStream);
 
-/// <summary>The calls below /console/api/, by method and name. They are the console's own, and may change with any version.</summary>
+/// <summary>The calls under /console/api/, by method and name. They are internal to the console, and may change in any version.</summary>
 internal static class Routes
 {
     public static FrozenDictionary<string, Route> All { get; } = new Dictionary<string, Route>

@@ -14,7 +14,7 @@ internal static class TopicsApi
         return new { Summary = Summary(topic), topic.TopicId, topic.Config };
     }
 
-    /// <summary>The partitions of a topic. Only a leader knows how far the replicas are.</summary>
+    /// <summary>Lists a topic's partitions. Replica progress comes from the leaders, because only they know it.</summary>
     public static async Task<object> PartitionsAsync(ApiCall call)
     {
         TopicDescription topic = await call.Session.Topics.GetAsync(call.Topic, call.Over);
@@ -66,7 +66,7 @@ internal static class TopicsApi
     public static async Task<object> DeleteAsync(ApiCall call) =>
         new { TopicId = await call.Client.Topics.DeleteAsync(call.Topic, call.Required("id"), cancellationToken: call.Over) };
 
-    /// <summary>Sets one key, or gives it back its default. A change that deletes records is made only when it is confirmed.</summary>
+    /// <summary>Sets one key, or resets it to its default. A change that deletes records requires confirmation.</summary>
     public static async Task<object> SetAsync(ApiCall call)
     {
         (string key, string? value, bool isConfirmed) = await call.Exchange.ReadAsync<Setting>();
@@ -95,7 +95,7 @@ internal static class TopicsApi
         Bytes = topic.Partitions.Sum(p => p.SizeBytes),
         Offline = topic.Partitions.Count(p => p.State != PartitionState.Online),
 
-        // Null for who may not see the configuration.
+        // Null for a user who may not read the configuration.
         IsTable = topic.Config.FirstOrDefault(c => c.Key == "cleanup.policy")?.Value.Contains("compact", StringComparison.Ordinal),
     };
 

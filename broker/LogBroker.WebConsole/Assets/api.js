@@ -33,7 +33,7 @@ export function remember(parameters) {
     history.replaceState(null, '', withQuery(location.pathname, parameters));
 }
 
-const lost = () => new ApiError('The broker does not answer. It may have stopped, or the network is down.', 'UNREACHABLE');
+const lost = () => new ApiError('The broker does not respond. It may have stopped, or the network is down.', 'UNREACHABLE');
 
 async function send(call, parameters, { body, signal } = {}) {
     const [method, name] = call.split(' ');
@@ -44,7 +44,7 @@ async function send(call, parameters, { body, signal } = {}) {
     if (response.ok) return response;
     const text = await response.text();
     const told = response.headers.get('Content-Type') === 'application/json' ? JSON.parse(text)
-        : { error: text.trim().slice(0, 300) || `The broker answered with HTTP status ${response.status}.` };
+        : { error: text.trim().slice(0, 300) || `The broker responded with HTTP status ${response.status}.` };
     if (response.status === 401 && name !== 'session') dispatchEvent(new CustomEvent('signedout', { detail: told.error }));
     throw new ApiError(told.error, told.code);
 }

@@ -56,7 +56,7 @@ const moveColumns = [
 ];
 
 function moves({ count: all, moves: shown, throttleBytesPerSecond: throttle }) {
-    return section('Partitions that move', table(counted(all, 'move'), moveColumns, shown),
+    return section('Partitions being moved', table(counted(all, 'move'), moveColumns, shown),
         h('small', all > shown.length && `These are ${count(shown.length)} of ${count(all)}. `,
             throttle > 0 && `Each node copies at most ${size(throttle)}/s. `, 'More: ', h('code', 'logbroker cluster moves')));
 }
@@ -71,7 +71,7 @@ function draw(cluster) {
             ['Partitions', count(cluster.partitions)],
             ['Logs on disk', size(answering.reduce((sum, node) => sum + node.status.logBytes, 0))]),
         section('Nodes', table('Table of nodes', nodeColumns, cluster.nodes),
-            h('small', 'Leads and replicas count the broker’s own topics too. Cluster id: ', h('code', cluster.clusterId || unknown))),
+            h('small', 'Leads and replicas include internal topics. Cluster id: ', h('code', cluster.clusterId || unknown))),
         cluster.moving?.count > 0 && moves(cluster.moving),
         cluster.troubled.length > 0 && section('Partitions that need attention',
             table(counted(cluster.troubled.length, 'partition'), troubleColumns, cluster.troubled)),

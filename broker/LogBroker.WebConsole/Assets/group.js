@@ -15,8 +15,8 @@ const memberColumns = [
     ['Member', one => [one.instanceId || one.clientId, h('small', h('code', one.memberId))], 'name'],
     ['State', one => stateBadge(one.state)],
     ['Address', one => h('code', one.address), 'roomy'],
-    ['Partitions', one => [listed(one.held), one.revoking.length > 0 && h('small', `has to give up ${listed(one.revoking)}`),
-        one.state === 'waiting' && h('small', `is to get ${listed(one.target)}`), one.waitReason && h('small', one.waitReason)]],
+    ['Partitions', one => [listed(one.held), one.revoking.length > 0 && h('small', `revoking ${listed(one.revoking)}`),
+        one.state === 'waiting' && h('small', `target assignment: ${listed(one.target)}`), one.waitReason && h('small', one.waitReason)]],
     ['Silent for', one => duration(one.silence), 'number.wide'],
 ];
 
@@ -30,7 +30,7 @@ function lagTable(partitions, members) {
         ['Committed', one => count(one.committed), 'number.wide'],
         ['End', one => count(one.highWatermark), 'number.wide'],
         ['Lag', one => h('span.gauge', count(one.records), meter(`Lag of ${nameOf(one)}`, one.records ?? 0, most)), 'number'],
-        ['Behind by', one => duration(one.time), 'number'],
+        ['Lag in time', one => duration(one.time), 'number'],
     ], partitions);
 }
 
@@ -103,7 +103,7 @@ export function groupView({ query, signal }) {
             h('div', group.waitingFor && notice('warn',
                 h('strong', `The rebalance has waited for ${duration(group.waiting)}`), h('small', `It waits for ${group.waitingFor}.`))),
             stats(['State', stateBadge(group.state)], ['Members', count(group.members.length)],
-                ['Lag in records', count(lag?.records)], ['Behind by', duration(lag?.time)]),
+                ['Lag in records', count(lag?.records)], ['Lag in time', duration(lag?.time)]),
             section('Partitions', partitions.length ? lagTable(partitions, group.members) : h('p', 'None is assigned or committed.')),
             section('Members', group.members.length ? table('Table of members', memberColumns, group.members) : h('p', 'None now.'),
                 h('small', `Node ${group.coordinatorNodeId} coordinates the group, and has seen ${counted(group.rebalances, 'rebalance')}.`,

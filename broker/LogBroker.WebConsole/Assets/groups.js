@@ -17,7 +17,7 @@ export function groupsView({ query, signal }) {
     let typing;
     const list = refreshed(signal, () => ask('GET groups', { filter: filter.trim() }, { signal }), ({ groups, total }) => {
         if (!total) {
-            return filter ? empty('No group has this in its id', 'Try a shorter filter.')
+            return filter ? empty('No group id contains this', 'Try a shorter filter.')
                 : empty('No consumer groups yet', 'One appears when a consumer joins it: ',
                     h('code', 'logbroker consume orders --group billing'));
         }

@@ -25,7 +25,7 @@ export function follow({ topic, asked: { partition }, signal, describe }) {
             state.phase !== 'Live' ? badge('warn', state.phase) : isHeld ? badge('note', 'Paused') : badge('good', 'Live'),
             h('span', state.seen ? counted(state.seen, 'new record') : 'Waiting for new records',
                 state.skipped > 0 && `, ${counted(state.skipped, 'offset')} skipped to keep up`,
-                list.isInUse && '. The list stands still while you look at a record.'),
+                list.isInUse && '. The list is paused while you inspect a record.'),
             h('button.small', { onclick: togglePause }, state.isPaused ? 'Resume' : 'Pause'));
     }
 

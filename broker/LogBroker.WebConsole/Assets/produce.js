@@ -90,7 +90,7 @@ export function produceView({ topic, query, signal, summary, describe }) {
         confirm({
             title: `Write this record to ${topic}?`,
             content: h('p', valueBytes ? `A value of ${size(valueBytes.length)}` : 'A tombstone', keyBytes ? ' with a key' : ' with no key',
-                ` and ${counted(headers.size, 'header')}. Consumers get it at once, and it cannot be taken back.`),
+                ` and ${counted(headers.size, 'header')}. Consumers get it immediately. This cannot be undone.`),
             verb: 'Write',
             act: () => send(body),
         });

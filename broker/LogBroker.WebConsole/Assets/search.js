@@ -25,7 +25,7 @@ export function search({ topic, asked, signal }) {
         const searched = `Searched ${counted(progress.recordsSearched, 'record')} (${size(progress.bytesSearched)}) in ${took}.`;
         fill(status, matches(), isFirst ? searched : 'That is all.',
             progress.recordsDeleted > 0 && ` ${count(progress.recordsDeleted)} were deleted before the search got to them.`);
-        fill(foot, !list.length && empty('Nothing matches', 'The text is no pattern. Conditions look like ', h('code', 'key = customer-7'),
+        fill(foot, !list.length && empty('Nothing matches', 'The text is not a pattern. Conditions look like ', h('code', 'key = customer-7'),
             ' or ', h('code', 'value.total > 100 and header.source = web'), '.'));
     }
 
@@ -49,7 +49,7 @@ export function search({ topic, asked, signal }) {
                 progress = lines.findLast(line => line.progress)?.progress ?? progress;
                 draw();
             }
-            if (!progress.isFinished) throw new Error('The search was broken off.');
+            if (!progress.isFinished) throw new Error('The search was interrupted.');
             status.role = 'status';
             finish(progress, performance.now() - begun, before === 0);
             if (before) list.focus(before);
@@ -58,7 +58,7 @@ export function search({ topic, asked, signal }) {
             const how = cancel.signal.aborted ? 'Cancelled' : 'Failed';
             fill(status, matches(), progress.recordsTotal ? `${how} after ${searched()}.` : `${how}.`);
             status.hidden = error.code === 'INVALID_ARGUMENT';
-            fill(foot, h('div.stack', !cancel.signal.aborted && failure(error), !status.hidden && h('div', again('Go on searching'))));
+            fill(foot, h('div.stack', !cancel.signal.aborted && failure(error), !status.hidden && h('div', again('Continue searching'))));
         }
     }
     run();

@@ -27,7 +27,7 @@ export function settingsView({ query, signal, session }) {
         const filter = state.filter.trim().toLowerCase();
         const shown = settings.filter(entry => !(state.changed && entry.origin === 'default')
             && `${entry.key} ${entry.value} ${entry.documentation}`.toLowerCase().includes(filter));
-        fill(list, shown.length ? table('Table of settings', settingColumns, shown) : empty('No setting fits', 'Try a shorter filter.'));
+        fill(list, shown.length ? table('Table of settings', settingColumns, shown) : empty('No setting matches', 'Try a shorter filter.'));
     }
     ask('GET settings', { node: state.node }, { signal }).then(answer => {
         settings = answer.settings;

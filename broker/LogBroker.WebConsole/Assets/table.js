@@ -13,7 +13,7 @@ export function tableView({ topic, query, signal }) {
         list.append(rows);
         const none = !key ? 'The table is empty' : exact ? 'The table has no such key' : 'No key begins with this';
         fill(result, rows.length
-            ? [h('p.status', hasMore ? `${rows.length} keys of many. Give the beginning of a key to find the others.`
+            ? [h('p.status', hasMore ? `${rows.length} keys of many. Enter a key prefix to find the others.`
                 : `${counted(rows.length, 'key')}, each with its newest record.`), list.element]
             : empty(none, 'Deleted keys are not listed.'));
     }, error => fill(result, error.code !== 'NOT_A_TABLE' ? failure(error)
@@ -25,7 +25,7 @@ export function tableView({ topic, query, signal }) {
     }
     return [
         h('form.toolbar', { onsubmit, role: 'search' },
-            searchBox('Key, or its beginning', { name: 'key', value: key }),
+            searchBox('Key or key prefix', { name: 'key', value: key }),
             h('button.primary', 'Look up'),
             check('Whole key', { name: 'exact', checked: exact })),
         result,

@@ -32,7 +32,7 @@ function confirmLoss(topic, { key, value }, loss, act) {
             h('p', `Setting ${key} to ${value ?? 'its default'} deletes records. This cannot be undone.`),
             loss.expired > 0 && notice('warn', `Up to ${count(loss.expired)} of ${counted(loss.records, 'record')} will go: `
                 + `those that were written more than ${span(loss.retentionMs)} ago.`),
-            loss.excessBytes > 0 && notice('warn', `Up to ${size(loss.excessBytes)} of the oldest records will go.`),
+            loss.excessBytes > 0 && notice('warn', `Up to ${size(loss.excessBytes)} of the oldest records will be deleted.`),
             loss.compacts && notice('warn',
                 `Of ${counted(loss.records, 'record')}, compaction keeps only the newest of each key, and removes tombstones.`),
             loss.offline > 0 && notice('warn', `The records of ${counted(loss.offline, 'offline partition')} could not be counted.`),
@@ -88,7 +88,7 @@ function topicSettingsView({ topic, signal }) {
         'Change');
     const view = refreshed(signal, () => ask('GET topic', { topic }, { signal }), known => [
         known.config.length ? table('Table of settings', [...settingColumns, ['Action', change, 'number']], known.config)
-            : h('p', 'You have no right to see the settings of this topic.'),
+            : h('p', 'You have no permission to see the settings of this topic.'),
         !known.summary.isInternal && section('Delete this topic',
             h('div', h('button.caution', { onclick: () => remove(known) }, 'Delete topic…'))),
     ]);

@@ -37,7 +37,7 @@ export function topicsView({ query, signal }) {
     const list = refreshed(signal, () => ask('GET topics', { internal: state.internal }, { signal }), topics => {
         const shown = topics.filter(topic => topic.name.toLowerCase().includes(state.filter.trim().toLowerCase()));
         if (shown.length) return table('Table of topics', columns, shown);
-        return topics.length ? empty('No topic has this in its name', 'Try a shorter filter.')
+        return topics.length ? empty('No topic name contains this', 'Try a shorter filter.')
             : empty('No topics yet', 'Create one here, or with ', h('code', 'logbroker topic create orders'), '.');
     });
     const change = (changes, then) => {

@@ -3,8 +3,8 @@ using LogBroker.Client;
 namespace LogBroker.WebConsole;
 
 /// <summary>
-/// Sends records as they are written. When a topic grows faster than anybody can read, it pauses, goes on near the end, and says how many
-/// records it has skipped: so a tail costs little, however busy the topic is.
+/// Streams records as they are written. When a topic grows faster than a person can read, it pauses, resumes near the end, and reports
+/// the number of skipped records. A tail therefore costs little, however busy the topic is.
 /// </summary>
 internal static class LiveTail
 {
@@ -16,10 +16,10 @@ internal static class LiveTail
 
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(1);
 
-    /// <summary>A tail that leaves partitions out ends after this time, so that the next one finds those that are back.</summary>
+    /// <summary>A tail that omits offline partitions ends after this time, so that the next one includes those that are back.</summary>
     private static readonly TimeSpan IncompleteTime = TimeSpan.FromSeconds(10);
 
-    /// <summary>Goes on behind the offsets of the cursor, until the browser leaves.</summary>
+    /// <summary>Streams from the cursor's offsets until the browser disconnects.</summary>
     public static async Task FollowAsync(ApiCall call)
     {
         Dictionary<int, long> next = (await call.Exchange.ReadAsync<Continuation>(Continuation.BytesMax)).Cursor ?? [];
@@ -39,7 +39,7 @@ internal static class LiveTail
         }
         catch (OperationCanceledException) when (incomplete.IsCancellationRequested)
         {
-            // The browser asks again.
+            // The browser sends a new request.
         }
     }
 

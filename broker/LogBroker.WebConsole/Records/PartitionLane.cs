@@ -36,7 +36,7 @@ internal sealed class PartitionLane(ApiCall call, int partition, long from, long
 
     public RecordRow Take() => _rows.Dequeue();
 
-    /// <summary>Reads up to so many rows, unless some are left.</summary>
+    /// <summary>Reads up to <paramref name="count"/> rows, unless some are still buffered.</summary>
     public Task FillAsync(int count) => Head is not null || !HasMore ? Task.CompletedTask
         : isBackward ? FillBackwardAsync(count)
         : FillForwardAsync(count);

@@ -6,7 +6,7 @@ using LogBroker.Client;
 
 namespace LogBroker.WebConsole;
 
-/// <summary>Records as a file of JSON lines, which <c>logbroker produce</c> reads back. It is written as the browser takes it.</summary>
+/// <summary>Records as a file of JSON lines, which <c>logbroker produce</c> reads back. Streamed at the browser's pace.</summary>
 internal static class RecordExport
 {
     private const int FlushBytes = 64 * 1024;

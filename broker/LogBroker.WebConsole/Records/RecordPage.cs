@@ -3,7 +3,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.WebConsole;
 
-/// <summary>Where a list goes on: an offset for each partition.</summary>
+/// <summary>The position at which a list continues: an offset for each partition.</summary>
 internal sealed record Continuation(Dictionary<int, long>? Cursor = null)
 {
     /// <summary>Enough for the most partitions that a topic can have.</summary>
@@ -47,7 +47,7 @@ internal static class RecordPage
         };
     }
 
-    /// <summary>The partitions that are asked for. One that does not serve must not hide the others.</summary>
+    /// <summary>Splits the requested partitions into online and offline, so that an offline one does not hide the others.</summary>
     public static async Task<(int[] Online, PartitionDescription[] Offline)> PartitionsAsync(ApiCall call)
     {
         TopicDescription topic = await call.Session.Topics.GetAsync(call.Topic, call.Over);
@@ -67,7 +67,7 @@ internal static class RecordPage
 
     private static async Task<List<RecordRow>> MergeAsync(PartitionLane[] lanes, bool isBackward, CancellationToken cancellation)
     {
-        // Of many partitions, most give no row to the page: each is read as little as tells that.
+        // With many partitions, most contribute no row to the page, so read only enough of each to find that out.
         int first = Math.Clamp(4 * Rows / Math.Max(1, lanes.Length), 1, Rows);
         var few = new ParallelOptions { MaxDegreeOfParallelism = ReadAtOnce, CancellationToken = cancellation };
         await Parallel.ForEachAsync(lanes, few, async (lane, _) => await lane.FillAsync(first));

@@ -17,8 +17,8 @@ internal sealed record RecordRow(int Partition, long Offset, long Time, Preview?
 
 /// <summary>The beginning of a key or a value.</summary>
 /// <param name="Text">As text, or as hex digits.</param>
-/// <param name="IsHex">True when the bytes are no text.</param>
-/// <param name="Bytes">The size of the whole.</param>
+/// <param name="IsHex">True when the bytes are not text.</param>
+/// <param name="Bytes">The full size.</param>
 internal sealed record Preview(string Text, bool IsHex, int Bytes)
 {
     private const int TextBytesMax = 400;

@@ -7,7 +7,7 @@ internal static class RecordSearch
 {
     private const int MatchesAtOnce = 100;
 
-    /// <summary>What the parameters of a call look for. Without a text or a condition, that is every record.</summary>
+    /// <summary>Builds the query from a call's parameters. Without a text or a condition, it matches every record.</summary>
     public static SearchQuery QueryOf(ApiCall call) => new()
     {
         Text = call.Text("q") ?? "",
@@ -18,7 +18,7 @@ internal static class RecordSearch
         Partitions = call.Partitions,
     };
 
-    /// <summary>Finds the next matches, behind the offsets of the cursor.</summary>
+    /// <summary>Finds the next matches, starting at the cursor's offsets.</summary>
     public static async Task RunAsync(ApiCall call)
     {
         Dictionary<int, long> cursor = (await call.Exchange.ReadAsync<Continuation>(Continuation.BytesMax)).Cursor ?? [];

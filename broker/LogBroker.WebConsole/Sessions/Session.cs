@@ -3,7 +3,7 @@ using LogBroker.Client;
 
 namespace LogBroker.WebConsole;
 
-/// <summary>The clients that act for one user, or for everybody on a node without identities. Thread-safe.</summary>
+/// <summary>The SDK clients of one user, or of all users on a node without authentication. Thread-safe.</summary>
 internal sealed class Session : IAsyncDisposable
 {
     private readonly CancellationTokenSource _ended = new();
@@ -27,15 +27,15 @@ internal sealed class Session : IAsyncDisposable
             Client.Options with { ConnectTimeout = TimeSpan.FromSeconds(2), RequestTimeout = TimeSpan.FromSeconds(3) });
     }
 
-    /// <summary>Null on a node without identities.</summary>
+    /// <summary>Null on a node without authentication.</summary>
     public IConsoleUser? User { get; }
 
     public LogBrokerClient Client { get; }
 
-    /// <summary>For questions to all nodes, where one that is silent must not hold up the page.</summary>
+    /// <summary>A client with short timeouts, for requests to all nodes: an unreachable node must not hold up the page.</summary>
     public LogBrokerClient Quick { get; }
 
-    /// <summary>Describes topics by the words of their leaders. The survey is not to be disposed of.</summary>
+    /// <summary>Describes topics with data from their leaders. Do not dispose of the survey.</summary>
     public TopicSurvey Topics => new(Client, Quick);
 
     public CancellationToken Ended => _ended.Token;

@@ -5,9 +5,7 @@ using Microsoft.AspNetCore.Http;
 
 namespace LogBroker.WebConsole;
 
-/// <summary>
-/// The sessions of a node, in memory only. A cookie has a random id; the password or token never goes back to the browser. Thread-safe.
-/// </summary>
+/// <summary>A node's sessions, in memory only. The cookie is a random id; credentials never return to the browser. Thread-safe.</summary>
 internal sealed class SessionBook : IAsyncDisposable
 {
     private const int SessionsMax = 256;

@@ -3,7 +3,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.WebConsole;
 
-/// <summary>The calls that need no session: who is signed in, signing in, signing out.</summary>
+/// <summary>The calls that need no session: current user, sign-in and sign-out.</summary>
 internal sealed class SignInApi(IConsoleHost host, SessionBook sessions)
 {
     /// <summary>False when the call is none of these.</summary>
@@ -35,10 +35,10 @@ internal sealed class SignInApi(IConsoleHost host, SessionBook sessions)
         }
         catch (LogBrokerException e) when (e.Reason is ErrorCode.Unauthenticated or ErrorCode.Busy)
         {
-            // Nobody yet: the page needs to know the methods all the same.
+            // No session yet. The page still needs the authentication methods.
         }
 
-        // The version is for those who may come in.
+        // Only users with access see the version.
         bool isIn = user is not null || host.Methods.Count == 0;
         return exchange.AnswerAsync(new { user, host.Methods, host.NodeId, Version = isIn ? host.Version : null });
     }

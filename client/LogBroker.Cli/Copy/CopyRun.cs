@@ -4,8 +4,8 @@ using LogBroker.Protocol;
 namespace LogBroker.Cli;
 
 /// <summary>
-/// One run of <c>topic copy</c>, in memory that is bounded by the producer's buffer. The first record that fails ends it: a copy with holes
-/// would look whole.
+/// One run of <c>topic copy</c>, with memory bounded by the producer's buffer. The first failed record ends it, because a copy with gaps
+/// would look complete.
 /// </summary>
 internal sealed class CopyRun(CommandContext context, LogBrokerClient client, TopicDescription source, ConsumePlan plan, CopyTarget target)
 {
@@ -23,13 +23,13 @@ internal sealed class CopyRun(CommandContext context, LogBrokerClient client, To
     /// <summary>The file of <see cref="CopyState"/>, or null.</summary>
     public string? StatePath { get; init; }
 
-    /// <summary>At most so many records; null for no limit.</summary>
+    /// <summary>Limits the rate; null for no limit.</summary>
     public RecordPacer? Pacer { get; init; }
 
-    /// <summary>A time as the end chooses records from the whole partition, so no offset says how far the copy has come.</summary>
+    /// <summary>An end time filters records from the whole partition, so no offset can express the progress.</summary>
     private bool EndsAtTime => plan.Until is { Kind: PositionKind.Timestamp };
 
-    /// <summary>Then earlier records are left out too, also in partitions that go on from an offset.</summary>
+    /// <summary>In this case earlier records are skipped too, even in partitions that resume from an offset.</summary>
     private bool IsBetweenTimes => EndsAtTime && plan.From.Kind == PositionKind.Timestamp;
 
     /// <summary>True when no partition is left out. Then partitions that are added later are copied too.</summary>
@@ -37,7 +37,7 @@ internal sealed class CopyRun(CommandContext context, LogBrokerClient client, To
 
     private string Topic => source.Name;
 
-    /// <summary>Finds where to begin, so that a wrong range or state file is refused before a topic is created.</summary>
+    /// <summary>Resolves the start offsets, so that a bad range or state file is rejected before a topic is created.</summary>
     public async Task PlanAsync(CancellationToken ct)
     {
         int count = source.Partitions.Count;
@@ -113,7 +113,7 @@ internal sealed class CopyRun(CommandContext context, LogBrokerClient client, To
         return Report([.. new[] { _failure, notRestored }.OfType<CliException>()], ct.IsCancellationRequested);
     }
 
-    /// <summary>One for each position. The end moves, so it is read from where the plan found it; a time also chooses records.</summary>
+    /// <summary>Creates one reader per start position. The end moves, so it is pinned to the planned offset; a time also filters.</summary>
     private IEnumerable<IAsyncEnumerable<ReadEvent>> Readers(CancellationToken ct)
     {
         bool isShared = plan.From == Position.Start || plan.From.Kind == PositionKind.Timestamp;
@@ -163,7 +163,7 @@ internal sealed class CopyRun(CommandContext context, LogBrokerClient client, To
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {
-            // The report says why.
+            // The report gives the reason.
         }
         catch (CliException e)
         {
@@ -239,7 +239,7 @@ internal sealed class CopyRun(CommandContext context, LogBrokerClient client, To
                 : new() { ["--from"] = from, ["--until"] = plan.SaidUntil?.ToString(), ["--alter-target"] = target.MayAlter ? "" : null };
             context.Note(
                 (isExact ? "" : "some records may be copied twice when you ")
-                + $"go on with: {RepeatedCommand.Of(context, [Topic, target.Name], changes)}");
+                + $"resume with: {RepeatedCommand.Of(context, [Topic, target.Name], changes)}");
         }
         else if (EndsAtTime)
         {

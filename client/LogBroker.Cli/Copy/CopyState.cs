@@ -11,8 +11,8 @@ namespace LogBroker.Cli;
 internal sealed partial record CopyState(
     string SourceId, string? TargetId, string From, bool AltersTarget, IReadOnlyDictionary<string, string?> Restore)
 {
-    /// <summary>Reads it; null when the file is missing or empty.</summary>
-    /// <exception cref="CliException">The file is something else, or is for another source.</exception>
+    /// <summary>Reads the state; null when the file is missing or empty.</summary>
+    /// <exception cref="CliException">The file is not a state file, or is for another source.</exception>
     public static CopyState? Load(string path, string sourceId)
     {
         CopyState? state = StateFile.Load(path, CopyJson.Default.CopyState, "topic copy", static loaded => loaded.From.Contains('='));
@@ -21,7 +21,7 @@ internal sealed partial record CopyState(
             : throw CliException.Usage($"--state: {path} is for another source, or for one that was deleted", StateFile.OtherFileHint);
     }
 
-    /// <summary>Replaces the file in one step.</summary>
+    /// <summary>Replaces the file atomically.</summary>
     /// <exception cref="CliException">It cannot be written.</exception>
     public void Save(string path) => StateFile.Save(path, this, CopyJson.Default.CopyState);
 

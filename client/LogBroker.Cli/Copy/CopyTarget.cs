@@ -6,10 +6,10 @@ namespace LogBroker.Cli;
 /// <summary>The topic that <c>topic copy</c> writes to: found and checked, or created like the source.</summary>
 internal sealed class CopyTarget(CommandContext context, LogBrokerClient client, string name)
 {
-    /// <summary>Has the connection to its cluster.</summary>
+    /// <summary>The context with the target cluster's connection.</summary>
     public CommandContext Context => context;
 
-    /// <summary>Of its cluster.</summary>
+    /// <summary>The client of the target cluster.</summary>
     public LogBrokerClient Client => client;
 
     /// <summary>The topic.</summary>
@@ -18,21 +18,21 @@ internal sealed class CopyTarget(CommandContext context, LogBrokerClient client,
     /// <summary>True when each record goes to the partition of the same number.</summary>
     public required bool KeepsPartitions { get; init; }
 
-    /// <summary>True when the copy may add partitions and lift limits: it created the topic, or <c>--alter-target</c> says so.</summary>
+    /// <summary>True when the copy may add partitions and lift limits: it created the topic, or <c>--alter-target</c> is given.</summary>
     public bool MayAlter { get; set; }
 
-    /// <summary>The id of the topic; before <see cref="PrepareAsync"/> the one that it must have, or null for any.</summary>
+    /// <summary>The topic id. Before <see cref="PrepareAsync"/> it is the expected id, or null for any.</summary>
     public string? Id { get; set; }
 
-    /// <summary>The settings by which it refuses records.</summary>
+    /// <summary>The topic settings that can reject records.</summary>
     public TargetLimits Limits { get; } = new(context, client, name);
 
-    /// <summary>Makes sure that it is there and fits.</summary>
-    /// <param name="source">What is copied.</param>
+    /// <summary>Ensures that the topic exists and is compatible.</summary>
+    /// <param name="source">The source topic.</param>
     /// <param name="sourceCluster">The id of its cluster.</param>
-    /// <param name="mayHaveRecords">False asks before records are added to others.</param>
-    /// <param name="ct">Ends it.</param>
-    /// <exception cref="CliException">It does not fit, or its cluster refuses.</exception>
+    /// <param name="mayHaveRecords">False prompts before appending to a topic that has records.</param>
+    /// <param name="ct">Cancels the call.</param>
+    /// <exception cref="CliException">The topic is incompatible, or its cluster returns an error.</exception>
     public async Task PrepareAsync(TopicDescription source, string sourceCluster, bool mayHaveRecords, CancellationToken ct)
     {
         try
@@ -52,7 +52,7 @@ internal sealed class CopyTarget(CommandContext context, LogBrokerClient client,
             if (records > 0 && !mayHaveRecords)
             {
                 context.Note($"topic {name} has {HumanSize.Counted(records, "record")} already");
-                await context.ConfirmAsync(isYes: false, "add the copies behind them?", ct);
+                await context.ConfirmAsync(isYes: false, "append the copies after them?", ct);
             }
 
             Id = target.TopicId;
@@ -67,8 +67,8 @@ internal sealed class CopyTarget(CommandContext context, LogBrokerClient client,
         }
     }
 
-    /// <summary>Makes sure that it has a partition for each of the source.</summary>
-    /// <exception cref="CliException">It has too few and may not be altered, or its cluster refuses.</exception>
+    /// <summary>Ensures that the target has at least as many partitions as the source.</summary>
+    /// <exception cref="CliException">It has too few and may not be altered, or its cluster returns an error.</exception>
     public async Task GrowAsync(string source, int partitions, CancellationToken ct)
     {
         try
@@ -87,12 +87,12 @@ internal sealed class CopyTarget(CommandContext context, LogBrokerClient client,
         }
     }
 
-    /// <summary>A failure in words that cannot be taken for one of the source.</summary>
+    /// <summary>Words a failure so that it cannot be mistaken for one of the source.</summary>
     public CliException Failure(LogBrokerException failure, string what) => new(
         ErrorText.ExitOf(failure),
         $"target {name}: {what}{ErrorText.Of(failure, context)}",
         failure is OutcomeUnknownException { Partition: not null }
-            ? null // the command that goes on says what to do
+            ? null // the resume hint says what to do
             : ErrorText.HintOf(failure, context)?.Replace("with -s ", "with --to-servers ", StringComparison.Ordinal));
 
     private async Task<TopicDescription?> FindAsync(CancellationToken ct)
@@ -110,7 +110,7 @@ internal sealed class CopyTarget(CommandContext context, LogBrokerClient client,
 
     private async Task<TopicDescription> CreateAsync(TopicDescription source, bool isSameCluster, CancellationToken ct)
     {
-        // Another cluster has other defaults. Two rules for timestamps would replace or refuse those of all older records.
+        // Another cluster has other defaults. Two timestamp settings are skipped: they would overwrite or reject older timestamps.
         ILookup<bool, TopicConfigEntry> isCopied = source.Config
             .Where(c => c.Origin == ConfigOrigin.Topic || (c.Origin == ConfigOrigin.Broker && !isSameCluster))
             .ToLookup(c => c.Key is not (TargetLimits.TypeKey or TargetLimits.BeforeKey));
@@ -150,12 +150,12 @@ internal sealed class CopyTarget(CommandContext context, LogBrokerClient client,
 
         if (Limits.UsesAppendTime)
         {
-            context.Note($"warning: topic {name} has {TargetLimits.TypeKey}=LogAppendTime, so the copies get the time of now");
+            context.Note($"warning: topic {name} has {TargetLimits.TypeKey}=LogAppendTime, so the copies get the current time");
         }
     }
 
     private CliException PartitionMismatch(string source, int partitions, int own) => new(
         ExitCode.Conflict,
         $"topic {source} has {HumanSize.Counted(partitions, "partition")}, the target {name} has {own}",
-        "--repartition chooses each record's partition anew, by its key" + (own < partitions ? "; --alter-target adds partitions" : ""));
+        "--repartition chooses each record's partition by its key" + (own < partitions ? "; --alter-target adds partitions" : ""));
 }

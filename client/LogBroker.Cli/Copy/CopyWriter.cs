@@ -20,13 +20,13 @@ internal sealed class CopyWriter(string source, CopyTarget target, Producer prod
     /// <summary>Limits the rate; null for no limit.</summary>
     public RecordPacer? Pacer { get; init; }
 
-    /// <summary>Is called for a record that fails after <see cref="WriteAsync"/> has returned.</summary>
+    /// <summary>Called for a record that fails after <see cref="WriteAsync"/> has returned.</summary>
     public required Action<CliException> OnFailed { get; init; }
 
     /// <summary>See <see cref="TargetLimits.LiftAsync"/>.</summary>
     public required Action SaveState { get; init; }
 
-    /// <summary>Hands a record to the producer.</summary>
+    /// <summary>Enqueues a record in the producer.</summary>
     /// <exception cref="CliException">It cannot be written.</exception>
     public async ValueTask WriteAsync(ConsumedRecord record, CancellationToken ct)
     {
@@ -133,7 +133,7 @@ internal sealed class CopyWriter(string source, CopyTarget target, Producer prod
         }
 
         CliException failure = target.Failure(error, NameOf(pending) + ": ");
-        string skip = $"to leave the record out, resume with {pending.Partition}={pending.Offset + 1} in place of its offset";
+        string skip = $"to skip the record, resume with {pending.Partition}={pending.Offset + 1} in place of its offset";
         bool canBeLifted = TargetLimits.SettingsFor(error.Reason).Count > 0;
         string? hint = canBeLifted && !target.MayAlter ? "--alter-target lifts this limit while the copy runs; " + skip
             : canBeLifted || error.Reason == ErrorCode.InvalidArgument ? skip

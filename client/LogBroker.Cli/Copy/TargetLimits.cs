@@ -4,8 +4,8 @@ using LogBroker.Protocol;
 namespace LogBroker.Cli;
 
 /// <summary>
-/// The settings by which the target of a copy refuses records. A source may hold records that its own settings refuse today, so the copy
-/// lifts such a setting when it meets one, and restores it at its end. For one caller at a time.
+/// The settings with which a copy's target rejects records. A source may hold records that its current settings reject, so the copy
+/// lifts such a setting when it meets such a record, and restores it at the end. For one caller at a time.
 /// </summary>
 internal sealed class TargetLimits(CommandContext context, LogBrokerClient client, string topic)
 {
@@ -19,7 +19,7 @@ internal sealed class TargetLimits(CommandContext context, LogBrokerClient clien
     private long _beforeMs;
     private long _afterMs;
 
-    /// <summary>The lifted settings with their own values; null for one that the topic did not set. Replaced, never changed.</summary>
+    /// <summary>The lifted settings with their original values; null for one that the topic did not set. Replaced, never changed.</summary>
     public IReadOnlyDictionary<string, string?> Originals { get; set; } = new Dictionary<string, string?>();
 
     /// <summary>True when the target replaces the times of records.</summary>
@@ -36,7 +36,7 @@ internal sealed class TargetLimits(CommandContext context, LogBrokerClient clien
         _ => [],
     };
 
-    /// <summary>Takes over the target's configuration.</summary>
+    /// <summary>Loads the target's configuration.</summary>
     public void Learn(TopicDescription target)
     {
         _config = target.Config.ToDictionary(c => c.Key);

@@ -10,7 +10,7 @@ namespace LogBroker.Cli;
 /// </summary>
 internal sealed class CsvDecoder(Encoding named, Action<string> note)
 {
-    /// <summary>Stands for bytes that the encoding does not have. It is no character, so no text has it.</summary>
+    /// <summary>Replaces bytes that are invalid in the encoding. It is a Unicode noncharacter, so no text contains it.</summary>
     public const char Undecodable = '\uffff';
 
     /// <summary>DOS programs and <c>copy</c> on Windows end a text file with it.</summary>
@@ -50,7 +50,7 @@ internal sealed class CsvDecoder(Encoding named, Action<string> note)
         }
     }
 
-    /// <summary>Decodes the next bytes, which are none at the end. Returns the number of characters: at most 8 more than bytes.</summary>
+    /// <summary>Decodes the next bytes, which are empty at the end. Returns the number of characters: at most 8 more than bytes.</summary>
     public int Decode(ReadOnlySpan<byte> bytes, Span<char> chars)
     {
         bool isAtEnd = bytes.IsEmpty;

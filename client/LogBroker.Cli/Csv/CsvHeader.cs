@@ -1,9 +1,9 @@
 namespace LogBroker.Cli;
 
-/// <summary>The header that the rows of a followed file are read by. It outlives the file: few writers repeat it after rotation.</summary>
-/// <param name="Row">As it stood there.</param>
-/// <param name="Separator">What stands between cells.</param>
-/// <param name="IsInherited">True when it stood in an earlier file.</param>
+/// <summary>The header for the rows of a followed file. It outlives the file, because few writers repeat it after rotation.</summary>
+/// <param name="Row">The raw header row.</param>
+/// <param name="Separator">The cell separator.</param>
+/// <param name="IsInherited">True when it came from an earlier file.</param>
 internal sealed record CsvHeader(string Row, char Separator, bool IsInherited)
 {
     /// <summary>True when a row has most of the names, in any order and with any usual separator: it is a header too.</summary>
@@ -13,7 +13,7 @@ internal sealed record CsvHeader(string Row, char Separator, bool IsInherited)
         return 2 * Words(row).Count(names.Contains) > names.Count;
     }
 
-    /// <summary>True when a row has as many cells, and text behind the first of them, which a title has not.</summary>
+    /// <summary>True when a row has as many cells as the header, and text after the first cell, unlike a title.</summary>
     public bool Fits(string row) =>
         CsvSeparator.Unquoted(row).AsSpan().Count(Separator) == CsvSeparator.Unquoted(Row).AsSpan().Count(Separator)
         && row.TrimEnd(Separator).Contains(Separator);

@@ -6,20 +6,20 @@ namespace LogBroker.Cli;
 /// <summary>The options of <c>produce -i csv</c>.</summary>
 internal sealed class CsvInputOptions
 {
-    private readonly Option<string?> _separator = CsvSeparator.Option("With -i csv: what stands between cells. Default: as in the header.");
+    private readonly Option<string?> _separator = CsvSeparator.Option("With -i csv: the cell separator. Default: as in the header.");
     private readonly Option<long?> _headerLine =
-        Options.Number("--header-line", null, "N", "With -i csv: the line of the header; what stands above it is left out.", 1);
+        Options.Number("--header-line", null, "N", "With -i csv: the line of the header; lines above it are skipped.", 1);
 
     private readonly Option<string?> _encoding =
         Options.Text("--encoding", null, "NAME", "With -i csv: such as ansi or shift_jis. Default: UTF-8 or UTF-16.");
 
     private readonly Option<string?> _quoting = Options.Choice(
-        "--quoting", null, "MODE", "With -i csv: off if a quote is a character like others; on; auto (default).", "auto", "on", "off");
+        "--quoting", null, "MODE", "With -i csv: off if a quote is an ordinary character; on; auto (default).", "auto", "on", "off");
 
     /// <summary>All of them.</summary>
     public Option[] All => [_separator, _headerLine, _encoding, _quoting];
 
-    /// <summary>Checks them, and returns what reads an input by them.</summary>
+    /// <summary>Validates the options, and returns a factory of record sources.</summary>
     /// <exception cref="CliException">One is wrong.</exception>
     public Func<Stream, IRecordSource> Reader(CommandContext context, RecordTemplate template)
     {
@@ -46,12 +46,12 @@ internal sealed class CsvOutputOptions
     private readonly Option<string?> _columns = Options.Text(
         "--columns", null, "FIELD,…", "With -o csv: fields of JSON values; '*' for the first record's; also %t %p %o %d %T %k %v %h.");
 
-    private readonly Option<string?> _separator = CsvSeparator.Option("With -o csv: what stands between cells. Default: a comma.");
+    private readonly Option<string?> _separator = CsvSeparator.Option("With -o csv: the cell separator. Default: a comma.");
 
     /// <summary>All of them.</summary>
     public Option[] All => [_columns, _separator];
 
-    /// <summary>What writes records by them; null when the output is no CSV.</summary>
+    /// <summary>Creates the record sink; null when the output is not CSV.</summary>
     /// <exception cref="CliException">One is wrong, or is given without <c>-o csv</c>.</exception>
     public RecordSink? Sink(CommandContext context)
     {

@@ -10,13 +10,13 @@ namespace LogBroker.Cli;
 
 /// <summary>
 /// One record per row of CSV: a JSON object with the names of the header. Every cell is a string, because 007 and 1.234 are not known to
-/// be numbers. Empty rows are left out, and so is the header where it comes again. A followed file without a header is read by that of
-/// the file before it.
+/// be numbers. Empty rows and repeated headers are skipped. A followed file without a header uses the header of
+/// the previous file.
 /// </summary>
 internal sealed class CsvRecordSource(
     CsvText text, RecordTemplate template, CsvDialect dialect, Action<string> note, FollowedFile? followed = null) : IRecordSource
 {
-    private const string TitleHint = "if a title stands above the header, --header-line N says where the header is";
+    private const string TitleHint = "if there is a title above the header, give the header's line with --header-line N";
     private const string QuotingHint = "if the file does not quote its cells, add --quoting off";
 
     private readonly ArrayBufferWriter<byte> _value = new();
@@ -93,7 +93,7 @@ internal sealed class CsvRecordSource(
         {
             if (row.StartsWith("sep=", StringComparison.OrdinalIgnoreCase) && row.Length == 5)
             {
-                chosen ??= row[4]; // how Excel is told
+                chosen ??= row[4]; // Excel's convention
             }
             else if ((_linesAbove + 1 >= headerLine || inherited?.Fits(row) == true) && !CsvTitle.IsEmptyOrRemark(row))
             {
@@ -172,7 +172,7 @@ internal sealed class CsvRecordSource(
             WhiteSpaceChars = header.Separator == ' ' ? [] : [' '],
             BufferSize = 32 * 1024,
 
-            // As in spreadsheets, a quote inside a cell that is not quoted is a character like others: 5" disk.
+            // As in spreadsheets, a quote inside a cell that is not quoted is an ordinary character: 5" disk.
             BadDataFound = bad => _hasBadQuote |= bad.Field.StartsWith('"'),
         });
         TakeHeader((await NextRowAsync(_parser).ConfigureAwait(false))!);
@@ -223,7 +223,7 @@ internal sealed class CsvRecordSource(
         if (Array.Exists(cells, static c => c.Contains(CsvDecoder.Undecodable)))
         {
             throw Fault(
-                $"line {_line} has bytes that are no text in this encoding",
+                $"line {_line} has bytes that are not valid in this encoding",
                 "Excel's plain CSV is not UTF-8: add --encoding windows-1252, or save it as CSV UTF-8");
         }
 
@@ -289,12 +289,12 @@ internal sealed class CsvRecordSource(
             throw Fault(
                 $"line {_line} has {HumanSize.Counted(cells.Length, "cell")}, the header has {_header.Length}",
                 cells is ["```"] ? "it is the code fence of Markdown: delete it"
-                : lacksCells && dialect.HasQuotes && parser.RawRecord.Contains('"') ? "is the row cut off? " + QuotingHint
+                : lacksCells && dialect.HasQuotes && parser.RawRecord.Contains('"') ? "is the row truncated? " + QuotingHint
                 : $"a cell with {CsvSeparator.Shown(parser.Delimiter[0])} in it needs quotes" + (_hasRows ? "" : "; " + TitleHint));
         }
     }
 
-    /// <summary>What is wrong in the header is wrong with the whole file.</summary>
+    /// <summary>Creates the error: for one record after the header, but for the whole file within the header.</summary>
     private CliException Fault(string message, string hint) =>
         _inUse is not null || (_parser is null && followed?.Header is not null)
             ? CliException.BadRecord(message, hint)

@@ -13,7 +13,7 @@ internal sealed class CsvRows
     private readonly CsvWriter _csv;
     private readonly bool _isForSpreadsheet;
 
-    /// <param name="separator">What stands between cells.</param>
+    /// <param name="separator">The cell separator.</param>
     /// <param name="isForSpreadsheet">
     /// Adds the byte-order mark without which Excel misreads UTF-8, and keeps a spreadsheet from running a cell as a formula.
     /// </param>
@@ -27,13 +27,13 @@ internal sealed class CsvRows
             NewLine = isForSpreadsheet ? "\r\n" : "\n",
             WhiteSpaceChars = [],
 
-            // Its own rule knows only the line end that it writes. A spreadsheet may split at other separators too.
+            // CsvHelper's default rule only knows the line end that it writes. A spreadsheet may split at other separators too.
             ShouldQuote = cell => cell.Field.AsSpan().ContainsAny('"', '\r', '\n') || cell.Field.AsSpan().Contains(separator)
                 || (isForSpreadsheet && cell.Field.AsSpan().ContainsAny(',', ';', '\t')),
         });
     }
 
-    /// <summary>Writes one.</summary>
+    /// <summary>Writes one row.</summary>
     public void Write(IEnumerable<string> cells, IBufferWriter<byte> output)
     {
         foreach (string cell in cells)

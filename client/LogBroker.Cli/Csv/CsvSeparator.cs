@@ -3,17 +3,17 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cli;
 
-/// <summary>What stands between the cells of CSV.</summary>
+/// <summary>Parses and detects the CSV cell separator.</summary>
 internal static class CsvSeparator
 {
-    /// <summary>What spreadsheets and databases write.</summary>
+    /// <summary>The separators that spreadsheets and databases write.</summary>
     public const string Usual = ",;\t|";
 
     /// <summary><c>--separator</c>.</summary>
     public static Option<string?> Option(string description) => Options.Text("--separator", null, "CHAR", description);
 
     /// <summary>Reads the option; null when it is not given.</summary>
-    /// <exception cref="CliException">It is none.</exception>
+    /// <exception cref="CliException">The text is not a valid separator.</exception>
     public static char? Parse(string? text) => text switch
     {
         null => null,
@@ -22,7 +22,7 @@ internal static class CsvSeparator
         _ => throw CliException.Usage($"--separator: {ShownValue.Of(text)} is not one character", "for example ';' or '\\t'"),
     };
 
-    /// <summary>The separator of a header, judged by the rows below it where it has several; null when it has none.</summary>
+    /// <summary>Detects a header's separator, using the rows below it if there are several candidates. Null when it has none.</summary>
     /// <exception cref="CliException">Two fit equally well.</exception>
     public static char? Of(string header, IEnumerable<string> rows, bool hasQuotes)
     {
@@ -40,7 +40,7 @@ internal static class CsvSeparator
         return found.Length == 0 ? null
             : found.Length == 1 || Rank(found[0]) != Rank(found[1]) ? found[0]
             : throw CliException.Usage(
-                $"the first rows fit both {Shown(found[0])} and {Shown(found[1])}", "say which stands between cells: --separator");
+                $"the first rows fit both {Shown(found[0])} and {Shown(found[1])}", "choose one with --separator");
     }
 
     /// <summary>True when a space follows each separator, as in a sentence or in the header <c>id, name</c>.</summary>
@@ -50,7 +50,7 @@ internal static class CsvSeparator
     /// <summary>True for a quote that begins or ends quoted text. The one in <c>5" disk</c> does neither.</summary>
     public static bool TogglesQuote(char c, char before, bool isQuoted) => c == '"' && (isQuoted || !char.IsLetterOrDigit(before));
 
-    /// <summary>The cells of a row without the quotes and spaces around them: exact enough to judge its shape.</summary>
+    /// <summary>The cells of a row without the quotes and spaces around them: exact enough to compare shapes.</summary>
     public static List<string> Cells(string row, char separator, bool hasQuotes)
     {
         var cells = new List<string>();
@@ -71,7 +71,7 @@ internal static class CsvSeparator
         return cells;
     }
 
-    /// <summary>What a row has outside quotes.</summary>
+    /// <summary>Returns the text of a row that is outside quotes.</summary>
     public static string Unquoted(string row) => string.Concat(row.Split('"').Where((_, i) => i % 2 == 0));
 
     /// <summary>In quotes, and visible.</summary>

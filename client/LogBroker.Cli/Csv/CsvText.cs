@@ -4,8 +4,8 @@ using LogBroker.Protocol;
 namespace LogBroker.Cli;
 
 /// <summary>
-/// The characters of CSV input, for the parser. It hands on what has arrived without waiting for more, so rows of a pipe or of a followed
-/// file are not held back. Its first lines can be looked at before the parser reads them. Not thread-safe.
+/// Feeds CSV characters to the parser. It passes on what has arrived without waiting for more, so rows of a pipe or of a followed
+/// file are not held back. The first lines can be peeked before the parser reads them. Not thread-safe.
 /// </summary>
 internal sealed class CsvText(Stream input, CsvDecoder decoder, int rowCharsMax = Limits.BatchBytesMax) : TextReader
 {
@@ -27,10 +27,10 @@ internal sealed class CsvText(Stream input, CsvDecoder decoder, int rowCharsMax 
     /// <summary>Ends a wait; the parser's calls have no token.</summary>
     public CancellationToken Cancellation { get; set; }
 
-    /// <summary>The parser begins a row behind so many characters: its limit counts from there.</summary>
+    /// <summary>Marks that the parser starts a row after this many characters. The row length limit counts from there.</summary>
     public void BeginRow(long charsParsed) => _rowBeganAt = charsParsed;
 
-    /// <summary>The next row as it stands there, without its line end; null at the end.</summary>
+    /// <summary>Returns the next raw row, without its line end; null at the end.</summary>
     /// <exception cref="InvalidDataException">It is too long. The next read begins in the next line.</exception>
     public async ValueTask<string?> TakeRowAsync(bool hasQuotes)
     {
@@ -54,9 +54,7 @@ internal sealed class CsvText(Stream input, CsvDecoder decoder, int rowCharsMax 
         return row.Length > 0 ? row.ToString() : null;
     }
 
-    /// <summary>
-    /// The whole rows that have arrived, without taking them. It waits for more input until they satisfy <paramref name="areEnough"/>.
-    /// </summary>
+    /// <summary>Peeks at the complete rows that have arrived. Waits for more until they satisfy <paramref name="areEnough"/>.</summary>
     public async ValueTask<List<string>> PeekRowsAsync(bool hasQuotes, Func<List<string>, bool> areEnough)
     {
         while (true)
@@ -79,7 +77,7 @@ internal sealed class CsvText(Stream input, CsvDecoder decoder, int rowCharsMax 
     /// <exception cref="InvalidDataException">The row is too long. The next read begins in the next line.</exception>
     public override async Task<int> ReadAsync(char[] buffer, int index, int count)
     {
-        // To the character, so that a later run counts the same rows however the input arrives.
+        // The limit is exact to the character, so that a later run counts the same rows however the input arrives.
         int room = (int)Math.Min(count, _rowBeganAt + rowCharsMax - _handedOn);
         CheckRoom(room);
         int moved = !_returned.IsEmpty ? Move(ref _returned, buffer.AsSpan(index, room))

@@ -1,7 +1,7 @@
 namespace LogBroker.Cli;
 
 /// <summary>
-/// Recognizes what stands above the header of CSV. Rows are a title only when a row of names follows them and the row after that fits it.
+/// Detects title rows above a CSV header. Rows are a title only when a row of names follows them and the row after that fits it.
 /// In doubt the first row is the header, and the checks of the other rows apply. Immutable.
 /// </summary>
 internal sealed class CsvTitle(CsvDialect dialect)

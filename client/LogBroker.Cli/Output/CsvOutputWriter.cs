@@ -2,7 +2,7 @@ using System.Buffers;
 
 namespace LogBroker.Cli;
 
-/// <summary>A header with the names of JSON, and a row of plain values for each item. Lists inside an item are left out.</summary>
+/// <summary>Writes a header with the JSON field names, and a row of plain values per item. Nested lists are omitted.</summary>
 internal sealed class CsvOutputWriter(CliHost host, bool isForSpreadsheet) : OutputWriter
 {
     private readonly CsvRows _rows = new(',', isForSpreadsheet);

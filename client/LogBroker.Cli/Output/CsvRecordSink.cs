@@ -5,10 +5,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cli;
 
-/// <summary>
-/// A header, and a row for each record: its parts, or fields of its JSON value. Null is an empty cell, and bytes that are no text are
-/// hexadecimal.
-/// </summary>
+/// <summary>Writes a header and a row per record: its parts, or fields of its JSON value. Null is empty; binary is hex.</summary>
 internal sealed partial class CsvRecordSink : RecordSink
 {
     private const string AllFields = "*";
@@ -35,10 +32,10 @@ internal sealed partial class CsvRecordSink : RecordSink
     private (string Name, Func<ShownRecord, string> Cell)[] _columns = [];
     private HashSet<string>? _firstFields;
 
-    /// <param name="context">Has stdout, and takes notes about what is left out.</param>
-    /// <param name="columns">What <c>--columns</c> says; null for the parts of a record.</param>
-    /// <param name="separator">What stands between cells.</param>
-    /// <exception cref="CliException">A column is none.</exception>
+    /// <param name="context">Provides stdout, and stderr for warnings.</param>
+    /// <param name="columns">The value of <c>--columns</c>; null for the parts of a record.</param>
+    /// <param name="separator">The cell separator.</param>
+    /// <exception cref="CliException">A column is invalid.</exception>
     public CsvRecordSink(CommandContext context, string? columns = null, char separator = ',')
         : base(context.Host.Stdout)
     {
@@ -49,7 +46,7 @@ internal sealed partial class CsvRecordSink : RecordSink
         if (_unseen.FirstOrDefault(c => c is "" or ['%', _]) is { } wrong)
         {
             throw CliException.Usage(
-                $"--columns: {ShownValue.Of(wrong)} is no column", $"expected names of fields, '*', or {string.Join(' ', Parts.Keys)}");
+                $"--columns: {ShownValue.Of(wrong)} is not a column", $"expected names of fields, '*', or {string.Join(' ', Parts.Keys)}");
         }
 
         _paths = _unseen.ToDictionary(path => path, path => _fields.AddPath(path, "--columns"));
@@ -137,7 +134,7 @@ internal sealed partial class CsvRecordSink : RecordSink
     }
 
     private void NoteNoObject(ShownRecord record) =>
-        NoteOnce("json", record, "is no JSON object, so fields of it are empty; %v is the value");
+        NoteOnce("json", record, "is not a JSON object, so its fields are empty; %v is the value");
 
     private void NoteOnce(string kind, ShownRecord record, string what)
     {

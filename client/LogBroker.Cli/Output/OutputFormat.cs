@@ -1,12 +1,12 @@
 namespace LogBroker.Cli;
 
-/// <summary>The shape of what a command writes to stdout.</summary>
+/// <summary>The format of a command's stdout.</summary>
 internal enum OutputFormat
 {
     /// <summary>Aligned columns with a header, for a person. The default on a terminal.</summary>
     Table,
 
-    /// <summary>Values between tabs, no header, numbers plain. The default everywhere else.</summary>
+    /// <summary>Tab-separated values, no header, numbers plain. The default everywhere else.</summary>
     Tsv,
 
     /// <summary>One JSON document.</summary>
@@ -15,6 +15,6 @@ internal enum OutputFormat
     /// <summary>One JSON document per line and item.</summary>
     Jsonl,
 
-    /// <summary>Values between commas, below a header.</summary>
+    /// <summary>Comma-separated values with a header.</summary>
     Csv,
 }

@@ -4,11 +4,9 @@ namespace LogBroker.Cli;
 
 /// <summary>One named value of an <see cref="OutputRecord"/>.</summary>
 /// <param name="Name">The proto JSON name.</param>
-/// <param name="Value">
-/// A string, long, int, bool, double or null; bytes that are no text; a list of strings, ints or longs; a record or a list of records.
-/// </param>
+/// <param name="Value">A string, long, int, bool, double, null, binary data, a record, or a list of strings, numbers or records.</param>
 /// <param name="Human">How a table shows it, when that differs from the plain value.</param>
-/// <param name="InTable">False for what only programs that read JSON want.</param>
+/// <param name="InTable">False for a field that tables omit.</param>
 /// <param name="InJson">False for a summary of what JSON has in full.</param>
 internal sealed record OutputField(string Name, object? Value, string? Human, bool InTable, bool InJson);
 
@@ -24,7 +22,7 @@ internal sealed class OutputRecord : IEnumerable<OutputField>
     public void Add(string name, object? value, string? human = null, bool inTable = true, bool inJson = true) =>
         _fields.Add(new OutputField(name, value, human, inTable, inJson));
 
-    /// <summary>The fields that are no records or lists of records.</summary>
+    /// <summary>The fields that are not records or lists of records.</summary>
     public IEnumerable<OutputField> Scalars => _fields.Where(f => f.Value is not (OutputRecord or IReadOnlyList<OutputRecord>));
 
     /// <summary>The fields that are lists of records.</summary>

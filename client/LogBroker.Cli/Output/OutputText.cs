@@ -6,7 +6,7 @@ namespace LogBroker.Cli;
 /// <summary>Values of an <see cref="OutputRecord"/> as text.</summary>
 internal static class OutputText
 {
-    /// <summary>The plain form, the same on every machine: what TSV has.</summary>
+    /// <summary>The culture-independent plain form, as used in TSV.</summary>
     public static string Plain(object? value) => value switch
     {
         null => "",
@@ -21,8 +21,8 @@ internal static class OutputText
     };
 
     /// <summary>
-    /// A value of TSV; different ones never look the same. Backslash, tab and line ends are <c>\\ \t \n \r</c>. What the broker does not
-    /// know is empty, as none of its own values is.
+    /// Formats a TSV value so that different values never look the same. Backslash, tab and line ends are <c>\\ \t \n \r</c>. An unknown
+    /// value is empty, which none of the broker's own values is.
     /// </summary>
     public static string Tsv(object? value)
     {
@@ -38,9 +38,7 @@ internal static class OutputText
         return IsLikeHex(text) ? "\\x30" + escaped[1..] : escaped;
     }
 
-    /// <summary>
-    /// Bytes of a record in TSV: as text by <see cref="IsText"/>, else as <see cref="Hex"/>; null is <c>\N</c>, as databases write it.
-    /// </summary>
+    /// <summary>Formats record bytes for TSV: as text if <see cref="IsText"/>, else as <see cref="Hex"/>. Null is <c>\N</c>.</summary>
     public static string Tsv(ReadOnlyMemory<byte>? bytes) =>
         bytes is not { } some ? "\\N"
         : IsText(some.Span) ? Tsv((object)Encoding.UTF8.GetString(some.Span))
@@ -49,15 +47,15 @@ internal static class OutputText
     /// <summary>True for UTF-8 without zero bytes. Small binary numbers are valid UTF-8, and shells drop their zeros.</summary>
     public static bool IsText(ReadOnlySpan<byte> bytes) => RecordJson.IsText(bytes) && !bytes.Contains((byte)0);
 
-    /// <summary>How bytes that are no text are shown: <c>0xff006b</c>.</summary>
+    /// <summary>Formats binary data: <c>0xff006b</c>.</summary>
     public static string Hex(ReadOnlySpan<byte> bytes) => "0x" + Convert.ToHexStringLower(bytes);
 
-    /// <summary>True for a text that <see cref="Hex"/> could have written, for bytes that are no text.</summary>
+    /// <summary>True for text that could be mistaken for binary data formatted by <see cref="Hex"/>.</summary>
     private static bool IsLikeHex(string text) =>
         text.StartsWith("0x", StringComparison.Ordinal) && text.Length % 2 == 0 && text.AsSpan(2).IndexOfAnyExcept("0123456789abcdef") < 0
         && !IsText(Convert.FromHexString(text.AsSpan(2)));
 
-    /// <summary>Safe on a terminal: control characters as <c>\n</c>, <c>\t</c> or <c>\xHH</c>, so that data cannot steer it.</summary>
+    /// <summary>Safe on a terminal: control characters as <c>\n</c>, <c>\t</c> or <c>\xHH</c>, so that data cannot control it.</summary>
     public static string Visible(string text)
     {
         if (!text.Any(char.IsControl))

@@ -6,7 +6,7 @@ namespace LogBroker.Cli;
 /// </summary>
 internal abstract class OutputWriter
 {
-    /// <summary>Writes one thing.</summary>
+    /// <summary>Writes a single record.</summary>
     public abstract void Single(OutputRecord record);
 
     /// <summary>Begins a list; <paramref name="name"/> is its proto JSON name.</summary>
@@ -18,7 +18,7 @@ internal abstract class OutputWriter
     /// <summary>Ends the list.</summary>
     public abstract void EndList();
 
-    /// <summary>A whole list at once.</summary>
+    /// <summary>Writes a whole list.</summary>
     public void List(string name, IEnumerable<OutputRecord> records)
     {
         BeginList(name);

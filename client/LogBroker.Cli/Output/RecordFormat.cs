@@ -9,7 +9,7 @@ namespace LogBroker.Cli;
 /// <summary>
 /// A compiled <c>consume -f</c> format. <c>%t</c> topic, <c>%p</c> partition, <c>%o</c> offset, <c>%k</c> key, <c>%v</c> value, <c>%s</c>
 /// size of the value in bytes, <c>%h</c> headers as k=v, <c>%d</c> date and time in UTC, <c>%T</c> the same in milliseconds,
-/// <c>%n</c> number of the record in this run, <c>%%</c> a percent sign. After <c>%k</c>, <c>%v</c> and <c>%h</c> may stand
+/// <c>%n</c> number of the record in this run, <c>%%</c> a percent sign. <c>%k</c>, <c>%v</c> and <c>%h</c> may take
 /// <c>{json}</c>, <c>{hex}</c> or <c>{base64}</c>. Text may have backslash escapes. A newline is added unless the format ends in an
 /// escape; <c>\c</c> at the end adds nothing.
 /// </summary>
@@ -117,7 +117,7 @@ internal sealed class RecordFormat
         {
             throw CliException.Usage(
                 $"--format: unknown field '{text.AsSpan(at, Math.Min(2, text.Length - at))}'",
-                "known are %t topic, %p partition, %o offset, %k key, %v value, %s size, %h headers, %d date, %T milliseconds, "
+                "expected %t topic, %p partition, %o offset, %k key, %v value, %s size, %h headers, %d date, %T milliseconds, "
                 + "%n number, %%");
         }
 
@@ -134,7 +134,7 @@ internal sealed class RecordFormat
                 "base64" => Encoding.Base64,
                 _ => throw CliException.Usage(
                     $"--format: unknown encoding '{{{name}}}'",
-                        "known are {json}, {hex} and {base64}; write \\x7b for a brace behind a field"),
+                        "expected {json}, {hex} and {base64}; write \\x7b for a brace after a field"),
             };
             at = close + 1;
         }

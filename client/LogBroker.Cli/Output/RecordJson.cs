@@ -7,7 +7,7 @@ namespace LogBroker.Cli;
 
 /// <summary>
 /// A record as one JSON object, which <c>produce</c> reads back to the same record: <c>topic partition offset
-/// timestampMs key value headers</c>. Bytes that are UTF-8 are a string, others stand in <c>keyBase64</c> or <c>valueBase64</c>
+/// timestampMs key value headers</c>. Bytes that are UTF-8 are a string, others go in <c>keyBase64</c> or <c>valueBase64</c>
 /// instead; null stays null, which is not the same as empty; headers are a list, because keys may repeat.
 /// </summary>
 internal static class RecordJson

@@ -5,7 +5,7 @@ using System.Text.Json;
 namespace LogBroker.Cli;
 
 /// <summary>
-/// Writes records to stdout one by one. The caller flushes when it is about to wait, so that a follower sees each record at once and a
+/// Writes records to stdout one by one. The caller flushes when it is about to wait, so that --follow shows each record promptly and a
 /// bulk reader pays for few writes. Not thread-safe.
 /// </summary>
 internal abstract class RecordSink(Stream stdout)
@@ -15,10 +15,10 @@ internal abstract class RecordSink(Stream stdout)
     /// <summary>Bytes not yet written.</summary>
     protected ArrayBufferWriter<byte> Pending { get; } = new(2 * FlushBytes);
 
-    /// <summary>Records taken so far.</summary>
+    /// <summary>Records written so far.</summary>
     public long Count { get; private set; }
 
-    /// <summary>The sink of the command's output format. A table names each record's topic when asked to.</summary>
+    /// <summary>Returns the sink for the command's output format. A table optionally shows each record's topic.</summary>
     public static RecordSink For(CommandContext context, bool showsTopic) => context.Format switch
     {
         OutputFormat.Json => new JsonRecordSink(context.Host.Stdout, isDocument: true),
@@ -28,7 +28,7 @@ internal abstract class RecordSink(Stream stdout)
         _ => new TableRecordSink(context.Host, showsTopic),
     };
 
-    /// <summary>Takes a record; its bytes are copied before this returns.</summary>
+    /// <summary>Writes a record; its bytes are copied before this returns.</summary>
     public void Write(in ShownRecord record)
     {
         Count++;
@@ -39,7 +39,7 @@ internal abstract class RecordSink(Stream stdout)
         }
     }
 
-    /// <summary>Hands everything taken to the operating system.</summary>
+    /// <summary>Flushes all buffered records to stdout.</summary>
     public void Flush()
     {
         Drain();
@@ -56,7 +56,7 @@ internal abstract class RecordSink(Stream stdout)
     /// <summary>Adds a record's bytes to <see cref="Pending"/>.</summary>
     protected abstract void Append(in ShownRecord record);
 
-    /// <summary>Adds what stands after the last record.</summary>
+    /// <summary>Adds the trailer after the last record.</summary>
     protected virtual void AppendEnd()
     {
     }
@@ -139,9 +139,7 @@ internal sealed class JsonRecordSink : RecordSink
     }
 }
 
-/// <summary>
-/// Columns for a person who watches: widths are fixed, because the next record is not known; the value comes last and is cut.
-/// </summary>
+/// <summary>A table for live viewing. Widths are fixed, because later records are unknown. The value is last, and truncated.</summary>
 internal sealed class TableRecordSink(CliHost host, bool showsTopic) : RecordSink(host.Stdout)
 {
     private const int KeyColumns = 20;

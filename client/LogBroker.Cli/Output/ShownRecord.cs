@@ -3,7 +3,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cli;
 
-/// <summary>A record on its way to stdout, from a broker or from a segment file. Its bytes are the owner's.</summary>
+/// <summary>A record to be written to stdout, from a broker or from a segment file. It does not own its bytes.</summary>
 internal readonly record struct ShownRecord(string Topic, int Partition, long Offset, long TimestampMs)
 {
     private static readonly IReadOnlyCollection<RecordHeader> NoHeaders = [];
@@ -23,7 +23,7 @@ internal readonly record struct ShownRecord(string Topic, int Partition, long Of
         init => _headers = value;
     }
 
-    /// <summary>The record that a reader handed over.</summary>
+    /// <summary>Wraps a consumed record.</summary>
     public static ShownRecord Of(in ConsumedRecord record) =>
         new(record.Topic, record.Partition, record.Offset, record.TimestampMs)
         {

@@ -4,7 +4,7 @@ using Spectre.Console.Rendering;
 
 namespace LogBroker.Cli;
 
-/// <summary>Aligned columns for a person's eye. Buffers a list until it ends.</summary>
+/// <summary>Aligned columns for people to read. Buffers a list until it ends.</summary>
 internal sealed class TableOutputWriter(CliHost host) : OutputWriter
 {
     // Wide enough that nothing wraps when the table goes into a file.
@@ -71,7 +71,9 @@ internal sealed class TableOutputWriter(CliHost host) : OutputWriter
 
     private static Text Faint(string text) => new(text, new Style(decoration: Decoration.Dim));
 
-    /// <summary>A readable size or span says its unit itself; of two with one name, such as lag, it says what it is.</summary>
+    /// <summary>
+    /// Drops the unit from the title of a formatted size or duration. If that repeats a title, such as lag, adds the kind.
+    /// </summary>
     private static string Title(OutputField field, OutputRecord record)
     {
         string title = OutputText.Title(field.Name);

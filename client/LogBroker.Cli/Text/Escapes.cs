@@ -60,7 +60,7 @@ internal static class Escapes
         if (simple is null)
         {
             throw CliException.Usage(
-                $"{option}: unknown escape '{text.AsSpan(at, Math.Min(2, text.Length - at))}'", "valid escapes are \\n \\r \\t \\0 \\\\ and \\xHH");
+                $"{option}: unknown escape '{text.AsSpan(at, Math.Min(2, text.Length - at))}'", "expected \\n \\r \\t \\0 \\\\ and \\xHH");
         }
 
         at += 2;

@@ -20,7 +20,7 @@ internal sealed class JsonFields
     private readonly JsonPathTree _dotted = new();
     private readonly JsonPathTree _exact = new();
 
-    /// <summary>The paths that begin with <c>value.</c>, without it. They count for objects that have no field of that name.</summary>
+    /// <summary>The paths that begin with <c>value.</c>, without it. They apply to objects that have no field of that name.</summary>
     private readonly JsonPathTree _prefixed = new();
     private readonly List<(JsonTokenType Kind, Range Text)> _found = [];
     private readonly ArrayBufferWriter<byte> _text = new();
@@ -28,7 +28,7 @@ internal sealed class JsonFields
     private bool _hasFieldLikePrefix;
 
     /// <summary>The names of an object's own fields.</summary>
-    /// <exception cref="JsonException">It is no JSON object.</exception>
+    /// <exception cref="JsonException">It is not a JSON object.</exception>
     public static List<string> NamesOf(ReadOnlySpan<byte> document)
     {
         var names = new List<string>();
@@ -86,11 +86,11 @@ internal sealed class JsonFields
     /// <summary>The kind of a field in the last object; <see cref="JsonTokenType.None"/> when it was not there.</summary>
     public JsonTokenType KindOf(int field) => _found[field].Kind;
 
-    /// <summary>A string without its quotes and escapes, nothing for null, and anything else as it stands in the JSON.</summary>
+    /// <summary>A string without its quotes and escapes, nothing for null, and anything else as raw JSON.</summary>
     public ReadOnlyMemory<byte> TextOf(int field) => _text.WrittenMemory[_found[field].Text];
 
-    /// <summary>Looks for all fields.</summary>
-    /// <exception cref="JsonException">It is not exactly one JSON object. Fields before the fault may have been found.</exception>
+    /// <summary>Extracts all fields from a document.</summary>
+    /// <exception cref="JsonException">It is not exactly one JSON object. Fields before the error may have been found.</exception>
     public void Read(ReadOnlySpan<byte> document)
     {
         _text.ResetWrittenCount();

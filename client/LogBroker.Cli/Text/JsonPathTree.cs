@@ -2,7 +2,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cli;
 
-/// <summary>Paths to JSON fields, merged by their common beginnings. An element of an array has its index as its name.</summary>
+/// <summary>A trie of paths to JSON fields. An array element is named by its index.</summary>
 internal sealed class JsonPathTree
 {
     private readonly Dictionary<string, JsonPathTree> _children = new(StringComparer.Ordinal);
@@ -21,7 +21,7 @@ internal sealed class JsonPathTree
     public void Add(IEnumerable<SearchStep> steps, int field) =>
         steps.Aggregate(this, (node, step) => node.Child(step.Name ?? OutputText.Plain(step.Index))).Fields.Add(field);
 
-    /// <summary>Adds a path in which each dot stands between two names or is part of one.</summary>
+    /// <summary>Adds a path in which each dot either separates two names or is part of one.</summary>
     public void AddDotted(string path, int field)
     {
         string[] names = path.Split('.');

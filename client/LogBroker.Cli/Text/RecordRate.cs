@@ -2,14 +2,11 @@ using System.Globalization;
 
 namespace LogBroker.Cli;
 
-/// <summary>
-/// How fast to produce: <c>5000</c>, <c>5k</c>, <c>5k/s</c>, <c>1.5M/s</c>, <c>300/m</c> records. Without a unit of time: per
-/// second.
-/// </summary>
+/// <summary>A record rate: <c>5000</c>, <c>5k</c>, <c>5k/s</c>, <c>1.5M/s</c> or <c>300/m</c>. Per second by default.</summary>
 internal readonly record struct RecordRate(double RecordsPerSecond)
 {
     /// <summary>Reads the argument of <c>--rate</c>.</summary>
-    /// <exception cref="CliException">It is no rate, or not above zero.</exception>
+    /// <exception cref="CliException">It is not a rate, or not above zero.</exception>
     public static RecordRate Parse(string text)
     {
         string number = text;
@@ -38,6 +35,6 @@ internal readonly record struct RecordRate(double RecordsPerSecond)
         double rate = isNumber ? value * factor * perSecond : double.NaN;
         return rate is > 0 and < 1e9
             ? new RecordRate(rate)
-            : throw CliException.Usage($"--rate: '{text}' is no rate", "for example 500, 5k/s, 1.5M/s or 300/m");
+            : throw CliException.Usage($"--rate: '{text}' is not a rate", "for example 500, 5k/s, 1.5M/s or 300/m");
     }
 }

@@ -1,6 +1,6 @@
 namespace LogBroker.Cli;
 
-/// <summary>"Did you mean": the nearest known word, when it is near enough to be a slip of the finger.</summary>
+/// <summary>"Did you mean": the nearest known word, when it is near enough to be a typo.</summary>
 internal static class Suggestions
 {
     /// <summary>The nearest candidate, or null when none is near.</summary>

@@ -8,7 +8,7 @@ internal static class TimestampText
     private static readonly long MsMin = DateTimeOffset.MinValue.ToUnixTimeMilliseconds();
     private static readonly long MsMax = DateTimeOffset.MaxValue.ToUnixTimeMilliseconds();
 
-    /// <summary>For example <c>2026-02-14T08:30:00.000Z</c>; a number where the calendar ends, <c>-</c> for none.</summary>
+    /// <summary>For example <c>2026-02-14T08:30:00.000Z</c>; the raw number when out of range, <c>-</c> for none.</summary>
     public static string Of(long timestampMs) =>
         timestampMs == -1 ? "-"
         : timestampMs < MsMin || timestampMs > MsMax ? timestampMs.ToString(CultureInfo.InvariantCulture)

@@ -2,10 +2,10 @@ using LogBroker.Client;
 
 namespace LogBroker.Cli;
 
-/// <summary>Says which time a date without a zone was taken for: people mean their own, programs UTC.</summary>
+/// <summary>Reports that a time without a zone is read as UTC, because users often mean local time.</summary>
 internal static class ZoneNote
 {
-    /// <summary>Looks at the argument of an option that takes positions.</summary>
+    /// <summary>Checks the argument of an option that takes positions.</summary>
     public static void Write(CommandContext context, string option, string? text)
     {
         if (text is not null && LacksZone(text) && PositionRange.TryParse(text, out PositionRange range, context.Host.Time))
@@ -15,7 +15,7 @@ internal static class ZoneNote
         }
     }
 
-    /// <summary>Where a zone can be added there is none.</summary>
+    /// <summary>True when the text still parses with a zone appended, which means that it has none.</summary>
     internal static bool LacksZone(string text) =>
         PositionRange.TryParse(text + "Z", out _) || PositionRange.TryParse(text + "T00:00Z", out _);
 }
