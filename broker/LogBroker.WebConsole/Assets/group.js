@@ -17,7 +17,7 @@ const memberColumns = [
     ['Address', one => h('code', one.address), 'roomy'],
     ['Partitions', one => [listed(one.held), one.revoking.length > 0 && h('small', `revoking ${listed(one.revoking)}`),
         one.state === 'waiting' && h('small', `target assignment: ${listed(one.target)}`), one.waitReason && h('small', one.waitReason)]],
-    ['Silent for', one => duration(one.silence), 'number.wide'],
+    ['Since heartbeat', one => duration(one.silence), 'number.wide'],
 ];
 
 function lagTable(partitions, members) {

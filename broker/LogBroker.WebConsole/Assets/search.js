@@ -25,7 +25,7 @@ export function search({ topic, asked, signal }) {
         const searched = `Searched ${counted(progress.recordsSearched, 'record')} (${size(progress.bytesSearched)}) in ${took}.`;
         fill(status, matches(), isFirst ? searched : 'That is all.',
             progress.recordsDeleted > 0 && ` ${count(progress.recordsDeleted)} were deleted before the search got to them.`);
-        fill(foot, !list.length && empty('Nothing matches', 'The text is not a pattern. Conditions look like ', h('code', 'key = customer-7'),
+        fill(foot, !list.length && empty('Nothing matches', 'The text is literal. Conditions look like ', h('code', 'key = customer-7'),
             ' or ', h('code', 'value.total > 100 and header.source = web'), '.'));
     }
 

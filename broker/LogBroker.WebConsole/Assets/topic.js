@@ -30,7 +30,7 @@ function confirmLoss(topic, { key, value }, loss, act) {
         title: `Delete records of ${topic}?`,
         content: [
             h('p', `Setting ${key} to ${value ?? 'its default'} deletes records. This cannot be undone.`),
-            loss.expired > 0 && notice('warn', `Up to ${count(loss.expired)} of ${counted(loss.records, 'record')} will go: `
+            loss.expired > 0 && notice('warn', `Up to ${count(loss.expired)} of ${counted(loss.records, 'record')} will be deleted: `
                 + `those that were written more than ${span(loss.retentionMs)} ago.`),
             loss.excessBytes > 0 && notice('warn', `Up to ${size(loss.excessBytes)} of the oldest records will be deleted.`),
             loss.compacts && notice('warn',

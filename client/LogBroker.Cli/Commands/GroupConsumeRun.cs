@@ -47,7 +47,7 @@ internal sealed class GroupConsumeRun(
         }
 
         context.Note(
-            $"stopped after {HumanSize.Counted(sink.Count, "record")}; resume from the committed offsets with: "
+            $"stopped after {HumanSize.Counted(sink.Count, "record")}; resume with: "
             + RepeatedCommand.Of(context, [.. options.Topics], new Dictionary<string, string?>()));
         return ExitCode.Interrupted;
     }

@@ -43,7 +43,7 @@ internal sealed class ProduceCommand
     private readonly Option<string[]> _headers = Options.Many("--header", "-H", "KEY:VALUE", "A header of every record.");
     private readonly Option<long?> _partition = Options.Number("--partition", "-p", "N", "The partition of every record.", 0, int.MaxValue);
     private readonly Option<bool> _tombstone = Options.Switch(
-        "--tombstone", null, "Send null values, which delete keys: only -k without input, otherwise each record is a key.");
+        "--tombstone", null, "Send null values, which delete keys: of -k alone if there is no input; else each record is a key.");
 
     private readonly Option<string?> _rate = RateOption();
     private readonly Option<string?> _acks = Options.Choice(

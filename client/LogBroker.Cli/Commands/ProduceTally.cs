@@ -14,8 +14,10 @@ internal sealed record ProduceSummary
     /// <summary>Records enqueued in the producer.</summary>
     public long HandedOver { get; init; }
 
+    /// <summary>Records acknowledged.</summary>
     public long Acknowledged { get; init; }
 
+    /// <summary>Records failed.</summary>
     public long Failed { get; init; }
 
     /// <summary>Bytes of keys and values acknowledged.</summary>

@@ -7,6 +7,7 @@ namespace LogBroker.Cli;
 /// <summary><c>storage dump</c>: batches, or the records in them, straight from segment files.</summary>
 internal static class StorageDumpCommand
 {
+    /// <summary>The command.</summary>
     public static CliCommand Create()
     {
         Argument<string> directory = StoragePlace.Argument("A data directory, a topic's or partition's directory in it, or one .log file.");

@@ -27,6 +27,7 @@ internal sealed class DevCluster : IDisposable
     /// <summary>The cluster's directory.</summary>
     public string Root { get; }
 
+    /// <summary>The saved state of the cluster.</summary>
     public DevState State { get; private set; }
 
     /// <summary>The directory used when none is given.</summary>

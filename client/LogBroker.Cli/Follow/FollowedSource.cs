@@ -22,6 +22,7 @@ internal sealed class FollowedSource(CommandContext context, FollowPlan plan, Fu
     /// <inheritdoc/>
     public long BytesRead => _records?.BytesRead ?? 0;
 
+    /// <summary>The settings of the run.</summary>
     public FollowPlan Plan => plan;
 
     /// <summary>The position after the last enqueued record; null before the first. Thread-safe.</summary>

@@ -64,7 +64,7 @@ internal sealed class KeyFieldSource(IRecordSource source, string path, bool isT
         catch (JsonException)
         {
             throw CliException.BadRecord(
-                $"record {_number} is not exactly one JSON object: {DelimitedRecordSource.Start(value)}",
+                $"record {_number} is not one JSON object: {DelimitedRecordSource.Start(value)}",
                 "--key-field needs one whole object in each line (jq -c writes that), or -i csv");
         }
     }
