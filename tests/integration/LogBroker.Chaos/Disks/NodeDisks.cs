@@ -1,30 +1,27 @@
 namespace LogBroker.Chaos;
 
-/// <summary>Where the nodes keep their data.</summary>
+/// <summary>The storage for the nodes' data directories.</summary>
 internal abstract class NodeDisks : IAsyncDisposable
 {
-    /// <summary>The data directory of a node; made by the node itself.</summary>
+    /// <summary>The data directory of a node. The node creates it.</summary>
     public abstract string DataDirectory(int node);
 
-    /// <summary>
-    /// Takes what would be left of the disks of nodes after their power went: called while the processes are stopped by SIGSTOP. All at
-    /// the same moment.
-    /// </summary>
-    /// <exception cref="FaultUnavailableException">These disks cannot do that.</exception>
+    /// <summary>Snapshots what a simultaneous power cut would leave on these nodes' disks. Call it while they are under SIGSTOP.</summary>
+    /// <exception cref="FaultUnavailableException">These disks cannot simulate a power cut.</exception>
     public virtual Task FreezeAsync(params int[] nodes) =>
         throw new FaultUnavailableException("A power cut needs loop images, which need root.");
 
-    /// <summary>Puts the frozen disk of a node in the place of its own: called when its process is gone.</summary>
+    /// <summary>Replaces a node's disk with its snapshot. Call it after the process has exited.</summary>
     public virtual Task ThawAsync(int node) => throw new FaultUnavailableException("A power cut needs loop images, which need root.");
 
-    /// <summary>An empty disk in the place of the old one: called when the process of the node is gone.</summary>
+    /// <summary>Replaces a node's disk with an empty one. Call it after the process has exited.</summary>
     public virtual Task WipeAsync(int node)
     {
         Directory.Delete(DataDirectory(node), recursive: true);
         return Task.CompletedTask;
     }
 
-    /// <summary>Copies what is on the disk now: called when the process of the node is gone.</summary>
+    /// <summary>Saves a copy of a node's data directory. Call it after the process has exited.</summary>
     public async Task SaveAsync(int node)
     {
         if (Directory.Exists(SavedDirectory(node)))
@@ -35,7 +32,7 @@ internal abstract class NodeDisks : IAsyncDisposable
         await Shell.RunAsync("cp", "-a", "--sparse=always", DataDirectory(node), SavedDirectory(node));
     }
 
-    /// <summary>Puts the copy in the place of what is there: called when the process of the node is gone.</summary>
+    /// <summary>Replaces a node's data directory with the saved copy. Call it after the process has exited.</summary>
     public async Task RestoreAsync(int node)
     {
         Directory.Delete(DataDirectory(node), recursive: true);
@@ -43,16 +40,16 @@ internal abstract class NodeDisks : IAsyncDisposable
         await KeepAsync(node);
     }
 
-    /// <summary>Makes what was copied into the directory of a node survive a power cut, where there are any.</summary>
+    /// <summary>Flushes files copied into a node's directory, on disks that simulate power cuts.</summary>
     protected virtual Task KeepAsync(int node) => Task.CompletedTask;
 
     public virtual ValueTask DisposeAsync() => ValueTask.CompletedTask;
 
-    /// <summary>Where a copy of the disk is kept.</summary>
+    /// <summary>The path of the saved copy.</summary>
     public string SavedDirectory(int node) => DataDirectory(node) + ".saved";
 }
 
-/// <summary>Directories beside each other: they survive everything but a wipe.</summary>
+/// <summary>Plain sibling directories. Only a wipe loses their data.</summary>
 internal sealed class PlainDisks(string directory) : NodeDisks
 {
     public override string DataDirectory(int node) => Path.Combine(directory, $"node{node}");

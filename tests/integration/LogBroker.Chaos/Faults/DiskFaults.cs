@@ -1,6 +1,6 @@
 namespace LogBroker.Chaos;
 
-/// <summary>Faults 3 to 5, 16 and 17: disks that lose what was not synced, or everything, or are older than they should be.</summary>
+/// <summary>Faults 3 to 5, 16 and 17: disks that lose unsynced writes, lose everything, or are restored from a stale copy.</summary>
 internal static class DiskFaults
 {
     private const int RecordsBetween = 300;
@@ -25,8 +25,9 @@ internal static class DiskFaults
     };
 
     /// <summary>
-    /// The schedule that split another system (NATS#7567): pause A, write through B and C, cut B's power, pause C, resume A, start B: A
-    /// and B may elect, and nothing acknowledged may be missing; then resume C.
+    /// The schedule that caused a split brain elsewhere (NATS#7567): pause A, write through B and C, cut B's power, pause C, resume A,
+    /// start B: A
+    /// and B may elect a leader, and no acknowledged record may be missing; then resume C.
     /// </summary>
     public static Fault PauseAndPowerCut(ChaosScene scene, int a, int b, int c) => new(
         5,
@@ -52,8 +53,7 @@ internal static class DiskFaults
     };
 
     /// <summary>
-    /// The disk of a node is gone and the node comes back on an empty one: it has no vote until it was readmitted, so the next disk may be
-    /// lost only after that.
+    /// Restarts a node on an empty disk. It cannot vote until it is readmitted, so the next disk may be lost only after that.
     /// </summary>
     public static Fault Wipe(ChaosScene scene, int node) => new(
         16,
@@ -74,7 +74,7 @@ internal static class DiskFaults
         IsAlone = true,
     };
 
-    /// <summary>A node comes back on a copy of its disk from some time ago: nothing may be lost.</summary>
+    /// <summary>Restarts a node on a stale copy of its disk. No record may be lost.</summary>
     public static Fault RollBack(ChaosScene scene, int node) => new(
         17,
         $"the disk of {ProcessFaults.Names(node)} is rolled back",

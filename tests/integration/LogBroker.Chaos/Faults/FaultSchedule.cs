@@ -1,8 +1,8 @@
 namespace LogBroker.Chaos;
 
 /// <summary>
-/// Chooses faults by a seed, one or two at a time or none, for a while each. What is chosen and for how long follows from the seed; which
-/// node leads at the moment does not. One thread.
+/// Injects random faults, up to two at a time. The seed determines the faults and their durations, but not which node is the leader at that
+/// moment. Not thread-safe.
 /// </summary>
 internal sealed class FaultSchedule(ChaosScene scene, int seed, string only = "")
 {
@@ -13,17 +13,17 @@ internal sealed class FaultSchedule(ChaosScene scene, int seed, string only = ""
     private readonly SortedDictionary<string, int> _fired = [];
     private readonly SortedDictionary<string, string> _unavailable = [];
 
-    /// <summary>All kinds of faults there are.</summary>
+    /// <summary>All fault kinds.</summary>
     public static IReadOnlyList<FaultKind> AllKinds { get; } =
         [.. ProcessFaults.All, .. NetworkFaults.All, .. DiskFaults.All, .. SlowDisk.All];
 
-    /// <summary>How often each kind of fault was put in place.</summary>
+    /// <summary>How often each kind of fault was injected.</summary>
     public IReadOnlyDictionary<string, int> Fired => _fired;
 
-    /// <summary>The kinds that this machine cannot make, with the reason.</summary>
+    /// <summary>The kinds that this machine cannot inject, with the reason.</summary>
     public IReadOnlyDictionary<string, string> Unavailable => _unavailable;
 
-    /// <summary>Runs until the time is over; all faults are ended then, except those that failed to end.</summary>
+    /// <summary>Runs for the given time. On return all faults are healed, except those whose healing failed.</summary>
     public async Task RunAsync(TimeSpan time)
     {
         long endNs = scene.Recorder.ElapsedNs + (long)time.TotalNanoseconds;
@@ -75,7 +75,7 @@ internal sealed class FaultSchedule(ChaosScene scene, int seed, string only = ""
         }
         catch (Exception e) when (e is TimeoutException or InvalidOperationException)
         {
-            // Two faults met each other, or the cluster did not come to where the fault begins: the second is a finding.
+            // Either two faults conflicted, or the cluster never reached the fault's precondition. The latter is a failure.
             if (fault.IsAlone || e is TimeoutException)
             {
                 scene.Load.AddProblem($"{fault.Name} could not begin: {e.Message}");

@@ -1,6 +1,6 @@
 namespace LogBroker.Chaos;
 
-/// <summary>Faults 21 to 27: a network that is cut, late, or loses what was asked or answered.</summary>
+/// <summary>Faults 21 to 27: network partitions, delays, and lost requests or responses.</summary>
 internal static class NetworkFaults
 {
     public static IReadOnlyList<FaultKind> All { get; } =
@@ -22,7 +22,7 @@ internal static class NetworkFaults
     public static Fault Isolate(ChaosScene scene, int node, Random random) =>
         Of(scene, random, 21, $"{ProcessFaults.Names(node)} isolated", network => network.IsolateAsync(node));
 
-    /// <summary>What a node says does not arrive; it hears the others.</summary>
+    /// <summary>Drops a node's outbound peer traffic. Inbound traffic still arrives.</summary>
     public static Fault Mute(ChaosScene scene, int node, Random random) =>
         Of(scene, random, 22, $"{ProcessFaults.Names(node)} is not heard", async network =>
         {
@@ -32,7 +32,7 @@ internal static class NetworkFaults
             }
         });
 
-    /// <summary>A node hears nothing; the others hear it.</summary>
+    /// <summary>Drops a node's inbound peer traffic. Outbound traffic still arrives.</summary>
     public static Fault Deafen(ChaosScene scene, int node, Random random) =>
         Of(scene, random, 22, $"{ProcessFaults.Names(node)} does not hear", async network =>
         {
@@ -45,7 +45,7 @@ internal static class NetworkFaults
     public static Fault Separate(ChaosScene scene, int one, int other, Random random) =>
         Of(scene, random, 23, $"nodes {one} and {other} do not hear each other", network => network.SeparateAsync(one, other));
 
-    /// <summary>A node can send hardly more than a modem.</summary>
+    /// <summary>Limits a node's outbound bandwidth to 256 kbit/s.</summary>
     public static Fault Narrow(ChaosScene scene, int node)
     {
         const int KilobitsPerSecond = 256;
@@ -59,7 +59,7 @@ internal static class NetworkFaults
             ?? throw new FaultUnavailableException("A narrow link needs network namespaces.");
     }
 
-    /// <summary>Answers of a node to clients are lost, then its connections are reset: what was committed comes again.</summary>
+    /// <summary>Drops a node's responses to clients, then resets the connections, so clients retry committed batches.</summary>
     public static Fault LoseAnswers(ChaosScene scene, int node) => new(
         26,
         $"answers of {ProcessFaults.Names(node)} to clients are lost",
@@ -69,7 +69,7 @@ internal static class NetworkFaults
         HoldMax = TimeSpan.FromSeconds(2),
     };
 
-    /// <summary>Requests to a node wait until others lead; then they come, to a node that led when they were sent.</summary>
+    /// <summary>Holds requests to a leader until leadership has moved, then delivers them to the former leader.</summary>
     public static Fault HoldRequests(ChaosScene scene, int node) => new(
         27,
         $"requests to {ProcessFaults.Names(node)} come after it was isolated and back",
@@ -109,7 +109,7 @@ internal static class NetworkFaults
         }
     });
 
-    // All directions are cut one by one, in some order, and come back together.
+    // Blocks every link direction one by one in random order, then restores them all together.
     private static Fault Swizzle(ChaosScene scene, Random random) => Of(scene, random, 24, "swizzle-clog", async network =>
     {
         (int From, int To)[] directions = [(1, 2), (2, 1), (1, 3), (3, 1), (2, 3), (3, 2)];

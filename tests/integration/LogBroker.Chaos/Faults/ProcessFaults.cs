@@ -1,6 +1,6 @@
 namespace LogBroker.Chaos;
 
-/// <summary>Faults 1, 19, 20, 30, 32 and 38: processes that end, stop or starve.</summary>
+/// <summary>Faults 1, 19, 20, 30, 32 and 38: processes that exit, pause or run out of resources.</summary>
 internal static class ProcessFaults
 {
     public static IReadOnlyList<FaultKind> All { get; } =
@@ -21,7 +21,7 @@ internal static class ProcessFaults
 
     public static int Any(Random random) => random.Next(1, NodeNetwork.NodesCount + 1);
 
-    /// <summary>The leader of some partition; any node while none is known.</summary>
+    /// <summary>The leader of a random partition, or a random node if no leader is known.</summary>
     public static int Leader(ChaosScene scene, Random random)
     {
         int leader = scene.Leaders.LeaderOf(random.Next(scene.Load.PartitionsCount));
@@ -89,7 +89,7 @@ internal static class ProcessFaults
         async () =>
         {
             string[] words = [.. scene.Cluster.Words(node)];
-            // Free addresses, so that it is the directory that refuses.
+            // Use free ports, so that startup fails on the data directory and not on a port.
             Replace(words, "--grpc", "127.0.0.1:0");
             Replace(words, "--peer", "127.0.0.1:0");
             var (code, _, error) = await Shell.TryRunAsync(words[0], words[1..]);

@@ -3,8 +3,8 @@ using System.Globalization;
 namespace LogBroker.Chaos;
 
 /// <summary>
-/// Fault 18: a library for LD_PRELOAD, compiled when it is needed, that makes the syncs of one node wait. How long is read from a file at
-/// each call, so that it changes while the node runs.
+/// Fault 18: an LD_PRELOAD library, compiled on demand, that delays a node's fsyncs. Each call reads the delay from a file, so it can
+/// change while the node runs.
 /// </summary>
 internal sealed class SlowDisk
 {
@@ -55,16 +55,16 @@ internal sealed class SlowDisk
         WRITE(pwritev64, const struct iovec *, int)
         """;
 
-    /// <summary>In the place of milliseconds: syncs say yes and do nothing, as a disk with a bad cache does.</summary>
+    /// <summary>Special delay value: fsync succeeds without flushing, like a disk with a faulty write cache.</summary>
     public const int Lie = -1;
 
-    /// <summary>In the place of milliseconds: syncs do not return.</summary>
+    /// <summary>Special delay value: fsync hangs.</summary>
     public const int SyncsHang = -2;
 
-    /// <summary>In the place of milliseconds: neither syncs nor writes to segments return.</summary>
+    /// <summary>Special delay value: fsync and segment writes hang.</summary>
     public const int Hangs = -3;
 
-    /// <summary>In the place of milliseconds: writes to segments fail with ENOSPC.</summary>
+    /// <summary>Special delay value: writes to segments fail with ENOSPC.</summary>
     public const int Full = -4;
 
     private readonly string _library;
@@ -81,7 +81,7 @@ internal sealed class SlowDisk
         new("a slow disk", 3, (scene, random) => Of(scene, ProcessFaults.Leader(scene, random), Milliseconds(random))),
     ];
 
-    /// <summary>Compiles it and has all nodes of a cluster load it from their next start on.</summary>
+    /// <summary>Compiles the library, which nodes load at their next start.</summary>
     /// <exception cref="FaultUnavailableException">There is no C compiler.</exception>
     public static async Task<SlowDisk> BuildAsync(string directory)
     {
@@ -92,7 +92,7 @@ internal sealed class SlowDisk
         return new SlowDisk(library, directory);
     }
 
-    /// <summary>What a node is started with.</summary>
+    /// <summary>The environment variables that make a node load the library.</summary>
     public IReadOnlyDictionary<string, string> EnvironmentOf(int node) => new Dictionary<string, string>
     {
         ["LD_PRELOAD"] = _library,
@@ -100,9 +100,7 @@ internal sealed class SlowDisk
         ["SLOW_DISK_CONTROL"] = Control(node),
     };
 
-    /// <summary>
-    /// The syncs of a node take this much longer from now on; 0 for not at all. <see cref="Lie"/>: they say yes and do nothing.
-    /// </summary>
+    /// <summary>Sets the delay added to a node's fsyncs: 0 for none, or a special value such as <see cref="Lie"/>.</summary>
     public void Delay(int node, int milliseconds)
     {
         File.WriteAllText(Control(node) + ".new", milliseconds.ToString(CultureInfo.InvariantCulture));
@@ -126,7 +124,7 @@ internal sealed class SlowDisk
         HoldMax = TimeSpan.FromSeconds(8),
     };
 
-    // 50 ms to 10 s, short ones as often as long ones.
+    // Log-uniform from 50 ms to 10 s.
     private static int Milliseconds(Random random) => (int)(50 * Math.Pow(200, random.NextDouble()));
 
     private static SlowDisk SlowDiskOf(ChaosScene scene) =>

@@ -16,8 +16,8 @@ internal static class Starvation
     private static readonly TimeSpan SettleTime = TimeSpan.FromSeconds(60);
 
     /// <summary>
-    /// Leaves a node hardly a descriptor and then asks it for connections. Nothing may be lost, and the node must not stay deaf when
-    /// descriptors are there again. It may end: .NET cannot make a thread without a pipe, and ends the process as out of memory.
+    /// Lowers a node's file descriptor limit, then opens many connections. No record may be lost, and the node must accept connections
+    /// again afterwards. It may exit: .NET needs a pipe to create a thread, and aborts with an out-of-memory error without one.
     /// </summary>
     public static Fault Descriptors(ChaosScene scene, int node)
     {
@@ -43,7 +43,7 @@ internal static class Starvation
                     }
                     catch (SocketException)
                     {
-                        // On its way, or refused: both are part of the fault.
+                        // Still connecting, or refused: both are expected during this fault.
                     }
                 }
             },
@@ -62,7 +62,7 @@ internal static class Starvation
                     () => $"node {node} answers with descriptors again, or has ended");
                 if (process.HasEnded)
                 {
-                    await process.WaitForEndAsync(); // with all that it wrote
+                    await process.WaitForEndAsync(); // also drains its output
                     process.IsEndExpected |= process.ExitCode == Aborted && IsOutOfMemory(process.LastLines);
                     if (process.IsEndExpected)
                     {
@@ -90,7 +90,7 @@ internal static class Starvation
         lines.Split('\n').Any(line => line.EndsWith("Out of memory.", StringComparison.Ordinal))
         || lines.Contains(nameof(OutOfMemoryException), StringComparison.Ordinal);
 
-    /// <summary>Puts a node on one core together with programs that use it up.</summary>
+    /// <summary>Pins a node to one core together with busy-looping processes.</summary>
     public static Fault Cpu(ChaosScene scene, int node)
     {
         var burners = new List<Process>();

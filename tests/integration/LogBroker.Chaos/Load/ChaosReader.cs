@@ -3,8 +3,8 @@ using LogBroker.Client;
 namespace LogBroker.Chaos;
 
 /// <summary>
-/// Follows the topic through the SDK and enters what it is given. Restarts at an offset when asked to, as another process. Can be held up,
-/// as a slow consumer is.
+/// Consumes the topic through the SDK and records the results in the history. Can be restarted at an offset as a new history process, and
+/// paused to simulate a slow consumer.
 /// </summary>
 internal sealed class ChaosReader(LoadContext context, string name)
 {
@@ -17,7 +17,7 @@ internal sealed class ChaosReader(LoadContext context, string name)
 
     public string Name => name;
 
-    /// <summary>Waits until readers have been given all that the replicas have.</summary>
+    /// <summary>Waits until the readers have reached the replicas' high watermarks.</summary>
     public static Task CaughtUpAsync(IReadOnlyList<ChaosReader> readers, IReadOnlyList<ReplicaRead> replicas, TimeSpan deadline)
     {
         var ends = replicas.GroupBy(read => read.Partition).ToDictionary(same => same.Key, same => same.Max(read => read.HighWatermark));
@@ -28,15 +28,15 @@ internal sealed class ChaosReader(LoadContext context, string name)
                 .Select(end => $"{reader.Name} is at {end.Key}@{reader.NextOf(end.Key)}, the end is {end.Value}"))));
     }
 
-    /// <summary>The offset behind the last record it was given, for each partition.</summary>
+    /// <summary>The offset after the last record received from a partition.</summary>
     public long NextOf(int partition) => Interlocked.Read(ref _next[partition]);
 
-    /// <summary>It takes nothing until it is released.</summary>
+    /// <summary>Stops polling until the reader is released.</summary>
     public void Hold() => _valve.Close();
 
     public void Release() => _valve.Open();
 
-    /// <summary>Ends the client; another goes on from these offsets.</summary>
+    /// <summary>Closes the client and starts a new one at these offsets.</summary>
     public void RestartAt(long[] offsets)
     {
         _restartAt = offsets;
@@ -51,7 +51,7 @@ internal sealed class ChaosReader(LoadContext context, string name)
             try
             {
                 await using var client = context.NewClient(name);
-                // The SDK begins at one position in all partitions: a reader with several places reads each partition by itself.
+                // The SDK takes one start position for all partitions, so different offsets need one reader per partition.
                 if (_restartAt.All(offset => offset == 0))
                 {
                     await FollowAsync(client, [.. Enumerable.Range(0, context.PartitionsCount)], 0, _life.Token);
@@ -110,7 +110,7 @@ internal sealed class ChaosReader(LoadContext context, string name)
         }
         catch (ServerUnreachableException) when (!hasRead)
         {
-            isAlone = true; // it came while no node was there, and only those that have been connected wait for long
+            isAlone = true; // it started while all nodes were down; only a client that has connected keeps waiting
         }
         catch (LogBrokerException e)
         {
@@ -140,7 +140,7 @@ internal sealed class ChaosReader(LoadContext context, string name)
         return context.Recorder.Invoke(process, OpAction.Poll);
     }
 
-    // False when what was taken so far is a whole.
+    // Returns false when the records collected so far form a complete poll.
     private bool Take(in ReadEvent read, List<PlacedRecord> taken)
     {
         switch (read.Kind)

@@ -2,16 +2,16 @@ using LogBroker.Client;
 
 namespace LogBroker.Chaos;
 
-/// <summary>What a writer is.</summary>
-/// <param name="Id">Its number in values.</param>
+/// <summary>The settings of one writer.</summary>
+/// <param name="Id">The writer id stored in its record values.</param>
 /// <param name="IsIdempotent">False for one without producer id and sequences.</param>
-/// <param name="DeliveryTimeout">When it gives a record up.</param>
-/// <param name="RecordsPerSecond">Its pace.</param>
+/// <param name="DeliveryTimeout">The time after which a send fails.</param>
+/// <param name="RecordsPerSecond">The send rate.</param>
 internal sealed record WriterSettings(int Id, bool IsIdempotent, TimeSpan DeliveryTimeout, int RecordsPerSecond);
 
 /// <summary>
-/// Writes unique values to all partitions at a steady pace, many on their way at a time, and enters what became of each into the history.
-/// Can be crashed: then it goes on as another process with another client.
+/// Writes unique values to all partitions at a steady rate, with many in flight, and records each result in the history. After a simulated
+/// crash it continues as a new history process with a new client.
 /// </summary>
 internal sealed class ChaosWriter(LoadContext context, WriterSettings settings)
 {
@@ -24,7 +24,7 @@ internal sealed class ChaosWriter(LoadContext context, WriterSettings settings)
 
     public WriterSettings Settings => settings;
 
-    /// <summary>Writes until it is stopped; what is on its way then is waited for.</summary>
+    /// <summary>Writes until stopped, then waits for the in-flight sends.</summary>
     public async Task RunAsync(CancellationToken stop)
     {
         while (!stop.IsCancellationRequested)
@@ -38,7 +38,7 @@ internal sealed class ChaosWriter(LoadContext context, WriterSettings settings)
         await Task.WhenAll(_ends);
     }
 
-    /// <summary>Throws the client away with all that is on its way.</summary>
+    /// <summary>Abandons the client and its in-flight sends.</summary>
     public void Crash() => _life?.Crash();
 
     private async Task WriteAsync(Life life, CancellationToken stop)
@@ -51,7 +51,7 @@ internal sealed class ChaosWriter(LoadContext context, WriterSettings settings)
             {
                 if (life.InFlight >= InFlightMax)
                 {
-                    due = 0; // It does not make up for an outage afterwards.
+                    due = 0; // No catch-up burst after an outage.
                     break;
                 }
 
@@ -136,7 +136,7 @@ internal sealed class ChaosWriter(LoadContext context, WriterSettings settings)
             }
             catch (LogBrokerException)
             {
-                // Each record has told its own end.
+                // Each send has already recorded its own result.
             }
             catch (TimeoutException)
             {

@@ -3,7 +3,7 @@ using LogBroker.Protocol.V1;
 
 namespace LogBroker.Chaos;
 
-/// <summary>Reads every partition whole from every replica, after all of them have come to the same high watermark.</summary>
+/// <summary>Reads every partition in full from every replica, once they all have the same high watermark.</summary>
 internal sealed class FinalReads(LoadContext context)
 {
     private const int FetchBytesMax = 4 << 20;
@@ -16,7 +16,7 @@ internal sealed class FinalReads(LoadContext context)
     private readonly Dictionary<int, NodeClient> _clients =
         context.Cluster.Nodes.ToDictionary(node => node.Id, node => new NodeClient(context.Cluster.Network.ClientAddress(node.Id)));
 
-    /// <summary>Reads; when the replicas do not come to rest in time, what they have then.</summary>
+    /// <summary>Reads all replicas. If they do not converge by the deadline, returns what they have at that point.</summary>
     public async Task<IReadOnlyList<ReplicaRead>> ReadAsync(TimeSpan deadline)
     {
         try
@@ -28,7 +28,7 @@ internal sealed class FinalReads(LoadContext context)
             context.AddProblem($"{e.Message}; {await DescribeAsync()}");
         }
 
-        // A record that its writer has given up can be committed between two reads.
+        // A record whose send timed out can still be committed between two reads.
         var reads = await ReadAllAsync();
         for (int again = 0; again < AgainMax && reads.GroupBy(r => r.Partition).Any(AreApart); again++)
         {

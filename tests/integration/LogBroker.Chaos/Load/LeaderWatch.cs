@@ -3,7 +3,7 @@ using LogBroker.Rpc;
 
 namespace LogBroker.Chaos;
 
-/// <summary>Asks every node who leads, and enters each leadership that it hears of. Thread-safe.</summary>
+/// <summary>Polls every node for partition leaders and records each leader and epoch in the history. Thread-safe.</summary>
 internal sealed class LeaderWatch(LoadContext context)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
@@ -12,17 +12,17 @@ internal sealed class LeaderWatch(LoadContext context)
     private readonly ConcurrentDictionary<(int Partition, int Epoch, int Node), bool> _heard = [];
     private readonly ConcurrentDictionary<int, (int Epoch, int Node)> _latest = [];
 
-    /// <summary>The node that leads a partition in the greatest epoch heard of; 0 when none was.</summary>
+    /// <summary>The leader of a partition in the highest epoch observed, or 0 if there was none.</summary>
     public int LeaderOf(int partition) => _latest.GetValueOrDefault(partition).Node;
 
-    /// <summary>The greatest epoch heard of.</summary>
+    /// <summary>The highest epoch observed.</summary>
     public int EpochOf(int partition) => _latest.GetValueOrDefault(partition).Epoch;
 
-    /// <summary>Waits until a leader of each partition was heard of: only then does the next one count as a change.</summary>
+    /// <summary>Waits until a leader was observed for each partition. Only then does the next leader count as a change.</summary>
     public Task AllHeardAsync(TimeSpan deadline) =>
         Wait.UntilAsync(() => _latest.Count == context.PartitionsCount, deadline, () => "each partition has had a leader");
 
-    /// <summary>Watches until it is stopped; also nodes that join meanwhile.</summary>
+    /// <summary>Polls until stopped, including nodes that join later.</summary>
     public async Task RunAsync(CancellationToken stop)
     {
         var watches = new Dictionary<ChaosNode, Task>();

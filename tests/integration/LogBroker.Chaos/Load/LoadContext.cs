@@ -4,7 +4,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Chaos;
 
-/// <summary>What all clients of a run share. Thread-safe.</summary>
+/// <summary>State shared by all clients of a run. Thread-safe.</summary>
 internal sealed class LoadContext(ChaosCluster cluster, HistoryRecorder recorder, string topic, int partitionsCount)
 {
     private readonly ConcurrentDictionary<string, int> _outcomes = [];
@@ -19,16 +19,16 @@ internal sealed class LoadContext(ChaosCluster cluster, HistoryRecorder recorder
 
     public int PartitionsCount => partitionsCount;
 
-    /// <summary>The nodes of each partition, by its number; null while every node has all.</summary>
+    /// <summary>The replica nodes, indexed by partition. Null while every node hosts every partition.</summary>
     public IReadOnlyList<IReadOnlyList<int>>? Placement { get; set; }
 
     /// <summary>Records acknowledged so far.</summary>
     public long Acked => Interlocked.Read(ref _acked);
 
-    /// <summary>How often sends ended in which way other than by an acknowledgement.</summary>
+    /// <summary>Counts of unacknowledged sends, by result.</summary>
     public IReadOnlyDictionary<string, int> Outcomes => _outcomes;
 
-    /// <summary>What went wrong besides the history, a sentence each.</summary>
+    /// <summary>Failures found outside the history check, one sentence each.</summary>
     public IReadOnlyList<string> Problems => [.. _problems];
 
     /// <summary>The partitions of which a node has a replica.</summary>
@@ -40,7 +40,7 @@ internal sealed class LoadContext(ChaosCluster cluster, HistoryRecorder recorder
 
     public void AddProblem(string sentence)
     {
-        // A few tell the story; a run must not drown in them.
+        // The first few are enough for a diagnosis.
         if (_problems.Count < 50)
         {
             _problems.Enqueue(sentence);
@@ -56,7 +56,7 @@ internal sealed class LoadContext(ChaosCluster cluster, HistoryRecorder recorder
         ConnectTimeout = TimeSpan.FromSeconds(5),
     });
 
-    /// <summary>Makes the topic, with a replica on each node; waits until the cluster is there to make it.</summary>
+    /// <summary>Creates the topic with a replica on each node. Retries until the cluster is ready.</summary>
     public async Task MakeTopicAsync(int segmentBytes, TimeSpan deadline, params (string Key, string Value)[] config)
     {
         await using var client = NewClient("chaos");
@@ -86,7 +86,7 @@ internal sealed class LoadContext(ChaosCluster cluster, HistoryRecorder recorder
             () => "the topic is made");
     }
 
-    // Right after forming the controller may know of no node yet, and refuse three replicas.
+    // Right after cluster bootstrap the controller may know no nodes yet, and reject a replication factor of 3.
     private static bool IsForming(LogBrokerException e) =>
         e.IsRetriable || e is OutcomeUnknownException || e.Reason == ErrorCode.InvalidReplicationFactor;
 }

@@ -5,7 +5,7 @@ using LogBroker.Rpc;
 
 namespace LogBroker.Chaos;
 
-/// <summary>Asks one node, and no other, with nothing between this program and the wire but the gRPC channel. Thread-safe.</summary>
+/// <summary>A raw gRPC client for one node, without the SDK's routing or retries. Thread-safe.</summary>
 internal sealed class NodeClient : IAsyncDisposable
 {
     private static readonly ServiceDescriptor ConsumerService = ConsumerReflection.Descriptor.Services[0];
@@ -37,8 +37,8 @@ internal sealed class NodeClient : IAsyncDisposable
 
     private readonly GrpcChannel _channel;
 
-    /// <param name="address">Where the node takes clients.</param>
-    /// <param name="isPinged">False to keep a connection on which nothing comes back, with the calls that wait on it.</param>
+    /// <param name="address">The node's client address.</param>
+    /// <param name="isPinged">False disables keepalive pings, so an unresponsive connection and its calls stay open.</param>
     public NodeClient(string address, bool isPinged = true)
     {
         var options = new GrpcChannelOptions { ReceiveBytesMax = 64 << 20, ConnectTimeout = TimeSpan.FromSeconds(2) };
@@ -46,11 +46,8 @@ internal sealed class NodeClient : IAsyncDisposable
             "http://" + address, isPinged ? options : options with { KeepAlivePingDelay = Timeout.InfiniteTimeSpan });
     }
 
-    /// <summary>
-    /// Asks again and again until there is an answer, whatever it says: a busy machine may not even take a connection in time. For what
-    /// may be asked twice.
-    /// </summary>
-    /// <exception cref="TimeoutException">None came in time.</exception>
+    /// <summary>Retries an idempotent request until any response arrives. On a busy machine even connecting can time out.</summary>
+    /// <exception cref="TimeoutException">No response arrived in time.</exception>
     public static async Task<T> AnswerAsync<T>(Func<Task<T>> ask, TimeSpan deadline)
     {
         T? answer = default;
@@ -85,7 +82,7 @@ internal sealed class NodeClient : IAsyncDisposable
     public Task<ListClusterPartitionsResponse> ListPartitionsAsync(TimeSpan timeout) =>
         CallAsync(ListPartitionsMethod, new ListClusterPartitionsRequest(), timeout);
 
-    /// <summary>Reads what this replica has, leader or not, up to the high watermark that it knows.</summary>
+    /// <summary>Fetches from this node's replicas, leader or follower, up to their local high watermarks.</summary>
     public Task<FetchResponse> FetchHereAsync(
         IEnumerable<FetchPartition> partitions, TimeSpan timeout, int waitMs = 0, int bytesMax = 0)
     {
@@ -94,20 +91,20 @@ internal sealed class NodeClient : IAsyncDisposable
         return CallAsync(FetchMethod, request, timeout);
     }
 
-    /// <summary>Where the coordinator of a group is, as this node knows it.</summary>
+    /// <summary>Returns a group's coordinator according to this node.</summary>
     public Task<FindCoordinatorResponse> FindCoordinatorAsync(string group, TimeSpan timeout) =>
         CallAsync(FindCoordinatorMethod, new FindCoordinatorRequest { Group = group }, timeout);
 
-    /// <summary>A commit as it stands, without the care that the SDK takes.</summary>
+    /// <summary>Sends the commit request unchanged, without the SDK's safeguards.</summary>
     public Task<CommitOffsetsResponse> CommitOffsetsAsync(CommitOffsetsRequest request, TimeSpan timeout) =>
         CallAsync(CommitOffsetsMethod, request, timeout);
 
-    /// <summary>Hands out a producer id.</summary>
+    /// <summary>Requests a producer id.</summary>
     public async Task<ProducerId> InitProducerAsync(TimeSpan timeout) =>
         new((await CallAsync(InitProducerMethod, new InitProducerRequest(), timeout)).ProducerId);
 
-    /// <summary>Sends one batch on a stream of its own; its acknowledgement or refusal.</summary>
-    /// <exception cref="RpcException">No answer came.</exception>
+    /// <summary>Sends one batch on a new stream and returns the acknowledgement or error.</summary>
+    /// <exception cref="RpcException">No response arrived.</exception>
     public async Task<ProduceAck> ProduceAsync(ProduceBatch batch, TimeSpan timeout)
     {
         using var stream = _channel.Duplex(ProduceMethod, new CallOptions(timeout: timeout));

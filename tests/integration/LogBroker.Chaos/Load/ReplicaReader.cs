@@ -5,8 +5,8 @@ using LogBroker.Rpc;
 namespace LogBroker.Chaos;
 
 /// <summary>
-/// Reads one node's replicas, leading or not, and enters the watermarks and records that it is told. One run of the node's process is one
-/// process of the history: a watermark may fall at a restart, and at no other time.
+/// Fetches from one node's replicas, leader or follower, and records the watermarks and records in the history. Each run of the node is one
+/// history process, because a watermark may decrease only at a restart.
 /// </summary>
 internal sealed class ReplicaReader(LoadContext context, int node)
 {
@@ -35,7 +35,7 @@ internal sealed class ReplicaReader(LoadContext context, int node)
             }
             catch (RpcException)
             {
-                // It is away, or asks to be left alone.
+                // The node is down or rejects the fetch for now.
             }
 
             await Wait.ForAsync(AfterFailure, CancellationToken.None);
@@ -78,7 +78,7 @@ internal sealed class ReplicaReader(LoadContext context, int node)
         }
     }
 
-    /// <summary>The records of an answer from an offset on.</summary>
+    /// <summary>Appends the records of a fetch response, starting at an offset.</summary>
     public static void AddRecords(FetchedPartition fetched, long from, List<PlacedRecord> records)
     {
         var rest = fetched.Batches.Memory;

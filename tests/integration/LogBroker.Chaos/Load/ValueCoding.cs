@@ -3,9 +3,7 @@ using System.Text;
 
 namespace LogBroker.Chaos;
 
-/// <summary>
-/// Records as bytes: the value says its writer and number, the key and the padding follow from them, so that a mixture of two is noticed.
-/// </summary>
+/// <summary>Encodes a writer id and sequence number as a record. Key and padding derive from them, to detect mixed records.</summary>
 internal static class ValueCoding
 {
     private const int PaddingMax = 200;
@@ -14,7 +12,7 @@ internal static class ValueCoding
 
     public static byte[] Value(RecordValue value) => Encoding.ASCII.GetBytes(ValueText(value));
 
-    /// <summary>The value, or <see cref="RecordValue.Unreadable"/> when the bytes are not exactly those of one.</summary>
+    /// <summary>The value, or <see cref="RecordValue.Unreadable"/> when the bytes are not an exact encoding of one.</summary>
     public static RecordValue Decode(ReadOnlyMemory<byte>? key, ReadOnlyMemory<byte>? value)
     {
         if (key is not { } keyBytes || value is not { } valueBytes)

@@ -4,8 +4,8 @@ using LogBroker.Protocol;
 namespace LogBroker.Chaos;
 
 /// <summary>
-/// Gives orders to a cluster and waits for their end, as a person would. It keeps one client for the whole run, so the nodes that the
-/// client began with may all be gone. Thread-safe.
+/// Issues admin commands and waits for their completion, as an operator would. It keeps one client for the whole run, so all of the
+/// client's bootstrap servers may have been removed by the end. Thread-safe.
 /// </summary>
 internal sealed class ClusterOperator(LoadContext context, MembershipTally tally) : IAsyncDisposable
 {
@@ -15,8 +15,8 @@ internal sealed class ClusterOperator(LoadContext context, MembershipTally tally
 
     private readonly LogBrokerClient _client = context.NewClient("operator");
 
-    /// <summary>Repeats a call until it is answered without an error: a node is away most of the time.</summary>
-    /// <exception cref="TimeoutException">It was refused to the end.</exception>
+    /// <summary>Retries a call until it succeeds, because one node is down most of the time.</summary>
+    /// <exception cref="TimeoutException">The call kept failing.</exception>
     public async Task<T> AskAsync<T>(string what, Func<ClusterAdmin, Task<T>> call)
     {
         T? answer = default;
@@ -52,8 +52,8 @@ internal sealed class ClusterOperator(LoadContext context, MembershipTally tally
     /// <summary>Waits until every move has ended and no node waits for its removal.</summary>
     public Task RestAsync() => UntilAsync("every move has ended", report => report.IsAtRest);
 
-    /// <summary>Lists the moves until something holds of them. Each that is under way must say why.</summary>
-    /// <exception cref="TimeoutException">It did not hold in time; the message has what the moves said last.</exception>
+    /// <summary>Polls the reassignments until a condition holds. Each one in progress must report why it is not complete.</summary>
+    /// <exception cref="TimeoutException">The condition did not hold in time. The message has the last reported status.</exception>
     public Task UntilAsync(string what, Func<MovesReport, bool> isSo)
     {
         MovesReport? report = null;
@@ -83,7 +83,7 @@ internal sealed class ClusterOperator(LoadContext context, MembershipTally tally
                 + string.Concat(report.Moves.Where(move => !move.HasEnded).Take(10).Select(move => $"\n  {Describe(move)}")));
     }
 
-    /// <summary>Where everything is, as the controller says.</summary>
+    /// <summary>The replica placement according to the controller.</summary>
     public async Task<Placement> PlacementAsync()
     {
         Placement? placement = null;
@@ -94,7 +94,7 @@ internal sealed class ClusterOperator(LoadContext context, MembershipTally tally
         return placement!;
     }
 
-    /// <summary>Where everything is, as one node says.</summary>
+    /// <summary>The replica placement according to one node.</summary>
     public static async Task<Placement> PlacementAsync(ClusterAdmin admin, string server)
     {
         var nodes = await admin.ListNodesAsync(server);
@@ -112,7 +112,7 @@ internal sealed class ClusterOperator(LoadContext context, MembershipTally tally
 
     private async Task<Placement?> OfControllerAsync(ClusterAdmin admin)
     {
-        // A node that is cut off takes itself for the controller a moment longer, so the caller heals first.
+        // An isolated node briefly still believes it is the controller, so the caller heals the network first.
         int controller = (await admin.ListNodesAsync()).ControllerNodeId;
         if (controller == 0)
         {

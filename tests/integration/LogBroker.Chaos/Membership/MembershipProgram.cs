@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace LogBroker.Chaos;
 
-/// <summary>The run of changes as a command.</summary>
+/// <summary>The command line of the membership change test.</summary>
 internal static class MembershipProgram
 {
     private const string Usage = """
@@ -17,8 +17,8 @@ internal static class MembershipProgram
           --directory DIR  where logs and data lie; default: a temporary directory, removed at the end
         """;
 
-    /// <summary>Runs; the exit code: 0 when it was clean.</summary>
-    /// <param name="args">The words behind <c>--membership</c>.</param>
+    /// <summary>Returns the exit code: 0 when the run was clean.</summary>
+    /// <param name="args">The arguments after <c>--membership</c>.</param>
     public static async Task<int> RunAsync(string[] args)
     {
         var command = new RunCommand(new Dictionary<string, string>

@@ -2,7 +2,7 @@ using System.Text;
 
 namespace LogBroker.Chaos;
 
-/// <summary>A run of changes as Markdown.</summary>
+/// <summary>Formats a membership run as Markdown.</summary>
 internal static class MembershipReport
 {
     public static string Of(

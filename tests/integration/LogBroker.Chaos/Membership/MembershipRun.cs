@@ -1,15 +1,15 @@
 namespace LogBroker.Chaos;
 
 /// <summary>
-/// Changes of nodes and replicas by a seed, one after the other, under writers, a reader and a consumer group. It ends when the time is
-/// over and each thing that it counts has come about once, however slow the machine is.
+/// Applies seeded random node and replica changes, one at a time, while writers, a reader and a consumer group run. It ends when the time
+/// is up and every required event has occurred at least once, however slow the machine is.
 /// </summary>
 internal sealed class MembershipRun
 {
     private const int NodesMin = PartitionChanges.Replicas;
     private const int NodesMax = 5;
 
-    /// <summary>Changes after the time is over, for what is still lacking.</summary>
+    /// <summary>The maximum number of extra changes after the time is up, to cover missing events.</summary>
     private const int OvertimeChangesMax = 12;
 
     private readonly StormScene _scene;
@@ -47,8 +47,8 @@ internal sealed class MembershipRun
         ];
     }
 
-    /// <summary>Runs from the start of the processes to the verdict.</summary>
-    /// <exception cref="OperationCanceledException">It was told to stop; there is no verdict.</exception>
+    /// <summary>Starts the processes, applies the changes and checks the results.</summary>
+    /// <exception cref="OperationCanceledException">The run was cancelled and has no result.</exception>
     public static async Task<(StormOutcome Outcome, MembershipTally Tally, IReadOnlyList<Unavailability> Pauses)> RunAsync(
         StormSettings settings, TextWriter progress, CancellationToken cancellation = default)
     {
@@ -80,7 +80,7 @@ internal sealed class MembershipRun
         }
         catch (Exception e) when (e is TimeoutException or InvalidOperationException)
         {
-            // Nobody knows where the replicas are, so nothing more can be judged.
+            // The replica placement is unknown, so nothing more can be checked.
             string[] lines = [_scene.TailOfLogs(), .. _scene.Load.Problems, $"FAILED: {e.Message}"];
             throw new InvalidOperationException(string.Join('\n', lines), e);
         }
@@ -115,7 +115,7 @@ internal sealed class MembershipRun
         }
     }
 
-    /// <summary>A round has all kinds, in an order by the seed; first those that bring about what is lacking.</summary>
+    /// <summary>Each round has every kind of change in seeded order. Those that cover missing events come first.</summary>
     private Change Next(bool isOvertime)
     {
         int nodes = _scene.Cluster.Nodes.Count;
@@ -139,14 +139,14 @@ internal sealed class MembershipRun
         return next;
     }
 
-    // Between two changes the writers must be served.
+    // Writes must make progress between two changes.
     private Task ServiceAsync()
     {
         long goal = _scene.Load.Acked + (2 * _scene.Settings.Partitions);
         return Wait.UntilAsync(() => _scene.Load.Acked >= goal, ClusterOperator.Patience, () => "records are acknowledged again");
     }
 
-    // The next one begins at what was committed, wherever the offsets are by now.
+    // The new member must start at the committed offsets, wherever their partition has moved.
     private async Task ReplaceMemberAsync()
     {
         await _scene.StopAsync(_scene.Members.MinBy(member => member.Id)!);
@@ -161,9 +161,9 @@ internal sealed class MembershipRun
 
     /// <summary>A kind of change.</summary>
     /// <param name="Name">What is done.</param>
-    /// <param name="MakeAsync">Does it, and waits for its end.</param>
-    /// <param name="Brings">What it adds to the tally, of the things that a run must have; "" for none.</param>
-    /// <param name="NodesMin">It needs so many nodes.</param>
-    /// <param name="NodesMax">It is not done with more.</param>
+    /// <param name="MakeAsync">Applies the change and waits for its completion.</param>
+    /// <param name="Brings">The required event that it covers, or "" for none.</param>
+    /// <param name="NodesMin">The minimum cluster size for it.</param>
+    /// <param name="NodesMax">The maximum cluster size for it.</param>
     private sealed record Change(string Name, Func<Task> MakeAsync, string Brings = "", int NodesMin = 0, int NodesMax = int.MaxValue);
 }

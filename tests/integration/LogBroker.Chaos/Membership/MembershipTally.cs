@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace LogBroker.Chaos;
 
-/// <summary>What a run of changes did and was told. Thread-safe; the tables are read when the run is over.</summary>
+/// <summary>The counters of a membership run. Thread-safe; the tables are read when the run is over.</summary>
 internal sealed partial class MembershipTally
 {
     public const string Added = "nodes added";
@@ -17,16 +17,16 @@ internal sealed partial class MembershipTally
 
     private readonly Lock _gate = new();
 
-    /// <summary>What came about, how often.</summary>
+    /// <summary>Counts of the required events.</summary>
     public Dictionary<string, int> Counts { get; } = All.ToDictionary(what => what, _ => 0);
 
-    /// <summary>The kinds of changes that were made, how often.</summary>
+    /// <summary>Counts of the applied changes, by kind.</summary>
     public SortedDictionary<string, int> Changes { get; } = [];
 
-    /// <summary>Why moves had not ended and calls were refused, with the numbers left out; how often each was said.</summary>
+    /// <summary>Counts of the reasons given for pending reassignments and rejected calls, with numbers stripped.</summary>
     public SortedDictionary<string, int> Said { get; } = [];
 
-    /// <summary>What has not come about once. A run that lacks any has shown too little.</summary>
+    /// <summary>The required events that never occurred. A run that lacks any is inconclusive.</summary>
     public string[] Lacking
     {
         get

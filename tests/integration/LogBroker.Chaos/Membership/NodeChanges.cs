@@ -15,7 +15,7 @@ internal sealed class NodeChanges(
         tally.Count(MembershipTally.Added);
     }
 
-    /// <summary>The oldest machine is destroyed, and is the one failure while a new node takes its place.</summary>
+    /// <summary>Destroys the oldest node and replaces it with a new one. No other fault is injected meanwhile.</summary>
     public async Task ReplaceDeadAsync()
     {
         var before = await op.PlacementAsync();
@@ -54,7 +54,7 @@ internal sealed class NodeChanges(
         tally.Count(MembershipTally.Removed);
     }
 
-    /// <summary>Admits and starts a node; now and then with the id of one that was removed.</summary>
+    /// <summary>Admits and starts a node, sometimes reusing the id of a removed one.</summary>
     private async Task<int> JoinAsync()
     {
         int id = _freeIds.Count > 0 && random.Next(4) == 0 ? _freeIds[random.Next(_freeIds.Count)] : ++_lastId;
@@ -90,7 +90,7 @@ internal sealed class NodeChanges(
         tally.Count(MembershipTally.Replaced);
     }
 
-    /// <summary>Waits for the end of all moves; then the cluster must know nothing of the node.</summary>
+    /// <summary>Waits for all reassignments to complete, then checks that the node is gone from the metadata.</summary>
     private async Task<Placement> GoneAsync(int node)
     {
         await op.RestAsync();

@@ -2,7 +2,7 @@ using LogBroker.Client;
 
 namespace LogBroker.Chaos;
 
-/// <summary>Kills one node or cuts it off, in turn, at a moment by the seed. One fault at a time.</summary>
+/// <summary>Alternately kills or isolates one node, at a seeded random time. One fault at a time.</summary>
 internal sealed class OneNodeFaults(LoadContext context, ClusterOperator op, MembershipTally tally, Random random, Action<string> note)
 {
     private const int DelayMsMax = 1200;
@@ -47,7 +47,7 @@ internal sealed class OneNodeFaults(LoadContext context, ClusterOperator op, Mem
         }
     }
 
-    // The cut lasts until the node has noticed it, so that it is known to be one.
+    // The isolation lasts until the node has detected it, which proves that it took effect.
     private async Task CutAsync(int node, TimeSpan hold, bool isLate)
     {
         note($"node {node} is cut off");

@@ -3,11 +3,11 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Chaos;
 
-/// <summary>Moves partitions of the load, throttles and cancels that, and checks where they end. One change at a time.</summary>
+/// <summary>Starts, throttles and cancels partition reassignments, and checks the final placement. One change at a time.</summary>
 internal sealed class PartitionChanges(
     LoadContext context, ClusterOperator op, OneNodeFaults faults, MembershipTally tally, Random random, Action<string> note)
 {
-    /// <summary>What each partition has between two changes: it survives a machine that is destroyed.</summary>
+    /// <summary>The replication factor between changes, enough to survive the loss of a node.</summary>
     public const int Replicas = 3;
 
     /// <summary>Less than the writers send to one partition.</summary>
@@ -15,7 +15,7 @@ internal sealed class PartitionChanges(
 
     private ChaosCluster Cluster => context.Cluster;
 
-    /// <summary>Some partitions go to other nodes; half of the time a second wish comes before the first is done.</summary>
+    /// <summary>Reassigns some partitions. Half of the time a second target assignment is set before the first completes.</summary>
     public async Task MoveAsync()
     {
         WantedNodes[] first = Wishes(() => Replicas);
@@ -33,7 +33,7 @@ internal sealed class PartitionChanges(
         await EndsOnAsync(second.Length > 0 ? second : first);
     }
 
-    /// <summary>Some partitions get from one replica to one on each node, and then three again.</summary>
+    /// <summary>Changes the replication factor of some partitions to between 1 and the node count, then back to 3.</summary>
     public async Task ResizeAsync()
     {
         WantedNodes[] resized = Wishes(() => random.Next(1, Cluster.Nodes.Count + 1));
@@ -52,7 +52,7 @@ internal sealed class PartitionChanges(
         await EndsOnAsync(planned);
     }
 
-    /// <summary>Two moves are too slow to end. One is cancelled, and the other ends when the throttle is taken away.</summary>
+    /// <summary>Throttles two reassignments so that they cannot finish. Cancels one, and lifts the throttle for the other.</summary>
     public async Task ThrottleAndCancelAsync()
     {
         var before = await op.PlacementAsync();
@@ -71,7 +71,7 @@ internal sealed class PartitionChanges(
         tally.Count(MembershipTally.Cancelled, cancelled is null ? 0 : 1);
     }
 
-    /// <summary>The new node of a move dies. The move says that it waits for that node, and can be cancelled without it.</summary>
+    /// <summary>Kills the target node of a reassignment, which must report that it waits for that node and remain cancellable.</summary>
     public async Task CancelWithoutNewNodeAsync()
     {
         var before = await op.PlacementAsync();
@@ -103,7 +103,7 @@ internal sealed class PartitionChanges(
 
     private static string Describe(WantedNodes wish) => $"{wish.Topic}/{wish.Partition} to {string.Join(',', wish.NodeIds)}";
 
-    /// <summary>Where the partition must end; null when the call found no move: it had ended, or the call was repeated.</summary>
+    /// <summary>Returns the expected final assignment, or null if the reassignment had completed or the call was a retry.</summary>
     private async Task<WantedNodes?> CancelAsync(Placement before, WantedNodes wish)
     {
         string command = $"cancel-moves of {wish.Topic}/{wish.Partition}";

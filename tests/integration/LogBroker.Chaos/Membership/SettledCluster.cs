@@ -4,11 +4,11 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Chaos;
 
-/// <summary>What must hold when all changes are over: the nodes agree, every replica is in sync, and nobody has other files.</summary>
+/// <summary>Checks the final state: the nodes agree, every replica is in sync, and no node keeps stray partition files.</summary>
 internal sealed class SettledCluster(LoadContext context, ClusterOperator op)
 {
-    /// <summary>Waits until all of that holds; where everything is then.</summary>
-    /// <exception cref="TimeoutException">It does not; the message says what is wrong.</exception>
+    /// <summary>Waits for that state and returns the placement.</summary>
+    /// <exception cref="TimeoutException">It was not reached; the message says what is wrong.</exception>
     public async Task<Placement> WaitAsync()
     {
         await op.RestAsync();
@@ -21,7 +21,7 @@ internal sealed class SettledCluster(LoadContext context, ClusterOperator op)
         return placement;
     }
 
-    /// <summary>The partitions that have a directory in a data directory, but for the metadata log.</summary>
+    /// <summary>The partitions that have a directory in a data directory, except the metadata log.</summary>
     private static HashSet<TopicPartition> PartitionsIn(string dataDirectory) =>
     [
         .. from topic in new DirectoryInfo(Path.Combine(dataDirectory, "topics")).GetDirectories()

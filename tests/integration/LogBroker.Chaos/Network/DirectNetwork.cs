@@ -2,7 +2,7 @@ using LogBroker.Testing;
 
 namespace LogBroker.Chaos;
 
-/// <summary>Ports of the loopback with nothing in between; cannot be broken.</summary>
+/// <summary>Direct loopback connections. Supports no network faults.</summary>
 /// <param name="servesKafka">True gives Kafka clients a port of their own, too.</param>
 internal sealed class DirectNetwork(bool servesKafka = false) : NodeNetwork
 {
@@ -18,9 +18,7 @@ internal sealed class DirectNetwork(bool servesKafka = false) : NodeNetwork
 
     public override string KafkaAddress(int node) => servesKafka ? $"127.0.0.1:{_ports.Numbers[(2 * NodesCount) + node - 1]}" : "";
 
-    /// <summary>
-    /// Some members of Kafka's clients have the session that the broker chooses: the shortest, as those have that choose.
-    /// </summary>
+    /// <summary>Sets the shortest session timeout for Kafka members that take it from the broker, to match the other members.</summary>
     public override string[] Flags => servesKafka ? ["--Groups:SessionTimeout=6s"] : [];
 
     public override ValueTask DisposeAsync()

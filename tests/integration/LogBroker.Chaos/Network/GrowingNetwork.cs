@@ -3,8 +3,8 @@ using LogBroker.Testing;
 namespace LogBroker.Chaos;
 
 /// <summary>
-/// A network for any number of nodes. Nodes that join learn one address of each other node from the cluster, so each node has one proxy
-/// for all its peers, which finds out who has dialed. A node can be cut off from all others; clients still reach it. Thread-safe.
+/// A network for any number of nodes. Joining nodes learn a single address for each peer, so each node has one proxy for all peers, which
+/// identifies the connecting process. A node can be isolated from its peers while clients still reach it. Thread-safe.
 /// </summary>
 /// <param name="servesKafka">True gives Kafka clients a port of their own, too.</param>
 internal sealed class GrowingNetwork(bool servesKafka) : NodeNetwork
@@ -110,7 +110,7 @@ internal sealed class GrowingNetwork(bool servesKafka) : NodeNetwork
 
         public TcpProxy Proxy { get; }
 
-        /// <summary>On the connections that this node has dialed.</summary>
+        /// <summary>Controls this node's outbound connections.</summary>
         public Valve Dialed { get; } = new();
 
         public Valve[] Valves => [Proxy.Up, Proxy.Down, Dialed];

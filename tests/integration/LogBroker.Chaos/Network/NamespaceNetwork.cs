@@ -1,9 +1,9 @@
 namespace LogBroker.Chaos;
 
 /// <summary>
-/// A network namespace for each node, joined by a bridge on which clients have an address too. One direction is cut by a wrong hardware
-/// address of the neighbour: the sender gets no error. Two nodes are separated by isolating their ports of the bridge, one is cut off by
-/// taking its port down, for clients too. Needs root.
+/// A network namespace for each node, joined by a bridge on which clients also have an address. A wrong MAC address in the neighbour table
+/// blocks one direction without an error for the sender. Bridge port isolation separates two nodes. Taking a node's port down isolates it
+/// from clients too. Needs root.
 /// </summary>
 internal sealed class NamespaceNetwork : NodeNetwork
 {
@@ -76,12 +76,12 @@ internal sealed class NamespaceNetwork : NodeNetwork
         }
     }
 
-    /// <summary>Narrows what a node can send.</summary>
+    /// <summary>Limits a node's outbound bandwidth.</summary>
     public async Task LimitRateAsync(int node, int kilobitsPerSecond) => await In(
         node, "tc", "qdisc", "replace", "dev", "eth0", "root", "tbf",
         "rate", $"{kilobitsPerSecond}kbit", "burst", "32kbit", "latency", "400ms");
 
-    /// <summary>Takes the limit away.</summary>
+    /// <summary>Removes the bandwidth limit.</summary>
     public async Task LiftRateAsync(int node) => await In(node, "tc", "qdisc", "del", "dev", "eth0", "root");
 
     public override async ValueTask DisposeAsync()

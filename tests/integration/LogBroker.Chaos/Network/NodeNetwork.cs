@@ -1,8 +1,8 @@
 namespace LogBroker.Chaos;
 
 /// <summary>
-/// How the nodes and clients of a cluster reach each other, and how that is broken. Cuts are silent: bytes vanish or wait, nobody gets an
-/// error. The nodes that form a cluster have the numbers 1 to <see cref="NodesCount"/>.
+/// Connects a cluster's nodes and clients, and injects network faults. Blocked links drop or hold bytes without an error on either side.
+/// The initial nodes have the ids 1 to <see cref="NodesCount"/>.
 /// </summary>
 internal abstract class NodeNetwork : IAsyncDisposable
 {
@@ -11,43 +11,43 @@ internal abstract class NodeNetwork : IAsyncDisposable
     /// <summary>HOST:PORT on which a node listens for peers.</summary>
     public abstract string PeerListen(int node);
 
-    /// <summary>HOST:PORT by which a node is told to dial another.</summary>
+    /// <summary>HOST:PORT that one node is configured to use for another.</summary>
     public abstract string PeerAddress(int from, int to);
 
     /// <summary>HOST:PORT on which a node listens for clients.</summary>
     public abstract string ClientListen(int node);
 
-    /// <summary>HOST:PORT that clients are told.</summary>
+    /// <summary>HOST:PORT advertised to clients.</summary>
     public abstract string ClientAddress(int node);
 
     /// <summary>HOST:PORT on which a node serves Kafka clients; empty where it serves none.</summary>
     public virtual string KafkaAddress(int node) => "";
 
-    /// <summary>A program and arguments to start a node with.</summary>
+    /// <summary>The command prefix that a node is started with.</summary>
     public virtual string[] Wrapper(int node) => [];
 
-    /// <summary>Further flags of a node.</summary>
+    /// <summary>Extra command-line flags for a node.</summary>
     public virtual string[] Flags => [];
 
-    /// <summary>The node is about to be ended without a word: its addresses refuse connections from now on.</summary>
+    /// <summary>Called before a node is killed. Its addresses refuse connections from then on.</summary>
     public virtual void Closing(int node)
     {
     }
 
-    /// <summary>The node is about to be started.</summary>
+    /// <summary>Called before a node is started.</summary>
     public virtual void Opening(int node)
     {
     }
 
-    /// <summary>The node has a new process.</summary>
+    /// <summary>Called after a node's process has started.</summary>
     public virtual void Started(int node, int processId)
     {
     }
 
-    /// <summary>Nothing that one node sends reaches the other any more; the other direction goes on.</summary>
+    /// <summary>Blocks traffic from one node to another. The opposite direction keeps working.</summary>
     public virtual Task CutAsync(int from, int to) => throw Impossible("cut a direction");
 
-    /// <summary>A node and the others do not hear each other any more.</summary>
+    /// <summary>Blocks traffic between a node and all its peers.</summary>
     public virtual async Task IsolateAsync(int node)
     {
         for (int other = 1; other <= NodesCount; other++)
@@ -59,27 +59,27 @@ internal abstract class NodeNetwork : IAsyncDisposable
         }
     }
 
-    /// <summary>Two nodes do not hear each other any more; both hear the third.</summary>
+    /// <summary>Blocks traffic between two nodes. Both still reach the third.</summary>
     public virtual async Task SeparateAsync(int one, int other)
     {
         await CutAsync(one, other);
         await CutAsync(other, one);
     }
 
-    /// <summary>Everything arrives later by this time.</summary>
+    /// <summary>Adds this latency to the traffic.</summary>
     public virtual Task DelayAsync(TimeSpan time) => throw Impossible("delay");
 
     /// <summary>All connections between nodes are reset.</summary>
     public virtual Task ResetAsync() => throw Impossible("reset connections");
 
-    /// <summary>Clients of a node get no answers any more, though what they ask arrives.</summary>
+    /// <summary>Drops a node's responses to clients. Their requests still arrive.</summary>
     public virtual Task LoseAnswersAsync(int node) => throw Impossible("lose answers");
 
-    /// <summary>What clients ask of a node does not arrive before the network heals.</summary>
+    /// <summary>Holds client requests to a node until the network heals.</summary>
     public virtual Task HoldRequestsAsync(int node) => throw Impossible("hold requests");
 
-    /// <summary>Takes all faults away.</summary>
-    /// <param name="isLate">True delivers what waited, late; false loses it, where the network can tell.</param>
+    /// <summary>Removes all network faults.</summary>
+    /// <param name="isLate">True delivers the held bytes late. False discards them, if this network supports that.</param>
     public virtual Task HealAsync(bool isLate) => Task.CompletedTask;
 
     public virtual ValueTask DisposeAsync() => ValueTask.CompletedTask;

@@ -3,8 +3,8 @@ using LogBroker.Testing;
 namespace LogBroker.Chaos;
 
 /// <summary>
-/// A proxy for each direction in which a node dials another, and one in front of each node for clients. On the connection that A dials to B
-/// travels what A asks up and what B answers down, so that one direction between two nodes is a valve in each of two proxies.
+/// One proxy for each ordered pair of nodes, and one per node for clients. A's connection to B carries A's requests up and B's responses
+/// down, so blocking one direction between two nodes closes a valve in each of two proxies.
 /// </summary>
 internal sealed class ProxyNetwork : NodeNetwork
 {
@@ -37,7 +37,7 @@ internal sealed class ProxyNetwork : NodeNetwork
 
     public override string PeerListen(int node) => $"127.0.0.1:{_ports[node - 1]}";
 
-    /// <summary>A node announces a port where nobody listens. Given its real one, the others would dial around a cut proxy.</summary>
+    /// <summary>A node advertises an unused port for itself. With its real port, peers would bypass a blocked proxy.</summary>
     public override string PeerAddress(int from, int to) => from == to ? $"127.0.0.1:{_held.Numbers[^to]}" : _peers[(from, to)].Address;
 
     public override string ClientListen(int node) => $"127.0.0.1:{_ports[NodesCount + node - 1]}";

@@ -2,15 +2,15 @@ using System.Globalization;
 
 namespace LogBroker.Chaos;
 
-/// <summary>Tells which of our processes has made a connection on loopback, from what Linux says in /proc.</summary>
+/// <summary>Finds the process that opened a loopback connection, using /proc.</summary>
 internal static class SocketOwners
 {
     private const int InodeField = 9;
 
-    // .NET dials with sockets for both families.
+    // .NET connects with dual-stack sockets.
     private static readonly string[] Tables = ["/proc/net/tcp6", "/proc/net/tcp"];
 
-    /// <summary>The one of these processes that has dialed one port from another; 0 when none has.</summary>
+    /// <summary>The process among these that owns the connection between the two ports, or 0.</summary>
     public static int DialerOf(int fromPort, int toPort, IEnumerable<int> processIds)
     {
         string from = string.Create(CultureInfo.InvariantCulture, $":{fromPort:X4}");

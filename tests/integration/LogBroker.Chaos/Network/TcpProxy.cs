@@ -4,8 +4,8 @@ using System.Net.Sockets;
 namespace LogBroker.Chaos;
 
 /// <summary>
-/// Carries TCP connections from a port of its own to another, through a valve for each direction. Refuses connections while its target is
-/// said to be down, as the target itself would. Thread-safe.
+/// Forwards TCP connections to a target port, with a valve for each direction. Refuses connections while the target is marked as down, as
+/// the target itself would. Thread-safe.
 /// </summary>
 internal sealed class TcpProxy : IAsyncDisposable
 {
@@ -17,9 +17,9 @@ internal sealed class TcpProxy : IAsyncDisposable
     private readonly Func<int, Valve?>? _valveOfDialer;
     private Socket? _listener;
 
-    /// <param name="port">Where it listens.</param>
-    /// <param name="targetPort">Where it carries to.</param>
-    /// <param name="valveOfDialer">A further valve for both directions, by the port that a connection comes from; null for none.</param>
+    /// <param name="port">The listening port.</param>
+    /// <param name="targetPort">The port to forward to.</param>
+    /// <param name="valveOfDialer">Looks up an extra valve for both directions by source port; null for none.</param>
     public TcpProxy(int port, int targetPort, Func<int, Valve?>? valveOfDialer = null)
     {
         _valveOfDialer = valveOfDialer;
@@ -32,10 +32,10 @@ internal sealed class TcpProxy : IAsyncDisposable
 
     public string Address => $"127.0.0.1:{Port}";
 
-    /// <summary>From who dials to the target.</summary>
+    /// <summary>The direction from the connecting side to the target.</summary>
     public Valve Up { get; } = new();
 
-    /// <summary>From the target to who dialed.</summary>
+    /// <summary>The direction from the target to the connecting side.</summary>
     public Valve Down { get; } = new();
 
     /// <summary>Accepts connections again.</summary>
@@ -56,7 +56,7 @@ internal sealed class TcpProxy : IAsyncDisposable
         }
     }
 
-    /// <summary>Refuses connections; those that are there go on.</summary>
+    /// <summary>Refuses new connections. Existing ones stay open.</summary>
     public void Refuse()
     {
         lock (_gate)
@@ -66,8 +66,8 @@ internal sealed class TcpProxy : IAsyncDisposable
         }
     }
 
-    /// <summary>Resets all connections that are there: what waits in them is lost.</summary>
-    /// <param name="ofDialer">Only those that pass this valve of their dialer; null for all.</param>
+    /// <summary>Resets the open connections and discards their held bytes.</summary>
+    /// <param name="ofDialer">Resets only the connections that use this extra valve; null for all.</param>
     public void Reset(Valve? ofDialer = null)
     {
         lock (_gate)
@@ -97,7 +97,7 @@ internal sealed class TcpProxy : IAsyncDisposable
         }
         catch (Exception e) when (e is SocketException or ObjectDisposedException)
         {
-            // It refuses from now on.
+            // The listener was closed.
         }
     }
 
@@ -122,7 +122,7 @@ internal sealed class TcpProxy : IAsyncDisposable
         }
         catch (Exception e) when (e is SocketException or OperationCanceledException or ObjectDisposedException)
         {
-            // One end is gone: so is the other.
+            // One side has closed, so close the other.
         }
         finally
         {
@@ -160,7 +160,7 @@ internal sealed class TcpProxy : IAsyncDisposable
         }
     }
 
-    // A reset, not an orderly end: that is how a killed process looks.
+    // Close with RST instead of FIN, as a killed process would.
     private static void Drop(Socket socket)
     {
         try

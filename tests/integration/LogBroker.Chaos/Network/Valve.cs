@@ -1,15 +1,15 @@
 namespace LogBroker.Chaos;
 
-/// <summary>One direction of a link: bytes flow, wait, or come later. Thread-safe.</summary>
+/// <summary>One direction of a link, which passes, holds or delays bytes. Thread-safe.</summary>
 internal sealed class Valve
 {
     private readonly Lock _gate = new();
     private TaskCompletionSource? _closed;
 
-    /// <summary>How much later bytes come.</summary>
+    /// <summary>The added latency.</summary>
     public TimeSpan Delay { get; set; }
 
-    /// <summary>From now on bytes wait.</summary>
+    /// <summary>Starts holding bytes.</summary>
     public void Close()
     {
         lock (_gate)
@@ -18,7 +18,7 @@ internal sealed class Valve
         }
     }
 
-    /// <summary>From now on bytes flow, also those that waited.</summary>
+    /// <summary>Lets bytes pass, including the held ones.</summary>
     public void Open()
     {
         lock (_gate)
@@ -30,7 +30,7 @@ internal sealed class Valve
         Delay = TimeSpan.Zero;
     }
 
-    /// <summary>Completes when bytes read just now may go on.</summary>
+    /// <summary>Completes when bytes read just now may be forwarded.</summary>
     public async ValueTask PassAsync(CancellationToken cancellation)
     {
         if (Delay > TimeSpan.Zero)

@@ -6,8 +6,8 @@ using LogBroker.Rpc;
 namespace LogBroker.Chaos;
 
 /// <summary>
-/// Three logbrokerd processes, or one, and those that join them, on a network and disks that can be broken. Methods that change a node are
-/// not to run at the same time for the same node; otherwise thread-safe. Ends all processes by their ids.
+/// One or three logbrokerd processes, plus any that join, on a network and disks with fault injection. Thread-safe, except that calls that
+/// change the same node must not overlap. Kills its processes by pid when disposed.
 /// </summary>
 internal sealed class ChaosCluster : IAsyncDisposable
 {
@@ -60,20 +60,20 @@ internal sealed class ChaosCluster : IAsyncDisposable
     /// <summary>All addresses for Kafka clients, as <c>bootstrap.servers</c>.</summary>
     public string KafkaServers => string.Join(',', Nodes.Select(node => Network.KafkaAddress(node.Id)));
 
-    /// <summary>Ends that nobody asked for, a sentence each.</summary>
+    /// <summary>Unexpected process exits, one sentence each.</summary>
     public IReadOnlyList<string> UnexpectedEnds =>
         [.. Nodes.Where(node => node is { IsLeaving: false, Process: { HasEnded: true, IsEndExpected: false } })
             .Select(node => $"node {node.Id} ended by itself with {node.Process!.ExitCode}:\n{node.Process.LastLines}")];
 
     private string SecretFile => Path.Combine(_directory, "peer.secret");
 
-    /// <summary>Starts all; returns when each has said that it serves. They may have no leader yet.</summary>
+    /// <summary>Starts all nodes and waits for their ready lines. They may have no leader yet.</summary>
     /// <param name="directory">For logs, the secret and, where the disks are plain, data.</param>
     /// <param name="network">Owned by the cluster from here on.</param>
     /// <param name="disks">Owned by the cluster from here on.</param>
     /// <param name="environmentOf">Variables of a node's environment.</param>
     /// <param name="nodesCount">How many nodes: 1 or 3.</param>
-    /// <param name="program">The logbrokerd; null for the present one.</param>
+    /// <param name="program">The logbrokerd executable; null for the current build.</param>
     public static async Task<ChaosCluster> StartAsync(
         string directory,
         NodeNetwork network,
@@ -104,7 +104,7 @@ internal sealed class ChaosCluster : IAsyncDisposable
         return StartAsync(id);
     }
 
-    /// <summary>Destroys the machine of a node: its process, its disk, and its place among <see cref="Nodes"/>.</summary>
+    /// <summary>Kills a node, wipes its disk and removes it from <see cref="Nodes"/>.</summary>
     public async Task ScrapAsync(int id)
     {
         await WipeAsync(id);
@@ -144,7 +144,7 @@ internal sealed class ChaosCluster : IAsyncDisposable
         }
     }
 
-    /// <summary>SIGTERM; the exit code.</summary>
+    /// <summary>Sends SIGTERM and returns the exit code.</summary>
     public async Task<int> StopAsync(int id)
     {
         int code = await Node(id).Process!.StopAsync();
@@ -158,7 +158,7 @@ internal sealed class ChaosCluster : IAsyncDisposable
     /// <summary>SIGCONT.</summary>
     public void Resume(int id) => Node(id).Process?.Signal(Signals.Continue);
 
-    /// <summary>The power of these nodes goes at the same moment: what was not synced is lost. They do not run afterwards.</summary>
+    /// <summary>Cuts the power of these nodes simultaneously, losing unsynced writes. They stay down.</summary>
     public async Task CutPowerAsync(params int[] ids)
     {
         foreach (int id in ids)
@@ -166,7 +166,7 @@ internal sealed class ChaosCluster : IAsyncDisposable
             Pause(id);
         }
 
-        // A signal takes effect a moment later, thread by thread: what one of them still writes must be on every copy or on none.
+        // SIGSTOP reaches the threads one by one. Wait for all, so that a late write is in every snapshot or in none.
         await Wait.UntilAsync(() => ids.All(id => Node(id).Process!.StandsStill), StartTime, () => "the nodes stand still");
         await Disks.FreezeAsync(ids);
         foreach (int id in ids)
@@ -180,21 +180,21 @@ internal sealed class ChaosCluster : IAsyncDisposable
         }
     }
 
-    /// <summary>Takes a node's disk away for good: it does not run afterwards, and starts on an empty one.</summary>
+    /// <summary>Kills a node and wipes its disk. It stays down until it is started again.</summary>
     public async Task WipeAsync(int id)
     {
         await KillAsync(id);
         await Disks.WipeAsync(id);
     }
 
-    /// <summary>Puts an older copy in the place of a node's disk.</summary>
+    /// <summary>Kills a node and replaces its disk with the saved copy.</summary>
     public async Task RollBackAsync(int id)
     {
         await KillAsync(id);
         await Disks.RestoreAsync(id);
     }
 
-    /// <summary>Starts what does not run and resumes what is paused.</summary>
+    /// <summary>Starts the stopped nodes and resumes the paused ones.</summary>
     public async Task ReviveAsync()
     {
         foreach (var node in Nodes)
@@ -208,7 +208,7 @@ internal sealed class ChaosCluster : IAsyncDisposable
         await Task.WhenAll(Nodes.Select(node => StartAsync(node.Id)));
     }
 
-    /// <summary>A producer id, from whichever node hands them out; waits until one does.</summary>
+    /// <summary>Requests a producer id from each node in turn until one provides it.</summary>
     public async Task<ProducerId> InitProducerAsync()
     {
         ProducerId? producer = null;
@@ -235,7 +235,7 @@ internal sealed class ChaosCluster : IAsyncDisposable
         return producer!.Value;
     }
 
-    /// <summary>The words that start a node.</summary>
+    /// <summary>The command line of a node.</summary>
     public IEnumerable<string> Words(int id)
     {
         string[] others = Node(id).JoinsThrough is { } through
@@ -243,7 +243,7 @@ internal sealed class ChaosCluster : IAsyncDisposable
             : ["--cluster", string.Join(',', Enumerable.Range(1, _foundersCount).Select(n => $"{n}@{Network.PeerAddress(id, n)}"))];
         string[] cluster = ["--node-id", $"{id}", .. others, "--peer", Network.PeerListen(id), "--peer-secret-file", SecretFile];
 
-        // Without the flag a node would take the default port. Programs of the past have neither.
+        // Without the flag a node would take the default port. Older versions have neither the flag nor the listener.
         string[] kafka = _program == Programs.Broker ? ["--kafka", Network.KafkaAddress(id)] : [];
         return
         [
@@ -272,15 +272,15 @@ internal sealed class ChaosCluster : IAsyncDisposable
     }
 }
 
-/// <summary>A node and its present process.</summary>
+/// <summary>A node and its current process.</summary>
 internal sealed class ChaosNode(int id)
 {
     public int Id => id;
 
-    /// <summary>The member whose address it is started with; null for a node that formed the cluster.</summary>
+    /// <summary>The node that it joins through; null for an initial node.</summary>
     public int? JoinsThrough { get; init; }
 
-    /// <summary>True once its removal was asked for: it may end by itself.</summary>
+    /// <summary>True once its removal was requested, after which it may exit on its own.</summary>
     public bool IsLeaving { get; set; }
 
     /// <summary>How often it was started.</summary>

@@ -3,8 +3,8 @@ using System.Diagnostics;
 namespace LogBroker.Chaos;
 
 /// <summary>
-/// One run of logbrokerd, or of a member of a group. Its output goes line by line into a file and, the last lines, into memory. Killed by
-/// its id at the end.
+/// One process of logbrokerd or of a group member. Its output goes to a file, and the last lines are also kept in memory. Killed by pid
+/// when disposed.
 /// </summary>
 internal sealed class NodeProcess : IAsyncDisposable
 {
@@ -31,7 +31,7 @@ internal sealed class NodeProcess : IAsyncDisposable
     /// <summary>True while it is stopped by SIGSTOP.</summary>
     public bool IsPaused { get; private set; }
 
-    /// <summary>True when its end was asked for; otherwise an end is a finding.</summary>
+    /// <summary>True if the test requested its exit. Any other exit is a failure.</summary>
     public bool IsEndExpected { get; set; }
 
     public bool HasEnded => _process.HasExited;
@@ -55,11 +55,11 @@ internal sealed class NodeProcess : IAsyncDisposable
         }
     }
 
-    /// <summary>Starts one.</summary>
+    /// <summary>Starts a process.</summary>
     /// <param name="words">The program and its arguments.</param>
-    /// <param name="environment">Further variables.</param>
+    /// <param name="environment">Extra environment variables.</param>
     /// <param name="logPath">Where its output goes.</param>
-    /// <param name="heard">Gets each line of its output; then its input stays open as long as its starter lives. Null for nobody.</param>
+    /// <param name="heard">Optional callback for each output line. If set, stdin stays open as long as the parent lives.</param>
     public static NodeProcess Start(
         string[] words, IReadOnlyDictionary<string, string> environment, string logPath, Action<string>? heard = null)
     {
@@ -96,7 +96,7 @@ internal sealed class NodeProcess : IAsyncDisposable
         IsPaused = signal == Signals.Stop || (IsPaused && signal != Signals.Continue);
     }
 
-    /// <summary>kill -9, also of a stopped one, and waits until it is gone.</summary>
+    /// <summary>Sends SIGKILL, even to a paused process, and waits for the exit.</summary>
     public async Task KillAsync()
     {
         IsEndExpected = true;
@@ -104,7 +104,7 @@ internal sealed class NodeProcess : IAsyncDisposable
         await WaitForEndAsync();
     }
 
-    /// <summary>SIGTERM, and its exit code.</summary>
+    /// <summary>Sends SIGTERM and returns the exit code.</summary>
     public async Task<int> StopAsync()
     {
         IsEndExpected = true;

@@ -9,7 +9,7 @@ internal static class Programs
     /// <summary>This program, which is also what members of groups run.</summary>
     public static string Chaos { get; } = Find("tests/integration/LogBroker.Chaos", "LogBroker.Chaos");
 
-    /// <summary>Where the repository is checked out.</summary>
+    /// <summary>The repository root.</summary>
     public static string Root { get; } = FindRoot();
 
     private static string Find(string project, string program)

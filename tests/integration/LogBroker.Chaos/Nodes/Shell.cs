@@ -2,16 +2,16 @@ using System.Diagnostics;
 
 namespace LogBroker.Chaos;
 
-/// <summary>A fault cannot be made on this machine: a program or root is missing. The message says which.</summary>
+/// <summary>A fault cannot be injected on this machine: a program or root is missing. The message says which.</summary>
 internal sealed class FaultUnavailableException(string message) : Exception(message);
 
-/// <summary>Runs programs of the system.</summary>
+/// <summary>Runs system commands.</summary>
 internal static class Shell
 {
     private static readonly TimeSpan RunTime = TimeSpan.FromSeconds(30);
 
-    /// <summary>Runs a program to its end; its output.</summary>
-    /// <exception cref="FaultUnavailableException">It is not there or did not end with 0.</exception>
+    /// <summary>Runs a program and returns its output.</summary>
+    /// <exception cref="FaultUnavailableException">The program is missing or exited with a nonzero code.</exception>
     public static async Task<string> RunAsync(string program, params string[] arguments)
     {
         var (code, output, error) = await TryRunAsync(program, arguments);
@@ -20,7 +20,7 @@ internal static class Shell
             : throw new FaultUnavailableException($"{program} {string.Join(' ', arguments)} ended with {code}: {error.Trim()}");
     }
 
-    /// <summary>Runs a program to its end, whatever that is.</summary>
+    /// <summary>Runs a program without checking its exit code.</summary>
     public static async Task<(int Code, string Output, string Error)> TryRunAsync(string program, params string[] arguments)
     {
         var start = new ProcessStartInfo(Find(program), arguments)

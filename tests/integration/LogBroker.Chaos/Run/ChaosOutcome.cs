@@ -3,12 +3,12 @@ using System.Text;
 
 namespace LogBroker.Chaos;
 
-/// <summary>What a scene came to.</summary>
-/// <param name="Report">What the checker says.</param>
-/// <param name="Problems">What went wrong besides: processes that ended, readers that failed, service that did not come back.</param>
-/// <param name="Outcomes">How sends ended other than by an acknowledgement.</param>
+/// <summary>The result of a scenario.</summary>
+/// <param name="Report">The history checker's report.</param>
+/// <param name="Problems">Other failures: process exits, failed readers, service that did not recover.</param>
+/// <param name="Outcomes">Counts of unacknowledged sends, by result.</param>
 /// <param name="Unavailable">The longest time without an acknowledgement, for each partition.</param>
-/// <param name="Logs">The ends of the nodes' logs.</param>
+/// <param name="Logs">The tails of the nodes' logs.</param>
 internal sealed record ChaosOutcome(
     CheckReport Report,
     IReadOnlyList<string> Problems,

@@ -1,6 +1,6 @@
 namespace LogBroker.Chaos;
 
-/// <summary>How a run under scheduled faults is made.</summary>
+/// <summary>The settings of a run with scheduled faults.</summary>
 internal sealed record RunSettings
 {
     public required int Seed { get; init; }
@@ -10,15 +10,15 @@ internal sealed record RunSettings
     /// <summary>True puts the nodes into network namespaces; false, the default, puts proxies between them.</summary>
     public bool HasNamespaces { get; init; }
 
-    /// <summary>Only kinds of faults whose name has this part; "" for all.</summary>
+    /// <summary>Selects the fault kinds whose name contains this text; "" for all.</summary>
     public string Only { get; init; } = "";
 
     public required SceneSettings Scene { get; init; }
 
-    /// <summary>Where the history is written; null for nowhere.</summary>
+    /// <summary>The file to write the history to, or null for none.</summary>
     public string? HistoryPath { get; init; }
 
-    /// <summary>What a run of this length must at least have seen.</summary>
+    /// <summary>The minimum activity required of a run of this length.</summary>
     public CheckOptions Minimum => new()
     {
         AcksMin = (long)(Time.TotalSeconds * 20),
@@ -28,7 +28,7 @@ internal sealed record RunSettings
     };
 }
 
-/// <summary>A run under scheduled faults, and what it came to.</summary>
+/// <summary>A run with scheduled faults, and its result.</summary>
 internal sealed record ChaosRun(
     RunSettings Settings,
     ChaosOutcome Outcome,
@@ -36,8 +36,8 @@ internal sealed record ChaosRun(
     IReadOnlyDictionary<string, string> Unavailable,
     TimeSpan Took)
 {
-    /// <summary>Runs from the start of the processes to the verdict; everything that it made is taken away again.</summary>
-    /// <exception cref="OperationCanceledException">It was told to stop; there is no verdict.</exception>
+    /// <summary>Starts the processes, injects faults, checks the history and cleans up.</summary>
+    /// <exception cref="OperationCanceledException">The run was cancelled and has no result.</exception>
     public static async Task<ChaosRun> RunAsync(RunSettings settings, TextWriter progress, CancellationToken cancellation = default)
     {
         long startedAt = TimeProvider.System.GetTimestamp();

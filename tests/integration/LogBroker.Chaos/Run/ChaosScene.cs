@@ -1,8 +1,8 @@
 namespace LogBroker.Chaos;
 
 /// <summary>
-/// Three nodes under load on a topic of the scene's own, with everything recorded: broken by whoever uses it, healed, read whole and
-/// judged. One thread at a time drives it.
+/// Three nodes under load on a dedicated topic, with a recorded history. The caller injects faults. The scenario then heals the cluster,
+/// reads all replicas and checks the history. Not thread-safe.
 /// </summary>
 internal sealed class ChaosScene : IAsyncDisposable
 {
@@ -44,12 +44,12 @@ internal sealed class ChaosScene : IAsyncDisposable
 
     public IReadOnlyList<ChaosReader> Readers { get; }
 
-    /// <summary>Makes syncs of nodes slow; null when the scene has none.</summary>
+    /// <summary>Delays the nodes' fsyncs; null if the scenario has no slow disk.</summary>
     public SlowDisk? SlowDisk => _stage.SlowDisk;
 
-    /// <summary>Makes the topic and starts the load; returns when it is well under way.</summary>
-    /// <param name="settings">What the scene is made of.</param>
-    /// <param name="stage">Where it is played, and stays; null for one of its own, which ends with it.</param>
+    /// <summary>Creates the topic, starts the load and waits until it makes progress.</summary>
+    /// <param name="settings">The scenario's settings.</param>
+    /// <param name="stage">A shared cluster that outlives the scenario; null to start a private one.</param>
     public static async Task<ChaosScene> StartAsync(SceneSettings settings, ChaosStage? stage = null)
     {
         var scene = new ChaosScene(settings, stage ?? await ChaosStage.StartAsync(settings), ownsStage: stage is null);
@@ -79,7 +79,7 @@ internal sealed class ChaosScene : IAsyncDisposable
         return Leaders.LeaderOf(partition);
     }
 
-    /// <summary>Waits until a partition is led in a greater epoch than this, by a node that is up.</summary>
+    /// <summary>Waits until a partition has a running leader with a higher epoch than this.</summary>
     public Task NewLeaderAsync(int epoch, int partition = 0) => Wait.UntilAsync(
         () => Leaders.EpochOf(partition) > epoch && Cluster.Node(Leaders.LeaderOf(partition)).IsUp,
         LeaderTime,
@@ -88,17 +88,17 @@ internal sealed class ChaosScene : IAsyncDisposable
     /// <summary>The two other nodes.</summary>
     public static int[] Others(int node) => [.. Enumerable.Range(1, NodeNetwork.NodesCount).Where(other => other != node)];
 
-    /// <summary>Waits until so many more records are acknowledged.</summary>
+    /// <summary>Waits until this many more records are acknowledged.</summary>
     public Task ProgressAsync(int records)
     {
         long goal = Load.Acked + records;
         return Wait.UntilAsync(() => Load.Acked >= goal, ProgressTime, () => $"{records} more are acknowledged ({Load.Acked} of {goal})");
     }
 
-    /// <summary>Waits until a node has all that was acknowledged up to now.</summary>
+    /// <summary>Waits until a node has every record acknowledged so far.</summary>
     public Task InSyncAsync(int node) => new SyncProbe(Load).CaughtUpAsync(node, CatchUpTime);
 
-    /// <summary>Waits until every replica of every partition has a vote and all that was acknowledged: then one disk may be lost.</summary>
+    /// <summary>Waits until every replica can vote and has every acknowledged record, so that one disk may be lost.</summary>
     public async Task AllInSyncAsync()
     {
         foreach (var node in Cluster.Nodes)
@@ -109,10 +109,10 @@ internal sealed class ChaosScene : IAsyncDisposable
         await new SyncProbe(Load).ReadmittedAsync(CatchUpTime);
     }
 
-    /// <summary>Enters a fault into the history.</summary>
+    /// <summary>Records a fault in the history.</summary>
     public void Note(string fault) => Recorder.Mark(OpAction.Fault, fault);
 
-    /// <summary>Heals, waits for service, stops the load, reads all replicas and judges.</summary>
+    /// <summary>Heals, waits for service, stops the load, reads all replicas and checks the history.</summary>
     public async Task<ChaosOutcome> FinishAsync(CheckOptions minimum)
     {
         long endedFaultsNs = Recorder.ElapsedNs;
@@ -148,7 +148,7 @@ internal sealed class ChaosScene : IAsyncDisposable
         return new ChaosOutcome(report, Load.Problems, Load.Outcomes, Unavailability.Of(Recorder.History, endedFaultsNs), TailOfLogs());
     }
 
-    /// <summary>The ends of the nodes' logs, for a message.</summary>
+    /// <summary>The tails of the nodes' logs, for a failure message.</summary>
     public string TailOfLogs() => string.Join('\n', Cluster.Nodes.Select(node => $"--- node {node.Id}\n{node.Process?.LastLines}"));
 
     public async ValueTask DisposeAsync()

@@ -1,8 +1,8 @@
 namespace LogBroker.Chaos;
 
 /// <summary>
-/// Where scenes are played: three nodes with their network and disks. One scene at a time; a scene that ended well leaves it to the next as
-/// it was, with one topic more. One thread at a time uses it.
+/// A reusable cluster of three nodes with their network and disks. Runs one scenario at a time. A passing scenario leaves it unchanged
+/// except for one more topic. Not thread-safe.
 /// </summary>
 internal sealed class ChaosStage : IAsyncDisposable
 {
@@ -21,7 +21,7 @@ internal sealed class ChaosStage : IAsyncDisposable
 
     public ChaosCluster Cluster { get; }
 
-    /// <summary>Makes syncs of nodes slow; null when there is none.</summary>
+    /// <summary>Delays the nodes' fsyncs; null if there is no slow disk.</summary>
     public SlowDisk? SlowDisk { get; }
 
     /// <summary>Starts the nodes.</summary>
@@ -35,12 +35,12 @@ internal sealed class ChaosStage : IAsyncDisposable
         return new ChaosStage(settings, directory, cluster, slowDisk);
     }
 
-    /// <summary>Whether a scene can be played here.</summary>
+    /// <summary>Whether a scenario with these settings can use this cluster.</summary>
     public bool Suits(SceneSettings wanted) =>
         wanted.Network is null && wanted.Directory is null && _settings.Network is null && _settings.HasImages == wanted.HasImages
         && (_settings.HasProxies || !wanted.HasProxies) && (_settings.HasSlowDisk || !wanted.HasSlowDisk);
 
-    /// <summary>A name that no scene here has used.</summary>
+    /// <summary>An unused topic name.</summary>
     public string NewTopic() => $"chaos-{++_scenes}";
 
     public async ValueTask DisposeAsync()

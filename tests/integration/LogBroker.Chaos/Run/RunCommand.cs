@@ -3,10 +3,10 @@ using System.Runtime.InteropServices;
 
 namespace LogBroker.Chaos;
 
-/// <summary>What the commands of this program share: options in pairs, signals, where the report goes, and exit codes.</summary>
+/// <summary>Shared command-line handling: name-value options, signals, report output and exit codes.</summary>
 internal sealed class RunCommand(Dictionary<string, string> options)
 {
-    /// <summary>What was said for an option, or its default.</summary>
+    /// <summary>The value of an option, or its default.</summary>
     public string this[string option] => options[option];
 
     public int Number(string option) => int.Parse(options[option], CultureInfo.InvariantCulture);
@@ -14,7 +14,7 @@ internal sealed class RunCommand(Dictionary<string, string> options)
     /// <summary>The full path, or null for none.</summary>
     public string? Path(string option) => options[option].Length == 0 ? null : System.IO.Path.GetFullPath(options[option]);
 
-    /// <summary>Takes the words of a command line over the defaults; false, with the usage said, when they are none.</summary>
+    /// <summary>Parses the arguments over the defaults. Prints the usage and returns false if they are invalid.</summary>
     public bool TryRead(string[] args, string usage)
     {
         for (int i = 0; i < args.Length; i += 2)
@@ -31,8 +31,8 @@ internal sealed class RunCommand(Dictionary<string, string> options)
         return true;
     }
 
-    /// <summary>Runs until it is over or a signal comes; the exit code: 0 when it was clean.</summary>
-    /// <param name="run">Gives the report and whether it was clean.</param>
+    /// <summary>Runs until completion or a signal. Returns the exit code: 0 when the run was clean.</summary>
+    /// <param name="run">Returns the report and whether the run was clean.</param>
     public async Task<int> RunAsync(Func<CancellationToken, Task<(string Report, bool IsValid)>> run)
     {
         using var stop = new CancellationTokenSource();

@@ -2,7 +2,7 @@ using System.Text;
 
 namespace LogBroker.Chaos;
 
-/// <summary>A run as Markdown.</summary>
+/// <summary>Formats a run as Markdown.</summary>
 internal sealed class RunReport
 {
     private readonly StringBuilder _text = new();

@@ -1,23 +1,23 @@
 namespace LogBroker.Chaos;
 
-/// <summary>What a scene is made of.</summary>
+/// <summary>The settings of a scenario.</summary>
 internal sealed record SceneSettings
 {
-    /// <summary>How the nodes are joined; owned by the scene. Null: by proxies or directly, as follows.</summary>
+    /// <summary>The network, owned by the scenario. If null, <see cref="HasProxies"/> selects one.</summary>
     public NodeNetwork? Network { get; init; }
 
-    /// <summary>True puts proxies between the nodes; false joins them directly, and nothing can be cut.</summary>
+    /// <summary>True puts proxies between the nodes; false connects them directly, without network faults.</summary>
     public bool HasProxies { get; init; }
 
     /// <summary>True keeps data on loop images, whose power can be cut; needs root.</summary>
     public bool HasImages { get; init; }
 
-    /// <summary>True lets syncs of nodes be made slow; needs a C compiler.</summary>
+    /// <summary>True allows delaying the nodes' fsyncs; needs a C compiler.</summary>
     public bool HasSlowDisk { get; init; }
 
     public int Partitions { get; init; } = 3;
 
-    /// <summary>Small, so that faults meet rolls.</summary>
+    /// <summary>Small, so that faults coincide with segment rolls.</summary>
     public int SegmentBytes { get; init; } = 256 * 1024;
 
     public IReadOnlyList<WriterSettings> Writers { get; init; } =
@@ -29,6 +29,6 @@ internal sealed record SceneSettings
 
     public int Readers { get; init; } = 2;
 
-    /// <summary>Where logs and, without images, data lie; null for a new temporary one that is removed when all went well.</summary>
+    /// <summary>The directory for logs and, without images, data. Null uses a temporary one that is deleted on success.</summary>
     public string? Directory { get; init; }
 }

@@ -3,12 +3,12 @@ using LogBroker.Rpc;
 
 namespace LogBroker.Chaos;
 
-/// <summary>Finds out how far replicas are, by asking each node itself.</summary>
+/// <summary>Measures replica progress by querying each node directly.</summary>
 internal sealed class SyncProbe(LoadContext context)
 {
     private static readonly TimeSpan CallTime = TimeSpan.FromSeconds(3);
 
-    /// <summary>Waits until a node's replicas know what the furthest replica knows at the beginning of the wait.</summary>
+    /// <summary>Waits until a node's replicas reach the highest watermarks that any replica had at the time of the call.</summary>
     public async Task CaughtUpAsync(int node, TimeSpan deadline)
     {
         long[] goal = new long[context.PartitionsCount];
@@ -32,7 +32,7 @@ internal sealed class SyncProbe(LoadContext context)
             () => $"node {node} has caught up to {string.Join(' ', goal)}; it is at {(reached is null ? "?" : string.Join(' ', reached))}");
     }
 
-    /// <summary>Waits until the leader of each partition, internal ones too, says that all replicas have a vote.</summary>
+    /// <summary>Waits until the leader of each partition, including internal ones, reports that all replicas can vote.</summary>
     public async Task ReadmittedAsync(TimeSpan deadline)
     {
         string missing = "?";
@@ -47,7 +47,7 @@ internal sealed class SyncProbe(LoadContext context)
             () => $"every replica has a vote; not {missing}");
     }
 
-    /// <summary>The high watermarks that a node knows of its partitions, in their order; null when it does not say.</summary>
+    /// <summary>A node's high watermarks in partition order, or null if it does not report them.</summary>
     public async Task<long[]?> WatermarksAsync(int node)
     {
         if (context.PartitionsOf(node) is not [_, ..] partitions)
@@ -70,7 +70,7 @@ internal sealed class SyncProbe(LoadContext context)
         }
     }
 
-    // A node that ended by itself does not come back while somebody waits for it.
+    // A node that exited unexpectedly is not restarted, so waiting for it is pointless.
     private void RequireRunning()
     {
         if (context.Cluster.UnexpectedEnds.Count > 0)

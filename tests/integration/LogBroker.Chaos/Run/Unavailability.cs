@@ -1,10 +1,10 @@
 namespace LogBroker.Chaos;
 
-/// <summary>The longest time in which a partition acknowledged nothing although writers wanted it to.</summary>
+/// <summary>The longest period in which a partition under load acknowledged no write.</summary>
 /// <param name="Partition">The partition.</param>
 /// <param name="LongestNs">How long, in nanoseconds.</param>
 /// <param name="FromNs">When it began, since the beginning of the history.</param>
-/// <param name="Faults">The faults entered shortly before it or during it.</param>
+/// <param name="Faults">The faults recorded shortly before it or during it.</param>
 internal sealed record Unavailability(int Partition, long LongestNs, long FromNs, IReadOnlyList<string> Faults)
 {
     private const long LeadNs = 500_000_000;

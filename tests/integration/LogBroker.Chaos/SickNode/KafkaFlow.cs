@@ -2,7 +2,7 @@ using Confluent.Kafka;
 
 namespace LogBroker.Chaos;
 
-/// <summary>A flow through Confluent.Kafka, with a short request timeout: that is added to the pause that it may see.</summary>
+/// <summary>A flow through Confluent.Kafka. Its request timeout is short because it adds to the allowed pause.</summary>
 internal sealed class KafkaFlow(ChaosCluster cluster) : RecordFlow(cluster, "kafka")
 {
     private const int RequestTimeoutMs = 5_000;

@@ -19,10 +19,10 @@ internal abstract class RecordFlow(ChaosCluster cluster, string topic) : IAsyncD
     private Task[] _clients = [];
     private TimeSpan _longestPause;
 
-    /// <summary>The longest pause that these clients are promised.</summary>
+    /// <summary>The longest pause allowed for these clients.</summary>
     public virtual TimeSpan PauseMax => TimeSpan.FromSeconds(10);
 
-    /// <summary>The longest pause of any partition, also one that still lasts.</summary>
+    /// <summary>The longest pause of any partition, including one in progress.</summary>
     public TimeSpan LongestPause
     {
         get
@@ -94,7 +94,7 @@ internal abstract class RecordFlow(ChaosCluster cluster, string topic) : IAsyncD
         _stop.Dispose();
     }
 
-    /// <summary>Hands a record for each partition to a producer, at intervals.</summary>
+    /// <summary>Sends one record to each partition at a fixed interval.</summary>
     protected static async Task SendAsync(Func<int, long, ValueTask> send, CancellationToken stop)
     {
         for (int turn = 0; ; turn++)

@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace LogBroker.Chaos;
 
-/// <summary>The run with one sick node, as a command.</summary>
+/// <summary>The command line of the test with one degraded node.</summary>
 internal static class SickNodeProgram
 {
     private const string Usage = """

@@ -1,6 +1,6 @@
 namespace LogBroker.Chaos;
 
-/// <summary>Makes one node after the other sick, and measures the longest pause that clients see meanwhile.</summary>
+/// <summary>Degrades one node at a time, and measures the longest pause that clients see meanwhile.</summary>
 internal static class SickNodeRun
 {
     /// <summary>Long enough for the node to notice its fault and react.</summary>

@@ -1,12 +1,12 @@
 namespace LogBroker.Chaos;
 
-/// <summary>What the checker of a group is told, and what makes a run vacuous.</summary>
+/// <summary>The group checker's inputs, and the minimum activity below which a run is vacuous.</summary>
 internal sealed record GroupCheckOptions
 {
-    /// <summary>After this silence a member is dead to its group, in nanoseconds.</summary>
+    /// <summary>The session timeout, in nanoseconds.</summary>
     public required long SessionNs { get; init; }
 
-    /// <summary>How much earlier than a pause or kill a member may have been heard last, in nanoseconds.</summary>
+    /// <summary>The maximum time from a member's last heartbeat to its pause or kill, in nanoseconds.</summary>
     public required long HeartbeatNs { get; init; }
 
     /// <summary>The records of each partition, from offset 0; null when the log was not read.</summary>
@@ -20,11 +20,11 @@ internal sealed record GroupCheckOptions
 
     public int CommitsMin { get; init; }
 
-    /// <summary>Partitions taken from members that were paused or killed without having let go.</summary>
+    /// <summary>The minimum number of partitions taken over from paused or killed members that had not released them.</summary>
     public int TakeoversMin { get; init; }
 }
 
-/// <summary>What a group's history had in it.</summary>
+/// <summary>Event counts of a group's history.</summary>
 internal sealed record GroupCounts
 {
     public int Processed { get; set; }
@@ -33,7 +33,7 @@ internal sealed record GroupCounts
 
     public int AfterTakeover { get; set; }
 
-    /// <summary>The longest time after a member was resumed, or its partition taken, until it handled no more of it.</summary>
+    /// <summary>The longest time that a member kept processing a partition after it was resumed or the partition was taken over.</summary>
     public long AfterTakeoverNsMax { get; set; }
 
     public int Assignments { get; set; }
@@ -53,8 +53,8 @@ internal sealed record GroupCounts
     public int Asked { get; set; }
 }
 
-/// <summary>The verdict on a group's history.</summary>
-/// <param name="Findings">What is wrong, a sentence each; empty for a clean run.</param>
-/// <param name="Counts">What was in it.</param>
-/// <param name="Story">What led to the first finding, an event a line.</param>
+/// <summary>The result of checking a group's history.</summary>
+/// <param name="Findings">The violations, one sentence each; empty for a clean run.</param>
+/// <param name="Counts">The event counts.</param>
+/// <param name="Story">The events that led to the first violation, one per line.</param>
 internal sealed record GroupReport(IReadOnlyList<string> Findings, GroupCounts Counts, IReadOnlyList<string> Story);

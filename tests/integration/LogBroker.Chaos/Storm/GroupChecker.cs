@@ -3,9 +3,9 @@ using System.Globalization;
 namespace LogBroker.Chaos;
 
 /// <summary>
-/// Judges the history of a group over partitions without holes: nothing is skipped, a record comes again only where no commit of it had
-/// been answered before its partition was given out, one member at a time owns a partition, no commit is taken from who had lost the
-/// partition to another, and what is committed never goes back nor in front of what was handled. One thread.
+/// Checks a consumer group's history over partitions without offset gaps. No record is skipped. A record is redelivered only if no commit
+/// of it was acknowledged before its partition was assigned. A partition has one owner at a time. No commit is accepted from a member that
+/// lost the partition to another. Committed offsets never decrease or pass the processed records. Not thread-safe.
 /// </summary>
 internal sealed class GroupChecker
 {
@@ -25,11 +25,11 @@ internal sealed class GroupChecker
         _options = options;
     }
 
-    /// <summary>Judges a history; events may come in any order.</summary>
+    /// <summary>Checks a history; events may come in any order.</summary>
     public static GroupReport Check(IReadOnlyList<GroupEvent> history, GroupCheckOptions options)
     {
         var checker = new GroupChecker(options);
-        GroupEvent[] inOrder = [.. history.OrderBy(e => e.Ns)]; // keeps the order of those of one moment
+        GroupEvent[] inOrder = [.. history.OrderBy(e => e.Ns)]; // stable for equal timestamps
         foreach (var e in inOrder)
         {
             checker.Take(e);
@@ -39,7 +39,7 @@ internal sealed class GroupChecker
         return new GroupReport(checker._findings, checker._counts, checker._first is { } first ? Around(first, inOrder) : []);
     }
 
-    /// <summary>What led to the first finding: who came and went, and who had its partition.</summary>
+    /// <summary>The events that led to the first violation: membership changes and the owners of its partition.</summary>
     private static string[] Around(GroupEvent first, GroupEvent[] inOrder) =>
     [
         .. inOrder.Where(e => e.Ns >= first.Ns - StoryNs && e.Ns <= first.Ns + (StoryNs / 10))
@@ -119,8 +119,8 @@ internal sealed class GroupChecker
         var holding = new Holding(e.Ns, partition.Stored.Now);
         partition.Latest[e.Member] = holding;
 
-        // What was said to a member before it was paused is announced when it goes on, though it may have lost everything meanwhile: it
-        // counts once the group takes a commit for it, or it handles records for longer than it can be without knowing.
+        // A member reports an assignment received before a pause only after it resumes, when it may have lost everything. Such an
+        // assignment counts once the group accepts a commit for it, or the member keeps processing past the time to detect the loss.
         var member = Member(e.Member);
         holding.IsDoubtful = member.ResumedNs > 0 && e.Ns - member.ResumedNs < _options.SessionNs;
         if (!holding.IsDoubtful)
@@ -129,7 +129,7 @@ internal sealed class GroupChecker
         }
     }
 
-    /// <summary>From its assignment on the member has the partition, and nobody else.</summary>
+    /// <summary>Records the member as the partition's only owner since its assignment.</summary>
     private void Own(GroupEvent e, PartitionState partition, Holding own)
     {
         own.IsDoubtful = false;
@@ -164,7 +164,7 @@ internal sealed class GroupChecker
         _counts.Duplicates += e.Offset < partition.Handled ? 1 : 0;
         partition.Handled = Math.Max(partition.Handled, e.Offset + 1);
 
-        // A batch in hand when its partition was lost is handled to its end: it is judged by the assignment that it came from.
+        // A member finishes its current batch after losing the partition, so check the batch against the assignment it came from.
         if (!partition.Latest.TryGetValue(e.Member, out var holding))
         {
             Find(e, $"{e.Partition}@{e.Offset} was handled by a member that never had the partition");
@@ -250,7 +250,7 @@ internal sealed class GroupChecker
         _counts.Asked++;
         var partition = Of(e.Partition);
 
-        // Several ask at a time, and an answer may be late: it is held against what was known when its question was asked.
+        // Requests overlap and responses can be late, so compare with what was known when this request was sent.
         if (partition.Seen.Before(e.InvokedNs) is var seen && e.Offset < seen)
         {
             Find(e, $"the committed offset of {e.Partition} went back from {seen} to {e.Offset}");
@@ -318,13 +318,13 @@ internal sealed class GroupChecker
 
     private sealed class PartitionState
     {
-        /// <summary>Everything in front of it was handled by somebody.</summary>
+        /// <summary>Every record before this offset has been processed.</summary>
         public long Handled { get; set; }
 
-        /// <summary>What is known to be committed from answers to commits.</summary>
+        /// <summary>The committed offset according to commit responses.</summary>
         public Greatest Stored { get; } = new();
 
-        /// <summary>What is known to be committed from answers to those outside.</summary>
+        /// <summary>The committed offset according to external offset queries.</summary>
         public Greatest Seen { get; } = new();
 
         public long LastAssignedNs { get; set; } = long.MaxValue;
@@ -333,10 +333,10 @@ internal sealed class GroupChecker
 
         public Dictionary<int, Holding> Holdings { get; } = [];
 
-        /// <summary>The last assignment of each member, also one that is over.</summary>
+        /// <summary>The last assignment of each member, even if it has ended.</summary>
         public Dictionary<int, Holding> Latest { get; } = [];
 
-        /// <summary>The member has let go, or knows that it lost it; what it has in hand it still handles.</summary>
+        /// <summary>The member released the partition or knows that it lost it. It may still finish its current batch.</summary>
         public void Release(int member)
         {
             Holdings.Remove(member);
@@ -347,7 +347,7 @@ internal sealed class GroupChecker
         }
     }
 
-    /// <summary>The greatest offset that was told, at each moment; 0 while there is none.</summary>
+    /// <summary>The highest reported offset over time; 0 before the first report.</summary>
     private sealed class Greatest
     {
         private readonly List<(long Ns, long Offset)> _told = [];
@@ -362,7 +362,7 @@ internal sealed class GroupChecker
             }
         }
 
-        /// <summary>What was known before a moment.</summary>
+        /// <summary>The highest offset reported before a time.</summary>
         public long Before(long ns) => _told.FindLast(t => t.Ns < ns).Offset;
     }
 
@@ -370,7 +370,7 @@ internal sealed class GroupChecker
     {
         public long AssignedNs => assignedNs;
 
-        /// <summary>What was committed before.</summary>
+        /// <summary>The committed offset before this assignment.</summary>
         public long Floor => floor;
 
         public long Next { get; set; } = -1;
@@ -378,7 +378,7 @@ internal sealed class GroupChecker
         /// <summary>When another member was given the partition; 0 while none was.</summary>
         public long TakenNs { get; set; }
 
-        /// <summary>It may have been over before it was announced.</summary>
+        /// <summary>True if the assignment may have ended before the member reported it.</summary>
         public bool IsDoubtful { get; set; }
     }
 
@@ -386,13 +386,13 @@ internal sealed class GroupChecker
     {
         public long SilentFromNs { get; private set; } = long.MaxValue;
 
-        /// <summary>When it was last resumed; the end of time while it is silent.</summary>
+        /// <summary>When it was last resumed; long.MaxValue while it is not running.</summary>
         public long ResumedNs { get; set; }
 
-        /// <summary>When the coordinator last heard it before it fell silent; the end of time while nobody has asked since.</summary>
+        /// <summary>The coordinator's time of its last heartbeat before the outage; long.MaxValue until that is queried.</summary>
         public long HeardNs { get; private set; } = long.MaxValue;
 
-        /// <summary>A silence that begins before the next heartbeat is due goes on.</summary>
+        /// <summary>Starts an outage. One that starts before the next heartbeat is due extends the previous outage.</summary>
         public void FallSilent(long ns, long heartbeatNs)
         {
             if (SilentFromNs == long.MaxValue || (ResumedNs != long.MaxValue && ns - ResumedNs > heartbeatNs))
@@ -404,8 +404,8 @@ internal sealed class GroupChecker
         }
 
         /// <summary>
-        /// A busy machine delays heartbeats, so that the last may be older than their interval. Only what is said during a silence counts:
-        /// before it another heartbeat may follow.
+        /// Records the time of the last heartbeat, which on a busy machine can be older than the heartbeat interval. Only reports during an
+        /// outage count, because before it another heartbeat may follow.
         /// </summary>
         public void Hear(long ns)
         {

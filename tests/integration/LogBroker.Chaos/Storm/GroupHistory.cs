@@ -2,7 +2,7 @@ using System.Diagnostics;
 
 namespace LogBroker.Chaos;
 
-/// <summary>Collects what happens to a group. Thread-safe.</summary>
+/// <summary>Collects a group's events. Thread-safe.</summary>
 internal sealed class GroupHistory
 {
     private readonly Lock _gate = new();
@@ -30,6 +30,6 @@ internal sealed class GroupHistory
         }
     }
 
-    /// <summary>Something that was done to a member.</summary>
+    /// <summary>Records an action applied to a member.</summary>
     public void Add(int member, GroupEventKind kind) => Add(new GroupEvent(NowNs, member, kind));
 }

@@ -7,9 +7,9 @@ using LogBroker.Rpc;
 namespace LogBroker.Chaos;
 
 /// <summary>
-/// Looks at the group from outside all the time: what it says is committed goes into the history, no partition may be held by two, nor be
-/// meant for two in one epoch, and commits with epochs of former memberships are sent, which must be refused. One task; the counts may be
-/// read by anybody.
+/// Polls the group as an external client. Records committed offsets in the history, and checks that no partition is owned by two members or
+/// targeted at two in one epoch. Also sends commits with stale member epochs, which must be rejected. Runs as one task; any thread may read
+/// the counts.
 /// </summary>
 internal sealed class GroupWatch(StormScene scene)
 {
@@ -27,13 +27,13 @@ internal sealed class GroupWatch(StormScene scene)
     /// <summary>How many members have partitions.</summary>
     public int Holders => _holders;
 
-    /// <summary>The node that coordinates; 0 while it is not known.</summary>
+    /// <summary>The coordinator's node; 0 while it is not known.</summary>
     public int Coordinator => _coordinator;
 
     /// <summary>How many nodes have coordinated.</summary>
     public int CoordinatorsCount => _coordinators.Count;
 
-    /// <summary>How commits of former memberships were refused.</summary>
+    /// <summary>Counts of the errors returned for commits with stale epochs.</summary>
     public IReadOnlyDictionary<string, int> Forged => _forged;
 
     public async Task RunAsync(CancellationToken stop)
@@ -54,7 +54,7 @@ internal sealed class GroupWatch(StormScene scene)
             }
             catch (Exception e) when (e is LogBrokerException or RpcException)
             {
-                // Nobody coordinates at the moment, or the group is not there yet.
+                // There is no coordinator at the moment, or the group does not exist yet.
             }
             catch (OperationCanceledException)
             {
@@ -65,7 +65,7 @@ internal sealed class GroupWatch(StormScene scene)
         }
     }
 
-    /// <summary>What is committed now, into the history too; by partition.</summary>
+    /// <summary>Returns the committed offsets by partition and records them in the history.</summary>
     public async Task<IReadOnlyDictionary<int, long>> AskAsync(LogBrokerClient client, CancellationToken cancellation)
     {
         long invokedNs = GroupHistory.NowNs;
@@ -108,7 +108,7 @@ internal sealed class GroupWatch(StormScene scene)
         }
     }
 
-    // As a zombie would: with an epoch that was right once.
+    // Commits with a stale epoch, as a zombie member would.
     private async Task ForgeAsync(GroupDescription described)
     {
         var present = described.Members.ToDictionary(member => member.MemberId, member => member.Epoch);

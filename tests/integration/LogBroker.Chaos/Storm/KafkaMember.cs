@@ -3,8 +3,8 @@ using Confluent.Kafka;
 namespace LogBroker.Chaos;
 
 /// <summary>
-/// A member of the group that reads with Confluent.Kafka, and commits by itself: after some records, when there are no more, and before it
-/// lets go of a partition. One thread.
+/// A group member that uses Confluent.Kafka and commits manually: every few records, when idle, and before it releases a partition. Not
+/// thread-safe.
 /// </summary>
 internal sealed class KafkaMember
 {
@@ -126,7 +126,7 @@ internal sealed class KafkaMember
             _voice.SayError($"{e.Error.Code} {e.Error.Reason}");
         }
 
-        // The next commit has them too: a member that is behind with its epoch is told the new one by its next heartbeat.
+        // Retry them with the next commit: a member with a stale epoch gets the new one with its next heartbeat.
         foreach (var end in ends.Where(end => refused.Contains(end.Partition.Value)))
         {
             _ends[end.Partition.Value] = end.Offset.Value;

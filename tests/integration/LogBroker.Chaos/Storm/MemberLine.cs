@@ -3,7 +3,7 @@ using System.Globalization;
 
 namespace LogBroker.Chaos;
 
-/// <summary>Events as a member writes them and its starter reads them: fields with spaces in between, one event a line.</summary>
+/// <summary>The format in which a member reports events to its parent process: one per line, with space-separated fields.</summary>
 internal static class MemberLine
 {
     private const int FieldsCount = 6;
@@ -11,7 +11,7 @@ internal static class MemberLine
     public static string Of(GroupEvent e) =>
         string.Create(CultureInfo.InvariantCulture, $"{e.Kind} {e.Ns} {e.Partition} {e.Offset} {e.Value} {e.InvokedNs}");
 
-    /// <summary>False for a line that is none, or was cut off by the member's end.</summary>
+    /// <summary>Returns false if the line is not an event or was truncated by the member's exit.</summary>
     public static bool TryParse(string line, int member, [NotNullWhen(true)] out GroupEvent? read)
     {
         read = null;

@@ -2,10 +2,10 @@ using System.Runtime.InteropServices;
 
 namespace LogBroker.Chaos;
 
-/// <summary>A consumer of a group in a process of its own. Ends by SIGTERM, or when its starter is gone.</summary>
+/// <summary>A consumer of a group in a process of its own. Exits on SIGTERM or when its parent exits.</summary>
 internal static class MemberProgram
 {
-    /// <summary>Runs until it is told to end; the exit code.</summary>
+    /// <summary>Runs until stopped and returns the exit code.</summary>
     /// <param name="words">Those of <see cref="MemberOrder.Words"/>.</param>
     public static async Task<int> RunAsync(string[] words)
     {
@@ -17,7 +17,7 @@ internal static class MemberProgram
         });
         _ = Task.Run(() =>
         {
-            // The starter holds the other end, and is gone when this ends.
+            // The parent holds the other end of stdin, so end of input means that it has exited.
             Console.OpenStandardInput().ReadByte();
             stop.Cancel();
         });

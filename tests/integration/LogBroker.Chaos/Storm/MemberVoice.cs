@@ -3,8 +3,8 @@ using System.Text;
 namespace LogBroker.Chaos;
 
 /// <summary>
-/// Says on the output of a member's process what it is given, what it has handled and what the group has stored, each line out of its hands
-/// before the next step. Thread-safe.
+/// Writes a member's assignments, processed records and stored offsets to its stdout. Each line is flushed before the next step.
+/// Thread-safe.
 /// </summary>
 internal sealed class MemberVoice
 {
@@ -24,19 +24,19 @@ internal sealed class MemberVoice
         Write(text.ToString());
     }
 
-    /// <summary>Something has happened to partitions.</summary>
+    /// <summary>Reports an event for each partition.</summary>
     public void Say(GroupEventKind kind, IEnumerable<int> partitions)
     {
         long now = GroupHistory.NowNs;
         Say([.. partitions.Select(partition => new GroupEvent(now, 0, kind, partition))]);
     }
 
-    /// <summary>What the client was told of an error.</summary>
+    /// <summary>Reports an error that the client received.</summary>
     public void SayError(string text) => Write($"! {text.ReplaceLineEndings(" ")}\n");
 
     /// <summary>
-    /// Says when the machine has not let this process run for so long that its session may have ended, which is no fault of the group.
-    /// Heartbeats wait as this does: for a timer, and for a thread of the pool.
+    /// Reports when this process was starved of CPU long enough for its session to expire, which is not a group bug. This loop waits for a
+    /// timer and a pool thread, as heartbeats do.
     /// </summary>
     public async Task PulseAsync(TimeSpan session)
     {

@@ -2,7 +2,7 @@ using LogBroker.Client;
 
 namespace LogBroker.Chaos;
 
-/// <summary>The end of a storm: everything runs again, the group comes to the end of the log, and both histories are judged.</summary>
+/// <summary>Finishes a storm: restores all processes, waits for the group to reach the log end, and checks both histories.</summary>
 internal sealed class StormEnd(StormScene scene, HistoryRecorder recorder, Func<Task> stopWriting, Func<Task> stopWatching)
 {
     private static readonly TimeSpan SettleTime = TimeSpan.FromSeconds(60);
@@ -54,7 +54,7 @@ internal sealed class StormEnd(StormScene scene, HistoryRecorder recorder, Func<
     private static IReadOnlyList<RecordValue> LogOf(IReadOnlyList<ReplicaRead> replicas, int partition) =>
         replicas.FirstOrDefault(read => read.Partition == partition)?.Records.Select(record => record.Value).ToArray() ?? [];
 
-    // What was killed in the last moment has to be missed first.
+    // The sessions of members killed at the last moment must expire first.
     private async Task SettleAsync(IReadOnlyList<RecordValue>[] log)
     {
         await using var client = scene.Load.NewClient("end");

@@ -34,7 +34,7 @@ internal sealed class StormMember
         };
     }
 
-    /// <summary>Runs until it is told to end.</summary>
+    /// <summary>Runs until stopped.</summary>
     public static Task RunAsync(MemberOrder order, MemberVoice voice, CancellationToken stop) =>
         new StormMember(order, voice).ConsumeAsync(stop);
 
@@ -60,7 +60,7 @@ internal sealed class StormMember
                 }
                 catch (OperationCanceledException) when (stop.IsCancellationRequested)
                 {
-                    // Told to end.
+                    // Stopped.
                 }
                 catch (LogBrokerException e)
                 {
@@ -79,7 +79,7 @@ internal sealed class StormMember
             Value = ValueCoding.Decode(record.Key, record.Value),
         })]);
 
-        // What is between handling and committing is where a pause makes a zombie.
+        // A pause between processing and committing makes a zombie, so widen that window.
         await Wait.ForAsync(TimeSpan.FromMilliseconds(_random.Next(30)));
         if (_options.CommitMode == CommitMode.Manual)
         {
@@ -113,7 +113,7 @@ internal sealed class StormMember
         })]);
     }
 
-    // What a commit in the background has come to.
+    // Reports the results of auto-commit.
     private void SayCommitted(Consumer consumer)
     {
         foreach (var partition in consumer.Assignment)

@@ -3,15 +3,15 @@ using System.Text;
 
 namespace LogBroker.Chaos;
 
-/// <summary>What a storm came to.</summary>
-/// <param name="Group">The verdict on the group.</param>
-/// <param name="Writes">The verdict on what was written.</param>
-/// <param name="Problems">What went wrong besides.</param>
-/// <param name="Forged">How commits of former memberships were refused.</param>
+/// <summary>The result of a storm.</summary>
+/// <param name="Group">The result of the group check.</param>
+/// <param name="Writes">The result of the write history check.</param>
+/// <param name="Problems">Other failures.</param>
+/// <param name="Forged">Counts of the errors returned for commits with stale epochs.</param>
 /// <param name="CoordinatorsCount">How many nodes have coordinated.</param>
-/// <param name="Said">Errors that members were told, a line each.</param>
+/// <param name="Said">Errors that members received, one per line.</param>
 /// <param name="Settled">From the end of the storm until everything was committed.</param>
-/// <param name="Logs">The ends of the nodes' logs.</param>
+/// <param name="Logs">The tails of the nodes' logs.</param>
 internal sealed record StormOutcome(
     GroupReport Group,
     CheckReport Writes,

@@ -1,6 +1,6 @@
 namespace LogBroker.Chaos;
 
-/// <summary>A member of the group as its starter sees it. One thread changes it.</summary>
+/// <summary>The parent's handle to a member process. Only one thread changes it.</summary>
 internal sealed class StormProcess(int id, NodeProcess process)
 {
     /// <summary>Its number in the history.</summary>
@@ -8,9 +8,9 @@ internal sealed class StormProcess(int id, NodeProcess process)
 
     public NodeProcess Process => process;
 
-    /// <summary>When it is to go on, on the clock of the history; 0 while it runs.</summary>
+    /// <summary>When to resume it, on the clock of the history; 0 while it runs.</summary>
     public long ResumeAtNs { get; set; }
 
-    /// <summary>When it last went on.</summary>
+    /// <summary>When it was last resumed.</summary>
     public long ResumedNs { get; set; }
 }

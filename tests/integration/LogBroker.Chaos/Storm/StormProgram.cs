@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace LogBroker.Chaos;
 
-/// <summary>The storm as a command.</summary>
+/// <summary>The command line of the rebalance storm test.</summary>
 internal static class StormProgram
 {
     private const string Usage = """
@@ -25,8 +25,8 @@ internal static class StormProgram
         ["classic"] = [MemberKind.KafkaClassic],
     };
 
-    /// <summary>Runs; the exit code: 0 when it was clean.</summary>
-    /// <param name="args">The words behind <c>--storm</c>.</param>
+    /// <summary>Returns the exit code: 0 when the run was clean.</summary>
+    /// <param name="args">The arguments after <c>--storm</c>.</param>
     public static async Task<int> RunAsync(string[] args)
     {
         var command = new RunCommand(new Dictionary<string, string>

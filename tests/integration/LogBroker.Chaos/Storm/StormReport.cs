@@ -2,7 +2,7 @@ using System.Text;
 
 namespace LogBroker.Chaos;
 
-/// <summary>A storm as Markdown.</summary>
+/// <summary>Formats a storm's result as Markdown.</summary>
 internal static class StormReport
 {
     public static string Of(StormSettings settings, StormOutcome outcome, IReadOnlyDictionary<string, int> fired, string command)

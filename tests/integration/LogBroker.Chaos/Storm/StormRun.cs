@@ -1,8 +1,8 @@
 namespace LogBroker.Chaos;
 
 /// <summary>
-/// A storm by a seed: members are killed, paused, added and stopped, and brokers are killed. It ends when the time is over and enough has
-/// happened for a verdict.
+/// A seeded rebalance storm: kills, pauses, adds and stops members, and kills brokers. It ends when the time is up and the run has the
+/// required minimum activity.
 /// </summary>
 internal sealed class StormRun
 {
@@ -22,8 +22,8 @@ internal sealed class StormRun
         _random = new Random(scene.Settings.Seed);
     }
 
-    /// <summary>Runs from the start of the processes to the verdict, and what was done how often.</summary>
-    /// <exception cref="OperationCanceledException">It was told to stop; there is no verdict.</exception>
+    /// <summary>Runs the storm. Returns its result and the count of each action.</summary>
+    /// <exception cref="OperationCanceledException">The run was cancelled and has no result.</exception>
     public static async Task<(StormOutcome Outcome, IReadOnlyDictionary<string, int> Fired)> RunAsync(
         StormSettings settings, TextWriter progress, CancellationToken cancellation = default)
     {
@@ -71,7 +71,7 @@ internal sealed class StormRun
             && seen.Assignments >= least.AssignmentsMin && seen.Commits >= least.CommitsMin;
     }
 
-    // Each kind comes as often as here in every round, in an order by the seed.
+    // Every round has these actions in these quantities, in seeded order.
     private void Fill()
     {
         double session = _scene.Settings.SessionSeconds;
@@ -94,7 +94,7 @@ internal sealed class StormRun
         }
     }
 
-    // Each says whether there was something to do it to.
+    // Each action returns whether it found a target.
     private Task<bool> AddAsync()
     {
         bool hasRoom = _scene.Members.Count < _scene.Settings.MembersMax;
@@ -154,7 +154,7 @@ internal sealed class StormRun
         return true;
     }
 
-    // Its clock jumps, and with three nodes it wakes up as a coordinator of the past.
+    // The coordinator sees a clock jump and, with three nodes, resumes as a stale coordinator.
     private async Task<bool> PauseCoordinatorAsync()
     {
         int node = _scene.Watch.Coordinator;
@@ -170,9 +170,7 @@ internal sealed class StormRun
         return true;
     }
 
-    /// <summary>
-    /// One that runs and has done so for a while: when it falls silent is known then. Another is started where too few would be left.
-    /// </summary>
+    /// <summary>Picks a member that has run for a while, so its outage has a known start. Adds one if too few would remain.</summary>
     private async Task<StormProcess?> ChooseAsync()
     {
         var running = _scene.Members.Where(member => !member.Process.IsPaused).ToList();
