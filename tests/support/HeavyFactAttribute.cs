@@ -2,7 +2,7 @@ using System.Runtime.CompilerServices;
 
 namespace LogBroker;
 
-/// <summary>Costs much, and another test or the simulator finds most of its faults too: runs from LOGBROKER_TEST_EFFORT=2 on.</summary>
+/// <summary>An expensive test that other tests or the simulator mostly cover. Runs with LOGBROKER_TEST_EFFORT=2 or more.</summary>
 [AttributeUsage(AttributeTargets.Method)]
 internal sealed class HeavyFactAttribute : FactAttribute
 {

@@ -4,8 +4,8 @@ using System.Runtime.CompilerServices;
 namespace LogBroker;
 
 /// <summary>
-/// Lets nothing that a test run starts outlive it, also when the run is interrupted or killed: <c>leash.bash</c> says how. A part of every
-/// test project.
+/// Kills every process that a test run starts, even if the run is interrupted or killed; see <c>leash.bash</c>. Compiled into every test
+/// project.
 /// </summary>
 file static class Leash
 {
@@ -14,7 +14,7 @@ file static class Leash
     [ModuleInitializer]
     internal static void Hold()
     {
-        // Whoever has a mark already was started by a test.
+        // If the variable is already set, a test started this process.
         if (!OperatingSystem.IsLinux() || Environment.GetEnvironmentVariable(Variable) is not null)
         {
             return;

@@ -1,14 +1,11 @@
 namespace LogBroker;
 
-/// <summary>Where the repository is checked out: a part of every test project.</summary>
+/// <summary>Locates the repository root. Compiled into every test project.</summary>
 internal static class RepositoryRoot
 {
     public static string Path { get; } = Find();
 
-    /// <summary>
-    /// The directory with other systems to test against: LOGBROKER_PEERS, or ../shared/peers beside the repository; null when there is
-    /// none.
-    /// </summary>
+    /// <summary>The directory of other systems to test against: LOGBROKER_PEERS or ../shared/peers; null if there is none.</summary>
     public static string? Peers
     {
         get

@@ -6,9 +6,9 @@ using LogBroker.TestKit;
 namespace LogBroker.Simulator;
 
 /// <summary>
-/// The connection of a member that speaks Kafka's classic protocol. To its consumer it looks like a stream: joins and heartbeats become
-/// assignments and signs of life. An eager member has its consumer let go of everything before it joins again; another one joins with what
-/// it holds, and once more when it has lost something. One request at a time; one thread.
+/// Adapts Kafka's classic group protocol to the consumer's stream interface: joins and heartbeats become assignments and keepalives. An
+/// eager member revokes all partitions before it rejoins. A cooperative one joins with its owned partitions, and rejoins after it loses
+/// any. One request at a time. Not thread-safe.
 /// </summary>
 internal sealed class ClassicMemberEnd(
     Clients clients, ClientLink link, SimGroup group, string member, NodeId to, ClassicSeat seat, IStreamReader reader) : IMemberEnd
@@ -40,10 +40,10 @@ internal sealed class ClassicMemberEnd(
     public void Heartbeat(int epoch, int seen, IReadOnlyCollection<TopicPartition> held)
     {
         _held = held;
-        seat.HasToJoin |= seen == _told && seat.Given.Except(held).Any(); // it was cut off for so long that it gave everything up
+        seat.HasToJoin |= seen == _told && seat.Given.Except(held).Any(); // it revoked everything during a long disconnect
         if (_isJoining)
         {
-            reader.Alive(this); // its join is held back, and says that it is there
+            reader.Alive(this); // its pending JoinGroup keeps the session alive
         }
         else if (_isAsking)
         {
@@ -85,7 +85,7 @@ internal sealed class ClassicMemberEnd(
             member,
             "",
             _opening.SessionTimeoutMs,
-            3 * _opening.SessionTimeoutMs, // who is silent is out before the others have waited for so long
+            3 * _opening.SessionTimeoutMs, // a dead member's session expires before this rebalance timeout
             "consumer",
             [new ClassicProtocol("some", metadata)])
         {
@@ -118,7 +118,7 @@ internal sealed class ClassicMemberEnd(
             async broker =>
             {
                 ClassicSynced synced = await broker.Groups.Classic.Sync(sync, CancellationToken.None);
-                if (synced.Error == KafkaError.None && !IsOver) // who has given the connection up joins again with what it had
+                if (synced.Error == KafkaError.None && !IsOver) // after a disconnect it rejoins with its old partitions
                 {
                     group.Told(to, member, joined.Generation, SimClassic.PartitionsOf(synced.Assignment));
                 }
@@ -174,14 +174,14 @@ internal sealed class ClassicMemberEnd(
         ],
         _opening.SessionTimeoutMs / 3));
 
-    /// <summary>What a client learns of the topics from the node that it asks.</summary>
+    /// <summary>The topics' partitions according to this broker's metadata.</summary>
     private TopicPartition[] PartitionsAt(Broker broker) =>
     [
         .. _opening.Topics.SelectMany(t =>
             Enumerable.Range(0, broker.Topics.Find(t)?.PartitionCount ?? 0).Select(p => new TopicPartition(t, p))),
     ];
 
-    /// <summary>Asks the coordinator, and ends the connection when it is none, or does not know the member any more.</summary>
+    /// <summary>Sends a request. Closes the connection if the node is not the coordinator or does not know the member.</summary>
     private void Ask<T>(Func<Broker, ValueTask<T>> ask, Func<T, KafkaError> errorOf, Action<T> answered)
     {
         _isAsking = true;
@@ -218,7 +218,7 @@ internal sealed class ClassicMemberEnd(
         });
     }
 
-    /// <summary>Notes at the node what the member will hear: it was heard, or it is out.</summary>
+    /// <summary>Records on the broker side whether the request renewed the member's session or found it removed.</summary>
     private async ValueTask<T> Noted<T>(Broker broker, Func<Broker, ValueTask<T>> ask, Func<T, KafkaError> errorOf)
     {
         long atTicks = clients.Cluster.Scheduler.NowTicks;
@@ -237,7 +237,7 @@ internal sealed class ClassicMemberEnd(
     }
 }
 
-/// <summary>What a classic client keeps when its connection breaks, and how it commits and leaves.</summary>
+/// <summary>The state of a classic client that survives a reconnect, plus its commit and leave requests.</summary>
 internal sealed class ClassicSeat(bool isEager)
 {
     public bool IsEager => isEager;
@@ -246,13 +246,13 @@ internal sealed class ClassicSeat(bool isEager)
 
     public ClassicIdentity Identity => new(MemberId, null);
 
-    /// <summary>True until a rebalance that it has to take part in is over for it.</summary>
+    /// <summary>True until the member has completed a rebalance that it must join.</summary>
     public bool HasToJoin { get; set; }
 
-    /// <summary>What it was given last.</summary>
+    /// <summary>Its latest assignment.</summary>
     public TopicPartition[] Given { get; set; } = [];
 
-    /// <summary>What it has shared out as the leader; null when another one leads.</summary>
+    /// <summary>The partitions that it assigned as the group leader; null if another member is the leader.</summary>
     public TopicPartition[]? Assigned { get; set; }
 
     public async ValueTask<Result<BrokerError?[]>> Commit(Broker broker, OffsetCommit commit)
@@ -274,7 +274,7 @@ internal sealed class ClassicSeat(bool isEager)
         return code == KafkaError.None ? null : ErrorOf(code);
     }
 
-    /// <summary>The error by which members of the other protocol hear the same.</summary>
+    /// <summary>Maps a Kafka error to its equivalent in the native group protocol.</summary>
     public static BrokerError ErrorOf(KafkaError error) => new(
         error switch
         {

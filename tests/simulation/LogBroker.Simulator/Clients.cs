@@ -5,28 +5,25 @@ using LogBroker.TestKit;
 
 namespace LogBroker.Simulator;
 
-/// <summary>How a call of a client ended.</summary>
+/// <summary>The result of a client call.</summary>
 internal enum CallEnd
 {
-    /// <summary>The node answered.</summary>
+    /// <summary>The node responded.</summary>
     Answered,
 
     /// <summary>The node could not be reached: nothing happened.</summary>
     Unreachable,
 
-    /// <summary>No answer came in time: whatever was asked may have happened.</summary>
+    /// <summary>The call timed out. The request may have taken effect.</summary>
     NoAnswer,
 }
 
-/// <summary>
-/// The way of clients to brokers: requests and answers take time and get lost, those of one client to one node keep their order. One
-/// thread.
-/// </summary>
+/// <summary>The simulated client network: delays and drops messages, but keeps the order per client and node. Not thread-safe.</summary>
 internal sealed class Clients(SimCluster cluster, Swarm swarm, SimRandom random)
 {
     private static readonly long AnswerTicksMax = SimScheduler.Ms(2_000);
 
-    /// <summary>Time a broker has for a batch, in milliseconds.</summary>
+    /// <summary>The broker-side produce timeout, in milliseconds.</summary>
     public const int ProduceTimeoutMs = 1_500;
 
     private bool _isReliable;
@@ -45,16 +42,16 @@ internal sealed class Clients(SimCluster cluster, Swarm swarm, SimRandom random)
 
     public int Fetched { get; private set; }
 
-    /// <summary>From now on nothing is lost and everything is quick.</summary>
+    /// <summary>Stops dropping messages and minimizes latency.</summary>
     public void Heal() => _isReliable = true;
 
     public void NoteFetched() => Fetched++;
 
-    /// <summary>Sends a batch; the end is told exactly once.</summary>
+    /// <summary>Sends a batch. The callback runs exactly once.</summary>
     public void Produce(ClientLink link, NodeId to, TopicPartition partition, byte[] batch, Action<CallEnd, ProduceOutcome> done) =>
         Produce(link, to, new ProduceCommand(partition, 0, RequiredAcks.Quorum, ProduceTimeoutMs, Epoch.None), batch, done);
 
-    /// <summary>Sends a batch, with a condition perhaps; the end is told exactly once.</summary>
+    /// <summary>Sends a batch with an optional condition. The callback runs exactly once.</summary>
     public void Produce(ClientLink link, NodeId to, ProduceCommand command, byte[] batch, Action<CallEnd, ProduceOutcome> done)
     {
         var call = new Call<ProduceOutcome>(this, done);
@@ -73,14 +70,14 @@ internal sealed class Clients(SimCluster cluster, Swarm swarm, SimRandom random)
         }));
     }
 
-    /// <summary>Asks a node for something; the end is told exactly once.</summary>
+    /// <summary>Sends a request to a node. The callback runs exactly once.</summary>
     public void Ask<T>(ClientLink link, NodeId to, Func<Broker, ValueTask<T>> ask, Action<CallEnd, T?> done)
     {
         var call = new Call<T>(this, (end, answer) => done(end, answer));
         Send(call, link, to, node => node.Call(async broker => Answer(call, await ask(broker))));
     }
 
-    /// <summary>The node that an error says leads, or another one at random.</summary>
+    /// <summary>The leader named in an error, or else a random node.</summary>
     public NodeId Next(BrokerError? error)
     {
         bool isTold = error?.Metadata is { } facts && facts.TryGetValue("leaderNodeId", out string? text)
@@ -124,7 +121,7 @@ internal sealed class Clients(SimCluster cluster, Swarm swarm, SimRandom random)
         cluster.Scheduler.After(Way(), () => call.End(CallEnd.Answered, answer));
     }
 
-    /// <summary>Holds the answer against what is known, as soon as the step that gave it is over.</summary>
+    /// <summary>Checks the response against the model right after the step that produced it.</summary>
     private void Note(TopicPartition name, ProduceOutcome outcome, ulong body) => cluster.Scheduler.After(0, () =>
     {
         cluster.Trace.Note(
@@ -150,10 +147,10 @@ internal sealed class Clients(SimCluster cluster, Swarm swarm, SimRandom random)
         }
     });
 
-    /// <summary>Whether a request or an answer gets lost now.</summary>
+    /// <summary>Decides whether to drop a request or response.</summary>
     public bool IsLost() => !_isReliable && random.Chance(swarm.ClientLoss);
 
-    /// <summary>How long one way takes now, in ticks.</summary>
+    /// <summary>Draws a one-way latency, in ticks.</summary>
     public long Way() => SimScheduler.Ms(_isReliable ? 0.1 : random.NextDouble() * swarm.ClientDelayMsMax);
 
     private sealed class Call<T>(Clients clients, Action<CallEnd, T?> done)
@@ -179,7 +176,7 @@ internal sealed class Clients(SimCluster cluster, Swarm swarm, SimRandom random)
     }
 }
 
-/// <summary>One produce stream: the sink of all its batches.</summary>
+/// <summary>One produce stream: the callback for all its batches.</summary>
 internal sealed class ProduceStream : IProduceCallback
 {
     private readonly Dictionary<ulong, Action<ProduceOutcome>> _waiting = [];
@@ -210,7 +207,7 @@ internal sealed class ClientLink(int nodes)
 
     public long ArrivalAt(NodeId to, long ticks) => _lastTicks[to.Value] = Math.Max(_lastTicks[to.Value], ticks);
 
-    /// <summary>The stream to the present process of a node.</summary>
+    /// <summary>The stream to the current process of a node.</summary>
     public ProduceStream StreamTo(SimNode node)
     {
         ref (int Life, ProduceStream? Stream) known = ref _streams[node.Id.Value];

@@ -5,9 +5,9 @@ using LogBroker.TestKit;
 namespace LogBroker.Simulator;
 
 /// <summary>
-/// Compares and sets, with idempotent retries: on the partition of counters it reads one and writes it one higher under the condition that
-/// nobody did meanwhile; on the partition of steps it writes a record that says at which offset it must stand. A condition that held is
-/// acknowledged, however often the batch was sent; one that did not leaves nothing. One thread.
+/// A compare-and-set client with idempotent retries. On the counter partition it increments a key on the condition that it is unchanged. On
+/// the step partition it writes a record that contains its expected offset. A batch whose condition held is acknowledged however often it
+/// was sent. A failed condition writes nothing. Not thread-safe.
 /// </summary>
 internal sealed class ConditionalClient(Clients clients, TopicPartition partition, int number, bool countsKeys)
 {
@@ -28,22 +28,22 @@ internal sealed class ConditionalClient(Clients clients, TopicPartition partitio
     /// <summary>Conditions that did not.</summary>
     public long Refused { get; private set; }
 
-    /// <summary>True when it knows what came of everything that it sent.</summary>
+    /// <summary>True when no batch is in flight or unresolved.</summary>
     public bool IsDone => _sent is null;
 
     public string Condition => $"{partition}: a conditional append was not answered by node {_to}";
 
     public void Begin() => AskForIdentity();
 
-    /// <summary>Begins nothing new.</summary>
+    /// <summary>Stops starting new operations.</summary>
     public void End() => _isOver = true;
 
-    /// <summary>Holds what is committed against what conditions promise: each counter counts up, each step stands where it says.</summary>
+    /// <summary>Checks the committed log: each counter counts up, and each step is at its expected offset.</summary>
     public static void Check(SimPartition partition, bool countsKeys)
     {
         if (countsKeys && partition.Losses > 0)
         {
-            return; // whoever had read what was lost may have found another record at the same offset
+            return; // a client that read a lost record may have matched another record at the same offset
         }
 
         foreach (byte[] key in partition.Fold.Keys)

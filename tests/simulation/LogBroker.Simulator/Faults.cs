@@ -5,8 +5,8 @@ using LogBroker.TestKit;
 namespace LogBroker.Simulator;
 
 /// <summary>
-/// The hand that breaks things: at every beat it looks at each kind of fault of the <see cref="Swarm"/>, and plans the end of what it
-/// began. What loses data at rest, wipes and flipped bits, only ever meets one node, the victim. One thread.
+/// The fault injector. On every tick it may start each kind of fault in the <see cref="Swarm"/>, and schedules its end. Faults that lose
+/// data at rest (wipes and bit flips) hit only one node, the victim. Not thread-safe.
 /// </summary>
 internal sealed class Faults(SimCluster cluster, Swarm swarm, SimRandom random)
 {
@@ -30,7 +30,7 @@ internal sealed class Faults(SimCluster cluster, Swarm swarm, SimRandom random)
         cluster.Checks.StepOfChange = swarm.Membership is { AimedFaults: > 0 } ? Aim : null;
     }
 
-    /// <summary>All is well from now on: the network heals, disks are fast and roomy, everybody runs.</summary>
+    /// <summary>Ends all faults: the network heals, disks are fast and have free space, and all nodes run.</summary>
     public void Heal()
     {
         _isOver = true;
@@ -51,7 +51,7 @@ internal sealed class Faults(SimCluster cluster, Swarm swarm, SimRandom random)
         }
     }
 
-    /// <summary>A node ended, for whatever reason: it comes back.</summary>
+    /// <summary>Schedules the restart of a node that went down for any reason.</summary>
     public void NodeDown(SimNode node)
     {
         Cure(node);
@@ -111,7 +111,7 @@ internal sealed class Faults(SimCluster cluster, Swarm swarm, SimRandom random)
         Try(_asleep is null ? swarm.Membership?.SleepsPerSecond ?? 0 : 0, () => Count("sleep", Any(), Sleep));
     }
 
-    /// <summary>A node has taken a step of a change of voters: it, or another one, may crash or be cut off before the next.</summary>
+    /// <summary>After a node takes a step of a voter set change, may crash or isolate it or another node before the next step.</summary>
     private void Aim(SimNode stepping)
     {
         if (_isOver || !random.Chance(swarm.Membership!.AimedFaults))
@@ -140,7 +140,7 @@ internal sealed class Faults(SimCluster cluster, Swarm swarm, SimRandom random)
         }
     }
 
-    /// <summary>A node stays down while much changes.</summary>
+    /// <summary>Keeps a node down long enough to miss many changes.</summary>
     private void Sleep(SimNode node)
     {
         _asleep = node;
@@ -256,7 +256,7 @@ internal sealed class Faults(SimCluster cluster, Swarm swarm, SimRandom random)
         cluster.Scheduler.After(Seconds(swarm.PartitionSecondsMax), cluster.Network.Heal);
     }
 
-    /// <summary>Two nodes do not hear each other, all others hear both.</summary>
+    /// <summary>Blocks traffic between two nodes. All other nodes still reach both.</summary>
     private void CutPair(NodeId one, NodeId other, bool isOneWay, bool resets)
     {
         cluster.Network.Cut(one, other, resets);
@@ -332,11 +332,11 @@ internal sealed class Faults(SimCluster cluster, Swarm swarm, SimRandom random)
         DiskSpace space = node.Disk.Space("/");
         long used = space.TotalBytes - space.FreeBytes;
         node.Disk.TotalBytes = used + random.Between(0, 64 * 1024);
-        node.MayDie = true; // a cut or a close that finds no room ends the process
+        node.MayDie = true; // a truncation or close on a full disk is fatal
         cluster.Scheduler.After(Seconds(3), () => node.Disk.TotalBytes = 1L << 40);
     }
 
-    /// <summary>What a machine may find when it comes back.</summary>
+    /// <summary>May damage a node's data at rest before it restarts.</summary>
     private void DamageAtRest(SimNode node)
     {
         if (random.Chance(swarm.Wipes))
@@ -348,7 +348,7 @@ internal sealed class Faults(SimCluster cluster, Swarm swarm, SimRandom random)
             Restore(node);
         }
 
-        // After a loss of power the recovery checkpoint may be older than what is durable: damage between the two looks torn (R21).
+        // After a power loss the recovery checkpoint may lag the durable data, and damage in between looks like a torn write (R21).
         if (random.Chance(swarm.Flips) && node.LastLoss == LossMode.KeepAll)
         {
             Count("flip", node, Flip);
@@ -357,15 +357,15 @@ internal sealed class Faults(SimCluster cluster, Swarm swarm, SimRandom random)
 
     private void Wipe(SimNode node)
     {
-        bool disk = random.Next(2) == 0; // the state store lies on it
+        bool disk = random.Next(2) == 0; // the state store is on that disk
         Count("wipe", node, n => n.Wipe(disk, store: true));
         cluster.Checks.Excuse(node.Id);
     }
 
     /// <summary>
-    /// The node comes back with a copy of its disk from an earlier moment, taken so long before its end that others know: one of them is
-    /// enough where files were copied, for then all are waited for, and all of them where the whole file system went back. Where
-    /// nodes change it takes all too, for the copy may not know the one who knows.
+    /// Restarts the node on a stale copy of its disk, old enough for its peers to detect. For copied files one such peer is enough, because
+    /// the node then waits for all peers. A file system rollback needs all peers to know. So do membership changes, because the copy may
+    /// not list the one peer that knows.
     /// </summary>
     private void Restore(SimNode node)
     {
@@ -382,7 +382,7 @@ internal sealed class Faults(SimCluster cluster, Swarm swarm, SimRandom random)
         }
     }
 
-    /// <summary>A bit of a segment flips.</summary>
+    /// <summary>Flips a bit in a segment.</summary>
     private void Flip(SimNode node)
     {
         string[] files = [.. node.Disk.AllFiles.Where(f => f.EndsWith(".log", StringComparison.Ordinal))];

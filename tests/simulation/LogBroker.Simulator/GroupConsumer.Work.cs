@@ -4,14 +4,14 @@ using LogBroker.TestKit;
 
 namespace LogBroker.Simulator;
 
-/// <content>Reads, commits, and gets into trouble.</content>
+/// <content>Reads, commits, and injects member faults.</content>
 internal sealed partial class GroupConsumer
 {
     private int _turn;
     private bool _isCommitting;
     private int _commits;
 
-    /// <summary>A turn of reading: one partition after the other.</summary>
+    /// <summary>Fetches from the next partition, round-robin.</summary>
     private void Read()
     {
         int ms = (int)clients.Random.Between(1, _isCalm ? 20 : 1 + (Swarm.ProduceMsMax / 2));
@@ -46,7 +46,7 @@ internal sealed partial class GroupConsumer
             holding.IsReading = false;
             if (births != _births || _isAway)
             {
-                return; // nobody is there to read it
+                return; // the response has no reader any more
             }
 
             if (end != CallEnd.Answered || item!.Error is not null)
@@ -87,7 +87,7 @@ internal sealed partial class GroupConsumer
         }
     }
 
-    /// <summary>Where to go on: behind what is committed, as the coordinator proves it.</summary>
+    /// <summary>Resumes at the committed offset, which the coordinator returns after a leadership check.</summary>
     private void FindPosition(Holding holding)
     {
         SimGroupOffset known = group.Of(holding.Partition);
@@ -121,7 +121,7 @@ internal sealed partial class GroupConsumer
         });
     }
 
-    /// <summary>Commits what was read of partitions; whatever comes of it, it goes on.</summary>
+    /// <summary>Commits the positions of these partitions, then continues whatever the result.</summary>
     private void Commit(Holding[] holdings, Action done)
     {
         Holding[] due = [.. holdings.Where(h => h.Next != Offset.None && h.Next > h.Committed)];
@@ -135,7 +135,7 @@ internal sealed partial class GroupConsumer
         (int epoch, string member, int births) = (_epoch, _member, _births);
         Offset[] at = [.. due.Select(h => h.Next)];
         SimCommitView[] views = [.. due.Select(h => group.CommitBegins(member, h.Partition, h.Next.Value))];
-        string once = $"{member} {++_commits}"; // the same said twice in a millisecond would look like a batch that was written twice
+        string once = $"{member} {++_commits}"; // identical commits within a millisecond would look like a duplicate batch
         var commit = new OffsetCommit(
             group.Name, member, epoch, [.. due.Select(h => new OffsetToStore(h.Partition, h.Next.Value, -1, once))]);
         NodeId to = _stream?.Node ?? clients.Any();
@@ -180,7 +180,7 @@ internal sealed partial class GroupConsumer
         }
     }
 
-    /// <summary>Now and then something happens to it.</summary>
+    /// <summary>Schedules the next random member fault.</summary>
     private void Trouble() => Scheduler.After(SimScheduler.Ms(clients.Random.Between(200, 2 * Swarm.MemberTroubleMs)), () =>
     {
         if (_isCalm)
@@ -208,7 +208,7 @@ internal sealed partial class GroupConsumer
         }
     });
 
-    /// <summary>The process is gone; another one joins later.</summary>
+    /// <summary>Simulates a crash. A new member joins later.</summary>
     private void Crash()
     {
         clients.Cluster.Trace.Note("member crash", 0, text: _member);
@@ -227,7 +227,7 @@ internal sealed partial class GroupConsumer
     private void Return() =>
         Scheduler.After(SimScheduler.Ms(_isCalm ? 10 : clients.Random.Between(10, 2 * Swarm.SessionMs)), Join);
 
-    /// <summary>The process stands still; when it goes on, the first thing it does is to commit in the epoch that it knew.</summary>
+    /// <summary>Simulates a pause. On resuming, the member first commits with its old epoch.</summary>
     private void Freeze()
     {
         clients.Cluster.Trace.Note("member freeze", 0, text: _member);
@@ -248,7 +248,7 @@ internal sealed partial class GroupConsumer
         });
     }
 
-    /// <summary>Commits, says goodbye and joins again later.</summary>
+    /// <summary>Commits, leaves the group and rejoins later.</summary>
     private void Leave()
     {
         if (_isApplying || _isCommitting || _epoch == 0)
@@ -256,7 +256,7 @@ internal sealed partial class GroupConsumer
             return;
         }
 
-        _isApplying = true; // takes and gives nothing meanwhile
+        _isApplying = true; // blocks assignment changes meanwhile
         Commit([.. _held.Values], () =>
         {
             (string member, int epoch, NodeId to) = (_member, _epoch, _stream?.Node ?? clients.Any());

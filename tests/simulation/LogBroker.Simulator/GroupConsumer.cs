@@ -4,9 +4,9 @@ using LogBroker.TestKit;
 namespace LogBroker.Simulator;
 
 /// <summary>
-/// A consumer in a group, as the SDK's, or as one of Kafka's classic protocol: stays with the coordinator wherever that moves, reads what
-/// it is given from the committed offset on, commits what it has read, and lets go of what it is to let go of once that is committed.
-/// Meanwhile it crashes and comes back as another member, freezes and goes on with what it knew, leaves and joins again. One thread.
+/// A simulated group consumer, either the SDK's or a classic Kafka one. It follows the coordinator, reads its partitions from the committed
+/// offsets, commits its progress, and releases revoked partitions after committing them. It also crashes and returns as a new member,
+/// pauses and resumes with stale state, and leaves and rejoins. Not thread-safe.
 /// </summary>
 internal sealed partial class GroupConsumer(
     Clients clients, SimGroup group, IReadOnlyList<string> topics, int number, bool isClassic = false) : IStreamReader
@@ -32,7 +32,7 @@ internal sealed partial class GroupConsumer(
     private MemberMessage.Assigned? _target;
     private bool _isApplying;
 
-    /// <summary>Trims that were asked for reach at most here.</summary>
+    /// <summary>The highest offset that a requested trim can have reached.</summary>
     public Func<TopicPartition, Offset> TrimmedUpto { get; set; } = _ => Offset.Zero;
 
     /// <summary>Partitions that it reads.</summary>
@@ -40,7 +40,7 @@ internal sealed partial class GroupConsumer(
 
     public string Condition => $"group {group.Name}: {_member} in epoch {_epoch} holds {string.Join(' ', _held.Keys)}";
 
-    /// <summary>True when it has joined and has nothing left to do about its last assignment.</summary>
+    /// <summary>True when it has joined and has fully applied its last assignment.</summary>
     public bool IsSettled => !_isAway && !_isFrozen && _epoch > 0 && _target is null && !_isApplying && _stream is { IsOver: false };
 
     private SimScheduler Scheduler => clients.Cluster.Scheduler;
@@ -54,7 +54,7 @@ internal sealed partial class GroupConsumer(
         Trouble();
     }
 
-    /// <summary>From now on it does nothing but its work.</summary>
+    /// <summary>Stops injecting member faults.</summary>
     public void End() => _isCalm = true;
 
     void IStreamReader.Assigned(IMemberEnd stream, MemberMessage.Assigned assignment) => Act(() =>
@@ -107,7 +107,7 @@ internal sealed partial class GroupConsumer(
         }
     });
 
-    /// <summary>Becomes a member with a name that nobody had.</summary>
+    /// <summary>Joins with a new member id.</summary>
     private void Join()
     {
         _member = $"m{number}-{++_births}";
@@ -142,7 +142,7 @@ internal sealed partial class GroupConsumer(
         }));
     }
 
-    /// <summary>Opens a stream where the coordinator is said to be.</summary>
+    /// <summary>Opens a stream to the presumed coordinator.</summary>
     private void Seek(BrokerError? error)
     {
         if (_stream is not null)
@@ -188,7 +188,7 @@ internal sealed partial class GroupConsumer(
         {
             Attempt = ++_attempt,
             Topics = topics,
-            Assignor = _births % 2 == 1 ? GroupAssignors.Range : GroupAssignors.Uniform, // what most wish for changes as they die
+            Assignor = _births % 2 == 1 ? GroupAssignors.Range : GroupAssignors.Uniform, // the majority choice changes as members die
             SessionTimeoutMs = Swarm.SessionMs,
             RebalanceTimeoutMs = Swarm.SessionMs,
             Held = MemberStreamEnd.HeldOf(held),
@@ -205,7 +205,7 @@ internal sealed partial class GroupConsumer(
         _stream = null;
     }
 
-    /// <summary>Once per heartbeat: says what is held, and looks whether anybody is there.</summary>
+    /// <summary>Sends a heartbeat with the owned partitions, and checks that the coordinator still responds.</summary>
     private void Beat(int births) => Scheduler.After(SimScheduler.Ms(_beatMs), () => Act(() =>
     {
         if (births != _births || _isAway)
@@ -233,7 +233,7 @@ internal sealed partial class GroupConsumer(
 
     private void SendBeat() => _stream?.Heartbeat(_epoch, _seen, [.. _held.Keys]);
 
-    /// <summary>What goes is committed and let go of, what comes is taken; the newest assignment counts.</summary>
+    /// <summary>Applies the newest assignment: commits and releases revoked partitions, and takes the new ones.</summary>
     private void Apply()
     {
         if (_isApplying || _target is not { } target)
@@ -266,7 +266,7 @@ internal sealed partial class GroupConsumer(
     {
         if (_stream != stream || _stream is null)
         {
-            Apply(); // what came on the next stream counts
+            Apply(); // use the assignment from the newer stream
             return;
         }
 
@@ -299,7 +299,7 @@ internal sealed partial class GroupConsumer(
         _target = null;
     }
 
-    /// <summary>What one partition is to the member.</summary>
+    /// <summary>The member's state for one assigned partition.</summary>
     private sealed class Holding(TopicPartition partition)
     {
         public TopicPartition Partition => partition;
@@ -313,7 +313,7 @@ internal sealed partial class GroupConsumer(
 
         public bool IsReading { get; set; }
 
-        /// <summary>The node that answered last, or null for any.</summary>
+        /// <summary>The node that responded last, or null for any.</summary>
         public NodeId? From { get; set; }
     }
 

@@ -5,8 +5,8 @@ using LogBroker.TestKit;
 namespace LogBroker.Simulator;
 
 /// <summary>
-/// An idempotent producer of one partition: sends a few batches at a time, and all that were not acknowledged again, in order, until they
-/// are. None may get lost, doubled or out of order, and no error may be final. One thread.
+/// An idempotent producer for one partition. Sends a few batches at a time and retries unacknowledged ones in order. No batch may be lost,
+/// duplicated or reordered, and no error may be fatal. Not thread-safe.
 /// </summary>
 internal sealed class IdempotentProducer(Clients clients, TopicPartition partition, Func<int, ProducerIdentity, int, byte[]> newBatch)
 {
@@ -14,7 +14,7 @@ internal sealed class IdempotentProducer(Clients clients, TopicPartition partiti
 
     private readonly ClientLink _link = new(clients.Cluster.Nodes.Count);
 
-    // From the oldest batch without an answer on: what lies behind it stays here too, for a broker remembers a few batches only.
+    // The oldest unacknowledged batch and all after it. Later ones stay too, because a broker remembers only a few batches.
     private readonly List<Sent> _unacknowledged = [];
     private ProducerIdentity? _identity;
     private NodeId _to = clients.Any();
@@ -27,7 +27,7 @@ internal sealed class IdempotentProducer(Clients clients, TopicPartition partiti
     /// <summary>True when all that was sent is acknowledged.</summary>
     public bool IsDone => _unacknowledged.Count == 0;
 
-    /// <summary>What it waits for, for people.</summary>
+    /// <summary>Describes what it is waiting for, for failure messages.</summary>
     public string Condition => $"{partition}: {_unacknowledged.Count} batches not acknowledged by node {_to}, last error: {_lastError}";
 
     public void Begin() => AskForIdentity();
@@ -60,7 +60,7 @@ internal sealed class IdempotentProducer(Clients clients, TopicPartition partiti
     private void Later(Action action) =>
         clients.Cluster.Scheduler.After(SimScheduler.Ms(clients.Random.Between(1, clients.Swarm.ProduceMsMax)), action);
 
-    /// <summary>Sends what is left and, unless there is much of it, something new; then waits for all answers.</summary>
+    /// <summary>Resends the unacknowledged batches, adds new ones up to the in-flight limit, and waits for all responses.</summary>
     private void Round()
     {
         int count = (int)clients.Random.Between(1, InFlightMax);
@@ -123,8 +123,7 @@ internal sealed class IdempotentProducer(Clients clients, TopicPartition partiti
     }
 
     /// <summary>
-    /// A batch may be told to wait for one in front of it that is not written yet. Every other error that no retry helps against means that
-    /// the broker forgot something.
+    /// A sequence gap is allowed while an earlier batch is unwritten. Any other non-retriable error means that the broker lost state.
     /// </summary>
     private void RequireRetriable(BrokerError error)
     {
@@ -145,9 +144,7 @@ internal sealed class IdempotentProducer(Clients clients, TopicPartition partiti
         throw new SimViolation("ProducersGoOn", $"{partition}: an idempotent producer got {error}");
     }
 
-    /// <summary>
-    /// True for the answer to a producer whose acknowledged batches went with the power: it has to begin anew under another identity.
-    /// </summary>
+    /// <summary>True for the errors after a power cut lost acknowledged batches. The producer then needs a new identity.</summary>
     public static bool HasLostItsPlace(BrokerError? error) => error?.Code is ErrorCode.OutOfOrderSequence or ErrorCode.UnknownProducer;
 
     private static int ExpectedOf(BrokerError error) =>

@@ -8,9 +8,9 @@ using LogBroker.TestKit;
 namespace LogBroker.Simulator;
 
 /// <summary>
-/// In the middle of a seed's faults some nodes are lost for good, and an operator recovers the cluster from the others (R45 to R49).
-/// Survivors crash at any step of it, the lost directories come back, and at last the lost nodes rejoin empty. The disks move to a second
-/// <see cref="SimCluster"/> for this, because the invariants of the first do not hold across a recovery. One thread.
+/// Loses some nodes permanently in the middle of a seed's faults, then recovers the cluster from the others (R45 to R49).
+/// Survivors crash at any step of it, the lost directories come back, and finally the lost nodes rejoin empty. The disks move to a second
+/// <see cref="SimCluster"/> for this, because the invariants of the first do not hold across a recovery. Not thread-safe.
 /// </summary>
 internal sealed class MajorityLoss : IProduceCallback
 {
@@ -60,7 +60,7 @@ internal sealed class MajorityLoss : IProduceCallback
             FaultySeconds = 2 + (seed % 7),
             Membership = swarm.Membership is { } mix ? mix with { ThrottlesPerSecond = 0 } : null,
 
-            // With fewer, the reads of the checks would close files, and meet the faults that are meant for the brokers.
+            // With fewer, the checks' own reads would close files and hit the faults that are meant for the brokers.
             OpenFilesMax = LogEnvironment.OpenFilesMaxDefault,
 
             // Batches are compared by their checksums, so nothing else may change or lose them.
@@ -96,13 +96,13 @@ internal sealed class MajorityLoss : IProduceCallback
 
     public void Completed(ulong correlationId, in ProduceOutcome outcome)
     {
-        // What counts is what the replicas take for committed.
+        // Only what the replicas consider committed counts.
     }
 
     private static IEnumerable<PartitionReplica> ReplicasOf(IEnumerable<SimNode> nodes) =>
         nodes.SelectMany(node => node.Broker?.Hosted.Replicas ?? []).Where(replica => !replica.Log.IsClosed);
 
-    /// <summary>The survivors alone serve every partition again, whenever they crash meanwhile.</summary>
+    /// <summary>Recovers until the survivors alone serve every partition, even if they crash meanwhile.</summary>
     private void Recover()
     {
         foreach (SimNode node in _survivors)
@@ -112,7 +112,7 @@ internal sealed class MajorityLoss : IProduceCallback
             StartSoon(node);
         }
 
-        // Lost nodes that run meanwhile may be a majority of their own, and write what must never reach a survivor.
+        // Lost nodes that run meanwhile may form their own majority and write records that must never reach a survivor.
         foreach (SimNode lost in LostDirectories().Where(_ => Random.Chance(0.5)))
         {
             lost.Start();
@@ -136,7 +136,7 @@ internal sealed class MajorityLoss : IProduceCallback
         }
     }
 
-    /// <summary>The operator's command, which may lose power at any step and is then typed again.</summary>
+    /// <summary>Runs the recovery command, and repeats it if power is lost at any step.</summary>
     private void Request(SimNode node)
     {
         var recovery = new OfflineRecovery(node.Disk, _cluster.Settings.DataDirectory);
@@ -165,7 +165,7 @@ internal sealed class MajorityLoss : IProduceCallback
         }
     });
 
-    /// <summary>Each old directory that meets a survivor stops, and does not start again.</summary>
+    /// <summary>Checks that a node on a lost directory stops when it contacts a survivor, and does not start again.</summary>
     private void FenceLostDirectories()
     {
         foreach (SimNode lost in LostDirectories().Where(node => Metadata.Members.Has(node.Id)))
@@ -182,7 +182,7 @@ internal sealed class MajorityLoss : IProduceCallback
         }
     }
 
-    /// <summary>With empty directories for the lost nodes, each partition gets all its replicas back, and each has all records.</summary>
+    /// <summary>Rejoins the lost nodes with empty directories. Each partition must regain all replicas, with all records.</summary>
     private void Rejoin()
     {
         foreach (SimNode lost in _cluster.Nodes.Except(_survivors))

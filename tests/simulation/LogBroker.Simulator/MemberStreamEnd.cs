@@ -4,24 +4,24 @@ using LogBroker.TestKit;
 
 namespace LogBroker.Simulator;
 
-/// <summary>A member's connection to a coordinator, whatever protocol they speak.</summary>
+/// <summary>A member's connection to a coordinator, in either group protocol.</summary>
 internal interface IMemberEnd
 {
     NodeId Node { get; }
 
-    /// <summary>The member closed it or has heard its end.</summary>
+    /// <summary>True once the member has closed it or seen it end.</summary>
     bool IsOver { get; }
 
     void Open(MemberOpening opening, IReadOnlyCollection<TopicPartition> held);
 
-    /// <summary>The member is there, has acted on the assignment of that number, and holds this.</summary>
+    /// <summary>Sends a heartbeat with the number of the last applied assignment and the owned partitions.</summary>
     void Heartbeat(int epoch, int seen, IReadOnlyCollection<TopicPartition> held);
 
-    /// <summary>The member wants nothing more of it; the node hears that, unless the member went without a word.</summary>
+    /// <summary>Closes the connection. The node is notified unless the close is silent.</summary>
     void Close(bool isSilent = false);
 }
 
-/// <summary>Takes what comes on the connection of a member.</summary>
+/// <summary>Receives the messages on a member's connection.</summary>
 internal interface IStreamReader
 {
     void Assigned(IMemberEnd stream, MemberMessage.Assigned assignment);
@@ -31,13 +31,13 @@ internal interface IStreamReader
     /// <summary>The coordinator ended the stream, with an error or because the member left.</summary>
     void Ended(IMemberEnd stream, BrokerError? error);
 
-    /// <summary>The connection broke: whatever was on its way may have arrived or not.</summary>
+    /// <summary>The connection broke. In-flight messages may or may not have arrived.</summary>
     void Broken(IMemberEnd stream);
 }
 
 /// <summary>
-/// The stream between one member and one process of a node: both ways in order, until the connection breaks. What a coordinator says is
-/// noted the moment it says so, and heard later or never. One thread.
+/// The stream between one member and one node process, ordered in both directions until it breaks. The model records a coordinator's
+/// message when it is sent; the member receives it later or never. Not thread-safe.
 /// </summary>
 internal sealed class MemberStreamEnd(Clients clients, SimGroup group, string member, NodeId to, IStreamReader reader)
     : IMemberEnd, IMemberSink
@@ -55,7 +55,7 @@ internal sealed class MemberStreamEnd(Clients clients, SimGroup group, string me
 
     public NodeId Node => to;
 
-    /// <summary>The member closed it or has heard its end.</summary>
+    /// <inheritdoc/>
     public bool IsOver { get; private set; }
 
     private long NowTicks => clients.Cluster.Scheduler.NowTicks;
@@ -89,7 +89,7 @@ internal sealed class MemberStreamEnd(Clients clients, SimGroup group, string me
         });
     }
 
-    /// <summary>The member wants nothing more of it; the node hears that, unless the member went without a word.</summary>
+    /// <inheritdoc/>
     public void Close(bool isSilent = false)
     {
         IsOver = true;
@@ -109,7 +109,7 @@ internal sealed class MemberStreamEnd(Clients clients, SimGroup group, string me
 
         while (_heard.Count > AnswersBehindMax)
         {
-            _heard.Dequeue(); // answered by an assignment: which one is not known
+            _heard.Dequeue(); // the assignment responds to one heartbeat, but it is unknown which
         }
 
         clients.Cluster.Trace.Note("assigned", to.Value, assignment.Number, assignment.Epoch, assignment.Partitions.Count, member);
@@ -148,7 +148,7 @@ internal sealed class MemberStreamEnd(Clients clients, SimGroup group, string me
     public static TopicPartition[] PartitionsOf(MemberMessage.Assigned assignment) =>
         [.. assignment.Topics.SelectMany(t => t.Partitions.Select(p => new TopicPartition(t.Name, p)))];
 
-    /// <summary>Something of the member arrives at the node, in order, or shows that the connection is gone.</summary>
+    /// <summary>Delivers a member's message to the node in order, or reveals that the connection is gone.</summary>
     private void Send(Action<Broker> arrived)
     {
         if (clients.IsLost())
@@ -197,7 +197,7 @@ internal sealed class MemberStreamEnd(Clients clients, SimGroup group, string me
         });
     }
 
-    /// <summary>Something got lost for good: both ends find out, each when it does.</summary>
+    /// <summary>Breaks the connection after a lost message. Each end detects that at its own time.</summary>
     private void Break()
     {
         if (_isBroken)

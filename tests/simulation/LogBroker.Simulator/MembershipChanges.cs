@@ -2,15 +2,15 @@ using LogBroker.TestKit;
 
 namespace LogBroker.Simulator;
 
-/// <summary>What was done to nodes and replicas: a run in which nothing moved proves nothing.</summary>
-/// <param name="Wishes">Partitions for which a wish was taken.</param>
-/// <param name="Cancels">Moves for which a cancel was taken.</param>
-/// <param name="Finished">Changes of voters that ended with the new list.</param>
-/// <param name="TakenBack">Changes that went back from two lists to the old one.</param>
+/// <summary>Counts of node and replica changes. A run in which nothing moved proves nothing.</summary>
+/// <param name="Wishes">Partitions for which a target assignment was accepted.</param>
+/// <param name="Cancels">Moves for which a cancellation was accepted.</param>
+/// <param name="Finished">Voter set changes that ended with the new voter set.</param>
+/// <param name="TakenBack">Changes rolled back from the joint configuration to the old voter set.</param>
 /// <param name="Deleted">Replicas that were deleted.</param>
 /// <param name="Added">Nodes that were admitted.</param>
 /// <param name="Removed">Nodes that were removed.</param>
-/// <param name="Dead">Those of them that were dead.</param>
+/// <param name="Dead">Removed nodes that were dead.</param>
 internal readonly record struct MoveCounts(
     long Wishes, long Cancels, long Finished, long TakenBack, long Deleted, long Added, long Removed, long Dead)
 {
@@ -29,7 +29,7 @@ internal readonly record struct MoveCounts(
         + $"nodes: {Added} added, {Removed} removed, {Dead} of them dead";
 }
 
-/// <summary>The two operators of a seed whose nodes and replicas change, and what must come of their work. One thread.</summary>
+/// <summary>Runs the node operator and the reassignment operator of a seed, and checks their results. Not thread-safe.</summary>
 internal sealed class MembershipChanges(Clients clients, MembershipMix mix, Faults faults, SimRandom random)
 {
     private readonly MoveOperator _moves = new(clients, mix, random.Fork());
@@ -57,6 +57,6 @@ internal sealed class MembershipChanges(Clients clients, MembershipMix mix, Faul
         _nodes.End();
     }
 
-    /// <summary>What has not ended yet, in one sentence; null when all has.</summary>
+    /// <summary>Describes a change that is still pending; null when all are complete.</summary>
     public string? WhyNotEnded() => _moves.StillListed ?? _nodes.Condition ?? SimOutcomes.WhyNotReached(clients.Cluster);
 }

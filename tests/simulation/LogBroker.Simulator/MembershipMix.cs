@@ -2,15 +2,15 @@ using LogBroker.TestKit;
 
 namespace LogBroker.Simulator;
 
-/// <summary>How the nodes of a seed and the replicas of its partitions change, and how often. Immutable.</summary>
+/// <summary>The kinds and rates of node and replica changes for a seed. Immutable.</summary>
 internal sealed record MembershipMix
 {
     /// <summary>Machines that are not part of the cluster at first.</summary>
     public required int Spares { get; init; }
 
     /// <summary>
-    /// The fewest nodes of the cluster, and of a wish. With 3, one node at a time may lose its disk or die for good; with 1 none may, for
-    /// it could be all the majority there is. Nor does a topic in memory then lose power: that too may cost a replica its vote.
+    /// The minimum size of the cluster and of a target assignment. With 3, one node at a time may lose its disk or die permanently. With 1,
+    /// none may, because it could be the whole majority. In-memory topics then get no power cuts, which can cost a vote too.
     /// </summary>
     public required int NodesMin { get; init; }
 
@@ -20,21 +20,21 @@ internal sealed record MembershipMix
 
     public double ThrottlesPerSecond { get; init; }
 
-    /// <summary>How soon a node is added, removed or replaced, once that of the one before is over.</summary>
+    /// <summary>The rate at which a node is added, removed or replaced once the previous change is complete.</summary>
     public double NodeChangesPerSecond { get; init; }
 
-    /// <summary>Part of the nodes that are dead when they are removed or replaced.</summary>
+    /// <summary>The fraction of the nodes that are dead when they are removed or replaced.</summary>
     public double Deaths { get; init; }
 
     /// <summary>How often a node stays down for many seconds.</summary>
     public double SleepsPerSecond { get; init; }
 
-    /// <summary>Part of the steps of a change of voters that a crash or a cut follows at once.</summary>
+    /// <summary>The fraction of voter set change steps that a crash or network partition follows immediately.</summary>
     public double AimedFaults { get; init; }
 
     /// <summary>
-    /// The mixture of a seed in which nodes come and go and partitions move, among the faults and clients of the other mixtures. A sixth of
-    /// the seeds begin with one node, which becomes three and one again.
+    /// The fault mix with node changes and reassignments, on top of the usual faults and clients. A sixth of the seeds start with one node,
+    /// grow to three and shrink back to one.
     /// </summary>
     public static Swarm Of(ulong seed)
     {
@@ -71,7 +71,7 @@ internal sealed record MembershipMix
         };
     }
 
-    /// <summary>A quarter of the faults that keep nodes away, so that many changes follow each other before all heals.</summary>
+    /// <summary>Reduces the faults that take nodes down to a quarter, so that many changes complete before the healing.</summary>
     private static Swarm Calmer(Swarm swarm) => swarm with
     {
         CrashesPerSecond = swarm.CrashesPerSecond / 4,

@@ -4,8 +4,8 @@ using LogBroker.TestKit;
 namespace LogBroker.Simulator;
 
 /// <summary>
-/// An operator who moves partitions without waiting for anything: wishes, plans, cancels and throttles, and looks at the list of moves.
-/// When all has healed he lifts the throttle, and looks until the list is empty. One thread.
+/// A simulated operator that sets, plans, cancels, throttles and lists reassignments without waiting for them. After the healing it lifts
+/// the throttle and polls until the list is empty. Not thread-safe.
 /// </summary>
 internal sealed class MoveOperator(Clients clients, MembershipMix mix, SimRandom random)
 {
@@ -17,13 +17,13 @@ internal sealed class MoveOperator(Clients clients, MembershipMix mix, SimRandom
     private bool _isOver;
     private bool _isLooking;
 
-    /// <summary>Partitions for which a wish was taken.</summary>
+    /// <summary>Partitions for which a target assignment was accepted.</summary>
     public int Wishes { get; private set; }
 
-    /// <summary>Moves for which a cancel was taken.</summary>
+    /// <summary>Moves for which a cancellation was accepted.</summary>
     public int Cancels { get; private set; }
 
-    /// <summary>What the last list after the healing showed as under way; null when it showed nothing.</summary>
+    /// <summary>The pending reassignments in the last listing after the healing; null if there were none.</summary>
     public string? StillListed { get; private set; } = "no node has listed the moves";
 
     public void Begin() => clients.Cluster.Scheduler.After(SimScheduler.Ms(BeatSeconds * 1_000), Beat);
@@ -56,7 +56,7 @@ internal sealed class MoveOperator(Clients clients, MembershipMix mix, SimRandom
     private SimPartition[] Movable() =>
         [.. clients.Cluster.Checks.Partitions.Where(p => !p.IsDeleted && p.Name.Topic != SimCluster.MetadataTopic)];
 
-    /// <summary>Wishes for one partition, or for all of a topic.</summary>
+    /// <summary>Sets a target assignment for one partition, or for all partitions of a topic.</summary>
     private void Wish()
     {
         SimPartition[] movable = Movable();
@@ -67,7 +67,7 @@ internal sealed class MoveOperator(Clients clients, MembershipMix mix, SimRandom
         Reassign(wanted);
     }
 
-    /// <summary>Any members in any order; or, as most moves are, the present ones with one exchanged.</summary>
+    /// <summary>Random nodes in random order or, as in most reassignments, the current replicas with one replaced.</summary>
     private NodeId[] NodesFor(SimPartition partition)
     {
         NodeId[] members = [.. clients.Cluster.Members.OrderBy(_ => random.Next())];
@@ -88,7 +88,7 @@ internal sealed class MoveOperator(Clients clients, MembershipMix mix, SimRandom
         _calls.Give(what, m => m.Reassign(wanted, false, CancellationToken.None), plan => Wishes += plan.IsOk ? plan.Value.Moves.Count : 0);
     }
 
-    /// <summary>Has the controller make a plan, with another number of replicas perhaps, and applies it.</summary>
+    /// <summary>Requests a plan from the controller, sometimes with another replication factor, and applies it.</summary>
     private void Even()
     {
         var request = new PlanRequest([], random.Pick([0, 0, mix.NodesMin, 3]));

@@ -4,9 +4,9 @@ using LogBroker.TestKit;
 namespace LogBroker.Simulator;
 
 /// <summary>
-/// An operator who adds, removes and replaces nodes, living and dead ones. He repeats a command until the metadata shows its result, starts
-/// the machines that were admitted, and switches off those that were removed; these come back empty under their old ids. One node joins and
-/// one leaves at a time. One thread.
+/// A simulated operator that adds, removes and replaces live and dead nodes. It repeats a command until the metadata shows the result,
+/// starts admitted machines, and switches off removed ones, which later return empty under their old ids. At most one node joins and one
+/// leaves at a time. Not thread-safe.
 /// </summary>
 internal sealed class NodeOperator(Clients clients, MembershipMix mix, Faults faults, SimRandom random)
 {
@@ -29,7 +29,7 @@ internal sealed class NodeOperator(Clients clients, MembershipMix mix, Faults fa
     /// <summary>Of those removed, how many were dead.</summary>
     public int RemovedDead { get; private set; }
 
-    /// <summary>What he still waits for, or null.</summary>
+    /// <summary>Describes the pending change, or null.</summary>
     public string? Condition => _joining is not null ? $"node {_joining.Id} is not admitted: {LastRefusal}"
         : _leaving is not null ? $"node {_leaving.Id} is not removed: {LastRefusal}"
         : _cluster.Nodes.FirstOrDefault(n => n.IsInService != IsMember(n)) is { } node ? $"node {node.Id} is to be switched on or off"
@@ -41,7 +41,7 @@ internal sealed class NodeOperator(Clients clients, MembershipMix mix, Faults fa
 
     public void Begin() => _cluster.Scheduler.After(SimScheduler.Ms(BeatSeconds * 1_000), Beat);
 
-    /// <summary>Begins nothing new; what was begun is finished.</summary>
+    /// <summary>Stops starting changes. Pending ones still complete.</summary>
     public void End() => _isOver = true;
 
     private bool IsMember(SimNode node) => _cluster.Members.Contains(node.Id);
@@ -87,7 +87,7 @@ internal sealed class NodeOperator(Clients clients, MembershipMix mix, Faults fa
             }
         }
 
-        // A machine that was started under its old id before it was added again may hear of its removal, and asks to be emptied.
+        // A machine started under its old id before it was added again may learn of its removal, and then demands an empty directory.
         if (_cluster.InService.FirstOrDefault(n => n is { Joinings: > 0, Refusal.Code: ErrorCode.InvalidConfig }) is { } refusing
             && IsMember(refusing)
             && !_cluster.Registered.Contains(refusing.Id))
@@ -97,7 +97,7 @@ internal sealed class NodeOperator(Clients clients, MembershipMix mix, Faults fa
         }
     }
 
-    /// <summary>A late copy of a command may remove a node that was added again: the one that leaves now may then need another.</summary>
+    /// <summary>A delayed duplicate command may remove a re-added node, so the leaving node may need another replacement.</summary>
     private void MakeUpForLateCommands()
     {
         if (_leaving is not null && _joining is null)
@@ -119,7 +119,7 @@ internal sealed class NodeOperator(Clients clients, MembershipMix mix, Faults fa
         }
     }
 
-    /// <summary>The cluster grows to all machines, and then goes to one size after the other; one of three goes back to one node.</summary>
+    /// <summary>Grows the cluster to all machines, then resizes it repeatedly. A three-machine cluster shrinks back to one node.</summary>
     private void Choose()
     {
         int size = _cluster.Members.Count - (_leaving is null ? 0 : 1);
@@ -187,7 +187,7 @@ internal sealed class NodeOperator(Clients clients, MembershipMix mix, Faults fa
         }
     }
 
-    /// <summary>Where a disk may be lost, he waits until enough nodes have come: else the metadata would go to a single voter.</summary>
+    /// <summary>If a disk may be lost, enough nodes must register first, or the metadata log would have a single voter.</summary>
     private bool AreEnoughThere(NodeId leaving) => mix.NodesMin == 1 || _cluster.Registered.Count(n => n != leaving) >= mix.NodesMin;
 
     private void Note(BrokerError? error) => LastRefusal = error;
@@ -201,7 +201,7 @@ internal sealed class NodeOperator(Clients clients, MembershipMix mix, Faults fa
         }
     }
 
-    /// <summary>Partitions that are on all nodes get one replica less, so that a node can go.</summary>
+    /// <summary>Removes one replica from partitions that are on all nodes, so that a node can be removed.</summary>
     private void MakeRoom(NodeId leaving)
     {
         NodeId[] staying = [.. _cluster.Members.Where(n => n != leaving)];

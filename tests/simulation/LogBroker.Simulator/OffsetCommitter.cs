@@ -5,8 +5,9 @@ using LogBroker.TestKit;
 namespace LogBroker.Simulator;
 
 /// <summary>
-/// Commits for a group, each commit with the next number in its text, now and then resets it, and asks for what is committed: never less
-/// than what was answered before the question, never what was not begun, and nothing only behind a reset. One call at a time; one thread.
+/// Commits offsets for a group with an increasing number in the metadata, sometimes resets them, and reads them back. A read must not
+/// return less than was acknowledged before it, or a commit that was never sent, and may be empty only after a reset. One call at a time.
+/// Not thread-safe.
 /// </summary>
 internal sealed class OffsetCommitter(Clients clients, string group, TopicPartition partition)
 {
@@ -17,17 +18,17 @@ internal sealed class OffsetCommitter(Clients clients, string group, TopicPartit
     private long _answered;
     private bool _isEnding;
 
-    /// <summary>True when the last question after <see cref="End"/> was answered.</summary>
+    /// <summary>True when the final read after <see cref="End"/> has completed.</summary>
     public bool IsDone { get; private set; }
 
-    /// <summary>Commits that were answered.</summary>
+    /// <summary>Acknowledged commits.</summary>
     public long Answered => _answered;
 
     public string Condition => $"group {group} has {_begun} commits begun, {_answered} answered, and asks node {_to} for the last one";
 
     public void Begin() => Later();
 
-    /// <summary>From now on it only asks for what is committed.</summary>
+    /// <summary>Stops committing and only reads the committed offset.</summary>
     public void End() => _isEnding = true;
 
     private void Later() => clients.Cluster.Scheduler.After(
@@ -114,7 +115,7 @@ internal sealed class OffsetCommitter(Clients clients, string group, TopicPartit
         });
     }
 
-    /// <summary>Goes where an error points to, or asks anybody.</summary>
+    /// <summary>Follows the coordinator hint in an error, or queries any node.</summary>
     private void Find(BrokerError? error)
     {
         if (error?.Metadata.TryGetValue("coordinatorNodeId", out string? text) is true)

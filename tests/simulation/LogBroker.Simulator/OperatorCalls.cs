@@ -3,7 +3,7 @@ using LogBroker.TestKit;
 
 namespace LogBroker.Simulator;
 
-/// <summary>The way of an operator's commands to the controller: they follow hints, and may get lost. One thread.</summary>
+/// <summary>Routes operator commands to the controller. They follow redirects and may be lost. Not thread-safe.</summary>
 internal sealed class OperatorCalls(Clients clients)
 {
     private const int TriesMax = 4;
@@ -11,11 +11,11 @@ internal sealed class OperatorCalls(Clients clients)
     private readonly ClientLink _link = new(clients.Cluster.Nodes.Count);
     private NodeId _to = clients.Any();
 
-    /// <summary>Gives a command that has no answer but its error.</summary>
+    /// <summary>Sends a command whose only result is an optional error.</summary>
     public void Give(string what, Func<IMoves, Task<BrokerError?>> command, Action<BrokerError?> done) =>
         Give<bool>(what, async moves => await command(moves) is { } error ? error : true, answer => done(answer.Error));
 
-    /// <summary>Gives a command; the end is told exactly once, as an unknown outcome where no answer came.</summary>
+    /// <summary>Sends a command. The callback runs exactly once, with an unknown outcome if no response arrived.</summary>
     public void Give<T>(string what, Func<IMoves, Task<Result<T>>> command, Action<Result<T>> done, int tries = TriesMax)
     {
         NodeId to = _to;

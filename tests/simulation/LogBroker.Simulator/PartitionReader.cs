@@ -4,9 +4,7 @@ using LogBroker.TestKit;
 
 namespace LogBroker.Simulator;
 
-/// <summary>
-/// A reader of one partition, from any node that serves it: must see committed batches only, in order, none left out. One thread.
-/// </summary>
+/// <summary>Reads one partition from any replica. Must see only committed batches, in order, without gaps. Not thread-safe.</summary>
 internal sealed class PartitionReader(Clients clients, TopicPartition partition, bool readsFollowers)
 {
     private const int BytesMax = 64 * 1024;
@@ -16,7 +14,7 @@ internal sealed class PartitionReader(Clients clients, TopicPartition partition,
     private Offset _next;
     private bool _isOver;
 
-    /// <summary>Trims that were asked for reach at most here: in front of it records may be gone.</summary>
+    /// <summary>The highest offset that a requested trim can have reached. Records before it may be gone.</summary>
     public Func<TopicPartition, Offset> TrimmedUpto { get; set; } = _ => Offset.Zero;
 
     public Offset Next => _next;
@@ -57,7 +55,7 @@ internal sealed class PartitionReader(Clients clients, TopicPartition partition,
         });
     }
 
-    /// <summary>Reads what is there; the answer's bytes are copied, its leases go back in the node.</summary>
+    /// <summary>Fetches the available batches. The response bytes are copied and its slices are released on the node.</summary>
     public static void Fetch(
         Clients clients,
         ClientLink link,
@@ -80,7 +78,7 @@ internal sealed class PartitionReader(Clients clients, TopicPartition partition,
             },
             done);
 
-    /// <summary>Holds what was read against what is committed; the offset to go on from.</summary>
+    /// <summary>Checks fetched batches against the committed log and returns the next offset.</summary>
     public static Offset Take(SimCluster cluster, TopicPartition partition, NodeId from, Offset at, byte[] bytes)
     {
         SimPartition known = cluster.Checks.Find(partition)!;
@@ -136,7 +134,7 @@ internal sealed class PartitionReader(Clients clients, TopicPartition partition,
     }
 }
 
-/// <summary>A copy of what a fetch brought for one partition.</summary>
+/// <summary>A copy of the fetch response for one partition.</summary>
 internal sealed record ReadItem(BrokerError? Error, byte[] Bytes, Offset LogStart, Offset HighWatermark)
 {
     public static ReadItem Of(FetchAnswer answer)

@@ -4,8 +4,7 @@ using LogBroker.TestKit;
 namespace LogBroker.Simulator;
 
 /// <summary>
-/// A producer without an identity: every value is new, nothing is sent twice, and what was refused for good must never appear. One
-/// thread.
+/// A non-idempotent producer of unique values that never retries. A definitely rejected batch must never appear. Not thread-safe.
 /// </summary>
 internal sealed class PlainProducer(Clients clients, Func<TopicPartition?> anyPartition, Func<int, byte[]> newBatch)
 {

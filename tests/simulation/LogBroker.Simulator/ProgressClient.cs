@@ -5,8 +5,8 @@ using LogBroker.TestKit;
 namespace LogBroker.Simulator;
 
 /// <summary>
-/// Looks up a partition's leader, writes a batch and reads it back, again and again; each round must end in time. Like the SDK, it asks the
-/// next node after a failure. Like Kafka's clients, it can instead stay with one node until that closes the connection. One thread.
+/// Repeatedly looks up a partition's leader, writes a batch and reads it back, with a deadline for each round. After a failure it tries the
+/// next node like the SDK, or stays with one node until the connection closes like Kafka's clients. Not thread-safe.
 /// </summary>
 internal sealed class ProgressClient(Clients clients, TopicPartition partition, NodeId first, bool isKafka, Func<byte[]> newBatch)
 {

@@ -12,7 +12,7 @@ internal sealed class RecoveredRecords
     private readonly Dictionary<PartitionId, Dictionary<Offset, uint>> _due = [];
     private readonly Dictionary<PartitionId, Offset> _deletedUpTo = [];
 
-    /// <summary>Notes what survivors have committed and on disk, and all that is committed where they are a majority.</summary>
+    /// <summary>Records the survivors' committed and flushed batches, or all committed batches where they are a majority.</summary>
     public void NoteBeforeLoss(SimCluster cluster, IReadOnlyList<NodeId> survivors)
     {
         uint surviving = survivors.Aggregate(0u, (set, node) => set | (1u << node.Value));
@@ -38,7 +38,7 @@ internal sealed class RecoveredRecords
         }
     }
 
-    /// <summary>Notes the batches of a replica up to an offset; no other replica may have shown different ones.</summary>
+    /// <summary>Records the batches of a replica up to an offset; no other replica may have shown different ones.</summary>
     public void Note(PartitionReplica replica, Offset until)
     {
         Dictionary<Offset, uint> due = _due[replica.Id] = _due.GetValueOrDefault(replica.Id) ?? [];

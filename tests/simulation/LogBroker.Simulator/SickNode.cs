@@ -3,7 +3,7 @@ using LogBroker.TestKit;
 
 namespace LogBroker.Simulator;
 
-/// <summary>What can be wrong with one node.</summary>
+/// <summary>The ways in which one node can be degraded.</summary>
 internal enum Sickness
 {
     CutOff,
@@ -20,7 +20,7 @@ internal enum Sickness
     NewDiskCutOff,
 }
 
-/// <summary>Keeps one node sick for longer than clients may wait, while the others are healthy. One thread.</summary>
+/// <summary>Keeps one node degraded for longer than clients may wait, while the others are healthy. Not thread-safe.</summary>
 internal sealed class SickNode(Clients clients, SimNode node)
 {
     private const int SickMs = 13_000;
@@ -29,7 +29,7 @@ internal sealed class SickNode(Clients clients, SimNode node)
 
     private SimCluster Cluster => clients.Cluster;
 
-    /// <summary>No other fault happens. Consecutive seeds take the kinds of sickness in turn.</summary>
+    /// <summary>The fault mix with no other faults. Consecutive seeds cycle through the kinds of degradation.</summary>
     public static Swarm MixtureOf(ulong seed)
     {
         Swarm usual = Swarm.OfLog(seed);
@@ -48,7 +48,7 @@ internal sealed class SickNode(Clients clients, SimNode node)
         };
     }
 
-    /// <summary>Runs the sickness under the check <c>Progresses</c>. <see cref="Faults.Heal"/> ends what is left of it.</summary>
+    /// <summary>Degrades the node under the check <c>Progresses</c>. <see cref="Faults.Heal"/> ends what is left of it.</summary>
     public void Run(Sickness sickness, IReadOnlyList<TopicPartition> partitions, Func<byte[]> newBatch)
     {
         Pass(clients.Random.Between(1_500, 3_000));

@@ -3,11 +3,11 @@ using LogBroker.TestKit;
 
 namespace LogBroker.Simulator;
 
-/// <summary>What was done above the log: a run in which nothing happened proves nothing.</summary>
-/// <param name="GroupCommits">Commits of members that were answered.</param>
+/// <summary>Counts of group, table and conditional append activity. A run in which nothing happened proves nothing.</summary>
+/// <param name="GroupCommits">Acknowledged commits of members.</param>
 /// <param name="Moves">Partitions that were given to another member than before.</param>
 /// <param name="Fenced">Commits that were refused for their epoch or their member.</param>
-/// <param name="TableAnswers">Answers of tables.</param>
+/// <param name="TableAnswers">Responses to table reads.</param>
 /// <param name="ConditionsHeld">Conditional appends that were acknowledged.</param>
 /// <param name="ConditionsRefused">Those whose condition did not hold.</param>
 internal readonly record struct ClientCounts(
@@ -33,7 +33,7 @@ internal readonly record struct ClientCounts(
         + $"upgrades: {FeatureUses} uses of a new feature";
 }
 
-/// <content>What is built on the log: groups, tables, conditional appends.</content>
+/// <content>The features built on the log: groups, tables, conditional appends.</content>
 internal sealed partial class Simulation
 {
     private readonly List<SimGroup> _groups = [];
@@ -85,7 +85,7 @@ internal sealed partial class Simulation
         _conditionals.ForEach(c => c.End());
     }
 
-    /// <summary>Every partition has one reader in each group, who has committed all there is.</summary>
+    /// <summary>Requires each partition to have one owner in each group, which has committed the log end offset.</summary>
     private string? WhyNotConvergedAbove()
     {
         if (_conditionals.Find(c => !c.IsDone) is { } conditional)
@@ -115,7 +115,7 @@ internal sealed partial class Simulation
         return null;
     }
 
-    /// <summary>After everything: nothing was skipped, and every condition that held is where it was to be.</summary>
+    /// <summary>Final checks: no record was skipped, and every successful conditional append is at its expected position.</summary>
     private void CheckAbove()
     {
         _tableReaders.ForEach(r => r.End());

@@ -4,20 +4,20 @@ using LogBroker.TestKit;
 
 namespace LogBroker.Simulator;
 
-/// <summary>What came of a seed.</summary>
+/// <summary>The result of a seed.</summary>
 /// <param name="Seed">The seed.</param>
 /// <param name="TraceHash">The same for two runs of the seed.</param>
 /// <param name="Steps">Events that ran.</param>
 /// <param name="VirtualSeconds">Virtual time that passed.</param>
-/// <param name="Violation">What was broken, or null.</param>
+/// <param name="Violation">The violated invariant, or null.</param>
 /// <param name="Acknowledged">Batches acknowledged.</param>
-/// <param name="Commits">Commits of groups that were answered.</param>
+/// <param name="Commits">Acknowledged offset commits.</param>
 /// <param name="Elections">Leaders seen, over all partitions.</param>
 /// <param name="Faults">Faults that happened, by kind.</param>
-/// <param name="Compactions">How often replicas put compacted segments in place.</param>
-/// <param name="Lost">Committed batches that went with the power, of topics whose durability is memory.</param>
-/// <param name="Clients">What groups, readers of tables and conditional appends did.</param>
-/// <param name="Moves">What was done to nodes and replicas.</param>
+/// <param name="Compactions">How often replicas swapped in compacted segments.</param>
+/// <param name="Lost">Committed batches of <c>durability=memory</c> topics that power cuts lost.</param>
+/// <param name="Clients">Counts of group, table and conditional append activity.</param>
+/// <param name="Moves">Counts of node and replica changes.</param>
 /// <param name="LastLines">The newest lines of the trace, when they were kept.</param>
 internal sealed record SimulationResult(
     ulong Seed,
@@ -36,8 +36,7 @@ internal sealed record SimulationResult(
     IReadOnlyList<string> LastLines);
 
 /// <summary>
-/// One seed from the first start to the last read: topics are made, clients work while things break, then everything heals and must
-/// converge. One thread.
+/// Runs one seed: creates topics, runs clients under faults, then heals everything and requires convergence. Not thread-safe.
 /// </summary>
 internal sealed partial class Simulation
 {
@@ -219,7 +218,7 @@ internal sealed partial class Simulation
 
     private byte[] NewBatch(int records) => NewBatch(records, null, -1);
 
-    /// <summary>Values are new each time: the number of the batch stands in front.</summary>
+    /// <summary>Builds a batch of unique values, each prefixed with the batch number.</summary>
     private byte[] NewBatch(int records, ProducerIdentity? producer, int sequence)
     {
         using var builder = new BatchBuilder(Limits.BatchBytesMax);
@@ -242,7 +241,7 @@ internal sealed partial class Simulation
         return producer is { } p ? builder.Finish(p.Id, p.Epoch, sequence).ToArray() : builder.Finish().ToArray();
     }
 
-    /// <summary>With everything healed, all replicas come to the same end, and all producers to their answers, in bounded time.</summary>
+    /// <summary>After the healing, all replicas must reach the same log end and all producers finish, in bounded time.</summary>
     private void Converge()
     {
         long end = _cluster.Scheduler.NowTicks + ConvergenceTicksMax;
@@ -290,7 +289,7 @@ internal sealed partial class Simulation
         return WhyNotConvergedAbove() ?? _upgrade?.WhyNotConverged() ?? _cluster.Checks.WhyNotConverged();
     }
 
-    /// <summary>Every node hands out all that was committed, itself.</summary>
+    /// <summary>Checks that every node serves all committed records from its own replica.</summary>
     private void ReadEverywhere()
     {
         _readers.ForEach(r => r.End());
@@ -308,7 +307,7 @@ internal sealed partial class Simulation
         }
     }
 
-    /// <summary>Answers that were on their way arrive; then nothing of what went with the power may be seen any more.</summary>
+    /// <summary>Waits for in-flight responses. After that, no record lost in a power cut may be visible.</summary>
     private void BuryLost()
     {
         if (_cluster.Checks.Partitions.Any(p => p.Losses > 0))
@@ -319,11 +318,11 @@ internal sealed partial class Simulation
                 partition.ForgetLost();
             }
 
-            _cluster.RunUntil(_cluster.Scheduler.NowTicks + SimScheduler.Ms(1_000)); // who reads tables sees them as they are
+            _cluster.RunUntil(_cluster.Scheduler.NowTicks + SimScheduler.Ms(1_000)); // lets table readers see the final state
         }
     }
 
-    /// <summary>A deletion that was answered holds under whoever leads. (A lone node's is lost with its state store.)</summary>
+    /// <summary>An acknowledged trim holds under any leader. (A single-node cluster loses it with its state store.)</summary>
     private void CheckDeleted(SimPartition partition)
     {
         IReadOnlyList<NodeId> voters = _cluster.VotersOf(partition.Id);
@@ -354,7 +353,7 @@ internal sealed partial class Simulation
                 at = Offset.None; // the last trim arrived here meanwhile
             }
 
-            // What is damaged is found by this very read, and fetched again from another node.
+            // This read itself detects corruption, and the replica then refetches the data from another node.
             if (_cluster.Scheduler.NowTicks > giveUpTicks)
             {
                 throw new SimViolation("ReadableEverywhere", $"{partition.Name}: node {node} at {from} answers {end} {item?.Error}");

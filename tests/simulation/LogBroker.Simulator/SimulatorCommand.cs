@@ -4,16 +4,14 @@ using System.Globalization;
 namespace LogBroker.Simulator;
 
 /// <summary>
-/// The command: <c>--seeds N [--from N]</c> runs many seeds and names those that broke something, with the last lines of their traces;
-/// <c>--seed N [--trace]</c> runs one.
-/// <c>--nodes N</c> overrides the number of nodes that a seed chooses, <c>--wipes</c> takes the mixture in which one node loses its
-/// disk again and again, <c>--copies</c> the one in which it comes back with old copies of it, <c>--elections</c> the one in which leaders
-/// change all the time, <c>--groups</c> the one with groups and their members, <c>--tables</c> the one with tables and conditional appends,
-/// <c>--compaction</c> takes compacted topics, <c>--memory</c> topics that are acknowledged in memory, <c>--membership</c> nodes that come
-/// and go and partitions that move, <c>--recovery</c> a majority that is lost for good, <c>--log</c> leaves out what is built on the log.
-/// <c>--sick-node</c> makes one node sick, and checks that clients make progress with the others.
-/// Several mixtures run one after the other.
-/// Exit code 1 when anything was broken, 2 for a wrong command.
+/// The command line. <c>--seeds N [--from N]</c> runs many seeds and lists the failing ones with the last lines of their traces. <c>--seed
+/// N [--trace]</c> runs one. <c>--nodes N</c> overrides the seed's node count. These options select fault mixes, which run one after the
+/// other: <c>--wipes</c> (one node repeatedly loses its disk), <c>--copies</c> (it restarts on stale copies), <c>--elections</c> (constant
+/// leader changes), <c>--groups</c> (consumer groups), <c>--tables</c> (tables and conditional appends), <c>--compaction</c> (compacted
+/// topics), <c>--memory</c> (topics acknowledged in memory), <c>--membership</c> (node changes and reassignments), <c>--recovery</c>
+/// (permanent loss of a majority), <c>--log</c> (only the log, without the features built on it), <c>--sick-node</c> (one degraded node,
+/// while clients must make progress with the others).
+/// Exit code 1 for a violation, 2 for a usage error.
 /// </summary>
 internal static class SimulatorCommand
 {

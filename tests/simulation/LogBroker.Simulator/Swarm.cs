@@ -4,8 +4,8 @@ using LogBroker.TestKit;
 namespace LogBroker.Simulator;
 
 /// <summary>
-/// What one seed does: which faults happen and how often, how fast machines are and what clients do. Each kind of fault is off in about
-/// half of the seeds, so that every mixture comes up; ranges are those of VOPR and FoundationDB where they name some. Immutable.
+/// The fault mix of one seed: fault kinds and rates, machine speeds and client load. Each fault kind is off in about half of the seeds, so
+/// that every combination occurs. Ranges follow VOPR and FoundationDB where those define them. Immutable.
 /// </summary>
 internal sealed record Swarm
 {
@@ -16,22 +16,22 @@ internal sealed record Swarm
 
     public required SimNetworkFaults Network { get; init; }
 
-    /// <summary>Ends of processes and machines per second, over all nodes.</summary>
+    /// <summary>Process and machine crashes per second, over all nodes.</summary>
     public double CrashesPerSecond { get; init; }
 
-    /// <summary>What ends leave of what was not synced.</summary>
+    /// <summary>The possible effects of a crash on unsynced writes.</summary>
     public IReadOnlyList<LossMode> Losses { get; init; } = [LossMode.KeepAll];
 
-    /// <summary>Part of the crashes that fall into the middle of a disk operation.</summary>
+    /// <summary>The fraction of crashes that occur in the middle of a disk operation.</summary>
     public double CrashesInOperations { get; init; }
 
-    /// <summary>Part of the crashes that are aimed at the one node that may lose its disk.</summary>
+    /// <summary>The fraction of crashes that are aimed at the one node that may lose its disk.</summary>
     public double CrashesOfVictim { get; init; }
 
-    /// <summary>Longest time until a node that ended is started again, in seconds.</summary>
+    /// <summary>Longest time until a crashed node restarts, in seconds.</summary>
     public double DownSecondsMax { get; init; } = 3;
 
-    /// <summary>Part of the crashes that take all nodes at once.</summary>
+    /// <summary>The fraction of crashes that hit all nodes simultaneously.</summary>
     public double CrashesOfAll { get; init; }
 
     public double StopsPerSecond { get; init; }
@@ -42,18 +42,18 @@ internal sealed record Swarm
 
     public double PartitionsPerSecond { get; init; }
 
-    /// <summary>Part of the partitions that let one direction through.</summary>
+    /// <summary>The fraction of network partitions that let one direction through.</summary>
     public double OneWay { get; init; }
 
-    /// <summary>Part of the partitions that cut two nodes off from each other only.</summary>
+    /// <summary>The fraction of network partitions that cut two nodes off from each other only.</summary>
     public double PartialPartitions { get; init; }
 
-    /// <summary>Part of the partitions at which connections break; at the others messages just vanish.</summary>
+    /// <summary>The fraction of network partitions that reset connections. The others drop messages silently.</summary>
     public double Resets { get; init; }
 
     public double PartitionSecondsMax { get; init; } = 5;
 
-    /// <summary>Links that break and come back at once, per second.</summary>
+    /// <summary>Links that break and reconnect immediately, per second.</summary>
     public double LinkResetsPerSecond { get; init; }
 
     public double ClogsPerSecond { get; init; }
@@ -68,13 +68,13 @@ internal sealed record Swarm
 
     public double FullDisksPerSecond { get; init; }
 
-    /// <summary>Part of the starts of one node, the victim, at which its disk, its state store or both are found empty.</summary>
+    /// <summary>The fraction of the victim node's starts with an empty disk, an empty state store, or both.</summary>
     public double Wipes { get; init; }
 
-    /// <summary>Part of the starts of the victim at which it finds a copy of its disk from an earlier moment.</summary>
+    /// <summary>The fraction of the victim's starts on a stale copy of its disk.</summary>
     public double Restores { get; init; }
 
-    /// <summary>Part of the starts of the victim at which a bit of a segment has flipped.</summary>
+    /// <summary>The fraction of the victim's starts with a flipped bit in a segment.</summary>
     public double Flips { get; init; }
 
     public int Topics { get; init; } = 1;
@@ -87,7 +87,7 @@ internal sealed record Swarm
 
     public int Readers { get; init; } = 2;
 
-    /// <summary>Groups that somebody commits for.</summary>
+    /// <summary>Groups without members, used only for offset commits.</summary>
     public int Committers { get; init; }
 
     /// <summary>Consumer groups with members.</summary>
@@ -102,37 +102,37 @@ internal sealed record Swarm
     /// <summary>Session and rebalance timeout of members, in milliseconds.</summary>
     public int SessionMs { get; init; } = 1_500;
 
-    /// <summary>Mean time until something happens to a member, in milliseconds.</summary>
+    /// <summary>Mean time between a member's faults, in milliseconds.</summary>
     public int MemberTroubleMs { get; init; } = 3_000;
 
-    /// <summary>Readers of tables; with them comes a topic of tables.</summary>
+    /// <summary>Table readers. They add the table topic.</summary>
     public int TableReaders { get; init; }
 
-    /// <summary>Clients that append under a condition, to each of the two partitions of the topic of tables.</summary>
+    /// <summary>Clients that append under a condition, to each of the two partitions of the table topic.</summary>
     public int Conditionals { get; init; }
 
     /// <summary>Longest pause of a producer between two batches, in milliseconds.</summary>
     public int ProduceMsMax { get; init; } = 200;
 
-    /// <summary>Most bytes of a value.</summary>
+    /// <summary>The maximum value size.</summary>
     public int ValueBytesMax { get; init; } = 2_000;
 
-    /// <summary>Part of the requests and answers of clients that are lost.</summary>
+    /// <summary>The fraction of client requests and responses that are lost.</summary>
     public double ClientLoss { get; init; }
 
-    /// <summary>Longest way of a request or an answer of a client, in milliseconds.</summary>
+    /// <summary>The maximum one-way client latency, in milliseconds.</summary>
     public double ClientDelayMsMax { get; init; } = 1;
 
     /// <summary>Changes of topics per second: trims, new partitions, new and deleted topics.</summary>
     public double ChangesPerSecond { get; init; }
 
-    /// <summary>Part of the starts at which a node runs an older version; 0 when there is no upgrade.</summary>
+    /// <summary>The fraction of starts at which a node runs an older version; 0 when there is no upgrade.</summary>
     public double OldVersions { get; init; }
 
-    /// <summary>How nodes and replicas change; null when they stay as they were formed.</summary>
+    /// <summary>How nodes and replicas change; null when they stay fixed.</summary>
     public MembershipMix? Membership { get; init; }
 
-    /// <summary>What is wrong with one node while clients must make progress; null for no such check.</summary>
+    /// <summary>How one node is degraded while clients must make progress; null for no such check.</summary>
     public Sickness? Sickness { get; init; }
 
     /// <summary>True when the faults end with the loss of nodes and a recovery (<see cref="MajorityLoss"/>).</summary>
@@ -146,13 +146,13 @@ internal sealed record Swarm
     /// <summary>True when topics are compacted, and records have keys.</summary>
     public bool Compacts { get; init; }
 
-    /// <summary>True when topics are acknowledged in memory, <c>durability=memory</c>: a power cut may take their newest records.</summary>
+    /// <summary>True when topics are acknowledged in memory, <c>durability=memory</c>: a power cut may lose their newest records.</summary>
     public bool IsInMemory { get; init; }
 
     /// <summary>Bytes of memory for the keys of one compaction.</summary>
     public int CleanerMapBytes { get; init; } = 64 * 1024;
 
-    /// <summary>Bytes of items in one answer to a follower. With few, one that was away needs many, and waits for its disk.</summary>
+    /// <summary>The size limit of a fetch response to a follower. If small, catching up takes many fetches and waits for disk.</summary>
     public int FetchBytesMax { get; init; } = SimCluster.FetchBytesUsual;
 
     /// <summary>Segment files that a node has open at once.</summary>
@@ -162,8 +162,8 @@ internal sealed record Swarm
     public int MappingsMax { get; init; } = MappingCache.CountMaxDefault;
 
     /// <summary>
-    /// The mixture of a seed on compacted topics: small segments that roll each second, so that replicas compact again and again, each when
-    /// it comes to it, while nodes are away, leaders change and disks lose what was not synced.
+    /// The fault mix for compacted topics. Small segments roll every second, so replicas compact repeatedly and independently while nodes
+    /// are down, leaders change and disks lose unsynced writes.
     /// </summary>
     public static Swarm OfCompaction(ulong seed)
     {
@@ -172,9 +172,8 @@ internal sealed record Swarm
     }
 
     /// <summary>
-    /// The mixture of a seed: faults, and who works meanwhile; groups and tables in about a third of the seeds each, compacted topics in a
-    /// fifth, topics that are acknowledged in memory in a seventh. In a third nodes have fewer descriptors than segments, in a sixth they
-    /// are upgraded.
+    /// The default fault mix. Groups and tables each occur in about a third of the seeds, compacted topics in a fifth, in-memory topics in
+    /// a seventh, fewer file descriptors than segments in a third, and upgrades in a sixth.
     /// </summary>
     public static Swarm Of(ulong seed, int? nodes = null)
     {
@@ -189,7 +188,7 @@ internal sealed record Swarm
         return random.Chance(0.5) ? swarm with { MappingsMax = random.Next(3) } : swarm;
     }
 
-    /// <summary>The mixture of a seed with nodes that are replaced by another version again and again.</summary>
+    /// <summary>The fault mix in which nodes repeatedly restart with another version.</summary>
     public static Swarm OfUpgrades(ulong seed)
     {
         var random = new SimRandom(seed ^ 0x0DD0_0000_0DD0_0000);
@@ -202,8 +201,8 @@ internal sealed record Swarm
     }
 
     /// <summary>
-    /// The mixture of a seed on topics that are acknowledged in memory, most of the time with power cuts, also of all nodes at once: some
-    /// replicas keep what the others lose.
+    /// The fault mix for topics that are acknowledged in memory. Most seeds have power cuts, including simultaneous ones in which some
+    /// replicas keep records that the others lose.
     /// </summary>
     public static Swarm OfMemory(ulong seed)
     {
@@ -220,8 +219,8 @@ internal sealed record Swarm
     }
 
     /// <summary>
-    /// A replica that kept what the others lost may have to begin anew without a vote, if its log is compacted: with one more without, for
-    /// its disk is lost, neither would get it back (R24).
+    /// A compacted replica that kept records that the others lost may have to reset and lose its vote. If a second replica lost its vote to
+    /// a wiped disk, neither would regain it (R24).
     /// </summary>
     private static Swarm WithMemory(Swarm swarm) => swarm with
     {
@@ -239,14 +238,14 @@ internal sealed record Swarm
         ValueBytesMax = 500,
     };
 
-    /// <summary>The mixture of a seed with plain and idempotent producers and readers only.</summary>
+    /// <summary>The fault mix with plain and idempotent producers and readers only.</summary>
     public static Swarm OfLog(ulong seed, int? nodes = null)
     {
         var random = new SimRandom(seed ^ 0x5EED_5EED_5EED_5EED);
         int count = nodes ?? random.Pick([3, 3, 3, 3, 3, 3, 3, 1, 5]);
         double Rate(double max, double chance = 0.5) => random.Chance(chance) ? random.UpTo(max) : 0;
         bool isCluster = count > 1;
-        var copies = new SimRandom(seed ^ 0x01DC_0000_01DC_0000); // its own: the other choices of a seed stay as they were
+        var copies = new SimRandom(seed ^ 0x01DC_0000_01DC_0000); // separate, so it does not shift the seed's other choices
         return new Swarm
         {
             Nodes = count,
@@ -295,9 +294,7 @@ internal sealed record Swarm
         };
     }
 
-    /// <summary>
-    /// As <see cref="OfGroups"/>; in a third of the seeds all members speak Kafka's classic protocol, in another third some of them do.
-    /// </summary>
+    /// <summary>Like <see cref="OfGroups"/>. All members use the classic protocol in a third of the seeds, and some in another.</summary>
     public static Swarm OfAllGroups(ulong seed)
     {
         var random = new SimRandom(seed ^ 0xC1A5_0000_C1A5_0000);
@@ -306,7 +303,7 @@ internal sealed record Swarm
         return swarm with { Classics = random.Pick([0, some, swarm.Members]) };
     }
 
-    /// <summary>The mixture of a seed, with groups: some have members, to some somebody just commits.</summary>
+    /// <summary>The fault mix with groups. Some have members, and others only receive offset commits.</summary>
     public static Swarm OfGroups(ulong seed)
     {
         var random = new SimRandom(seed ^ 0x6E6E_0000_6E6E_0000);
@@ -314,7 +311,7 @@ internal sealed record Swarm
         return WithGroups(swarm, random) with { PlainProducers = 1, IdempotentProducers = 1, Readers = 1 };
     }
 
-    /// <summary>The mixture of a seed, with tables and conditional appends; in half of them all topics are compacted.</summary>
+    /// <summary>The fault mix with tables and conditional appends. In half of the seeds all topics are compacted.</summary>
     public static Swarm OfTables(ulong seed)
     {
         var random = new SimRandom(seed ^ 0x7AB1_0000_7AB1_0000);
@@ -338,13 +335,13 @@ internal sealed record Swarm
     };
 
     /// <summary>
-    /// A mixture in which one node loses its vote again and again while leaders change and messages come late: what wiped replicas must
-    /// not do (R23, R24) shows there only.
+    /// The fault mix in which one node repeatedly loses its vote while leaders change and messages are delayed. Only this mix exposes
+    /// violations of the rules for wiped replicas (R23, R24).
     /// </summary>
     public static Swarm OfWipes(ulong seed)
     {
         var random = new SimRandom(seed ^ 0x1155_0000_1155_0000);
-        bool isCalm = random.Next(2) == 0; // one leader for long, and disks that lag: what a wiped voter had is wanted
+        bool isCalm = random.Next(2) == 0; // a stable leader and slow disks, so the wiped voter's records matter
         return new Swarm
         {
             Nodes = 3,
@@ -376,7 +373,7 @@ internal sealed record Swarm
         };
     }
 
-    /// <summary>As <see cref="OfWipes"/>, with old copies of the disk instead of none.</summary>
+    /// <summary>Like <see cref="OfWipes"/>, with stale copies of the disk instead of empty ones.</summary>
     public static Swarm OfCopies(ulong seed)
     {
         var random = new SimRandom(seed ^ 0x01DC_0000_01DC_0001);
@@ -390,7 +387,7 @@ internal sealed record Swarm
         };
     }
 
-    /// <summary>A mixture in which leaders change all the time, messages come late and twice, and machines lose power.</summary>
+    /// <summary>The fault mix with constant leader changes, delayed and duplicated messages, and power cuts.</summary>
     public static Swarm OfElections(ulong seed)
     {
         var random = new SimRandom(seed ^ 0x3131_0000_3131_0000);

@@ -4,8 +4,8 @@ using LogBroker.TestKit;
 namespace LogBroker.Simulator;
 
 /// <summary>
-/// Reads compacted partitions by key, one key or a page, from the leader or from anybody: what it is shown is the fold of the log up to the
-/// offset that comes with it, and a linearizable answer is at least as new as all that was acknowledged or shown so before. One thread.
+/// Reads a key or a page of a compacted partition from the leader or any replica. A response must equal the fold of the log up to its
+/// offset. A linearizable one must include all earlier acknowledged writes and linearizable reads. Not thread-safe.
 /// </summary>
 internal sealed class TableReader(Clients clients, Func<TopicPartition> anyPartition)
 {
@@ -16,16 +16,13 @@ internal sealed class TableReader(Clients clients, Func<TopicPartition> anyParti
     private readonly Dictionary<TopicPartition, (int Losses, Offset Upto)> _shown = [];
     private bool _isOver;
 
-    /// <summary>Trims that were asked for reach at most here.</summary>
+    /// <summary>The highest offset that a requested trim can have reached.</summary>
     public Func<TopicPartition, Offset> TrimmedUpto { get; set; } = _ => Offset.Zero;
 
-    /// <summary>
-    /// True where compaction lets go of tombstones while the simulation runs: as in Kafka, a replica that was away for longer may miss a
-    /// deletion.
-    /// </summary>
+    /// <summary>True if compaction drops tombstones during the run. As in Kafka, a replica down for longer may miss a delete.</summary>
     public Func<TopicPartition, bool> MayMissDeletions { get; set; } = _ => false;
 
-    /// <summary>Answers so far.</summary>
+    /// <summary>Responses so far.</summary>
     public long Answers { get; private set; }
 
     public void Begin() => Later();
@@ -120,7 +117,9 @@ internal sealed class TableReader(Clients clients, Func<TopicPartition> anyParti
         Require(shown.Count == 0, name, to, $"a scan shows keys that were never written: {string.Join(' ', shown.Keys)}");
     }
 
-    /// <summary>An answer is the fold of one line; of one that was lost only as long as a node may not know that.</summary>
+    /// <summary>
+    /// A response must be the fold of one branch of the log. A lost branch counts only while a node may not know of the loss.
+    /// </summary>
     private static void CheckAny(SimPartition partition, Action<SimFold> check)
     {
         SimFold[] folds = [.. partition.Folds];
@@ -133,7 +132,7 @@ internal sealed class TableReader(Clients clients, Func<TopicPartition> anyParti
             }
             catch (SimViolation)
             {
-                // It may be the fold of another line.
+                // It may be the fold of another branch.
             }
         }
 
@@ -143,7 +142,7 @@ internal sealed class TableReader(Clients clients, Func<TopicPartition> anyParti
     private NodeId PlaceOf(TopicPartition name, bool isLinearizable) =>
         isLinearizable && _leaders.TryGetValue(name, out NodeId leader) ? leader : clients.Any();
 
-    /// <summary>A linearizable answer has all that was acknowledged, and all that an earlier one had, before it was asked for.</summary>
+    /// <summary>The minimum offset for a linearizable read: all writes acknowledged and all such reads completed before it.</summary>
     private Offset LeastOf(SimPartition partition, bool isLinearizable)
     {
         (int losses, Offset shown) = _shown.GetValueOrDefault(partition.Name);
@@ -152,7 +151,7 @@ internal sealed class TableReader(Clients clients, Func<TopicPartition> anyParti
             : partition.AcknowledgedEnd;
     }
 
-    /// <summary>Of what was known before, nothing is due while it may go with the power, or when it did meanwhile.</summary>
+    /// <summary>No minimum offset applies while a power cut may lose records, or if one did during the read.</summary>
     private static Offset? DueOf(SimPartition partition, Offset least, int losses) =>
         partition.IsAtRisk || partition.Losses != losses ? null : least;
 

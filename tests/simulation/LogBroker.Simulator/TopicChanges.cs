@@ -3,10 +3,7 @@ using LogBroker.TestKit;
 
 namespace LogBroker.Simulator;
 
-/// <summary>
-/// Who makes topics before anything else can happen, and changes them meanwhile: trims, new partitions, topics that come and go. One
-/// thread.
-/// </summary>
+/// <summary>Creates the initial topics, then trims, adds partitions, and creates and deletes topics. Not thread-safe.</summary>
 internal sealed class TopicChanges(Clients clients)
 {
     private readonly ClientLink _link = new(clients.Cluster.Nodes.Count);
@@ -17,21 +14,21 @@ internal sealed class TopicChanges(Clients clients)
     private int _unanswered;
     private bool _isOver;
 
-    /// <summary>The topics that stay, with their partitions as far as they are known to be there.</summary>
+    /// <summary>The known partitions of the permanent topics.</summary>
     public List<TopicPartition> Partitions { get; } = [];
 
     public Offset TrimmedUpto(TopicPartition partition) => _trimmed.GetValueOrDefault(partition, Offset.Zero);
 
-    /// <summary>Where a partition begins at the latest, for that was answered.</summary>
+    /// <summary>The minimum log start offset of a partition, from acknowledged trims.</summary>
     public Offset DeletedUpto(TopicPartition partition) => _answered.GetValueOrDefault(partition, Offset.Zero);
 
-    /// <summary>Partitions of the topic of tables, which nobody trims: that of counters and that of steps.</summary>
+    /// <summary>The counter and step partitions of the table topic, which is never trimmed.</summary>
     public List<TopicPartition> Tables { get; } = [];
 
-    /// <summary>Makes a topic, again and again until it is there.</summary>
+    /// <summary>Creates a topic, retrying until it exists.</summary>
     public void Create(string topic, int partitions, Action made) => Create(topic, partitions, Config(clients.Swarm), Partitions, made);
 
-    /// <summary>Makes the topic of tables.</summary>
+    /// <summary>Creates the table topic.</summary>
     public void CreateTables(Action made) => Create("table", 2, TableConfig(), Tables, made);
 
     private void Create(string topic, int partitions, Dictionary<string, string> config, List<TopicPartition> into, Action made)
@@ -56,15 +53,15 @@ internal sealed class TopicChanges(Clients clients)
         });
     }
 
-    /// <summary>False while a deletion of the end has no answer.</summary>
+    /// <summary>False while one of the final trims is unacknowledged.</summary>
     public bool IsAnswered => _unanswered == 0;
 
-    /// <summary>The newest deletion that was not done, for people.</summary>
+    /// <summary>The last failed trim, for failure messages.</summary>
     public string LastRefusal { get; private set; } = "";
 
     public void Begin() => Plan();
 
-    /// <summary>Deletes where nothing else happens any more: followers hear of it all the same, and it is answered.</summary>
+    /// <summary>Trims idle partitions. Followers must still learn of the trim, and it must be acknowledged.</summary>
     public void TrimWhatIsQuiet()
     {
         foreach (TopicPartition partition in clients.Swarm.ChangesPerSecond > 0 ? Partitions : [])

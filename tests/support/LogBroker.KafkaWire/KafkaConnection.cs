@@ -7,11 +7,10 @@ using LogBroker.Kafka;
 namespace LogBroker.KafkaWire;
 
 /// <summary>
-/// A connection to a broker that speaks Kafka's protocol. What is asked goes out as it is, in the version that the caller names; nothing is
-/// mended or repeated. One caller at a time.
+/// A raw Kafka protocol connection. Sends requests unchanged in the given version, without fixes or retries. One caller at a time.
 /// <code>
 ///   await using KafkaConnection kafka = await KafkaConnection.OpenAsync("127.0.0.1:9092");
-///   MetadataResponse answer = await kafka.AskAsync&lt;MetadataResponse&gt;(new MetadataRequest(), version: 12);
+///   MetadataResponse response = await kafka.AskAsync&lt;MetadataResponse&gt;(new MetadataRequest(), version: 12);
 /// </code>
 /// </summary>
 public sealed class KafkaConnection : IAsyncDisposable
@@ -24,13 +23,13 @@ public sealed class KafkaConnection : IAsyncDisposable
     private readonly Queue<KafkaHeader> _unanswered = new();
     private int _correlationId;
 
-    /// <summary>Over a stream that is connected, with TLS or without; owns it.</summary>
+    /// <summary>Takes ownership of a connected stream, with or without TLS.</summary>
     public KafkaConnection(Stream stream) => _stream = stream;
 
-    /// <summary>The client's name for itself.</summary>
+    /// <summary>The client id in request headers.</summary>
     public string? ClientId { get; set; } = "test";
 
-    /// <summary>Requests whose answers were not read.</summary>
+    /// <summary>Requests whose responses have not been read.</summary>
     public int Unanswered => _unanswered.Count;
 
     /// <summary>Connects to HOST:PORT.</summary>
@@ -51,7 +50,7 @@ public sealed class KafkaConnection : IAsyncDisposable
         }
     }
 
-    /// <summary>Sends a request and reads its answer. Earlier requests must have been answered.</summary>
+    /// <summary>Sends a request and reads its response. The responses to earlier requests must have been read.</summary>
     public async Task<TAnswer> AskAsync<TAnswer>(IKafkaMessage request, short version, CancellationToken cancellation = default)
         where TAnswer : IKafkaMessage<TAnswer>
     {
@@ -59,10 +58,10 @@ public sealed class KafkaConnection : IAsyncDisposable
         return await ReceiveAsync<TAnswer>(cancellation);
     }
 
-    /// <summary>Sends a request; its answer is read by <see cref="ReceiveAsync"/>, in the order of the requests.</summary>
-    /// <param name="request">The request; its type says which API it is of.</param>
+    /// <summary>Sends a request; its response is read by <see cref="ReceiveAsync"/>, in the order of the requests.</summary>
+    /// <param name="request">The request; its type determines the API key.</param>
     /// <param name="version">The version to write it in.</param>
-    /// <param name="cancellation">Gives up.</param>
+    /// <param name="cancellation">Cancels the send.</param>
     public Task SendAsync(IKafkaMessage request, short version, CancellationToken cancellation = default)
     {
         KafkaHeader header = HeaderOf(request, version);
@@ -70,11 +69,11 @@ public sealed class KafkaConnection : IAsyncDisposable
         return SendBytesAsync(FrameOf(header, request), cancellation);
     }
 
-    /// <summary>Sends a request that is not answered, such as a Produce with acks 0.</summary>
+    /// <summary>Sends a request that has no response, such as a Produce with acks 0.</summary>
     public Task TellAsync(IKafkaMessage request, short version, CancellationToken cancellation = default) =>
         SendBytesAsync(FrameOf(HeaderOf(request, version), request), cancellation);
 
-    /// <summary>Sends these bytes: a frame of the caller's own, or nonsense.</summary>
+    /// <summary>Sends raw bytes: a custom frame or malformed input.</summary>
     public async Task SendBytesAsync(ReadOnlyMemory<byte> bytes, CancellationToken cancellation = default)
     {
         try
@@ -87,9 +86,9 @@ public sealed class KafkaConnection : IAsyncDisposable
         }
     }
 
-    /// <summary>Reads the next answer.</summary>
+    /// <summary>Reads the next response.</summary>
     /// <exception cref="EndOfStreamException">The broker closed the connection.</exception>
-    /// <exception cref="InvalidDataException">It is the answer to another request.</exception>
+    /// <exception cref="InvalidDataException">The response belongs to another request.</exception>
     public async Task<TAnswer> ReceiveAsync<TAnswer>(CancellationToken cancellation = default)
         where TAnswer : IKafkaMessage<TAnswer>
     {

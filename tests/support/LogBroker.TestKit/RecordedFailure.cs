@@ -2,7 +2,7 @@ using LogBroker.Storage;
 
 namespace LogBroker.TestKit;
 
-/// <summary>Remembers that the process would have ended.</summary>
+/// <summary>Records a fatal failure instead of ending the process.</summary>
 public sealed class RecordedFailure : IFatalFailure
 {
     private Exception? _cause;

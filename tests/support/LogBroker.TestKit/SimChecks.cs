@@ -5,8 +5,8 @@ using LogBroker.Storage;
 namespace LogBroker.TestKit;
 
 /// <summary>
-/// The invariants of docs/internals/replication.md, over the insides of all brokers after every step: looks only at what
-/// changed. What is broken is thrown as a <see cref="SimViolation"/> with the invariant's name. One thread.
+/// Checks the invariants of docs/internals/replication.md against the internal state of all brokers, incrementally after every step. Throws
+/// a <see cref="SimViolation"/> with the invariant's name. Not thread-safe.
 /// </summary>
 internal sealed class SimChecks(SimCluster cluster)
 {
@@ -15,17 +15,17 @@ internal sealed class SimChecks(SimCluster cluster)
     private readonly HostedTopics?[] _hosted = new HostedTopics?[cluster.Nodes.Count + 1];
     private readonly List<SimReplica>[] _live = [.. Enumerable.Range(0, cluster.Nodes.Count + 1).Select(_ => new List<SimReplica>())];
 
-    // Replicas that a node had and has not open: it may be about to delete them.
+    // Replicas that a node has closed and may be about to delete.
     private readonly List<SimReplica>[] _closed = [.. Enumerable.Range(0, cluster.Nodes.Count + 1).Select(_ => new List<SimReplica>())];
 
     public IEnumerable<SimPartition> Partitions => _partitions.Values;
 
-    /// <summary>Replicas that were deleted while their topics lived on.</summary>
+    /// <summary>Replicas that were deleted while their topics still existed.</summary>
     public int ReplicasDeleted { get; private set; }
 
     /// <summary>
-    /// Told when a node has taken a step of a change of voters: it got a vote, asks for the next epoch, has a row with other lists, counted
-    /// that as committed, or closed a replica. Called while the step ends, so it may only plan something.
+    /// Called when a node takes a step of a voter set change: it gained its vote, campaigns for the next epoch, appended or committed an
+    /// epoch marker with other voters, or closed a replica. Runs at the end of the step, so it may only schedule events.
     /// </summary>
     public Action<SimNode>? StepOfChange { get; set; }
 
@@ -35,7 +35,7 @@ internal sealed class SimChecks(SimCluster cluster)
 
     public SimReplica? Find(NodeId node, PartitionId partition) => _replicas.GetValueOrDefault((node, partition));
 
-    /// <summary>Everybody in the lists of a partition's last committed row; null when nobody hosts it yet.</summary>
+    /// <summary>All voters in a partition's last committed epoch marker; null if no node hosts it yet.</summary>
     public IReadOnlyList<NodeId>? VotersOf(PartitionId partition) => _partitions.GetValueOrDefault(partition)?.Voters.InForce.All.ToArray();
 
     /// <summary>See <see cref="SimElection"/>. Voters that were never changed can always elect the one with the longest log.</summary>
@@ -47,7 +47,7 @@ internal sealed class SimChecks(SimCluster cluster)
         }
     }
 
-    /// <summary>A step of a node is over.</summary>
+    /// <summary>Checks the invariants after a step of a node.</summary>
     public void Observe(SimNode node, bool isWhole)
     {
         if (node.Running is not { } broker)
@@ -76,7 +76,7 @@ internal sealed class SimChecks(SimCluster cluster)
         }
     }
 
-    /// <summary>The node's process is gone; what its disk keeps is seen at its next start.</summary>
+    /// <summary>Records that the node's process died. Its disk is checked at its next start.</summary>
     public void Died(SimNode node, bool isInStep)
     {
         _hosted[node.Id.Value] = null;
@@ -89,7 +89,7 @@ internal sealed class SimChecks(SimCluster cluster)
         _live[node.Id.Value].Clear();
     }
 
-    /// <summary>The node lost its disk or what it promised on it: until it is readmitted nothing is demanded of it.</summary>
+    /// <summary>Exempts a node that lost its disk or its hard state from the checks until it is readmitted.</summary>
     public void Excuse(NodeId node)
     {
         foreach (((NodeId at, _), SimReplica replica) in _replicas)
@@ -101,7 +101,7 @@ internal sealed class SimChecks(SimCluster cluster)
         }
     }
 
-    /// <summary>What is still different between replicas, in one sentence; null when all are at the same end.</summary>
+    /// <summary>Describes a remaining difference between replicas; null when all have the same log end.</summary>
     public string? WhyNotConverged()
     {
         foreach (SimPartition partition in _partitions.Values)
@@ -196,7 +196,7 @@ internal sealed class SimChecks(SimCluster cluster)
         }
     }
 
-    /// <summary>True when a replica was deleted and its topic lives on.</summary>
+    /// <summary>True when a replica was deleted and its topic still exists.</summary>
     private bool TakeDeletion(SimReplica replica, HostedTopics hosted)
     {
         bool isDeleted = hosted.Catalog.Find(replica.Partition.Id.Topic) is not null && replica.TakeDeletion();
@@ -204,7 +204,7 @@ internal sealed class SimChecks(SimCluster cluster)
         return isDeleted;
     }
 
-    /// <summary>The voters of some lists of whose replicas something is true.</summary>
+    /// <summary>The bit mask of the voters whose replicas satisfy a predicate.</summary>
     private uint Those<T>(SimPartition partition, VoterLists lists, T fact, Func<SimReplica, T, bool> holds)
     {
         uint those = 0;
@@ -218,8 +218,8 @@ internal sealed class SimChecks(SimCluster cluster)
     }
 
     /// <summary>
-    /// Whatever was committed is durable on a majority of each list of the last committed row. A replica that lost its disk and has no vote
-    /// yet is excused.
+    /// Everything committed must be durable on a majority of each voter set of the last committed epoch marker. A replica that lost its
+    /// disk and cannot vote yet is exempt.
     /// </summary>
     private void RequireCommittedIsDurable(SimPartition partition)
     {
@@ -244,8 +244,8 @@ internal sealed class SimChecks(SimCluster cluster)
     }
 
     /// <summary>
-    /// Where durability is memory, whatever was committed is on a majority, in memory at least, unless a power cut took it from there. What
-    /// is then on a minority may get lost, until a majority has it again under one leader.
+    /// With durability=memory, a majority must hold everything committed at least in memory, unless a power cut erased it. Records left on
+    /// a minority may be lost until a majority holds them again under one leader.
     /// </summary>
     private void RequireCommittedIsHeld(SimPartition partition)
     {

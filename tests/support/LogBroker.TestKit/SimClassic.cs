@@ -3,10 +3,10 @@ using LogBroker.Protocol;
 
 namespace LogBroker.TestKit;
 
-/// <summary>What clients of Kafka's classic group protocol say to each other, and how a leader assigns. Pure.</summary>
+/// <summary>The subscription and assignment payloads of Kafka's classic group protocol, and a leader's assignor. Stateless.</summary>
 internal static class SimClassic
 {
-    /// <summary>What a member says: the topics that it wants, and what it holds since which generation.</summary>
+    /// <summary>Encodes a subscription: the topics, the owned partitions and their generation.</summary>
     public static byte[] Subscription(IEnumerable<string> topics, IEnumerable<TopicPartition> owned, int generation) => Versioned.Write(
         new ConsumerProtocolSubscription
         {
@@ -31,8 +31,8 @@ internal static class SimClassic
     ];
 
     /// <summary>
-    /// Shares partitions out: everybody keeps what he holds up to his part, and nobody is given what another one holds still. Who loses
-    /// something joins again without it, and then it is free.
+    /// A cooperative sticky assignor. Each member keeps its partitions up to its share, and gets none that another still owns. A member
+    /// that loses a partition rejoins without it, which frees it.
     /// </summary>
     public static IReadOnlyList<(string MemberId, byte[] Assignment)> Assign(
         IReadOnlyList<(ClassicIdentity Member, byte[] Metadata)> members, IReadOnlyList<TopicPartition> partitions)
@@ -45,7 +45,7 @@ internal static class SimClassic
             {
                 (int Member, int Generation) other = owners.GetValueOrDefault(owned, (-1, -1));
                 owners[owned] = said.GenerationId > other.Generation ? (i, said.GenerationId)
-                    : said.GenerationId == other.Generation ? (-1, said.GenerationId) // nobody: both have to let go
+                    : said.GenerationId == other.Generation ? (-1, said.GenerationId) // no owner: both must revoke it
                     : other;
             }
         }

@@ -5,9 +5,9 @@ using LogBroker.Storage;
 namespace LogBroker.TestKit;
 
 /// <summary>
-/// Whole brokers, the shipped code, on simulated machines and a simulated network in virtual time; all of it on the caller's thread and
-/// out of one seed. After every step the invariants are looked at (<see cref="SimChecks"/>). Nothing of it runs by itself: the caller
-/// takes the steps of <see cref="Scheduler"/>. One thread.
+/// Runs the production broker code on simulated machines and a simulated network, in virtual time, deterministically from one seed.
+/// <see cref="SimChecks"/> checks the invariants after every step. The caller's thread drives all steps through <see cref="Scheduler"/>.
+/// Not thread-safe.
 /// </summary>
 internal sealed class SimCluster
 {
@@ -19,7 +19,7 @@ internal sealed class SimCluster
     private readonly SimRandom _ids;
     private Offset _membersAt;
 
-    /// <summary>Makes the machines: the first ones form the cluster, the spares are switched off.</summary>
+    /// <summary>Creates the machines. The first ones bootstrap the cluster, and the spares are switched off.</summary>
     public SimCluster(ulong seed, int nodes, Action<string>? trace = null, int keptLines = 0, int spares = 0)
     {
         var random = new SimRandom(seed);
@@ -43,13 +43,13 @@ internal sealed class SimCluster
 
     public SimTrace Trace { get; }
 
-    /// <summary>Choices of the caller.</summary>
+    /// <summary>The random source for the caller.</summary>
     public SimRandom Random { get; }
 
     /// <summary>All machines in order of id.</summary>
     public IReadOnlyList<SimNode> Nodes { get; }
 
-    /// <summary>Those that are to run.</summary>
+    /// <summary>The machines that are switched on.</summary>
     public IReadOnlyList<SimNode> InService { get; private set; }
 
     public SimNetwork Network { get; }
@@ -59,10 +59,10 @@ internal sealed class SimCluster
     /// <summary>False where the invariants do not hold, because an operator overrides a majority.</summary>
     public bool IsChecked { get; init; } = true;
 
-    /// <summary>The nodes that form the cluster.</summary>
+    /// <summary>The initial nodes of the cluster.</summary>
     public IReadOnlyList<NodeId> Founders { get; }
 
-    /// <summary>The nodes that belong to it in order of id, by the newest metadata that a running node was seen to have.</summary>
+    /// <summary>The cluster's nodes in id order, according to the newest metadata seen on a running node.</summary>
     public IReadOnlyList<NodeId> Members
     {
         get
@@ -83,7 +83,7 @@ internal sealed class SimCluster
     /// <summary>The members that have registered, as far as a running node knows.</summary>
     public IEnumerable<NodeId> Registered => Newest?.Cluster.Nodes.Select(n => n.Node).Intersect(Members) ?? [];
 
-    /// <summary>True while node 1 is started without the settings of a cluster.</summary>
+    /// <summary>True while node 1 is started as a single-node cluster.</summary>
     public bool IsAlone { get; set; }
 
     /// <summary>True when nodes are started with <see cref="ClusterSettings.AutoBalance"/>.</summary>
@@ -92,10 +92,10 @@ internal sealed class SimCluster
     /// <summary>The <see cref="ClusterSettings.FetchBytesMax"/> that nodes are started with.</summary>
     public int FetchBytesMax { get; set; } = FetchBytesUsual;
 
-    /// <summary>How often segments were replaced by what compaction left of them, over all replicas.</summary>
+    /// <summary>How often compaction replaced segments, over all replicas.</summary>
     public int CompactionsSeen { get; set; }
 
-    /// <summary>What all brokers are opened with; node, ids and peers are filled in.</summary>
+    /// <summary>The settings of all brokers; node, ids and peers are filled in.</summary>
     public BrokerSettings Settings { get; set; } = new()
     {
         DataDirectory = "/data",
@@ -131,7 +131,7 @@ internal sealed class SimCluster
         node.Start();
     }
 
-    /// <summary>Switches a machine off: what is on its disk is never read again.</summary>
+    /// <summary>Switches a machine off. Its disk is never read again.</summary>
     public void TakeOutOfService(SimNode node, LossMode mode)
     {
         Trace.Note("switched off", node.Id.Value);
@@ -148,7 +148,7 @@ internal sealed class SimCluster
         }
     }
 
-    /// <summary>Takes steps until something holds, at most for so long; whether it does.</summary>
+    /// <summary>Takes steps until a condition holds or the time is up. Returns whether it holds.</summary>
     public bool RunUntil(Func<bool> holds, long forTicks)
     {
         long end = Scheduler.NowTicks + forTicks;
@@ -163,7 +163,7 @@ internal sealed class SimCluster
         return true;
     }
 
-    /// <summary>All processes end; what they hold outside of this simulation is let go.</summary>
+    /// <summary>Ends all processes and releases their resources outside the simulation.</summary>
     public void End()
     {
         foreach (SimNode node in Nodes)

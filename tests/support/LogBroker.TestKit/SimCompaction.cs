@@ -3,17 +3,16 @@ using LogBroker.Protocol;
 namespace LogBroker.TestKit;
 
 /// <summary>
-/// What was written to one compacted partition, to hold against what compaction leaves of it: a record that is there is the one that was
-/// committed at its offset, byte for byte, and one that is gone is superseded by a newer committed record of its key or is a tombstone.
-/// One thread.
+/// Checks compacted data against the writes to one partition. A surviving record must be byte-identical to the one committed at its offset.
+/// A removed one must be a tombstone or superseded by a newer committed record of its key. Not thread-safe.
 /// </summary>
 internal sealed class SimCompaction(TopicPartition name)
 {
     private readonly Dictionary<LogPosition, byte[]> _batches = [];
 
     /// <summary>
-    /// What was committed and went with the power, where durability is memory: what it had superseded may be gone from replicas that
-    /// compacted before, or copied from one that did.
+    /// Committed records that a power cut lost, with durability=memory. The records that they superseded may be gone from replicas that
+    /// compacted earlier, or that copied from such a replica.
     /// </summary>
     public List<SimFold> Lost { get; } = [];
 
@@ -31,7 +30,7 @@ internal sealed class SimCompaction(TopicPartition name)
         return false;
     }
 
-    /// <summary>A replica has this batch as its leader wrote it.</summary>
+    /// <summary>Records a batch as its leader wrote it.</summary>
     public void Note(LogPosition position, ReadOnlySpan<byte> batch)
     {
         if (!_batches.ContainsKey(position))
@@ -49,7 +48,7 @@ internal sealed class SimCompaction(TopicPartition name)
         }
     }
 
-    /// <summary>Holds a batch that compaction has changed against the committed ones that it stands for.</summary>
+    /// <summary>Checks a batch that compaction has rewritten against the committed batches that it replaces.</summary>
     public void Check(byte[] compacted, IReadOnlyList<SimItem> items, SimFold fold, string where)
     {
         RecordBatch batch = new(compacted);

@@ -1,8 +1,7 @@
 namespace LogBroker.TestKit;
 
 /// <summary>
-/// The bytes of a simulated file: as many as were written are kept, behind them it is zero up to its length, so that a preallocated
-/// file costs nothing. Not thread-safe.
+/// A simulated file's bytes. Stores only the written prefix, so preallocation is free; the rest reads as zeros. Not thread-safe.
 /// </summary>
 internal sealed class SimContent
 {
@@ -11,12 +10,12 @@ internal sealed class SimContent
 
     public long Length { get; private set; }
 
-    /// <summary>Bytes from the start behind which there are zeros only.</summary>
+    /// <summary>The length of the written prefix. Only zeros follow it.</summary>
     public int Written => _written;
 
     public ReadOnlySpan<byte> WrittenBytes => _bytes.AsSpan(0, _written);
 
-    /// <summary>Copies bytes out; what lies behind the length is left alone.</summary>
+    /// <summary>Copies bytes out, stopping at the end of the file.</summary>
     public int Read(long at, Span<byte> destination)
     {
         int count = (int)Math.Clamp(Length - at, 0, destination.Length);

@@ -1,6 +1,6 @@
 namespace LogBroker.TestKit;
 
-/// <summary>A simulated directory: names as seen, names as durable, and the changes between. Not thread-safe: the disk locks.</summary>
+/// <summary>A simulated directory: its visible entries, durable entries and unsynced changes. Guarded by the disk's lock.</summary>
 internal sealed class SimDirectory
 {
     private static long _births;
@@ -8,13 +8,13 @@ internal sealed class SimDirectory
     private readonly List<KeyValuePair<string, object?>[]> _unsynced = [];
     private Dictionary<string, object> _durable = [];
 
-    /// <summary>Names and what they stand for: <see cref="SimFile"/> or <see cref="SimDirectory"/>.</summary>
+    /// <summary>The visible entries: <see cref="SimFile"/> or <see cref="SimDirectory"/>.</summary>
     public Dictionary<string, object> Seen { get; private set; } = [];
 
-    /// <summary>Another one for each directory that was ever made.</summary>
+    /// <summary>A unique id for each directory ever created.</summary>
     public long Birth { get; private init; } = Interlocked.Increment(ref _births);
 
-    /// <summary>One change of names, atomic: a null value removes the name.</summary>
+    /// <summary>Changes entries atomically. A null value removes the name.</summary>
     public void Change(params KeyValuePair<string, object?>[] change)
     {
         _unsynced.Add(change);
@@ -27,8 +27,8 @@ internal sealed class SimDirectory
         _unsynced.Clear();
     }
 
-    /// <summary>A directory of its own with what this one shows now, durable.</summary>
-    /// <param name="keepsBirths">True for a snapshot that takes the place of the file system, false for files that are copied.</param>
+    /// <summary>A durable deep copy of the visible contents.</summary>
+    /// <param name="keepsBirths">True for a file system snapshot, false for copied files.</param>
     public SimDirectory Copy(bool keepsBirths)
     {
         SimDirectory copy = keepsBirths ? new SimDirectory { Birth = Birth } : new SimDirectory();

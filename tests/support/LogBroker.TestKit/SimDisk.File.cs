@@ -160,7 +160,7 @@ public sealed partial class SimDisk
             }
         }
 
-        /// <summary>How many of the bytes find room.</summary>
+        /// <summary>How many of the bytes fit in the free space.</summary>
         private int Fitting(long at, int count)
         {
             long free = (disk.TotalBytes / SimFile.PageBytes) - disk._pages;

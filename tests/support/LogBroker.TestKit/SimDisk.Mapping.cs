@@ -12,8 +12,8 @@ public sealed partial class SimDisk
     public MappingLimit MappingLimitOf(string directory) => new(MappingCache.CountMaxDefault, "the disk is simulated");
 
     /// <summary>
-    /// Holds its file as a real mapping does, and reports each access that could end a real process. Populating reads the disk, so it
-    /// meets the faults of "pread"; a fault of "madvise" makes it return false.
+    /// Keeps its file alive like a real mapping, and reports each access that could crash a real process. Populating reads the disk, so
+    /// "pread" faults apply to it. An "madvise" fault makes it return false.
     /// </summary>
     private sealed class Mapping(SimDisk disk, SimFile file, string path, int length) : IDiskMapping
     {

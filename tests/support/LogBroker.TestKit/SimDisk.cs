@@ -4,8 +4,8 @@ using LogBroker.Storage;
 namespace LogBroker.TestKit;
 
 /// <summary>
-/// A disk in memory that forgets: bytes until their file is synced, names until their directory is, both as <see cref="LossMode"/> says;
-/// that stops at a given operation of its <see cref="SimMachine"/>, runs full, and fails on demand. Deterministic and thread-safe.
+/// An in-memory disk that loses unsynced bytes and directory entries in a crash, according to <see cref="LossMode"/>. It can stop at a
+/// given operation of its <see cref="SimMachine"/>, fill up, and fail on demand. Deterministic and thread-safe.
 /// </summary>
 public sealed partial class SimDisk : IDisk, ISimulatedDevice
 {
@@ -25,16 +25,16 @@ public sealed partial class SimDisk : IDisk, ISimulatedDevice
     /// <summary>Size of the disk; no limit unless set.</summary>
     public long TotalBytes { get; set; } = 1L << 40;
 
-    /// <summary>Asked before each operation (name of the system call, path): what it returns is thrown instead.</summary>
+    /// <summary>Called before each operation with the system call's name and the path. A returned exception is thrown.</summary>
     public Func<string, string, DiskException?>? Fault { get; set; }
 
-    /// <summary>What the disk says of each range: whether it is in memory, or null when it does not know.</summary>
+    /// <summary>The page cache residency that the disk reports for every range; null for unknown.</summary>
     public bool? IsInMemory { get; set; } = true;
 
-    /// <summary>Told what is about to be read: path, byte and length.</summary>
+    /// <summary>Receives read-ahead hints: path, position and length.</summary>
     public Action<string, long, long>? WillBeNeeded { get; set; }
 
-    /// <summary>How many writes were not to stay in memory.</summary>
+    /// <summary>The number of writes that asked not to be cached.</summary>
     public int UncachedWrites { get; private set; }
 
     /// <summary>Number of files that are open.</summary>
@@ -243,7 +243,7 @@ public sealed partial class SimDisk : IDisk, ISimulatedDevice
         }
     }
 
-    /// <summary>Changes bytes behind everybody's back, as a failing disk does; seen and durable.</summary>
+    /// <summary>Silently corrupts a file's visible and durable bytes, as a failing disk does.</summary>
     public void Corrupt(string path, Action<byte[]> change)
     {
         lock (_gate)
@@ -256,7 +256,7 @@ public sealed partial class SimDisk : IDisk, ISimulatedDevice
         }
     }
 
-    /// <summary>One bit of what was written to a file flips, seen and durable.</summary>
+    /// <summary>Flips one bit in a file's written bytes, both visible and durable.</summary>
     public void FlipBit(string path, Random random)
     {
         lock (_gate)
@@ -265,7 +265,7 @@ public sealed partial class SimDisk : IDisk, ISimulatedDevice
         }
     }
 
-    /// <summary>Cuts or lengthens a file behind everybody's back.</summary>
+    /// <summary>Silently truncates or extends a file.</summary>
     public void CorruptLength(string path, long length)
     {
         lock (_gate)
@@ -276,7 +276,7 @@ public sealed partial class SimDisk : IDisk, ISimulatedDevice
         }
     }
 
-    /// <summary>Bytes of a file as seen, without asking whether the machine is up; how many there were, -1 without such a file.</summary>
+    /// <summary>Reads a file's visible bytes, even while the machine is down. Returns the count, or -1 if there is no such file.</summary>
     public int Peek(string path, long at, Span<byte> destination)
     {
         lock (_gate)
@@ -285,7 +285,7 @@ public sealed partial class SimDisk : IDisk, ISimulatedDevice
         }
     }
 
-    /// <summary>Names in a directory in order, without asking whether the machine is up; none without such a directory.</summary>
+    /// <summary>Lists a directory in order, even while the machine is down. Empty if there is no such directory.</summary>
     public IReadOnlyList<string> PeekNames(string directory)
     {
         lock (_gate)
@@ -294,7 +294,7 @@ public sealed partial class SimDisk : IDisk, ISimulatedDevice
         }
     }
 
-    /// <summary>Whether a directory is there, behind the broker's back.</summary>
+    /// <summary>Whether a directory exists, even while the machine is down.</summary>
     public bool PeekHasDirectory(string directory)
     {
         lock (_gate)
@@ -303,7 +303,7 @@ public sealed partial class SimDisk : IDisk, ISimulatedDevice
         }
     }
 
-    /// <summary>Loses everything: a new disk in place of the old one.</summary>
+    /// <summary>Erases everything, as if the disk were replaced.</summary>
     public void Wipe()
     {
         lock (_gate)
@@ -314,7 +314,7 @@ public sealed partial class SimDisk : IDisk, ISimulatedDevice
         }
     }
 
-    /// <summary>All that is on the disk at this moment, as a snapshot of the file system has it.</summary>
+    /// <summary>Takes a file system snapshot.</summary>
     internal SimDirectory Copy()
     {
         lock (_gate)
@@ -323,7 +323,7 @@ public sealed partial class SimDisk : IDisk, ISimulatedDevice
         }
     }
 
-    /// <summary>A copy takes the place of everything; only while nobody uses the disk.</summary>
+    /// <summary>Replaces the contents with a copy. The disk must not be in use.</summary>
     internal void Restore(SimDirectory copy, bool keepsBirths)
     {
         lock (_gate)
@@ -335,7 +335,7 @@ public sealed partial class SimDisk : IDisk, ISimulatedDevice
         }
     }
 
-    /// <summary>All bytes of a file as seen.</summary>
+    /// <summary>All visible bytes of a file.</summary>
     public byte[] ReadAll(string path)
     {
         lock (_gate)

@@ -2,13 +2,13 @@ using LogBroker.Storage;
 
 namespace LogBroker.TestKit;
 
-/// <summary>What was on the disks of a simulated node at one moment. Immutable.</summary>
+/// <summary>A snapshot of a simulated node's disks. Immutable.</summary>
 internal sealed record SimDiskCopy(
     SimDirectory Disk, IReadOnlyDictionary<byte[], byte[]> Store, IReadOnlyList<KeyValuePair<byte[], byte[]>> Tables)
 {
     /// <summary>
-    /// True when a node has proof, durably, that whoever starts from this copy has lived on since. None has of a copy that was taken less
-    /// than a second or two before its node ended: that cannot be told from the end.
+    /// True if a node has durable proof that this copy is stale. No node has that for a copy taken within a second or two of its owner's
+    /// shutdown, which is indistinguishable from the final state.
     /// </summary>
     public bool IsKnownToBeOld(SimNode to)
     {

@@ -3,9 +3,9 @@ using LogBroker.Protocol;
 namespace LogBroker.TestKit;
 
 /// <summary>
-/// The invariant NotStuck. Take any living replicas with a vote that are a majority of each list of the last committed row, and of each
-/// newer row that they hold: with their votes alone one of them can be elected. Of two lists the old one is enough while none of them is
-/// beyond the epoch of that row, and the change may be taken back (R34).
+/// The invariant NotStuck. Any set of live voting replicas that is a majority of each voter set, in the last committed epoch marker and in
+/// each newer marker that they hold, can elect one of its members. In a joint configuration the old voter set is enough while none of them
+/// is past that marker's epoch and the change may be rolled back (R34).
 /// </summary>
 internal static class SimElection
 {
@@ -82,7 +82,7 @@ internal static class SimElection
         return false;
     }
 
-    /// <summary>Those that know a later epoch.</summary>
+    /// <summary>The replicas that know a later epoch.</summary>
     private static uint Beyond(Elector[] all, Epoch epoch)
     {
         uint beyond = 0;

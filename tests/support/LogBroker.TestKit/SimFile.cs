@@ -1,8 +1,6 @@
 namespace LogBroker.TestKit;
 
-/// <summary>
-/// A simulated file: what readers see, what survives a power cut, and the changes between the two. Not thread-safe: the disk locks.
-/// </summary>
+/// <summary>A simulated file: its visible bytes, durable bytes and unsynced changes. Guarded by the disk's lock.</summary>
 internal sealed class SimFile
 {
     public const int PageBytes = 4096;
@@ -14,7 +12,7 @@ internal sealed class SimFile
 
     public long Length => _seen.Length;
 
-    /// <summary>Pages that take room.</summary>
+    /// <summary>The allocated pages.</summary>
     public HashSet<long> Pages { get; } = [];
 
     public int Names { get; set; }
@@ -63,10 +61,10 @@ internal sealed class SimFile
         _unsynced.Clear();
     }
 
-    /// <summary>A sync that failed: the changes stay visible, are taken for clean, and no later sync writes them.</summary>
+    /// <summary>Simulates a failed fsync: the changes stay visible but are marked clean, so no later sync writes them.</summary>
     public void FailSync() => _unsynced.Clear();
 
-    /// <summary>A file of its own with what this one shows now, durable.</summary>
+    /// <summary>A durable copy of the visible contents.</summary>
     public SimFile Copy()
     {
         var copy = new SimFile { Names = 1 };
@@ -160,7 +158,7 @@ internal sealed class SimFile
             }
         }
 
-        /// <summary>A file is shortened in two steps: first the rest of the page that the cut lies in is zeroed.</summary>
+        /// <summary>The first of truncation's two steps: zeroes the rest of the page that contains the new end.</summary>
         public void BlankCutPage(SimContent to)
         {
             long end = Math.Min(to.Written, ((Length / PageBytes) + 1) * PageBytes);

@@ -6,17 +6,16 @@ namespace LogBroker.TestKit;
 internal readonly record struct SimVersion(Offset Offset, byte[]? Value);
 
 /// <summary>
-/// The committed records of one compacted partition by key, so that what a table shows can be held against the fold of the log up to any
-/// offset. One thread.
+/// A compacted partition's committed records by key, to check table reads against the log at any offset. Not thread-safe.
 /// </summary>
 internal sealed class SimFold
 {
     private readonly SortedDictionary<string, List<SimVersion>> _histories = new(StringComparer.Ordinal);
 
-    /// <summary>Every key that ever was, in order of its bytes.</summary>
+    /// <summary>Every key ever written, in byte order.</summary>
     public IEnumerable<byte[]> Keys => _histories.Keys.Select(Convert.FromHexString);
 
-    /// <summary>Takes in a record that became committed; in the order of their offsets.</summary>
+    /// <summary>Adds a committed record. Call it in offset order.</summary>
     public void Add(in LogRecord record)
     {
         if (record.Key is not { } key)
@@ -40,7 +39,7 @@ internal sealed class SimFold
     /// <summary>The newest record of a key, or null.</summary>
     public SimVersion? Newest(ReadOnlySpan<byte> key) => History(key) is { Count: > 0 } all ? all[^1] : null;
 
-    /// <summary>The newest record of a key in front of an offset, or null.</summary>
+    /// <summary>The newest record of a key before an offset, or null.</summary>
     public SimVersion? At(ReadOnlySpan<byte> key, Offset end)
     {
         IReadOnlyList<SimVersion> history = History(key);

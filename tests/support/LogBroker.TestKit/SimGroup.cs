@@ -2,16 +2,16 @@ using LogBroker.Protocol;
 
 namespace LogBroker.TestKit;
 
-/// <summary>What was known when a commit or a question was sent; later answers are held against it.</summary>
+/// <summary>The known state when a commit or query was sent. Its response is checked against this.</summary>
 /// <param name="OtherEpoch">The greatest epoch in which another member had been given the partition.</param>
-/// <param name="OwnEpoch">The greatest epoch that the member had been told.</param>
-/// <param name="HasLeft">True when the member had left, and was told so.</param>
+/// <param name="OwnEpoch">The greatest epoch that the member had received.</param>
+/// <param name="HasLeft">True when the member had left and received the confirmation.</param>
 internal readonly record struct SimCommitView(int OtherEpoch, int OwnEpoch, bool HasLeft);
 
 /// <summary>
-/// What one consumer group was told, over all coordinators and all time. A member holds a partition from the moment when a coordinator says
-/// so on its stream, until it says that it holds it no longer, leaves, is told that it is fenced, or is silent for its session. What a
-/// coordinator says that was replaced without knowing it gives nothing: commits are fenced by epoch then. One thread.
+/// The model of one consumer group, across all coordinators. A member owns a partition from when a coordinator sends the assignment until
+/// it reports releasing it, leaves, is notified that it is fenced, or its session expires. Assignments from a stale coordinator grant no
+/// ownership, because commits are fenced by epoch. Not thread-safe.
 /// <para>
 /// OneOwnerPerEpoch: a partition is given to one member in each epoch. OneOwnerAtATime: it is not given to a member while another holds it.
 /// OldEpochsDoNotCommit, CommitsAreKept (what is committed never moves back), NothingIsSkipped.
@@ -26,7 +26,7 @@ internal sealed class SimGroup(SimCluster cluster, string name)
 
     public string Name => name;
 
-    /// <summary>Commits that were answered.</summary>
+    /// <summary>Acknowledged commits.</summary>
     public long Commits { get; private set; }
 
     /// <summary>Times that a partition was given to another member than before.</summary>
@@ -45,7 +45,7 @@ internal sealed class SimGroup(SimCluster cluster, string name)
         return offset;
     }
 
-    /// <summary>A member's opening reaches a node: what it does not say it holds, it does not hold.</summary>
+    /// <summary>A member's opening message reached a node. The member owns only the partitions that it lists.</summary>
     public void Opened(string member, IReadOnlyCollection<TopicPartition> held, long sessionTicks)
     {
         Say("opens", member, held);
@@ -55,17 +55,17 @@ internal sealed class SimGroup(SimCluster cluster, string name)
         known.Open(held);
     }
 
-    /// <summary>A member says what it holds, having seen the last that it was told.</summary>
+    /// <summary>A member reported its owned partitions after seeing its latest assignment.</summary>
     public void Released(string member, IReadOnlyCollection<TopicPartition> held)
     {
         Say("holds", member, held);
         Member(member).Keep(held);
     }
 
-    /// <summary>A classic member is told to join again: it has three sessions for that, or is out.</summary>
+    /// <summary>A classic member must rejoin within three session timeouts, or it is removed.</summary>
     public void Called(string member) => Member(member).IsCalled = true;
 
-    /// <summary>A member that was heard at a moment was answered: its session lasts from there.</summary>
+    /// <summary>A coordinator responded to a request received at this time, which renews the member's session.</summary>
     public void Heard(string member, long atTicks, NodeId by)
     {
         if (IsCoordinator(by))
@@ -77,26 +77,24 @@ internal sealed class SimGroup(SimCluster cluster, string name)
         }
     }
 
-    /// <summary>A member leaves, is fenced or is forgotten: it holds nothing.</summary>
+    /// <summary>A member left, was fenced or was forgotten, and owns nothing.</summary>
     public void Ended(string member)
     {
         Say("ends", member, []);
         Member(member).End();
     }
 
-    /// <summary>A member left and was told so.</summary>
+    /// <summary>A member left and received the confirmation.</summary>
     public void Left(string member) => Member(member).HasLeft = true;
 
-    /// <summary>
-    /// A stream is closed: a member that was to let go of something may be fenced for not doing so, and nothing tells it.
-    /// </summary>
+    /// <summary>A stream closed. A member with a pending revocation may then be fenced without being notified.</summary>
     public void Closed(string member)
     {
         Say("is cut off", member, []);
         Member(member).CutOff();
     }
 
-    /// <summary>A coordinator tells a member all that it may read.</summary>
+    /// <summary>A coordinator sent a member its full assignment.</summary>
     public void Told(NodeId by, string member, int epoch, IReadOnlyCollection<TopicPartition> assigned)
     {
         SimMember known = Member(member);
@@ -136,7 +134,7 @@ internal sealed class SimGroup(SimCluster cluster, string name)
         return new SimCommitView(known.Given.Member == member ? 0 : known.Given.Epoch, owner.Epoch, owner.HasLeft);
     }
 
-    /// <summary>A commit was answered: stored.</summary>
+    /// <summary>A commit was acknowledged.</summary>
     public void Committed(string member, int epoch, TopicPartition partition, long offset, SimCommitView view)
     {
         Commits++;
@@ -152,7 +150,7 @@ internal sealed class SimGroup(SimCluster cluster, string name)
         known.Answered = Math.Max(known.Answered, offset);
     }
 
-    /// <summary>True for the coordinator as far as anybody can know: no other node serves in a later epoch.</summary>
+    /// <summary>True if no other node serves as the coordinator in a later epoch.</summary>
     private bool IsCoordinator(NodeId node)
     {
         int own = 0;
@@ -211,17 +209,17 @@ internal sealed class SimGroup(SimCluster cluster, string name)
     {
         private readonly HashSet<TopicPartition> _held = [];
         private readonly HashSet<TopicPartition> _leaving = [];
-        private IReadOnlyCollection<TopicPartition> _claimed = []; // on the stream on which nothing was told yet
+        private IReadOnlyCollection<TopicPartition> _claimed = []; // on a stream that has had no assignment yet
         private bool _isGone;
 
         public int Epoch { get; set; }
 
         public long HeardTicks { get; set; }
 
-        /// <summary>When it was heard last and did not have to join again.</summary>
+        /// <summary>The time of its last request that did not require a rejoin.</summary>
         public long CalmTicks { get; set; }
 
-        /// <summary>True from when it has to join again until it does.</summary>
+        /// <summary>True while a rejoin is pending.</summary>
         public bool IsCalled { get; set; }
 
         public long SessionTicks { get; set; }
@@ -246,7 +244,7 @@ internal sealed class SimGroup(SimCluster cluster, string name)
         {
             if (_isGone)
             {
-                return; // it goes, and this was on its way
+                return; // the member is leaving, and this message was in flight
             }
 
             _leaving.UnionWith(_held);
@@ -274,25 +272,25 @@ internal sealed class SimGroup(SimCluster cluster, string name)
     }
 }
 
-/// <summary>What one partition is to a group: who was given it last, what was read of it and what was committed. One thread.</summary>
+/// <summary>A group's state for one partition: its last owner, read progress and commits. Not thread-safe.</summary>
 internal sealed class SimGroupOffset(string group, TopicPartition partition)
 {
-    /// <summary>Whoever was given it in the greatest epoch.</summary>
+    /// <summary>The member that was assigned it in the highest epoch.</summary>
     public (string Member, int Epoch) Given { get; set; } = ("", 0);
 
     /// <summary>Offsets of commits that were sent.</summary>
     public HashSet<long> Begun { get; } = [];
 
-    /// <summary>Of these, those of which nobody knows what came of them: they may count at any time.</summary>
+    /// <summary>The sent commits with an unknown outcome. They may take effect at any time.</summary>
     public HashSet<long> Unknown { get; } = [];
 
-    /// <summary>The greatest offset whose commit was answered; -1 for none.</summary>
+    /// <summary>The greatest offset whose commit was acknowledged; -1 for none.</summary>
     public long Answered { get; set; } = -1;
 
-    /// <summary>Everything in front of it was read by members, or trimmed.</summary>
+    /// <summary>Every record before this offset was read by members, or trimmed.</summary>
     public Offset ReadUpto { get; private set; } = Offset.Zero;
 
-    /// <summary>A coordinator says what is committed, asked when this much had been answered.</summary>
+    /// <summary>Checks a committed offset from a coordinator against the highest one acknowledged before the request.</summary>
     public void Found(long offset, long answeredBefore, NodeId by)
     {
         bool isKnown = offset < 0 ? answeredBefore < 0 : Begun.Contains(offset);
@@ -304,10 +302,10 @@ internal sealed class SimGroupOffset(string group, TopicPartition partition)
                 + (isKnown ? "" : ", and that was never sent"));
         }
 
-        Answered = Math.Max(Answered, offset); // what was shown once must be shown again
+        Answered = Math.Max(Answered, offset); // an offset that was returned once must not regress
     }
 
-    /// <summary>A member read from an offset on; what lies in front of <paramref name="trimmed"/> may be gone.</summary>
+    /// <summary>Records that a member read a range. Records before <paramref name="trimmed"/> may be gone.</summary>
     public void Read(string member, Offset from, Offset next, Offset trimmed)
     {
         if (from > ReadUpto && from > trimmed)

@@ -3,8 +3,8 @@ using LogBroker.Protocol;
 namespace LogBroker.TestKit;
 
 /// <summary>
-/// What was committed in one partition, in order. There is one such line in the life of a partition, but where durability is memory: a
-/// power cut may take its newest records, and another line goes on from what is left. One thread.
+/// One branch of a partition's committed log. A partition has only one, unless durability=memory: then a power cut may lose the newest
+/// records, and a new branch continues from the rest. Not thread-safe.
 /// </summary>
 internal sealed class SimLine
 {
@@ -12,28 +12,28 @@ internal sealed class SimLine
 
     public IReadOnlyList<SimItem> Records => _records;
 
-    /// <summary>Offset behind the last record.</summary>
+    /// <summary>Offset after the last record.</summary>
     public Offset End => _records.Count == 0 ? Offset.Zero : _records[^1].Position.Offset;
 
     /// <summary>The newest records by key, of a compacted topic.</summary>
     public SimFold Fold { get; } = new();
 
-    /// <summary>Of a line that was left, the epoch in which another one took its place.</summary>
+    /// <summary>For an abandoned branch, the epoch in which it was replaced.</summary>
     public Epoch LeftIn { get; set; }
 
     public void Add(SimItem record) => _records.Add(record);
 
-    /// <summary>True when this very batch is what was committed there.</summary>
+    /// <summary>True if exactly this batch was committed at the offset.</summary>
     public bool Has(Offset baseOffset, ulong body) =>
         baseOffset >= Offset.Zero && baseOffset < End && RecordBefore(baseOffset + 1) is var there
         && there.BaseOffset == baseOffset && there.Body == body;
 
-    /// <summary>True when a log has in front of an offset what was committed here.</summary>
+    /// <summary>True if a log matches this branch up to an offset.</summary>
     public bool IsOf(SimShadow log, Offset upto) =>
         upto <= End && _records.Count > 0 && RecordBefore(upto) is var last
         && last.Position.Offset == upto && log.Has(last.Position, last.Chain);
 
-    /// <summary>How many records from the first on a log has.</summary>
+    /// <summary>The length of the prefix that a log shares with this branch.</summary>
     public int CountIn(SimShadow log)
     {
         int count = _records.Count;
@@ -45,7 +45,7 @@ internal sealed class SimLine
         return count;
     }
 
-    /// <summary>The last record that ends at or behind an offset; there is one at least.</summary>
+    /// <summary>The batch that holds the record just before an offset. The branch must not be empty.</summary>
     public SimItem RecordBefore(Offset end)
     {
         int low = 0;

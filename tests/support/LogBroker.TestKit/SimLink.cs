@@ -2,32 +2,32 @@ using LogBroker.Protocol;
 
 namespace LogBroker.TestKit;
 
-/// <summary>How unreliable a network is; all off by default.</summary>
+/// <summary>The network's fault rates; all off by default.</summary>
 internal sealed record SimNetworkFaults
 {
-    /// <summary>Part of the messages that never arrive though nobody is told.</summary>
+    /// <summary>The fraction of messages that are silently dropped.</summary>
     public double Loss { get; init; }
 
-    /// <summary>Part of the messages that arrive twice, the second time late.</summary>
+    /// <summary>The fraction of messages that arrive twice, the second time late.</summary>
     public double Duplication { get; init; }
 
-    /// <summary>Part of the messages that come late and let others pass.</summary>
+    /// <summary>The fraction of messages that are delayed and overtaken.</summary>
     public double Reordering { get; init; }
 
     public long DelayTicksMin { get; init; } = SimScheduler.Ms(0.05);
 
     public long DelayTicksMax { get; init; } = SimScheduler.Ms(0.5);
 
-    /// <summary>How much later late messages come.</summary>
+    /// <summary>The maximum extra delay of late messages.</summary>
     public long LateTicksMax { get; init; } = SimScheduler.Ms(200);
 
-    /// <summary>Rate of each direction for items; 0 for no limit.</summary>
+    /// <summary>The bandwidth for log entries in each direction; 0 for no limit.</summary>
     public long BytesPerSecond { get; init; }
 
-    /// <summary>True when what was on its way over a link that broke, or from a process that ended, may still arrive.</summary>
+    /// <summary>True if in-flight messages of a broken link or a dead process may still arrive.</summary>
     public bool OldMessagesArrive { get; init; }
 
-    /// <summary>Part of the processes that end silently although they were killed.</summary>
+    /// <summary>The fraction of killed processes whose peers get no connection reset.</summary>
     public double SilentEnds { get; init; }
 }
 
@@ -46,8 +46,8 @@ internal sealed class SimPath
 }
 
 /// <summary>
-/// The link that one node dials to another, like a stream over TCP: up when both ends know of it; when it breaks, both ends that live
-/// are told and the dialer tries again.
+/// A TCP-like connection from one node to another. It is up once both ends know of it. When it breaks, the live ends are notified and the
+/// dialer reconnects.
 /// </summary>
 internal sealed class SimLink(SimNetwork network, NodeId dialer, NodeId acceptor)
 {
@@ -64,14 +64,14 @@ internal sealed class SimLink(SimNetwork network, NodeId dialer, NodeId acceptor
     /// <summary>Rises with each break.</summary>
     public int Incarnation { get; private set; }
 
-    /// <summary>Tries to make the link after a while.</summary>
+    /// <summary>Tries to connect after a delay.</summary>
     public void Dial(long afterTicks)
     {
         _dial?.Cancel();
         _dial = network.Cluster.Scheduler.After(afterTicks, TryDial);
     }
 
-    /// <summary>Tries at once, unless the link is there or an attempt is planned.</summary>
+    /// <summary>Tries to connect now, unless the link is up or an attempt is scheduled.</summary>
     public void DialUnlessBusy()
     {
         if (!IsUp && _dial is not { IsPending: true })
@@ -80,7 +80,7 @@ internal sealed class SimLink(SimNetwork network, NodeId dialer, NodeId acceptor
         }
     }
 
-    /// <summary>One of the processes is a new one: what stood before is gone, and its end notices now if it had not.</summary>
+    /// <summary>One end restarted. Breaks the old link and notifies the other end if it had not noticed.</summary>
     public void Restarted(NodeId restarted) => Break(isGone: false, except: restarted);
 
     public void ProcessGone(NodeId node, bool isSilent)
@@ -106,7 +106,7 @@ internal sealed class SimLink(SimNetwork network, NodeId dialer, NodeId acceptor
         });
     }
 
-    /// <summary>Breaks the link; those ends that live are told, but for one that never knew of it.</summary>
+    /// <summary>Breaks the link and notifies the live ends, except one that never knew of it.</summary>
     public void Break(bool isGone, NodeId except = default)
     {
         if (!IsUp)

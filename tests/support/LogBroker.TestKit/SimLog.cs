@@ -2,7 +2,7 @@ using Microsoft.Extensions.Logging;
 
 namespace LogBroker.TestKit;
 
-/// <summary>What a broker logs, as lines of the trace for people; not part of its hash, and off when nobody reads.</summary>
+/// <summary>Writes a broker's log to the text trace. Not part of the trace hash, and disabled without a text trace.</summary>
 internal sealed class SimLog(SimTrace trace, int node) : ILoggerFactory, ILogger
 {
     public ILogger CreateLogger(string categoryName) => this;

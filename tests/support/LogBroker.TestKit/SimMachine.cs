@@ -1,28 +1,28 @@
 namespace LogBroker.TestKit;
 
-/// <summary>What a simulated crash leaves of what was not synced.</summary>
+/// <summary>Which unsynced changes survive a simulated crash.</summary>
 public enum LossMode
 {
-    /// <summary>Everything: the process was killed, the page cache lives on.</summary>
+    /// <summary>Everything: the process was killed, and the page cache survives.</summary>
     KeepAll,
 
     /// <summary>Nothing.</summary>
     LoseUnsynced,
 
-    /// <summary>Of each file and directory the first few changes, the last of them in part.</summary>
+    /// <summary>A prefix of each file's and directory's changes, the last one partially.</summary>
     Torn,
 
     /// <summary>Any of the changes of each file, sector by sector, and of each directory, in no order.</summary>
     Reordered,
 }
 
-/// <summary>The machine stopped at this operation; nothing of the process runs on.</summary>
+/// <summary>The machine stopped at this operation, and the process must not continue.</summary>
 public sealed class SimulatedCrashException(long operation) : Exception($"simulated crash at operation {operation}");
 
-/// <summary>A part of a simulated machine that loses things in a crash.</summary>
+/// <summary>A part of a simulated machine that loses data in a crash.</summary>
 public interface ISimulatedDevice
 {
-    /// <summary>Becomes what a restart finds.</summary>
+    /// <summary>Changes the device to its state after the crash.</summary>
     void Crash(LossMode mode, Random random);
 }
 
@@ -46,9 +46,7 @@ public sealed class SimMachine
 
     public void Add(ISimulatedDevice device) => _devices.Add(device);
 
-    /// <summary>
-    /// Counts an operation; true when the machine stops in the middle of it, and the caller must throw what <see cref="Stopped"/> gives.
-    /// </summary>
+    /// <summary>Counts an operation. True if the machine stops during it; the caller must then throw <see cref="Stopped"/>.</summary>
     public bool StopsAtNext()
     {
         lock (_gate)

@@ -4,9 +4,9 @@ using LogBroker.Raft;
 namespace LogBroker.TestKit;
 
 /// <summary>
-/// The network between simulated nodes. Each node dials each of its peers, as the real transport does: what it has to say goes over the
-/// link that it dialed, answers over the link that they answer. Links break and come back, with and without anybody being told; messages
-/// are lost, repeated, delayed and reordered as <see cref="SimNetworkFaults"/> says. One thread; one seed, one order.
+/// The network between simulated nodes. As in the real transport, each node connects to each peer, and a response returns over its
+/// request's link. Links break and recover, with or without notification. Messages are lost, duplicated, delayed and reordered according to
+/// <see cref="SimNetworkFaults"/>. Deterministic; not thread-safe.
 /// </summary>
 internal sealed class SimNetwork
 {
@@ -46,10 +46,10 @@ internal sealed class SimNetwork
 
     internal SimRandom Random => _random;
 
-    /// <summary>Nodes of version 0.1.0, which neither say nor read what heartbeats have had to say since.</summary>
+    /// <summary>Nodes of version 0.1.0, which neither send nor read the newer heartbeat fields.</summary>
     public HashSet<NodeId> OfOldVersion { get; } = [];
 
-    /// <summary>Told of every message that is handed over: sender, receiver.</summary>
+    /// <summary>Called for every sent message, with its sender and receiver.</summary>
     public Action<PeerIdentity, NodeId, PeerMessage>? Sending { get; set; }
 
     public SimPath Path(NodeId from, NodeId to) => _paths[from.Value, to.Value];
@@ -73,7 +73,7 @@ internal sealed class SimNetwork
         }
     }
 
-    /// <summary>A process is gone. Peers of one that was killed are told soon; those of a machine without power notice later.</summary>
+    /// <summary>A process died. Peers are notified soon after a kill, and notice a power loss only later.</summary>
     public void Gone(NodeId node, bool isSilent)
     {
         if (_ports[node.Value] is null)
@@ -88,7 +88,7 @@ internal sealed class SimNetwork
         }
     }
 
-    /// <summary>Cuts messages from one node to another, this direction only.</summary>
+    /// <summary>Blocks messages from one node to another, this direction only.</summary>
     public void Cut(NodeId from, NodeId to, bool resets)
     {
         Path(from, to).IsCut = true;
@@ -98,14 +98,14 @@ internal sealed class SimNetwork
         }
     }
 
-    /// <summary>Breaks the links between two nodes; they are dialed anew.</summary>
+    /// <summary>Breaks the links between two nodes, which then reconnect.</summary>
     public void Reset(NodeId one, NodeId other)
     {
         _links[one.Value, other.Value].Break(isGone: false);
         _links[other.Value, one.Value].Break(isGone: false);
     }
 
-    /// <summary>A process has other peers: links to the former ones break, and the new ones are dialed.</summary>
+    /// <summary>Applies a process's new peer list: breaks the links to removed peers and connects to new ones.</summary>
     internal void FollowPeers(SimTransport port)
     {
         foreach (NodeId other in _cluster.Nodes.Select(n => n.Id).Where(n => n != port.Node.Id))
@@ -121,7 +121,7 @@ internal sealed class SimNetwork
         }
     }
 
-    /// <summary>A node refuses more than before: links to those that it does not let in any more break.</summary>
+    /// <summary>Breaks the links to peers that lack a feature that the node has started to require.</summary>
     internal void CutUnfit(SimTransport port)
     {
         foreach (SimTransport other in _ports.OfType<SimTransport>().Where(o => o != port && !SimTransport.ReadAlike(port, o)))
@@ -238,7 +238,7 @@ internal sealed class SimNetwork
         return partition with { Items = null, Received = buffer };
     }
 
-    /// <summary>The bytes of leased items; the lease goes back at once.</summary>
+    /// <summary>Copies a message's log entries and releases their slice.</summary>
     private static byte[]? Materialise(PeerMessage message)
     {
         if (message is not PartitionMessage { Items: { } lease })

@@ -7,20 +7,20 @@ namespace LogBroker.TestKit;
 /// <summary>How fast a simulated node is, in ticks.</summary>
 internal sealed record SimPace
 {
-    /// <summary>Longest time until a node gets to what it has to do.</summary>
+    /// <summary>The maximum scheduling delay of pending work.</summary>
     public long WorkTicksMax { get; init; } = SimScheduler.Ms(0.2);
 
-    /// <summary>Shortest time of a turn of the disk.</summary>
+    /// <summary>The minimum duration of a disk flush.</summary>
     public long DiskTicksMin { get; init; } = SimScheduler.Ms(0.3);
 
-    /// <summary>Longest time of a turn of the disk.</summary>
+    /// <summary>The maximum duration of a disk flush.</summary>
     public long DiskTicksMax { get; init; } = SimScheduler.Ms(3);
 
-    /// <summary>Most pieces of work done in a row before others get their turn.</summary>
+    /// <summary>The maximum number of work items run before yielding.</summary>
     public int WorkAtOnceMax { get; init; } = 3;
 }
 
-/// <summary>What a node is doing.</summary>
+/// <summary>The process state of a node.</summary>
 internal enum SimNodeState
 {
     Down,
@@ -30,8 +30,7 @@ internal enum SimNodeState
 }
 
 /// <summary>
-/// One simulated machine with a disk and a state store, and the broker that runs on it: it is started, does its work step by step, is
-/// killed, paused and wiped. One thread.
+/// A simulated machine with a disk, a state store and a broker. Can be started, killed, paused and wiped. Not thread-safe.
 /// </summary>
 internal sealed class SimNode
 {
@@ -64,7 +63,7 @@ internal sealed class SimNode
 
     public SimStateStore Store { get; }
 
-    /// <summary>Views of tables; they lie on the disk.</summary>
+    /// <summary>The materialized tables, which are stored on the disk.</summary>
     public SimTableStore Tables { get; }
 
     public SimNodeState State { get; private set; }
@@ -72,7 +71,7 @@ internal sealed class SimNode
     /// <summary>The broker while it is up.</summary>
     public Broker? Broker { get; private set; }
 
-    /// <summary>The broker also while it starts, which may take several steps.</summary>
+    /// <summary>The broker, including during startup, which may take several steps.</summary>
     public Broker? Running { get; private set; }
 
     public RecordedFailure Fatal { get; private set; } = new();
@@ -85,10 +84,10 @@ internal sealed class SimNode
     /// <summary>While true, no partition is polled, as when a loop waits in a write. Ticks and heartbeats continue.</summary>
     public bool LoopsHang { get; set; }
 
-    /// <summary>Starts of a process so far; tells its lives apart.</summary>
+    /// <summary>The number of process starts, which identifies the current process.</summary>
     public int Lives { get; private set; }
 
-    /// <summary>How far the wall clock is off.</summary>
+    /// <summary>The wall clock's skew.</summary>
     public long WallOffsetTicks { get; set; }
 
     public bool IsPaused => _process?.IsPaused == true;
@@ -96,25 +95,25 @@ internal sealed class SimNode
     /// <summary>True while a fault is in place that may end the process.</summary>
     public bool MayDie { get; set; }
 
-    /// <summary>True when bits of its disk flipped: it may hold less than it promised, and find out later.</summary>
+    /// <summary>True if bits on its disk flipped. It may have lost acknowledged data and detect that only later.</summary>
     public bool IsDamaged { get; set; }
 
     /// <summary>How often it lost its disk or its state store.</summary>
     public int Wipes { get; private set; }
 
-    /// <summary>What the last end left of what was not synced.</summary>
+    /// <summary>The loss mode of the last crash or shutdown.</summary>
     public LossMode LastLoss { get; private set; }
 
-    /// <summary>What the next process reads: less than all plays an older version.</summary>
+    /// <summary>The features that the next process supports. A subset simulates an older version.</summary>
     public IReadOnlyList<ClusterFeature> Reads { get; set; } = ClusterFeatureName.All;
 
     /// <summary>False for a machine that is switched off: a spare, or one that is dead or was removed.</summary>
     public bool IsInService { get; set; } = true;
 
-    /// <summary>How often it was set up as a new node, which joins; 0 for one of the forming.</summary>
+    /// <summary>How often it was set up to join as a new node; 0 for an initial node.</summary>
     public int Joinings { get; set; }
 
-    /// <summary>The format that its data directory says it has.</summary>
+    /// <summary>The format version recorded in its data directory.</summary>
     public int FormatVersion => MetaFile.Decode(Disk.ReadAll("/data/" + MetaFile.FileName), MetaFile.FileName).Value.FormatVersion;
 
     /// <summary>Called when the process has ended, for whatever reason.</summary>
@@ -151,7 +150,7 @@ internal sealed class SimNode
     /// <summary>Runs something in whatever process there is.</summary>
     public void Enter(Action action) => _process?.Enter(action);
 
-    /// <summary>The process ends at once; with another mode than <see cref="LossMode.KeepAll"/> the machine loses power.</summary>
+    /// <summary>Kills the process. Any mode other than <see cref="LossMode.KeepAll"/> simulates a power cut.</summary>
     public void Kill(LossMode mode)
     {
         if (State == SimNodeState.Down)
@@ -173,7 +172,7 @@ internal sealed class SimNode
         }
     }
 
-    /// <summary>Stops in good order, as after SIGTERM.</summary>
+    /// <summary>Shuts down cleanly, as after SIGTERM.</summary>
     public void Stop()
     {
         if (State == SimNodeState.Up)
@@ -216,12 +215,12 @@ internal sealed class SimNode
         }
     }
 
-    /// <summary>All that is on its disks at this moment, whether it runs or not.</summary>
+    /// <summary>Takes a snapshot of its disks, whether it is running or not.</summary>
     public SimDiskCopy Copy() => new(Disk.Copy(), Store.Copy(), Tables.Copy());
 
-    /// <summary>A copy of an earlier moment takes the place of its disks; only while it is down.</summary>
-    /// <param name="copy">What is there from now on.</param>
-    /// <param name="isSnapshot">The whole file system went back, so that nothing here shows that files were copied.</param>
+    /// <summary>Replaces its disks with an earlier snapshot. The node must be down.</summary>
+    /// <param name="copy">The snapshot.</param>
+    /// <param name="isSnapshot">True for a file system rollback, which leaves no sign that files were copied.</param>
     public void Restore(SimDiskCopy copy, bool isSnapshot = false)
     {
         Invariant.Require(State == SimNodeState.Down);
@@ -279,7 +278,7 @@ internal sealed class SimNode
         }
     }
 
-    /// <summary>An action of the process is over: looks at what it did, and whether the process lives.</summary>
+    /// <summary>Runs after each action of the process: checks the invariants and returns whether the process is alive.</summary>
     private bool Left(Exception? escaped)
     {
         bool isWhole = escaped is null && !Machine.IsDown && Fatal.Cause is null;
@@ -331,7 +330,7 @@ internal sealed class SimNode
     private void Died(LossMode mode, bool isInStep = false)
     {
         State = SimNodeState.Down;
-        LastLoss = Refusal is null || mode != LossMode.KeepAll ? mode : LastLoss; // a start that is refused finds what the end before left
+        LastLoss = Refusal is null || mode != LossMode.KeepAll ? mode : LastLoss; // a refused start keeps the previous loss mode
         _isStopped = false;
         _isWorking = false;
         _process!.Die();

@@ -4,12 +4,12 @@ using LogBroker.Storage;
 namespace LogBroker.TestKit;
 
 /// <summary>
-/// The invariant ChangeEnds: when all has healed, each wish becomes an outcome that every node knows, the outcome is what is in force, and
-/// nobody has files that no outcome gives him.
+/// The invariant ChangeEnds: after the healing, each target assignment becomes the current assignment on every node and matches the voter
+/// set in force, and no node keeps files of a partition that is not assigned to it.
 /// </summary>
 internal static class SimOutcomes
 {
-    /// <summary>What is missing, in one sentence; null when nothing is.</summary>
+    /// <summary>Describes the first unmet condition, or returns null.</summary>
     public static string? WhyNotReached(SimCluster cluster)
     {
         SimPartition? metadata = cluster.Checks.Find(new TopicPartition(MetadataPartition.TopicName, 0));
@@ -61,7 +61,9 @@ internal static class SimOutcomes
             : $"{inForce} are in force, and it has {(hasFiles ? "" : "no ")}files and {(hosted.Replica is null ? "no" : "a")} replica";
     }
 
-    /// <summary>R43: once nodes were added or removed, the greatest odd number of them votes on the metadata, five at most.</summary>
+    /// <summary>
+    /// R43: once nodes were added or removed, the metadata log has the largest possible odd number of voters, up to five.
+    /// </summary>
     private static string? WhyNotOdd(SimCluster cluster, SimPartition metadata)
     {
         int due = Math.Min(5, cluster.Members.Count - 1 + (cluster.Members.Count % 2));

@@ -2,10 +2,8 @@ using LogBroker.Protocol;
 
 namespace LogBroker.TestKit;
 
-/// <content>
-/// What may go with the power where durability is memory: records behind the last row that a majority was counted with, once a power cut
-/// has left them on fewer voters than a majority; and what must not, which is all else.
-/// </content>
+/// <content>The losses allowed with durability=memory: only records after the last committed epoch marker, and only once a power cut has
+/// left them on less than a majority.</content>
 internal sealed partial class SimPartition
 {
     private static readonly Epoch Open = new(int.MaxValue);
@@ -14,38 +12,38 @@ internal sealed partial class SimPartition
     private bool _hasLateCommits;
     private readonly List<(LogPosition Floor, ulong Chain, Epoch Until)> _excuses = [];
 
-    /// <summary>The last row that a majority was counted with: it and all in front of it are durable, whatever the topic says.</summary>
+    /// <summary>The last committed epoch marker. It and all entries before it are durable, whatever the topic's durability.</summary>
     public (LogPosition Position, ulong Chain) Settled { get; private set; } = (LogPosition.Zero, 1);
 
-    /// <summary>Committed batches that went with the power.</summary>
+    /// <summary>Committed batches that power cuts lost.</summary>
     public int BatchesLost { get; private set; }
 
-    /// <summary>How often what was committed was replaced by something else.</summary>
+    /// <summary>How often committed records were replaced by others.</summary>
     public int Losses { get; private set; }
 
-    /// <summary>True when a power cut ever took something from a replica: a leader may have counted it, or will.</summary>
+    /// <summary>True if a power cut ever lost records of a replica. A leader may have counted them, or still may.</summary>
     public bool HasLostInMemory { get; set; }
 
     /// <summary>True while a power cut has left committed records on a minority.</summary>
     public bool IsAtRisk => _excuses.Count > 0 && _excuses[^1].Until == Open;
 
-    /// <summary>True when records that were committed once may be gone, or are.</summary>
+    /// <summary>True if committed records are or may be lost.</summary>
     public bool MayHaveLost => IsAtRisk || Losses > 0 || _hasLateCommits;
 
-    /// <summary>What must be in the memory of a majority of voters now.</summary>
+    /// <summary>The prefix that a majority of voters must hold in memory now.</summary>
     public (LogPosition Position, ulong Chain) Demanded =>
         !IsAtRisk ? Committed
             : _excuses[^1].Floor > Settled.Position ? (_excuses[^1].Floor, _excuses[^1].Chain)
             : Settled;
 
-    /// <summary>Offset behind all that was committed on any line that a node may still know.</summary>
+    /// <summary>The highest committed end offset of any branch that a node may still know.</summary>
     public Offset EverCommittedEnd => _lost.Aggregate(CommittedEnd, (end, lost) => Offset.Max(end, lost.End));
 
-    /// <summary>What was committed by key on each line that there was: a node that was away shows an old one until told.</summary>
+    /// <summary>The committed records by key, for each branch. A node that was down serves an old branch until it catches up.</summary>
     public IEnumerable<SimFold> Folds => _lost.Select(l => l.Fold).Append(_line.Fold);
 
-    /// <summary>A power cut left what was committed on a minority: no more than what a majority still has is demanded.</summary>
-    /// <param name="lists">For each list the logs of its voters, or null where nothing is demanded of one.</param>
+    /// <summary>A power cut left committed records on a minority. Lowers the required prefix to what a majority still has.</summary>
+    /// <param name="lists">The logs of each voter set, with null for an exempt voter.</param>
     public void Risk(IEnumerable<IReadOnlyList<SimShadow?>> lists)
     {
         int kept = lists.Min(
@@ -59,12 +57,10 @@ internal sealed partial class SimPartition
         _excuses.Add((last?.Position ?? LogPosition.Zero, last?.Chain ?? 1, Open));
     }
 
-    /// <summary>
-    /// A majority that knows no later epoch than that of the leader has all again: from that epoch on nothing may be missing.
-    /// </summary>
+    /// <summary>A majority with no epoch past the leader's holds everything again. From that epoch on, no loss is allowed.</summary>
     public void Regain(Epoch epoch) => _excuses[^1] = _excuses[^1] with { Until = epoch };
 
-    /// <summary>All has healed: from now on nobody may show anything of what was lost.</summary>
+    /// <summary>Called after the healing. No node may serve lost records from then on.</summary>
     public void ForgetLost() => _lost.Clear();
 
     private bool MayLack(LogPosition position, Epoch leaderEpoch) =>
@@ -72,8 +68,8 @@ internal sealed partial class SimPartition
         && _excuses.Exists(e => leaderEpoch < e.Until && position > e.Floor);
 
     /// <summary>
-    /// A leader commits what is not on the line. When its epoch is the latest, its log becomes the line; else it does not know yet that it
-    /// was replaced, and counted what a follower held before it lost power.
+    /// Handles a leader that commits records outside the current branch. If its epoch is the latest, its log becomes the branch. Otherwise
+    /// it is a stale leader that counted records that a follower held before a power cut.
     /// </summary>
     private bool IsElsewhere(SimShadow log, int count, Epoch leaderEpoch, NodeId leader)
     {
@@ -123,7 +119,7 @@ internal sealed partial class SimPartition
         Compaction?.Commit(item.Position, line.Fold);
     }
 
-    /// <summary>The line ends where another one leaves it.</summary>
+    /// <summary>Abandons the current branch where the next one diverges from it.</summary>
     private void Leave(SimLine next, SimShadow log, Epoch leaderEpoch)
     {
         Losses++;

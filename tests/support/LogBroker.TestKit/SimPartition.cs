@@ -3,8 +3,8 @@ using LogBroker.Protocol;
 namespace LogBroker.TestKit;
 
 /// <summary>
-/// What the simulation knows of one partition over all its replicas and all time: which prefix each position names, who led which
-/// epoch, what was committed, and what producers were told. One thread.
+/// The model of one partition, across all replicas: the log prefix at each position, the leader of each epoch, the committed records, and
+/// the responses to producers. Not thread-safe.
 /// </summary>
 internal sealed partial class SimPartition(
     PartitionId id, TopicPartition name, bool isDurable, IReadOnlyList<NodeId> forming, bool isCompacted = false)
@@ -23,38 +23,38 @@ internal sealed partial class SimPartition(
 
     public SimVoters Voters { get; } = new(name, forming);
 
-    /// <summary>False for topics with durability=memory, whose records may go with the power.</summary>
+    /// <summary>False for topics with durability=memory, which may lose records in a power cut.</summary>
     public bool IsDurable => isDurable;
 
-    /// <summary>What compaction may leave of it; null where the topic is not compacted.</summary>
+    /// <summary>The compaction checker; null where the topic is not compacted.</summary>
     public SimCompaction? Compaction { get; } = isCompacted ? new SimCompaction(name) : null;
 
-    /// <summary>True when a node let go of it because its topic was deleted.</summary>
+    /// <summary>True when a node dropped it because its topic was deleted.</summary>
     public bool IsDeleted { get; set; }
 
-    /// <summary>How often a replica began anew at its leader's log start.</summary>
+    /// <summary>How often a replica was reset to its leader's log start.</summary>
     public int Resets { get; set; }
 
-    /// <summary>The greatest position committed, and the prefix that it names.</summary>
+    /// <summary>The greatest position committed, and the hash of its prefix.</summary>
     public (LogPosition Position, ulong Chain) Committed { get; private set; } = (LogPosition.Zero, 1);
 
-    /// <summary>Offset behind the last record committed.</summary>
+    /// <summary>Offset after the last record committed.</summary>
     public Offset CommittedEnd => _line.End;
 
-    /// <summary>What is committed, by key; only of a compacted topic.</summary>
+    /// <summary>The committed records by key. Only for compacted topics.</summary>
     public SimFold Fold => _line.Fold;
 
-    /// <summary>Offset behind the last record that a producer was told is safe.</summary>
+    /// <summary>Offset after the last acknowledged record.</summary>
     public Offset AcknowledgedEnd { get; private set; } = Offset.Zero;
 
     public int LeadersSeen => _leaders.Count;
 
     public int RecordBatches => _line.Records.Count;
 
-    /// <summary>Batches that producers were told are safe.</summary>
+    /// <summary>The number of acknowledged batches.</summary>
     public int Acknowledged { get; private set; }
 
-    /// <summary>A replica has these items in front of a position: everybody who has the position must have the same.</summary>
+    /// <summary>Records a replica's prefix hash at a position. All replicas with that position must have the same hash.</summary>
     public void Note(LogPosition position, ulong chain, string where)
     {
         if (!_chains.TryAdd(position, chain) && _chains[position] != chain)
@@ -85,8 +85,8 @@ internal sealed partial class SimPartition(
         }
     }
 
-    /// <summary>A leader counted a majority for all up to a position of its log.</summary>
-    /// <returns>True when that is news.</returns>
+    /// <summary>Records that a leader committed its log up to a position.</summary>
+    /// <returns>True if that advanced the committed position.</returns>
     public bool Commit(SimShadow log, LogPosition upto, Epoch leaderEpoch, NodeId leader)
     {
         int count = log.CountUpto(upto);
@@ -100,7 +100,7 @@ internal sealed partial class SimPartition(
             return false;
         }
 
-        // Record batches up to there that are not known yet, and the same ones as far as they are.
+        // Add the new batches up to there, and check that the known ones match.
         int from = count;
         while (from > 0 && log.Items[from - 1].Position.Offset > CommittedEnd)
         {
@@ -136,7 +136,7 @@ internal sealed partial class SimPartition(
         return false;
     }
 
-    /// <summary>Everything a node shows below an offset must be what is committed there.</summary>
+    /// <summary>Checks that a node's records below its high watermark match the committed ones.</summary>
     public void RequireSame(SimShadow log, NodeId node, Offset highWatermark)
     {
         if (highWatermark <= log.Start.Offset)
@@ -152,7 +152,7 @@ internal sealed partial class SimPartition(
         }
     }
 
-    /// <summary>A producer was told that its batch is safe at an offset.</summary>
+    /// <summary>Records that a batch was acknowledged at an offset.</summary>
     public void Acknowledge(Offset baseOffset, ulong body, Epoch leaderEpoch, bool isDuplicate)
     {
         Acknowledged++;
@@ -169,7 +169,7 @@ internal sealed partial class SimPartition(
         }
     }
 
-    /// <summary>A producer was told that its batch is not written and never will be.</summary>
+    /// <summary>Records that a batch was definitely rejected and must never appear.</summary>
     public void Refuse(ulong body)
     {
         _refused.Add(body);
@@ -179,10 +179,7 @@ internal sealed partial class SimPartition(
         }
     }
 
-    /// <summary>
-    /// The committed batches that one which compaction has changed stands for: byte for byte equality between replicas holds for what was
-    /// written, and for what is left this.
-    /// </summary>
+    /// <summary>Checks a compacted batch, which may differ between replicas, and returns the committed batches it replaces.</summary>
     public IReadOnlyList<SimItem> Compacted(RecordBatch batch, string where)
     {
         byte[] bytes = batch.Bytes.ToArray();
@@ -194,7 +191,7 @@ internal sealed partial class SimPartition(
             }
             catch (SimViolation)
             {
-                // It may be of another line.
+                // It may belong to another branch.
             }
         }
 
@@ -218,10 +215,10 @@ internal sealed partial class SimPartition(
         return items;
     }
 
-    /// <summary>A reader got a batch of a compacted topic, from the end of what it had on or around it.</summary>
+    /// <summary>Checks a batch that a reader received from a compacted topic.</summary>
     public void ReadCompacted(RecordBatch batch, NodeId node) => _ = Compacted(batch, $"node {node} handed it out");
 
-    /// <summary>A reader got a batch.</summary>
+    /// <summary>Checks a batch that a reader received.</summary>
     public void Read(Offset baseOffset, ulong body, NodeId node)
     {
         if (!_line.Has(baseOffset, body) && !_lost.Exists(l => l.Has(baseOffset, body)))

@@ -3,8 +3,8 @@ using LogBroker.Protocol;
 namespace LogBroker.TestKit;
 
 /// <summary>
-/// One run of a simulated process: its clock, its timers, and the continuations of its asynchronous methods, all on the simulation's
-/// thread. When it has died nothing of it runs any more; while it is paused everything waits. One thread.
+/// One run of a simulated process: its clock, timers and async continuations, all on the simulation's thread. Nothing runs after it dies,
+/// and everything waits while it is paused. Not thread-safe.
 /// </summary>
 internal sealed class SimProcess(SimScheduler scheduler, Func<long> wallOffsetTicks) : SynchronizationContext
 {
@@ -18,10 +18,10 @@ internal sealed class SimProcess(SimScheduler scheduler, Func<long> wallOffsetTi
 
     public bool IsPaused { get; private set; }
 
-    /// <summary>Called when there is something to run; the owner plans a step.</summary>
+    /// <summary>Called when there is something to run; the owner schedules a step.</summary>
     public Action? HasWork { get; set; }
 
-    /// <summary>Takes what escapes from an action; true when the process goes on.</summary>
+    /// <summary>Called after each action with its unhandled exception, if any. Returns whether the process survives.</summary>
     public Func<Exception?, bool>? Left { get; set; }
 
     public TimeProvider Time => field ??= new SimTime(this, scheduler, wallOffsetTicks);

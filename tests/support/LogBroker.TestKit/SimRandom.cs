@@ -1,7 +1,7 @@
 namespace LogBroker.TestKit;
 
 /// <summary>
-/// Random numbers out of one seed, the same on every machine and version: SplitMix64. Parts of a simulation fork their own, so that
+/// Random numbers from one seed, the same on every machine and version: SplitMix64. Parts of a simulation fork their own, so that
 /// one more draw in one part does not change the others. Not thread-safe.
 /// </summary>
 public sealed class SimRandom(ulong seed) : Random

@@ -3,19 +3,19 @@ using LogBroker.Storage;
 
 namespace LogBroker.TestKit;
 
-/// <content>What it has in memory only, where the durability of the topic is that, and what power cuts took of it.</content>
+/// <content>Tracks the unflushed records of durability=memory topics, and those that power cuts lost.</content>
 internal sealed partial class SimReplica
 {
     private readonly List<SimShadow> _lostWithPower = [];
 
-    /// <summary>Its log as it is known, or was when its process ended.</summary>
+    /// <summary>The model of its log: current, or as of the end of its process.</summary>
     public SimShadow? Log => _log;
 
     public Epoch Epoch => _epoch;
 
     private bool IsGivenUp => Live?.Log.Damage is { IsGivenUp: true };
 
-    /// <summary>True while it is excused and neither votes nor counts.</summary>
+    /// <summary>True while it is exempt from the checks and neither votes nor counts toward a majority.</summary>
     public bool HasNoVote => IsExcused && (Live is null || !Live.Core.IsReadmitted || _isUnreadable || IsGivenUp);
 
     /// <summary>True when it has a prefix, durable or not, or has no vote.</summary>
@@ -24,7 +24,7 @@ internal sealed partial class SimReplica
     /// <summary>True when it had a prefix before its power or its disk failed, and has not got it back since.</summary>
     public bool LostWithPower((LogPosition Position, ulong Chain) prefix) => IsExcused || _lostWithPower.Exists(l => Has(l, prefix));
 
-    /// <summary>Has it store its high watermark, as it does when it stores producers.</summary>
+    /// <summary>Makes it persist its high watermark, as it does when it stores producer state.</summary>
     public void StoreHighWatermark() => node.Enter(() => Live?.StoreHighWatermark());
 
     private static bool Has(SimShadow? log, (LogPosition Position, ulong Chain) prefix) =>
@@ -46,7 +46,7 @@ internal sealed partial class SimReplica
     private void ForgetLostThatIsBack() => _lostWithPower.RemoveAll(l => Has(_log, (l.Position, l.Chain)));
 
     /// <summary>
-    /// A log may be given up only where others lost what it has; without any of it the replica has no vote until it is readmitted.
+    /// A log may be abandoned only if others lost its records. A replica that keeps nothing cannot vote until readmitted.
     /// </summary>
     private void NoteGivenUp(LogDamage? damage)
     {

@@ -4,7 +4,7 @@ using LogBroker.Storage;
 
 namespace LogBroker.TestKit;
 
-/// <summary>One replica as the simulation sees it, over all lives of its node. One thread.</summary>
+/// <summary>The model of one replica, across all restarts of its node. Not thread-safe.</summary>
 internal sealed partial class SimReplica(SimCluster cluster, SimNode node, SimPartition partition)
 {
     private readonly SimSeat _seat = new(node, partition);
@@ -24,10 +24,10 @@ internal sealed partial class SimReplica(SimCluster cluster, SimNode node, SimPa
 
     public NodeId Node => node.Id;
 
-    /// <summary>The replica of the present process, or null.</summary>
+    /// <summary>The replica of the current process, or null.</summary>
     public PartitionReplica? Live { get; private set; }
 
-    /// <summary>True while nothing is demanded of what it holds: its disk was lost or damaged.</summary>
+    /// <summary>True while its contents are exempt from the checks, because its disk was lost or damaged.</summary>
     public bool IsExcused { get; set; }
 
     public LogPosition Position => _isUnreadable ? _bounds!.Appended : _log?.Position ?? LogPosition.Zero;
@@ -42,15 +42,15 @@ internal sealed partial class SimReplica(SimCluster cluster, SimNode node, SimPa
     /// <summary>True while it leads and knows what earlier leaders committed.</summary>
     public bool Serves => Live is { View.Serves: true };
 
-    /// <summary>True while a process has it that may not vote with it.</summary>
+    /// <summary>True while it is open but not yet readmitted as a voter.</summary>
     public bool WaitsForVote => Live is { } live && !live.Core.IsReadmitted;
 
-    /// <summary>True while a process has it with a vote, and its log is known.</summary>
+    /// <summary>True while it is open, may vote, and its log is known.</summary>
     public bool CanVote => Live is { Core.IsReadmitted: true } && !IsExcused && !_isUnreadable;
 
     public bool IsDamaged => Live?.Log.Damage is not null;
 
-    /// <summary>True when it counts as a voter, and its node knows that its disk is no old copy.</summary>
+    /// <summary>True when it counts as a voter, and its node knows that its data directory is not stale.</summary>
     private bool IsReadmitted => Live!.Core.IsReadmitted && node.Broker is { MayParticipate: true };
 
     /// <summary>A process recovered it.</summary>
@@ -84,7 +84,7 @@ internal sealed partial class SimReplica(SimCluster cluster, SimNode node, SimPa
         Note("recovered");
     }
 
-    /// <summary>While no process has it: looks whether it was deleted (R39). It holds nothing from then on.</summary>
+    /// <summary>Checks whether the closed replica was deleted (R39). It holds no records from then on.</summary>
     /// <returns>True when it was.</returns>
     public bool TakeDeletion()
     {
@@ -101,8 +101,8 @@ internal sealed partial class SimReplica(SimCluster cluster, SimNode node, SimPa
     }
 
     /// <summary>
-    /// The process is gone. When it ended in the middle of a step, a follower may have been at a cut, which shortens even what is durable
-    /// (R17); that nothing committed went with it is held by CommittedIsDurable.
+    /// Records that the process died. If that was during a step, a follower may have been truncating, which removes even durable entries
+    /// (R17). CommittedIsDurable checks that nothing committed was removed.
     /// </summary>
     public void Died(bool isInStep)
     {
@@ -110,12 +110,12 @@ internal sealed partial class SimReplica(SimCluster cluster, SimNode node, SimPa
         _mayBeCut = isInStep && _role != RaftRole.Leader;
     }
 
-    /// <summary>Looks at what changed; true when it may bear on what is durable.</summary>
+    /// <summary>Checks the changes since the last step. True if they may affect what is durable.</summary>
     public bool Observe(bool isWhole)
     {
         if (partition.IsDeleted)
         {
-            return false; // its files and votes go piece by piece, and nothing is promised of it any more
+            return false; // its files and votes are being deleted, and no guarantee applies any more
         }
 
         _seat.TakeBallot(Live!.Core.HardState);
@@ -132,7 +132,7 @@ internal sealed partial class SimReplica(SimCluster cluster, SimNode node, SimPa
         }
         catch (SimViolation)
         {
-            // What it did in this step before it found the damage is looked at as far as it can be.
+            // Best effort: check what it did in this step before it detected the damage.
         }
 
         return true;
@@ -152,7 +152,7 @@ internal sealed partial class SimReplica(SimCluster cluster, SimNode node, SimPa
             return false;
         }
 
-        // A crash in the middle of a cut leaves table and ends apart.
+        // A crash during a truncation leaves the epoch table and the log bounds inconsistent.
         bool isConsistent = isWhole || replica.Log.Epochs.Last == bounds.Appended.Epoch;
         (Epoch rowBefore, Epoch epochBefore, Epoch countedBefore, RaftRole roleBefore) = (Position.Epoch, _epoch, _countedRow, _role);
         if (hasMoved && isConsistent)
@@ -167,14 +167,14 @@ internal sealed partial class SimReplica(SimCluster cluster, SimNode node, SimPa
                 $"{partition.Name}: node {node.Id} met something that cannot be, as leader or follower of {core.Epoch}");
         }
 
-        // One step may raise the watermark and leave office.
+        // One step may raise the watermark and give up leadership.
         Epoch ledEpoch = _role == RaftRole.Leader ? _epoch : Epoch.None;
         if (hasChanged)
         {
             TakeRole(core);
         }
 
-        // A wiped replica that was readmitted holds again what it says.
+        // A wiped replica is subject to the checks again once it is readmitted.
         IsExcused &= !IsReadmitted || node.IsDamaged || IsGivenUp || !HoldsItsPart();
         if (bounds.HighWatermark > _highWatermark)
         {
@@ -188,7 +188,7 @@ internal sealed partial class SimReplica(SimCluster cluster, SimNode node, SimPa
 
         if (hasCompacted)
         {
-            FollowCompaction(replica.Log); // behind what became committed in the same step
+            FollowCompaction(replica.Log); // after recording this step's commits
         }
 
         if (isWhole && node.State != SimNodeState.Stopping)
@@ -208,7 +208,7 @@ internal sealed partial class SimReplica(SimCluster cluster, SimNode node, SimPa
         return true;
     }
 
-    /// <summary>Its last row, its role or its vote has changed.</summary>
+    /// <summary>Handles a change of its last epoch marker, role or vote.</summary>
     private void NoteVoters(bool isWhole, bool isStepOfChange)
     {
         if (isWhole && !_isUnreadable && Live!.Log.Damage is null && node.State != SimNodeState.Stopping)
@@ -223,14 +223,14 @@ internal sealed partial class SimReplica(SimCluster cluster, SimNode node, SimPa
         }
     }
 
-    /// <summary>True when a prefix survives a power cut here, or nothing is demanded of this replica.</summary>
+    /// <summary>True when a prefix survives a power cut here, or this replica is exempt.</summary>
     public bool HoldsDurably((LogPosition Position, ulong Chain) prefix) =>
         IsExcused || Holds(prefix);
 
     private bool Holds((LogPosition Position, ulong Chain) prefix) =>
         (_log is not null && !_isUnreadable && _durable >= prefix.Position && _log.Has(prefix.Position, prefix.Chain));
 
-    /// <summary>Reads the whole log. False when it is damaged, which may happen to a disk whose bits flipped only.</summary>
+    /// <summary>Reads the whole log. False when it is damaged, which is allowed only after a bit flip.</summary>
     private bool TryRebuild(LogBounds bounds)
     {
         try
@@ -244,7 +244,7 @@ internal sealed partial class SimReplica(SimCluster cluster, SimNode node, SimPa
         }
     }
 
-    /// <summary>A disk whose bits flipped still counts as holding what stood there, until the broker finds out.</summary>
+    /// <summary>After a bit flip, the replica still counts as holding the original records until the broker detects the damage.</summary>
     private bool TryGoOn(SimShadow? before, LogBounds bounds)
     {
         if (before is null || (before.Position > bounds.Appended && before.CountUpto(bounds.Appended) < 0))
@@ -270,7 +270,7 @@ internal sealed partial class SimReplica(SimCluster cluster, SimNode node, SimPa
         return true;
     }
 
-    /// <summary>Reads all anew: what is left must stand for what was there.</summary>
+    /// <summary>Rereads the log and checks the compacted batches against the originals.</summary>
     private void FollowCompaction(PartitionLog log)
     {
         _compactions = log.Compactions;
@@ -344,7 +344,9 @@ internal sealed partial class SimReplica(SimCluster cluster, SimNode node, SimPa
         Note("log");
     }
 
-    /// <summary>What a log still has of what it had: no row that its table lacks, and nothing behind its end.</summary>
+    /// <summary>
+    /// The position up to which the log is unchanged: before any epoch marker missing from its table, and within its end.
+    /// </summary>
     private static LogPosition KeptOf(SimShadow shadow, LogEpochs epochs, LogBounds bounds)
     {
         LogPosition kept = shadow.Position;
@@ -358,7 +360,7 @@ internal sealed partial class SimReplica(SimCluster cluster, SimNode node, SimPa
             }
             else if (item.IsRow)
             {
-                break; // rows in front of one that is left are left too
+                break; // markers before a surviving one survive too
             }
         }
 
@@ -381,7 +383,7 @@ internal sealed partial class SimReplica(SimCluster cluster, SimNode node, SimPa
             partition.Leads(_epoch, node.Id, node.Lives, _log!);
         }
 
-        // One step may count the row and ask for the next epoch.
+        // One step may commit the epoch marker and campaign for the next epoch.
         if (core.CommittedEpoch == _countedRow)
         {
             return;

@@ -1,6 +1,6 @@
 namespace LogBroker.TestKit;
 
-/// <summary>Something that happens at a moment of virtual time, unless it is cancelled before.</summary>
+/// <summary>A cancellable event at a point in virtual time.</summary>
 internal sealed class SimEvent(Action run)
 {
     private Action? _run = run;
@@ -18,15 +18,15 @@ internal sealed class SimEvent(Action run)
 }
 
 /// <summary>
-/// Virtual time and the order of all that happens: events run one after the other in the order of their moments, those of one moment
-/// in the order in which they were planned. Time stands still while an event runs. One thread.
+/// The virtual clock and event queue. Events run in time order, with ties in scheduling order. Time stands still while an event runs. Not
+/// thread-safe.
 /// </summary>
 internal sealed class SimScheduler
 {
     private readonly PriorityQueue<SimEvent, (long Ticks, long Sequence)> _events = new();
     private long _planned;
 
-    /// <summary>Running time since the simulation began, in units of 100 ns; never jumps.</summary>
+    /// <summary>Monotonic time since the simulation began, in units of 100 ns; never jumps.</summary>
     public long NowTicks { get; private set; }
 
     /// <summary>Events that ran so far.</summary>
@@ -44,7 +44,7 @@ internal sealed class SimScheduler
 
     public SimEvent After(long ticks, Action run) => At(NowTicks + ticks, run);
 
-    /// <summary>Runs the next event that is due until a moment; false, with the clock at that moment, when there is none.</summary>
+    /// <summary>Runs the next event due by a time. If there is none, advances the clock to that time and returns false.</summary>
     public bool StepUntil(long untilTicks)
     {
         while (_events.TryPeek(out SimEvent? next, out (long Ticks, long Sequence) at) && at.Ticks <= untilTicks)

@@ -5,8 +5,8 @@ using LogBroker.Storage;
 namespace LogBroker.TestKit;
 
 /// <summary>
-/// The place of one node among the voters of one partition: which lists it goes by, how it comes to its vote, and when its replica is
-/// deleted (R31, R37, R39, R44). One thread.
+/// Checks one node's membership in a partition's voter set: the configuration it uses, how it gains its vote, and when its replica is
+/// deleted (R31, R37, R39, R44). Not thread-safe.
 /// </summary>
 internal sealed class SimSeat(SimNode node, SimPartition partition)
 {
@@ -26,7 +26,7 @@ internal sealed class SimSeat(SimNode node, SimPartition partition)
 
     /// <summary>A process opened the replica.</summary>
     /// <param name="replica">The replica.</param>
-    /// <param name="isExcused">True when its disk may be an old copy, from before a deletion.</param>
+    /// <param name="isExcused">True when its disk may be a stale copy, from before a deletion.</param>
     public void Started(PartitionReplica replica, bool isExcused)
     {
         _path = replica.Log.Directory;
@@ -52,8 +52,8 @@ internal sealed class SimSeat(SimNode node, SimPartition partition)
         }
     }
 
-    /// <summary>Notes whether the replica has a vote after a step; true when it got it in this one.</summary>
-    /// <param name="core">The replica's consensus.</param>
+    /// <summary>Records whether the replica has a vote after a step; true when it got it in this one.</summary>
+    /// <param name="core">The replica's Raft state machine.</param>
     /// <param name="epochBefore">Its epoch before the step.</param>
     public bool TakeVote(RaftCore core, Epoch epochBefore)
     {
@@ -68,7 +68,7 @@ internal sealed class SimSeat(SimNode node, SimPartition partition)
         return isNew;
     }
 
-    /// <summary>Notes whom the replica has voted for.</summary>
+    /// <summary>Records which candidate the replica has voted for.</summary>
     public void TakeBallot(HardState state)
     {
         if (state != _hardState && state.VotedFor != NodeId.None)
@@ -82,7 +82,7 @@ internal sealed class SimSeat(SimNode node, SimPartition partition)
     /// <summary>True when the replica has a vote and had none, or the other way round.</summary>
     public bool HasVoteChanged(RaftCore core) => core.IsReadmitted != _hasVote;
 
-    /// <summary>Holds what the replica believes against the last row in its files.</summary>
+    /// <summary>Checks the replica's voter sets against the last epoch marker in its files.</summary>
     public void RequireListsOf(Epoch lastRow, PartitionReplica replica)
     {
         VoterLists lists = partition.Voters.At(lastRow);
@@ -107,7 +107,7 @@ internal sealed class SimSeat(SimNode node, SimPartition partition)
         }
     }
 
-    /// <summary>What every version of the entry begins with: a byte, the directory id, and whether it has a vote.</summary>
+    /// <summary>Reads the prefix common to all versions of the entry: a byte, the directory id, and whether it has a vote.</summary>
     private (Guid Directory, bool HasVote)? StoredIdentity() =>
         node.Store.Peek(StateKey.Of(partition.Id, StateKind.ReplicaIdentity)) is { Length: > 17 } value
             ? (new Guid(value.AsSpan(1, 16)), value[17] != 0)

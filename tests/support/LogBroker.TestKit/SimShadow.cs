@@ -4,17 +4,17 @@ using LogBroker.Protocol;
 
 namespace LogBroker.TestKit;
 
-/// <summary>One item of a log as the simulation knows it.</summary>
-/// <param name="Position">The position behind it.</param>
-/// <param name="Chain">A hash over this item and all in front of it: the same at every replica that has the position.</param>
-/// <param name="BaseOffset">Its first offset; of a row its start.</param>
-/// <param name="IsRow">True for an epoch row.</param>
-/// <param name="Body">A hash of what its producer sent, stamps left out.</param>
+/// <summary>The model of one log entry.</summary>
+/// <param name="Position">The position after it.</param>
+/// <param name="Chain">A hash over this entry and all before it: the same at every replica that has the position.</param>
+/// <param name="BaseOffset">Its first offset, or an epoch marker's start offset.</param>
+/// <param name="IsRow">True for an epoch marker.</param>
+/// <param name="Body">A hash of the producer's bytes, without the fields that the broker sets.</param>
 /// <param name="Producer">Its producer, if it is idempotent.</param>
 /// <param name="ProducerEpoch">The epoch of the producer.</param>
 /// <param name="Sequence">Its first sequence number.</param>
-/// <param name="FileBase">The file it stands in.</param>
-/// <param name="FileEnd">The byte behind it there.</param>
+/// <param name="FileBase">The base offset of its segment file.</param>
+/// <param name="FileEnd">Its end position in that file.</param>
 internal readonly record struct SimItem(
     LogPosition Position,
     ulong Chain,
@@ -28,8 +28,8 @@ internal readonly record struct SimItem(
     int FileEnd);
 
 /// <summary>
-/// What the simulation knows to be in the log of one replica: the items, read from its files behind the broker's back as they are
-/// appended, forgotten as they are cut, and read anew at each start. One thread.
+/// The model of one replica's log. Entries are read directly from its files as they are appended, dropped on truncation, and reread at each
+/// start. Not thread-safe.
 /// </summary>
 internal sealed class SimShadow(SimDisk disk, string directory, SimPartition partition)
 {
@@ -40,11 +40,11 @@ internal sealed class SimShadow(SimDisk disk, string directory, SimPartition par
     private Offset _firstFile = Offset.None;
     private Offset _fileBase = Offset.None;
     private int _fileEnd;
-    private int _firstItemAt; // in the first file: behind its restated row
+    private int _firstItemAt; // in the first file: after its restated epoch marker
 
     public IReadOnlyList<SimItem> Items => _items;
 
-    /// <summary>The position behind the last item.</summary>
+    /// <summary>The position after the last entry.</summary>
     public LogPosition Position => _items.Count == 0 ? _start : _items[^1].Position;
 
     /// <summary>Where its files begin.</summary>
@@ -52,7 +52,7 @@ internal sealed class SimShadow(SimDisk disk, string directory, SimPartition par
 
     public ulong Chain => _items.Count == 0 ? _startChain : _items[^1].Chain;
 
-    /// <summary>Reads all there is: after a start or a reset.</summary>
+    /// <summary>Rereads the whole log after a start or a reset.</summary>
     public void Rebuild(LogPosition start, LogPosition upto)
     {
         _items.Clear();
@@ -101,7 +101,7 @@ internal sealed class SimShadow(SimDisk disk, string directory, SimPartition par
         Require(Position == upto, $"the log holds items up to {Position} and says {upto}");
     }
 
-    /// <summary>Forgets what a cut took.</summary>
+    /// <summary>Drops the truncated entries.</summary>
     public void Cut(LogPosition to)
     {
         int kept = _items.Count;
@@ -124,7 +124,7 @@ internal sealed class SimShadow(SimDisk disk, string directory, SimPartition par
         }
     }
 
-    /// <summary>The number of items in front of a position, or -1 when it is none of this log.</summary>
+    /// <summary>The number of entries before a position, or -1 if the position is not in this log.</summary>
     public int CountUpto(LogPosition position)
     {
         if (position == _start)
@@ -149,7 +149,7 @@ internal sealed class SimShadow(SimDisk disk, string directory, SimPartition par
         return -1;
     }
 
-    /// <summary>True when the log has this very prefix; what its files no longer hold is part of where they begin.</summary>
+    /// <summary>True if the log has exactly this prefix. Deleted entries count as part of the start position.</summary>
     public bool Has(LogPosition position, ulong chain)
     {
         if (position < _start)
@@ -161,7 +161,7 @@ internal sealed class SimShadow(SimDisk disk, string directory, SimPartition par
         return count >= 0 && (count == 0 ? _startChain : _items[count - 1].Chain) == chain;
     }
 
-    /// <summary>The epoch of the record in front of the end, rows behind it left out.</summary>
+    /// <summary>The epoch of the last record, ignoring epoch markers after it.</summary>
     private Epoch LastRecordEpoch()
     {
         for (int i = _items.Count - 1; i >= 0; i--)
@@ -222,7 +222,7 @@ internal sealed class SimShadow(SimDisk disk, string directory, SimPartition par
         partition.Note(position, chain, directory);
     }
 
-    /// <summary>True of a row that it has: those behind the last record move to the next file when an idle log is rolled.</summary>
+    /// <summary>True for an epoch marker that is already known. Trailing markers move to the next file when an idle log rolls.</summary>
     private bool TakesMoved(RecordBatch row)
     {
         int at = CountUpto(new LogPosition(row.LeaderEpoch, row.BaseOffset)) - 1;
@@ -236,7 +236,7 @@ internal sealed class SimShadow(SimDisk disk, string directory, SimPartition par
         return true;
     }
 
-    /// <summary>Takes the batches that were written for what compaction has left of them, so that all replicas stay comparable.</summary>
+    /// <summary>Adds the original batches in place of a compacted one, so that all replicas stay comparable.</summary>
     private void TakeCompacted(RecordBatch batch)
     {
         _fileEnd += batch.TotalBytes;
@@ -295,7 +295,7 @@ internal sealed class SimShadow(SimDisk disk, string directory, SimPartition par
         }
     }
 
-    /// <summary>What a producer sent: all that the broker does not stamp.</summary>
+    /// <summary>Hashes the producer's bytes, without the fields that the broker sets.</summary>
     public static ulong BodyOf(ReadOnlySpan<byte> batch) => HashOf(batch[BatchHeader.CrcCoverageAt..], 1);
 
     private static ulong HashOf(ReadOnlySpan<byte> bytes, ulong seed)

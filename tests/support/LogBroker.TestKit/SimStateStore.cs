@@ -2,9 +2,7 @@ using LogBroker.Storage;
 
 namespace LogBroker.TestKit;
 
-/// <summary>
-/// A state store that loses the newest of its unsynced batches in a crash, and fails on demand. Deterministic and thread-safe.
-/// </summary>
+/// <summary>A state store that loses its newest unsynced batches in a crash and fails on demand. Deterministic and thread-safe.</summary>
 public sealed class SimStateStore : IStateStore, ISimulatedDevice
 {
     private readonly Lock _gate = new();
@@ -19,7 +17,7 @@ public sealed class SimStateStore : IStateStore, ISimulatedDevice
         machine.Add(this);
     }
 
-    /// <summary>Asked before each write: what it returns is thrown instead.</summary>
+    /// <summary>Called before each write. A returned exception is thrown.</summary>
     public Func<DiskException?>? Fault { get; set; }
 
     public byte[]? Get(ReadOnlySpan<byte> key)
@@ -32,7 +30,7 @@ public sealed class SimStateStore : IStateStore, ISimulatedDevice
         }
     }
 
-    /// <summary>A value, behind the broker's back: also while the machine is down. Not to be changed.</summary>
+    /// <summary>Reads a value directly, even while the machine is down. Do not modify the result.</summary>
     public byte[]? Peek(byte[] key)
     {
         lock (_gate)
@@ -106,7 +104,7 @@ public sealed class SimStateStore : IStateStore, ISimulatedDevice
         }
     }
 
-    /// <summary>All that is in the store at this moment.</summary>
+    /// <summary>Takes a snapshot of the store.</summary>
     public IReadOnlyDictionary<byte[], byte[]> Copy()
     {
         lock (_gate)
@@ -115,7 +113,7 @@ public sealed class SimStateStore : IStateStore, ISimulatedDevice
         }
     }
 
-    /// <summary>A copy takes the place of everything, durably.</summary>
+    /// <summary>Durably replaces the contents with a snapshot.</summary>
     public void Restore(IReadOnlyDictionary<byte[], byte[]> copy)
     {
         Wipe();
@@ -129,7 +127,7 @@ public sealed class SimStateStore : IStateStore, ISimulatedDevice
         }
     }
 
-    /// <summary>Loses everything, as a disk of its own would.</summary>
+    /// <summary>Erases everything, as if the store's own disk were lost.</summary>
     public void Wipe()
     {
         lock (_gate)

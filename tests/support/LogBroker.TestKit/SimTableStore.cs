@@ -3,12 +3,12 @@ using LogBroker.Storage;
 namespace LogBroker.TestKit;
 
 /// <summary>
-/// A store of table views that outlives processes, and loses the newest of its batches with the power of its machine: in order, each whole
-/// or not at all, as the contract allows. Deterministic. One thread.
+/// A store of materialized tables that outlives processes. A power cut loses its newest batches, in order and each atomically, as the
+/// contract allows. Deterministic; not thread-safe.
 /// </summary>
 internal sealed class SimTableStore : ITableStore, ISimulatedDevice
 {
-    /// <summary>Older batches than so many are durable.</summary>
+    /// <summary>All but this many of the newest batches are durable.</summary>
     private const int UnsyncedMax = 24;
 
     private readonly Queue<Action<MemoryTableStore>> _unsynced = new();
@@ -62,10 +62,10 @@ internal sealed class SimTableStore : ITableStore, ISimulatedDevice
         _seen.Write(all);
     }
 
-    /// <summary>All that is in the store at this moment.</summary>
+    /// <summary>Takes a snapshot of the store.</summary>
     public IReadOnlyList<KeyValuePair<byte[], byte[]>> Copy() => All(_seen);
 
-    /// <summary>A copy takes the place of everything, durably.</summary>
+    /// <summary>Durably replaces the contents with a snapshot.</summary>
     public void Restore(IReadOnlyList<KeyValuePair<byte[], byte[]>> copy)
     {
         Wipe();
@@ -88,7 +88,7 @@ internal sealed class SimTableStore : ITableStore, ISimulatedDevice
         (_durable, _seen) = (new MemoryTableStore(), new MemoryTableStore());
     }
 
-    /// <summary>The process lets go of it; what it holds stays.</summary>
+    /// <summary>Does nothing, because the contents outlive the process.</summary>
     public void Dispose()
     {
     }

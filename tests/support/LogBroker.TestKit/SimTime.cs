@@ -1,8 +1,8 @@
 namespace LogBroker.TestKit;
 
 /// <summary>
-/// The clock of one process: running time is the simulation's and never jumps, the wall clock may. Timers fire in the process, in order;
-/// those that were due while it was paused fire once when it wakes up. One thread.
+/// The clock of one process. Monotonic time is the simulation's; the wall clock may jump. Timers fire in the process, in order. Those that
+/// were due during a pause fire once when it resumes. Not thread-safe.
 /// </summary>
 internal sealed class SimTime(SimProcess process, SimScheduler scheduler, Func<long> wallOffsetTicks) : TimeProvider
 {

@@ -5,8 +5,7 @@ using System.Text;
 namespace LogBroker.TestKit;
 
 /// <summary>
-/// What happened, one line per step: as a hash always, as text when somebody reads it. Two runs of one seed have the same hash. One
-/// thread.
+/// The trace of all steps, always hashed and optionally kept as text. Runs of one seed have the same hash. Not thread-safe.
 /// </summary>
 internal sealed class SimTrace(SimScheduler scheduler, Action<string>? writer, int keptLines = 0)
 {
@@ -22,10 +21,7 @@ internal sealed class SimTrace(SimScheduler scheduler, Action<string>? writer, i
     /// <summary>The newest lines.</summary>
     public IEnumerable<string> Kept => _kept;
 
-    /// <summary>
-    /// Notes a step: what happened where, with up to three numbers and a text that say more. Details are for people only, and are not
-    /// part of the hash.
-    /// </summary>
+    /// <summary>Records a step with its node, up to three numbers and a text. The details are not part of the hash.</summary>
     public void Note(string what, int node, long a = 0, long b = 0, long c = 0, string text = "", string details = "")
     {
         Lines++;
@@ -50,7 +46,7 @@ internal sealed class SimTrace(SimScheduler scheduler, Action<string>? writer, i
         }
     }
 
-    /// <summary>Says something to people that is no step.</summary>
+    /// <summary>Adds a line to the text trace only.</summary>
     public void Say(string what, int node, string details)
     {
         if (IsText)

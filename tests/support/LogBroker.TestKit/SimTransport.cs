@@ -15,8 +15,8 @@ internal sealed class SimTransport(SimNetwork network, SimNode node) : IPeerTran
     public SimNode Node => node;
 
     /// <summary>
-    /// True for a process of a wiped disk that was wiped once more. What it sent does not arrive any more: a leader that never met that
-    /// disk would take it for the newest one, and ignore the living one for the rest of its epoch (R24 cannot tell the two apart).
+    /// True for a process on a wiped disk that has since been wiped again. Its messages are dropped: a leader that never saw that disk
+    /// would treat it as the newest and ignore the live one for the rest of its epoch (R24 cannot tell the two apart).
     /// </summary>
     public bool IsForgotten => _wipes > 0 && node.Wipes > _wipes;
 
@@ -24,13 +24,13 @@ internal sealed class SimTransport(SimNetwork network, SimNode node) : IPeerTran
 
     public IPeerReceiver? Receiver { get; private set; }
 
-    /// <summary>Bytes of items to a peer below which it is told that there is room again.</summary>
+    /// <summary>The backlog of log entry bytes to a peer below which the sender is notified of free capacity.</summary>
     public long DrainedBelowBytes { get; set; } = 64 * 1024;
 
     /// <summary>True while its process listens.</summary>
     private bool IsOpen => Receiver is not null && network.PortOf(node.Id) == this;
 
-    /// <summary>False when a node does not read what the other has in use.</summary>
+    /// <summary>False if either node lacks a feature that the other has in use.</summary>
     public static bool ReadAlike(SimTransport one, SimTransport other) =>
         one._demanded.All(other._reads.Contains) && other._demanded.All(one._reads.Contains);
 
@@ -41,10 +41,7 @@ internal sealed class SimTransport(SimNetwork network, SimNode node) : IPeerTran
     public bool Dials(NodeId peer) =>
         _peers.OwnAddress.Length > 0 && _peers.Others.Contains(new ClusterNode(peer, SimCluster.PeerAddressOf(peer)));
 
-    /// <summary>
-    /// A handshake with the process of another node, if it can be reached; the brokers decide, as over the real transport. True when a link
-    /// may follow.
-    /// </summary>
+    /// <summary>Performs a handshake with a reachable peer. The brokers decide, as in production. True if a link may follow.</summary>
     public bool ShakeHands(NodeId peer)
     {
         bool isCut = network.Path(node.Id, peer).IsCut || network.Path(peer, node.Id).IsCut;
@@ -103,7 +100,7 @@ internal sealed class SimTransport(SimNetwork network, SimNode node) : IPeerTran
         return ValueTask.CompletedTask;
     }
 
-    /// <summary>Shows this process the card of another; it may end over that.</summary>
+    /// <summary>Presents a peer's handshake to this process, which may exit as a result.</summary>
     private bool LetsIn(SimTransport other)
     {
         bool hasCards = _reads.Contains(ClusterFeature.Membership) && other._reads.Contains(ClusterFeature.Membership);

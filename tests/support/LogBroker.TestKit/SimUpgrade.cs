@@ -3,8 +3,8 @@ using LogBroker.Protocol;
 namespace LogBroker.TestKit;
 
 /// <summary>
-/// An upgrade in which nodes go back and forth between an older version and this one, each time that they start. A client uses a feature as
-/// soon as the cluster allows it: only when every node has run this version. Once used it stays used. One thread.
+/// An upgrade in which each node start picks an older version or this one. A client uses a feature as soon as the cluster allows it, which
+/// must be only after every node has run this version. A used feature stays in use. Not thread-safe.
 /// </summary>
 internal sealed class SimUpgrade(SimCluster cluster, SimRandom random, double oldVersions)
 {
@@ -46,7 +46,7 @@ internal sealed class SimUpgrade(SimCluster cluster, SimRandom random, double ol
         }
     }
 
-    /// <summary>What is missing at the end, or null.</summary>
+    /// <summary>Describes an unmet final condition, or returns null.</summary>
     public string? WhyNotConverged()
     {
         foreach (SimNode node in cluster.Nodes)

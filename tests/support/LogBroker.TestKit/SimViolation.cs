@@ -1,6 +1,6 @@
 namespace LogBroker.TestKit;
 
-/// <summary>A statement that must hold at every step does not: its name, and what contradicts it.</summary>
+/// <summary>An invariant violation, with the invariant's name and the evidence.</summary>
 internal sealed class SimViolation(string name, string what) : Exception($"{name}: {what}")
 {
     public string Name => name;

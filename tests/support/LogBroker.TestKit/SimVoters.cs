@@ -4,8 +4,8 @@ using LogBroker.Protocol;
 namespace LogBroker.TestKit;
 
 /// <summary>
-/// Who votes in each epoch of one partition, as the rows in the files of its replicas say, and what may follow from one row to the next
-/// (R31, R33, R34). It does its own arithmetic, so that a fault in the broker's is not repeated here. One thread.
+/// Tracks a partition's voters in each epoch from the epoch markers in its replicas' files, and checks the transitions between markers
+/// (R31, R33, R34). It has its own quorum arithmetic, so a bug in the broker's is not repeated here. Not thread-safe.
 /// </summary>
 internal sealed class SimVoters(TopicPartition name, IReadOnlyList<NodeId> forming)
 {
@@ -14,19 +14,19 @@ internal sealed class SimVoters(TopicPartition name, IReadOnlyList<NodeId> formi
     private readonly HashSet<Epoch> _committed = [];
     private readonly Dictionary<(Epoch Epoch, NodeId Candidate), uint> _votes = [];
 
-    /// <summary>True once a row with lists was written.</summary>
+    /// <summary>True once an epoch marker with voter sets was written.</summary>
     public bool HasLists => _rows.Count > 0;
 
-    /// <summary>The newest epoch whose row a leader counted as committed.</summary>
+    /// <summary>The newest epoch whose marker a leader has committed.</summary>
     public Epoch CommittedEpoch { get; private set; }
 
-    /// <summary>The lists of that row.</summary>
+    /// <summary>The voter sets of that marker.</summary>
     public VoterLists InForce => At(CommittedEpoch);
 
-    /// <summary>Rows that were committed with a new list alone.</summary>
+    /// <summary>Epoch markers that were committed with only the new voter set.</summary>
     public int Finished { get; private set; }
 
-    /// <summary>Rows that went back from two lists to the old one.</summary>
+    /// <summary>Epoch markers that rolled a joint configuration back to the old voter set.</summary>
     public int TakenBack { get; private set; }
 
     /// <summary>One bit for each node.</summary>
@@ -41,32 +41,32 @@ internal sealed class SimVoters(TopicPartition name, IReadOnlyList<NodeId> formi
         return mask;
     }
 
-    /// <summary>True when nodes are more than half of a list.</summary>
+    /// <summary>True when the nodes are a majority of a voter set.</summary>
     public static bool IsMajority(uint nodes, IReadOnlyList<NodeId> list) => 2 * BitOperations.PopCount(nodes & MaskOf(list)) > list.Count;
 
-    /// <summary>True when nodes are more than half of each list (R32).</summary>
+    /// <summary>True when the nodes are a majority of each voter set (R32).</summary>
     public static bool IsMajority(uint nodes, VoterLists lists) =>
         IsMajority(nodes, lists.Voters) && (!lists.IsJoint || IsMajority(nodes, lists.Next));
 
-    /// <summary>The lists of the row of an epoch.</summary>
+    /// <summary>The voter sets in an epoch's marker.</summary>
     public VoterLists At(Epoch epoch) => _rows.TryGetValue(epoch, out (VoterLists Lists, Epoch) row) ? row.Lists : _forming;
 
-    /// <summary>True when the row of an epoch has lists of its own.</summary>
+    /// <summary>True when an epoch's marker has explicit voter sets.</summary>
     public bool IsListed(Epoch epoch) => _rows.ContainsKey(epoch);
 
-    /// <summary>True when the row of an epoch names other nodes than the row in front of it.</summary>
+    /// <summary>True when an epoch's marker names other nodes than the previous marker.</summary>
     public bool IsChange(Epoch epoch) =>
         _rows.TryGetValue(epoch, out (VoterLists Lists, Epoch Before) row) && !HaveSameNodes(row.Lists, At(row.Before));
 
-    /// <summary>R34: true of a row with two lists from which the epochs lead back without a gap to the start of the change.</summary>
-    /// <param name="epoch">The epoch of the row.</param>
-    /// <param name="orCommitted">A committed row will do as well. A candidate may not know of that, so nothing must depend on it.</param>
+    /// <summary>R34: true for a joint configuration's marker whose epochs lead back to the start of the change without a gap.</summary>
+    /// <param name="epoch">The epoch of the marker.</param>
+    /// <param name="orCommitted">Also accept a committed marker. A candidate may not know of it, so nothing may depend on it.</param>
     public bool MayBeTakenBack(Epoch epoch, bool orCommitted = false) => At(epoch).IsJoint
         && (IsChange(epoch)
             || (orCommitted && epoch <= CommittedEpoch)
             || (_rows[epoch].Before is var before && before.Next == epoch && MayBeTakenBack(before, orCommitted)));
 
-    /// <summary>The rows with lists that are newer than the committed one, in a log that ends with the row of an epoch.</summary>
+    /// <summary>The uncommitted markers with voter sets, in a log that ends with the given epoch's marker.</summary>
     public IEnumerable<Epoch> Uncommitted(Epoch last)
     {
         while (last > CommittedEpoch && _rows.TryGetValue(last, out (VoterLists, Epoch Before) row))
@@ -76,10 +76,10 @@ internal sealed class SimVoters(TopicPartition name, IReadOnlyList<NodeId> formi
         }
     }
 
-    /// <summary>True when a node is in the lists in force, or in those of a newer row.</summary>
+    /// <summary>True when a node is in the voter sets in force, or in those of a newer marker.</summary>
     public bool MayNeed(NodeId node) => InForce.Contains(node) || _rows.Any(r => r.Key > CommittedEpoch && r.Value.Lists.Contains(node));
 
-    /// <summary>A leader counted the row of its epoch as committed.</summary>
+    /// <summary>Records that a leader committed its epoch's marker.</summary>
     public void NoteCommitted(Epoch epoch)
     {
         if (_committed.Add(epoch) && epoch > CommittedEpoch)
@@ -94,7 +94,7 @@ internal sealed class SimVoters(TopicPartition name, IReadOnlyList<NodeId> formi
     public void NoteVote(Epoch epoch, NodeId candidate, NodeId voter) =>
         _votes[(epoch, candidate)] = _votes.GetValueOrDefault((epoch, candidate)) | (1u << voter.Value);
 
-    /// <summary>A log has a row behind that of another epoch.</summary>
+    /// <summary>Checks and records an epoch marker that follows the marker of another epoch.</summary>
     public void NoteRow(EpochRow row, Epoch before, string where)
     {
         if (row.Lists is null && IsListed(before))
@@ -122,7 +122,7 @@ internal sealed class SimVoters(TopicPartition name, IReadOnlyList<NodeId> formi
         }
     }
 
-    /// <summary>A file begins with a restated row: it says of its epoch what the row itself said.</summary>
+    /// <summary>Checks that the restated marker at the start of a file matches the original marker.</summary>
     public void NoteRestated(EpochRow row, string where)
     {
         if (!Equals(row.Lists, IsListed(row.Epoch) ? At(row.Epoch) : null))
@@ -154,7 +154,7 @@ internal sealed class SimVoters(TopicPartition name, IReadOnlyList<NodeId> formi
     private static bool HaveSameNodes(VoterLists one, VoterLists other) =>
         MaskOf(one.Voters) == MaskOf(other.Voters) && MaskOf(one.Next) == MaskOf(other.Next);
 
-    /// <summary>Tries every way to split the nodes in two: no side may do for one row while the other side does for the other.</summary>
+    /// <summary>Tries every split of the nodes in two. The sides must not each be a quorum of one of the configurations.</summary>
     private static bool DoQuorumsMeet(VoterLists one, VoterLists other)
     {
         uint all = MaskOf([.. one.All, .. other.All]);

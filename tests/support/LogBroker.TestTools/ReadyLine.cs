@@ -1,7 +1,7 @@
 namespace LogBroker.TestTools;
 
 /// <summary>
-/// What logbrokerd says when it serves: <c>LogBroker ready: grpc=HOST:PORT http=HOST:PORT kafka=HOST:PORT data=DIR node=N version=V</c>.
+/// The ready line of logbrokerd: <c>LogBroker ready: grpc=HOST:PORT http=HOST:PORT kafka=HOST:PORT data=DIR node=N version=V</c>.
 /// </summary>
 /// <param name="Text">The line.</param>
 /// <param name="Fields">Its values by name.</param>

@@ -4,13 +4,13 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace LogBroker.TestTools;
 
-/// <summary>A certificate authority for tests, which also issues what no real one would.</summary>
+/// <summary>A certificate authority for tests, which can also issue invalid certificates.</summary>
 public sealed class TestAuthority
 {
     private readonly TestAuthority? _parent;
 
     /// <param name="name">Its common name.</param>
-    /// <param name="parent">Makes it an intermediate authority of that one.</param>
+    /// <param name="parent">Makes it an intermediate CA under that one.</param>
     /// <param name="untilDay">The day of its expiry, counted from now.</param>
     public TestAuthority(string name = "test authority", TestAuthority? parent = null, int? untilDay = null)
     {

@@ -2,7 +2,7 @@ using System.Runtime.CompilerServices;
 
 namespace LogBroker.TestTools;
 
-/// <summary>Waits for what nobody announces, such as a state of another process.</summary>
+/// <summary>Polls for conditions that raise no event, such as the state of another process.</summary>
 public static class Wait
 {
     private const int FirstStepMs = 1;
@@ -10,14 +10,14 @@ public static class Wait
 
     private static readonly TimeSpan UsualDeadline = TimeSpan.FromSeconds(30);
 
-    /// <summary>Lets a fault, a pause or the pace of a load last.</summary>
+    /// <summary>Sleeps for the duration of a fault or a pause, or to pace a load.</summary>
     public static Task ForAsync(TimeSpan time, CancellationToken cancellation = default) =>
-        Task.Delay(time, cancellation); // because these have a length: it is no synchronisation
+        Task.Delay(time, cancellation); // because these have a duration; this is not synchronisation
 
-    /// <summary>Looks again and again until a condition holds.</summary>
+    /// <summary>Polls until a condition holds.</summary>
     /// <param name="isSo">The condition.</param>
     /// <param name="deadline">How long it may take; 30 s when null.</param>
-    /// <param name="what">The condition in words, asked for when it did not hold in time; its source text when null.</param>
+    /// <param name="what">Describes the condition after a timeout; null uses its source text.</param>
     /// <param name="source">Filled in by the compiler.</param>
     /// <exception cref="TimeoutException">It did not hold in time.</exception>
     public static async Task UntilAsync(

@@ -1,9 +1,6 @@
 namespace LogBroker.Chaos;
 
-/// <summary>
-/// Brokers under writers, and a group of member processes that reads what is written: everything that a storm needs, recorded from the
-/// first moment. One thread at a time drives it.
-/// </summary>
+/// <summary>The brokers, writers and consumer group member processes of a storm, recorded from the start. Not thread-safe.</summary>
 internal sealed class StormScene : IAsyncDisposable
 {
     public const string Topic = "storm";
@@ -47,7 +44,7 @@ internal sealed class StormScene : IAsyncDisposable
     /// <summary>Members whose processes run, paused ones included.</summary>
     public IReadOnlyList<StormProcess> Members => [.. _members.Values];
 
-    /// <summary>What members said of errors, by its reason and number.</summary>
+    /// <summary>The errors that members reported, by reason and count.</summary>
     public IReadOnlyList<string> Said
     {
         get
@@ -60,9 +57,9 @@ internal sealed class StormScene : IAsyncDisposable
     }
 
     /// <summary>Starts everything; returns when all members have partitions.</summary>
-    /// <param name="settings">What the scene is made of.</param>
-    /// <param name="members">How many members it begins with.</param>
-    /// <param name="network">Owned by the scene; null joins the nodes directly.</param>
+    /// <param name="settings">The storm's settings.</param>
+    /// <param name="members">The initial number of members.</param>
+    /// <param name="network">Owned by the scenario; null connects the nodes directly.</param>
     public static async Task<StormScene> StartAsync(StormSettings settings, int members, NodeNetwork? network = null)
     {
         string directory = settings.Directory ?? Directory.CreateTempSubdirectory("logbroker-storm-").FullName;
@@ -93,7 +90,7 @@ internal sealed class StormScene : IAsyncDisposable
         }
     }
 
-    /// <summary>Starts a member, of each kind in turn.</summary>
+    /// <summary>Starts a member, cycling through the kinds.</summary>
     public void AddMember()
     {
         int id = ++_lastMember;
@@ -133,12 +130,12 @@ internal sealed class StormScene : IAsyncDisposable
         member.ResumedNs = GroupHistory.NowNs;
     }
 
-    /// <summary>SIGTERM: it leaves in good order.</summary>
+    /// <summary>SIGTERM: the member leaves the group cleanly.</summary>
     public async Task StopAsync(StormProcess member)
     {
         int code = await member.Process.StopAsync();
 
-        // One that was told before it could hear has joined nothing yet.
+        // A member that got SIGTERM before it installed its handler has not joined the group.
         bool hasBegun = code != KilledBySigterm || member.Process.LastLines.Length > 0;
         if (code != 0 && hasBegun)
         {
@@ -148,7 +145,7 @@ internal sealed class StormScene : IAsyncDisposable
         await EndAsync(member);
     }
 
-    /// <summary>A member that ended by itself is a finding; it counts as killed from now on.</summary>
+    /// <summary>Reports members that exited unexpectedly as failures, and treats them as killed from then on.</summary>
     public async Task BuryAsync()
     {
         foreach (var member in Members.Where(member => member.Process is { HasEnded: true, IsEndExpected: false }))
@@ -159,11 +156,11 @@ internal sealed class StormScene : IAsyncDisposable
         }
     }
 
-    /// <summary>Stops the writers, lets the group come to the end, stops it, reads all replicas and judges.</summary>
+    /// <summary>Stops the writers, lets the group reach the log end, stops it, reads all replicas and checks the histories.</summary>
     public Task<StormOutcome> FinishAsync(GroupCheckOptions minimum) =>
         new StormEnd(this, _recorder, StopWritingAsync, StopWatchingAsync).RunAsync(minimum);
 
-    /// <summary>The ends of the nodes' logs, for a message.</summary>
+    /// <summary>The tails of the nodes' logs, for a failure message.</summary>
     public string TailOfLogs() => string.Join('\n', Cluster.Nodes.Select(node => $"--- node {node.Id}\n{node.Process?.LastLines}"));
 
     public async ValueTask DisposeAsync()

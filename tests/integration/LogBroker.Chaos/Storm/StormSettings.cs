@@ -1,9 +1,9 @@
 namespace LogBroker.Chaos;
 
-/// <summary>How a storm over a group is made.</summary>
+/// <summary>The settings of a rebalance storm.</summary>
 internal sealed record StormSettings
 {
-    /// <summary>Every second one commits by itself after each batch, the others leave that to the SDK.</summary>
+    /// <summary>SDK members that alternate between auto-commit and a manual commit after each batch.</summary>
     public static readonly IReadOnlyList<MemberKind> Sdk = [MemberKind.SdkAuto, MemberKind.SdkManual];
 
     /// <summary>Members of the SDK, and of Confluent.Kafka in both protocols.</summary>
@@ -17,7 +17,7 @@ internal sealed record StormSettings
     /// <summary>1 or 3.</summary>
     public required int NodesCount { get; init; }
 
-    /// <summary>The kinds of members, which come in turn.</summary>
+    /// <summary>The member kinds, used round-robin.</summary>
     public IReadOnlyList<MemberKind> MemberKinds { get; init; } = Sdk;
 
     /// <summary>Whether the nodes have to serve Kafka clients.</summary>
@@ -27,7 +27,7 @@ internal sealed record StormSettings
 
     public int MembersMax { get; init; } = 6;
 
-    /// <summary>The shortest that a broker allows.</summary>
+    /// <summary>The session timeout. The default is the broker's minimum.</summary>
     public int SessionSeconds { get; init; } = 6;
 
     public IReadOnlyList<WriterSettings> Writers { get; init; } =
@@ -36,14 +36,14 @@ internal sealed record StormSettings
     /// <summary>Readers that follow the topic without a group.</summary>
     public int Readers { get; init; }
 
-    /// <summary>Where logs and data lie; null for a new temporary one that is removed at the end.</summary>
+    /// <summary>The directory for logs and data. Null uses a temporary one that is deleted at the end.</summary>
     public string? Directory { get; init; }
 
-    /// <summary>What a storm of this length must at least have seen.</summary>
+    /// <summary>The minimum activity required of a storm of this length.</summary>
     public GroupCheckOptions Minimum => new()
     {
         SessionNs = SessionSeconds * 1_000_000_000L,
-        // A third of the session, and what a busy machine adds.
+        // A third of the session timeout, plus slack for a busy machine.
         HeartbeatNs = SessionSeconds * 1_000_000_000L / 2,
         KillsMin = Math.Max(1, (int)(Time.TotalSeconds / 30)),
         PausesMin = Math.Max(1, (int)(Time.TotalSeconds / 20)),

@@ -1,6 +1,6 @@
 namespace LogBroker.TestKit;
 
-/// <summary>What a checker can find wrong. The first half is Jepsen's vocabulary for logs, the second half is ours.</summary>
+/// <summary>The anomalies that the checker detects. The first half is Jepsen's vocabulary for logs, the second half is ours.</summary>
 public enum Anomaly
 {
     /// <summary>An offset with two values.</summary>
@@ -18,19 +18,19 @@ public enum Anomaly
     /// <summary>An acknowledged value was never read, though the end was read from every replica.</summary>
     Unseen,
 
-    /// <summary>A process left out a value between two polls.</summary>
+    /// <summary>A process skipped a value between two polls.</summary>
     PollSkip,
 
     /// <summary>A process went back between two polls.</summary>
     NonmonotonicPoll,
 
-    /// <summary>A value was left out within one poll.</summary>
+    /// <summary>A value was skipped within one poll.</summary>
     InternalPollSkip,
 
     /// <summary>A poll went back within itself.</summary>
     InternalNonmonotonicPoll,
 
-    /// <summary>A later send of a process lies in front of an earlier one.</summary>
+    /// <summary>A later send of a process has a lower offset than an earlier one.</summary>
     NonmonotonicSend,
 
     /// <summary>The same within one send.</summary>
@@ -39,9 +39,7 @@ public enum Anomaly
     /// <summary>A reader lagged beyond the bound after everything was healed.</summary>
     RealtimeLag,
 
-    /// <summary>
-    /// A value lies at or in front of one that was known to exist before its own send began: a cycle of write, read and real-time edges.
-    /// </summary>
+    /// <summary>A value is at or before one known to exist before its send began: a cycle of write, read and real-time edges.</summary>
     RealtimeCycle,
 
     /// <summary>An acknowledged offset is not above every offset acknowledged before the send began.</summary>
@@ -50,19 +48,19 @@ public enum Anomaly
     /// <summary>An offset was acknowledged twice.</summary>
     AckedTwice,
 
-    /// <summary>A value was read that nobody sent there, or elsewhere than acknowledged.</summary>
+    /// <summary>A value was read that was never sent to that partition, or at another offset than the acknowledged one.</summary>
     UnknownRecord,
 
-    /// <summary>A whole read of a replica does not have rising offsets, or leaves one out.</summary>
+    /// <summary>A full read of a replica has offsets out of order, or a gap.</summary>
     UnorderedReplica,
 
-    /// <summary>An acknowledged value is not at a replica after all came to rest.</summary>
+    /// <summary>An acknowledged value is missing from a replica after the cluster converged.</summary>
     LostOnReplica,
 
     /// <summary>Two replicas differ in bounds, records or bytes.</summary>
     ReplicasDiffer,
 
-    /// <summary>A node told one client a lower high watermark than before.</summary>
+    /// <summary>A node sent one client a lower high watermark than before.</summary>
     WatermarkRegressed,
 
     /// <summary>A record was read at or above the high watermark that came with it.</summary>
@@ -78,19 +76,19 @@ public enum Anomaly
     Vacuous,
 }
 
-/// <summary>Where in a writer's sequence losses lie, by its own counters.</summary>
+/// <summary>The position of lost records in a writer's sequence.</summary>
 public enum LossClass
 {
-    /// <summary>In front of everything that is there: the log was started anew.</summary>
+    /// <summary>Before all surviving records: the log was reset.</summary>
     Prefix,
 
-    /// <summary>Between things that are there: certainly a bug of the broker.</summary>
+    /// <summary>Between surviving records: certainly a broker bug.</summary>
     Middle,
 
-    /// <summary>Behind everything that is there: lost at the end, or the reader was not done.</summary>
+    /// <summary>After all surviving records: the tail was lost, or the reader had not finished.</summary>
     Postfix,
 
-    /// <summary>Nothing of this writer is there.</summary>
+    /// <summary>No record of this writer survived.</summary>
     All,
 }
 

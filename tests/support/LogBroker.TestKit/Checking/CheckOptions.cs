@@ -1,17 +1,15 @@
 namespace LogBroker.TestKit;
 
-/// <summary>What a checker is told about a history.</summary>
+/// <summary>The checker's inputs besides the history.</summary>
 public sealed record CheckOptions
 {
-    /// <summary>
-    /// Writers without idempotence: their duplicates are reported and not bad, and a send of theirs without outcome may come late.
-    /// </summary>
+    /// <summary>Non-idempotent writers. Their duplicates are only reported, and their unresolved sends may be appended late.</summary>
     public IReadOnlySet<int> PlainWriters { get; init; } = new HashSet<int>();
 
-    /// <summary>Whole reads of every replica at the end; empty when there are none: then nothing is said about unseen values.</summary>
+    /// <summary>Final full reads of every replica. If empty, unseen values are not checked.</summary>
     public IReadOnlyList<ReplicaRead> Replicas { get; init; } = [];
 
-    /// <summary>How many whole reads there must be; fewer make the run vacuous.</summary>
+    /// <summary>How many full reads there must be; fewer make the run vacuous.</summary>
     public int ReplicaReadsMin { get; init; }
 
     /// <summary>The longest lag of a reader after <see cref="OpAction.Quiet"/>, in nanoseconds; null for no bound.</summary>

@@ -3,14 +3,14 @@ using System.Text;
 
 namespace LogBroker.TestKit;
 
-/// <summary>What a history holds, in numbers.</summary>
+/// <summary>The statistics of a history.</summary>
 /// <param name="Acked">Records acknowledged.</param>
 /// <param name="Unknown">Records sent without an outcome.</param>
 /// <param name="UnknownRead">Those of them that were read.</param>
 /// <param name="Refused">Records definitely refused.</param>
 /// <param name="Read">Records that clients read.</param>
-/// <param name="Faults">Faults put in place or taken away.</param>
-/// <param name="LeaderChanges">Epochs seen led, less one for each partition.</param>
+/// <param name="Faults">Faults injected or healed.</param>
+/// <param name="LeaderChanges">Leader epochs observed, minus one for each partition.</param>
 /// <param name="Partitions">Partitions with records.</param>
 public sealed record CheckCounts(
     long Acked, long Unknown, long UnknownRead, long Refused, long Read, long Faults, long LeaderChanges, int Partitions);
@@ -25,10 +25,10 @@ public sealed record CheckCounts(
 /// <param name="Last">The greatest counter among them.</param>
 public sealed record Loss(int Node, int Partition, int Writer, LossClass Class, long Count, long First, long Last);
 
-/// <summary>What a checker found.</summary>
+/// <summary>The result of a history check.</summary>
 /// <param name="Findings">All findings, in order of kind.</param>
-/// <param name="Counts">What the history holds.</param>
-/// <param name="Losses">What is missing at which replica.</param>
+/// <param name="Counts">The history's statistics.</param>
+/// <param name="Losses">The missing records of each replica.</param>
 /// <param name="LagMaxNs">The longest lag of a reader in the whole history, faults included.</param>
 public sealed record CheckReport(
     IReadOnlyList<Finding> Findings, CheckCounts Counts, IReadOnlyList<Loss> Losses, long LagMaxNs)

@@ -4,7 +4,7 @@ using System.Text;
 
 namespace LogBroker.TestKit;
 
-/// <summary>Collects findings: counts all, keeps the first sentences of each kind.</summary>
+/// <summary>Collects findings: counts all, keeps the first messages of each kind.</summary>
 internal sealed class FindingList
 {
     private const int SamplesMax = 10;
@@ -14,7 +14,7 @@ internal sealed class FindingList
     public IReadOnlyList<Finding> All =>
         [.. _found.Select(f => new Finding(f.Key.Kind, f.Key.IsBad, f.Value.Count, f.Value.Samples))];
 
-    /// <summary>Adds a finding; its sentence is made only while samples are kept.</summary>
+    /// <summary>Adds a finding; its message is formatted only while samples are kept.</summary>
     public void Add(Anomaly kind, [InterpolatedStringHandlerArgument("", "kind")] ref Sentence sentence) =>
         Add(kind, true, sentence.ToString());
 
@@ -38,7 +38,7 @@ internal sealed class FindingList
         _found[(kind, isBad)] = (found.Count + 1, found.Samples);
     }
 
-    /// <summary>A sentence that costs nothing when nobody keeps it: a broken run may have a finding for each record.</summary>
+    /// <summary>A message that is formatted only if it is kept, because a failing run may have a finding for each record.</summary>
     [InterpolatedStringHandler]
     public readonly ref struct Sentence
     {

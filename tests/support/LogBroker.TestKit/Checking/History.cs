@@ -3,8 +3,8 @@ using System.Runtime.InteropServices;
 namespace LogBroker.TestKit;
 
 /// <summary>
-/// What clients did and saw, in the order of real time. Kept in two flat lists, so that millions of entries are cheap. Not thread-safe:
-/// <see cref="HistoryRecorder"/> is.
+/// The clients' operations in real-time order, stored in two flat lists so that millions of entries are cheap. Not thread-safe; use
+/// <see cref="HistoryRecorder"/> for concurrent recording.
 /// </summary>
 public sealed class History
 {
@@ -40,7 +40,7 @@ public sealed class History
         }
     }
 
-    /// <summary>Begins an operation; its number, by which it is completed.</summary>
+    /// <summary>Begins an operation and returns the index with which to complete it.</summary>
     public int Invoke(int process, OpAction action, long timeNs, params ReadOnlySpan<PlacedRecord> records) =>
         Add(_rows.Count, process, action, OpType.Invoke, timeNs, records);
 
@@ -56,11 +56,11 @@ public sealed class History
         return Add(invocation, invoked.Process, invoked.Action, type, timeNs, records);
     }
 
-    /// <summary>Enters what has no duration: an assignment, a watermark, a leader, a fault, a crash.</summary>
+    /// <summary>Records an instantaneous event: an assignment, a watermark, a leader, a fault, a crash.</summary>
     public int Mark(int process, OpAction action, long timeNs, params ReadOnlySpan<PlacedRecord> records) =>
         Add(_rows.Count, process, action, OpType.Ok, timeNs, records);
 
-    /// <summary>As the other, with a sentence.</summary>
+    /// <summary>Records an instantaneous event with a note.</summary>
     public int Mark(int process, OpAction action, long timeNs, string note)
     {
         int index = Add(_rows.Count, process, action, OpType.Ok, timeNs, []);
@@ -68,10 +68,10 @@ public sealed class History
         return index;
     }
 
-    /// <summary>The sentence of an entry, or "".</summary>
+    /// <summary>The note of an entry, or "".</summary>
     public string NoteOf(int index) => _notes.GetValueOrDefault(index, "");
 
-    /// <summary>Says that a group moved these partitions while the poll of that completion ran.</summary>
+    /// <summary>Records that a group moved these partitions while the poll of that completion ran.</summary>
     public void SetRebalanced(int index, params int[] partitions) => _rebalanced[index] = partitions;
 
     /// <summary>The partitions that a group moved while the poll ran.</summary>

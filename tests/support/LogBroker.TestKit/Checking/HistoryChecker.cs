@@ -1,10 +1,10 @@
 namespace LogBroker.TestKit;
 
 /// <summary>
-/// Checks a history of a log broker without transactions: Jepsen's checks for logs, and further ones of acknowledged offsets,
-/// final reads of every replica, watermarks and leaders. Sound: each finding is a breach of the broker's promises or, for
-/// <see cref="Anomaly.Vacuous"/>, of the run's; provided that somebody, or a final read, begins at the log start of each partition: what
-/// all readers leave out counts as lost. Takes time n log n in the number of records seen. For one history, on one thread.
+/// Checks the history of a log broker without transactions: Jepsen's log checks, plus checks of acknowledged offsets, final replica reads,
+/// watermarks and leaders. Each finding is a real violation of the broker's guarantees (or, for <see cref="Anomaly.Vacuous"/>, of the run's
+/// minimums), provided that a reader or a final read begins at each partition's log start: records that all readers skip count as lost. O(n
+/// log n) in the records seen. Single use, not thread-safe.
 /// </summary>
 public sealed class HistoryChecker
 {

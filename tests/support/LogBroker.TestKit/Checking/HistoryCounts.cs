@@ -1,8 +1,6 @@
 namespace LogBroker.TestKit;
 
-/// <summary>
-/// What a history holds, in numbers; and the acknowledged offsets: each once, and above all that were acknowledged before its send.
-/// </summary>
+/// <summary>Counts a history's events, and tracks acknowledged offsets to check that they are unique and increasing.</summary>
 internal sealed class HistoryCounts
 {
     private readonly Dictionary<int, long> _ackedMax = [];
@@ -57,7 +55,7 @@ internal sealed class HistoryCounts
     /// <summary>The greatest acknowledged offset of a partition so far, or -1.</summary>
     public long AckedMax(int partition) => _ackedMax.GetValueOrDefault(partition, PlacedRecord.NoOffset);
 
-    /// <summary>Enters an acknowledged offset; false when it was acknowledged before.</summary>
+    /// <summary>Records an acknowledged offset; false when it was acknowledged before.</summary>
     public bool Acknowledge(in PlacedRecord record)
     {
         _ackedMax[record.Partition] = Math.Max(AckedMax(record.Partition), record.Offset);

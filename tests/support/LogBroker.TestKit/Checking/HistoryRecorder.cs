@@ -1,8 +1,8 @@
 namespace LogBroker.TestKit;
 
 /// <summary>
-/// Records a history from many threads: an entry's place is the moment at which it was made, under one lock. Thread-safe, except that
-/// <see cref="History"/> is read only when nobody records any more.
+/// Records a history from many threads, ordered by one lock. Thread-safe, but read <see cref="History"/> only after all recording has
+/// stopped.
 /// </summary>
 public sealed class HistoryRecorder
 {
@@ -19,7 +19,7 @@ public sealed class HistoryRecorder
         _startedAt = time.GetTimestamp();
     }
 
-    /// <summary>What was recorded; to be taken when all that record have ended.</summary>
+    /// <summary>The recorded history. Read it only after all recording has stopped.</summary>
     public History History => _history;
 
     /// <summary>Nanoseconds since the history began.</summary>
@@ -46,7 +46,7 @@ public sealed class HistoryRecorder
         }
     }
 
-    /// <summary>Enters what has no duration.</summary>
+    /// <summary>Records an instantaneous event.</summary>
     public void Mark(int process, OpAction action, params ReadOnlySpan<PlacedRecord> records)
     {
         lock (_gate)
@@ -55,7 +55,7 @@ public sealed class HistoryRecorder
         }
     }
 
-    /// <summary>Enters a fault, its end, or the quiet after all of them.</summary>
+    /// <summary>Records a fault, its end, or the start of the fault-free phase.</summary>
     public void Mark(OpAction action, string note)
     {
         lock (_gate)

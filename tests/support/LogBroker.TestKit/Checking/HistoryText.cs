@@ -29,7 +29,7 @@ public static class HistoryText
     }
 
     /// <summary>Reads one back.</summary>
-    /// <exception cref="FormatException">A line is not of the form; the message has its number.</exception>
+    /// <exception cref="FormatException">A line is malformed; the message has its number.</exception>
     public static History Read(TextReader from)
     {
         var history = new History();

@@ -1,6 +1,6 @@
 namespace LogBroker.TestKit;
 
-/// <summary>Since when each dense index of each partition was known to exist: the first completion that showed it or a later one.</summary>
+/// <summary>When each dense index of a partition was first known to exist: the first completion that showed it or a later one.</summary>
 internal sealed class KnownTimes
 {
     private readonly Dictionary<int, long[]> _knownAtNs = [];

@@ -1,6 +1,6 @@
 namespace LogBroker.TestKit;
 
-/// <summary>What nodes say of their watermarks; and who leads.</summary>
+/// <summary>Checks the watermarks and leaders that nodes report.</summary>
 internal sealed class NodeChecks
 {
     private readonly FindingList _findings;

@@ -1,6 +1,6 @@
 namespace LogBroker.TestKit;
 
-/// <summary>What an operation of a history is about.</summary>
+/// <summary>The kind of a history operation.</summary>
 public enum OpAction : byte
 {
     /// <summary>A process writes records. Its completion carries the same, with offsets when it is <see cref="OpType.Ok"/>.</summary>
@@ -14,26 +14,26 @@ public enum OpAction : byte
     /// </summary>
     Assign,
 
-    /// <summary>As <see cref="Assign"/>, but a group may move partitions at any time: skips and repetitions are borne.</summary>
+    /// <summary>As <see cref="Assign"/>, but a group may move partitions at any time: skips and repeats are tolerated.</summary>
     Subscribe,
 
-    /// <summary>The client of the process is thrown away; what it had on its way has no outcome.</summary>
+    /// <summary>The process's client is abandoned. Its in-flight operations have no outcome.</summary>
     Crash,
 
-    /// <summary>The process, which talks to one run of one node, was told a high watermark (offset) of a partition.</summary>
+    /// <summary>The process, which talks to one run of one node, received a high watermark (offset) of a partition.</summary>
     Watermark,
 
     /// <summary>A node (<see cref="RecordValue.Writer"/>) leads a partition in an epoch (offset).</summary>
     Leader,
 
-    /// <summary>A fault was put in place or taken away; the note says which.</summary>
+    /// <summary>A fault was injected or healed; the note says which.</summary>
     Fault,
 
     /// <summary>All faults are healed: from here on lags are bounded.</summary>
     Quiet,
 }
 
-/// <summary>Which end of an operation it is.</summary>
+/// <summary>Whether an entry is an invocation or a completion, and with which result.</summary>
 public enum OpType : byte
 {
     /// <summary>It begins.</summary>
@@ -49,10 +49,7 @@ public enum OpType : byte
     Info,
 }
 
-/// <summary>
-/// One entry of a history. The order of entries is the order of real time: an invocation is entered before the call, a completion after its
-/// return.
-/// </summary>
+/// <summary>One history entry, in real-time order: an invocation is recorded before the call, a completion after it returns.</summary>
 public readonly ref struct Op
 {
     /// <summary>Its number, from 0.</summary>
@@ -61,18 +58,18 @@ public readonly ref struct Op
     /// <summary>The number of the invocation that it completes; its own for an invocation and for what has no invocation.</summary>
     public required int Invocation { get; init; }
 
-    /// <summary>The client; a client that is made anew is another process.</summary>
+    /// <summary>The client. A recreated client is another process.</summary>
     public required int Process { get; init; }
 
-    /// <summary>What it is about.</summary>
+    /// <summary>The kind of operation.</summary>
     public required OpAction Action { get; init; }
 
-    /// <summary>Which end of it.</summary>
+    /// <summary>Invocation, or the type of completion.</summary>
     public required OpType Type { get; init; }
 
     /// <summary>Nanoseconds since the history began.</summary>
     public required long TimeNs { get; init; }
 
-    /// <summary>What it carries, as its action says.</summary>
+    /// <summary>Its records, whose meaning depends on the action.</summary>
     public required ReadOnlySpan<PlacedRecord> Records { get; init; }
 }

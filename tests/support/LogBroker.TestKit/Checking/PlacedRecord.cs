@@ -1,6 +1,6 @@
 namespace LogBroker.TestKit;
 
-/// <summary>A record and its place.</summary>
+/// <summary>A record with its partition and offset.</summary>
 /// <param name="Partition">The partition; one number for each partition of all topics of the history.</param>
 /// <param name="Offset">The offset; <see cref="NoOffset"/> when it is not known.</param>
 /// <param name="Value">The value; <see cref="RecordValue.Unreadable"/> where there is none.</param>

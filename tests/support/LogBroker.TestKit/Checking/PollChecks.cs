@@ -1,6 +1,6 @@
 namespace LogBroker.TestKit;
 
-/// <summary>What each reading process saw: nothing left out, nothing again, and how far it was behind.</summary>
+/// <summary>Checks each reading process for skipped and repeated records, and measures its lag.</summary>
 internal sealed class PollChecks
 {
     private readonly VersionOrder _order;
@@ -19,7 +19,7 @@ internal sealed class PollChecks
         _lagMaxNs = lagMaxNs;
     }
 
-    /// <summary>Checks all polls; the longest lag of all, in nanoseconds.</summary>
+    /// <summary>Checks all polls and returns the longest lag, in nanoseconds.</summary>
     public long Run(History history)
     {
         for (int index = 0; index < history.Count; index++)
@@ -126,7 +126,7 @@ internal sealed class PollChecks
             $"process {op.Process} (entry {op.Index}) stepped by {step} to {record.Value} at {record.Partition}@{record.Offset}");
     }
 
-    // A reader that went to a place is behind since then, however old what it finds there is.
+    // After a seek, lag counts from the seek, however old the records at that position are.
     private void MeasureLag(in Op op, long invokedAtNs, int partition, Place place)
     {
         if (_known.Of(partition, place.SeenMax + 1) is not { } existsSinceNs)
@@ -159,7 +159,7 @@ internal sealed class PollChecks
         return reader;
     }
 
-    /// <summary>Where a process is in a partition, in dense indexes.</summary>
+    /// <summary>The position of a process in a partition, in dense indexes.</summary>
     private readonly record struct Place(int Last, int SeenMax, int Entry, long SoughtAtNs);
 
     private sealed class Reader

@@ -4,12 +4,12 @@ using System.Globalization;
 namespace LogBroker.TestKit;
 
 /// <summary>
-/// The value of a record in a history: unique in the whole history. Names its writer and carries the writer's own counter, which rises by
-/// one with each record of that writer to the same partition, so that a loss can be told to be at the start, in the middle or at the end.
+/// A record value that is unique in a history. It holds the writer id and a counter that increases by one per record of that writer and
+/// partition, so a loss can be located at the start, middle or end.
 /// </summary>
 public readonly record struct RecordValue
 {
-    /// <summary>The greatest number of a writer.</summary>
+    /// <summary>The highest writer id.</summary>
     public const int WriterMax = (1 << 20) - 1;
 
     /// <summary>The greatest counter.</summary>
@@ -36,7 +36,7 @@ public readonly record struct RecordValue
         _packed = packed;
     }
 
-    /// <summary>Stands for bytes that no writer of the history made: they do not parse, or not all parts of the record agree.</summary>
+    /// <summary>Represents bytes that no writer produced: they do not parse, or the record's parts disagree.</summary>
     public static RecordValue Unreadable { get; } = new(-1);
 
     /// <summary>The writer.</summary>

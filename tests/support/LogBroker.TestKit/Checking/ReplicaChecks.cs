@@ -3,8 +3,8 @@ using System.Collections;
 namespace LogBroker.TestKit;
 
 /// <summary>
-/// The whole reads of all replicas: each has every acknowledged value where it was acknowledged and nothing else but what may have been
-/// written, losses are classified, and all are equal.
+/// Checks the final replica reads: each has every acknowledged value at its acknowledged offset and only values that may have been written,
+/// and all are equal. Classifies losses.
 /// </summary>
 internal sealed class ReplicaChecks
 {

@@ -1,8 +1,8 @@
 namespace LogBroker.TestKit;
 
 /// <summary>
-/// The whole of one partition as one replica has it at the end, read from the log start up to the high watermark after everything came to
-/// rest. Taken from every replica: a split brain shows in no other way.
+/// The final contents of one replica, from the log start to the high watermark, read after the cluster converged. Every replica is read
+/// because nothing else reveals a split brain.
 /// </summary>
 /// <param name="Node">The replica's node.</param>
 /// <param name="Partition">The partition.</param>

@@ -1,6 +1,6 @@
 namespace LogBroker.TestKit;
 
-/// <summary>The order of sends: against real time, and against the order in which each process sent.</summary>
+/// <summary>Checks the order of sends against real time, and against the order in which each process sent.</summary>
 internal sealed class SendChecks
 {
     private readonly SendTable _sends;

@@ -2,25 +2,23 @@ using System.Runtime.InteropServices;
 
 namespace LogBroker.TestKit;
 
-/// <summary>
-/// One value of a history: who wrote it, what became of it, and where it was seen. Values that were only read have no send.
-/// </summary>
+/// <summary>One value of a history: its sender, its result and where it was read. Values that were only read have no send.</summary>
 internal record struct Sent
 {
-    /// <summary>Stands for an index or entry that is not there.</summary>
+    /// <summary>Marks a missing index or entry.</summary>
     public const int None = -1;
 
     public required RecordValue Value;
 
     public required int Partition;
 
-    /// <summary>The process that sent it, or <see cref="None"/> for a value that nobody sent.</summary>
+    /// <summary>The process that sent it, or <see cref="None"/> if it was never sent.</summary>
     public int Process;
 
-    /// <summary>The entry of its invocation; <see cref="None"/> for a value that nobody sent.</summary>
+    /// <summary>The entry of its invocation; <see cref="None"/> if it was never sent.</summary>
     public int Invocation;
 
-    /// <summary>What became of it; <see cref="OpType.Info"/> while it has no completion.</summary>
+    /// <summary>The result of the send; <see cref="OpType.Info"/> while it has no completion.</summary>
     public OpType Outcome;
 
     /// <summary>The acknowledged offset, or <see cref="PlacedRecord.NoOffset"/>.</summary>
@@ -60,7 +58,7 @@ internal sealed class SendTable
 
     public ref Sent this[int id] => ref All[id];
 
-    /// <summary>The number of a value; one that nobody sent gets a number too.</summary>
+    /// <summary>The id of a value. A value that was never sent gets an id too.</summary>
     public int IdOf(in PlacedRecord seen)
     {
         if (!_ids.TryGetValue(seen.Value, out int id))
@@ -71,7 +69,7 @@ internal sealed class SendTable
         return id;
     }
 
-    /// <summary>Enters the invocation of a send.</summary>
+    /// <summary>Records the invocation of a send.</summary>
     public int Add(RecordValue value, int partition, int process, int invocation)
     {
         int id = _sent.Count;
@@ -96,7 +94,7 @@ internal sealed class SendTable
         return id;
     }
 
-    // The value was read before its send began: a finding where it was read; from here on it has a sender all the same.
+    // The value was read before its send began. That is reported at the read; from here on the value still gets its sender.
     private int Claim(int id, RecordValue value, int partition, int process, int invocation)
     {
         ref Sent sent = ref this[id];

@@ -1,8 +1,8 @@
 namespace LogBroker.TestKit;
 
 /// <summary>
-/// The order of the values of each partition: offset → values, from all polls, from final reads and from acknowledged sends; offsets
-/// nobody saw leave no hole in the dense order. Owned by one checker, used by one thread.
+/// Maps each partition's offsets to values, from all polls, final reads and acknowledged sends. Unobserved offsets leave no gap in the
+/// dense order. Owned by one checker; not thread-safe.
 /// </summary>
 internal sealed class VersionOrder
 {
@@ -43,7 +43,7 @@ internal sealed class VersionOrder
         return index < CountOf(partition) && _offsets[partition][index] == offset ? index : Sent.None;
     }
 
-    /// <summary>The dense index that a completed send or poll shows: by offset, or by value where no offset was told.</summary>
+    /// <summary>The dense index that a completed send or poll shows: by offset, or by value if it has no offset.</summary>
     public int IndexShown(in PlacedRecord shown)
     {
         if (shown.Offset != PlacedRecord.NoOffset)
@@ -54,7 +54,7 @@ internal sealed class VersionOrder
         return shown.Value == RecordValue.Unreadable ? Sent.None : _sends[_sends.IdOf(shown)].First;
     }
 
-    /// <summary>A value was seen at a place. Repeated sightings cost nothing.</summary>
+    /// <summary>Records that a value was seen at an offset. Repeats cost nothing.</summary>
     public void Add(int partition, long offset, int id)
     {
         ref Sent sent = ref _sends[id];
